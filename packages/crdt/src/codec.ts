@@ -126,10 +126,17 @@ export class Writer {
 
   /** Raw bytes, without a length. */
   raw(bytes: Uint8Array): void {
-    const length = bytes.length;
+    this.rest(bytes, 0);
+  }
+
+  /** The same from byte `start` on. */
+  rest(bytes: Uint8Array, start: number): void {
+    const length = bytes.length - start;
     if (this.#length + length > this.#bytes.length) this.#grow(length);
-    if (length > COPY_LOOP_MAX) this.#bytes.set(bytes, this.#length);
-    else for (let index = 0; index < length; index++) this.#bytes[this.#length + index] = bytes[index] as number;
+    const target = this.#bytes;
+    const at = this.#length;
+    if (length > COPY_LOOP_MAX) target.set(start === 0 ? bytes : bytes.subarray(start), at);
+    else for (let index = 0; index < length; index++) target[at + index] = bytes[start + index] as number;
     this.#length += length;
   }
 
@@ -290,9 +297,9 @@ export class Reader {
 
   float64(): number {
     const at = this.#skip(8);
-    const view = new DataView(this.#bytes.buffer, this.#bytes.byteOffset + at, 8);
-    const value = view.getFloat64(0, true);
-    if (Number.isNaN(value) && (view.getUint32(0, true) !== 0 || view.getUint32(4, true) !== NAN_HIGH)) {
+    for (let index = 0; index < 8; index++) floatBytes[index] = this.#bytes[at + index] as number;
+    const value = float.getFloat64(0, true);
+    if (Number.isNaN(value) && (float.getUint32(0, true) !== 0 || float.getUint32(4, true) !== NAN_HIGH)) {
       throw malformed("not the one form of NaN");
     }
     return value;

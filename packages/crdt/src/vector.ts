@@ -50,7 +50,7 @@ export class VersionVector implements Iterable<[Actor, number]> {
     } else if (this.#actors.length < FEW) {
       // `concat` allocates the exact length; `push` and spread reserve room for sixteen more.
       this.#actors = this.#actors.length === 0 ? soleActor(actor) : this.#actors.concat([actor]);
-      this.#seqs = this.#seqs.concat([seq]);
+      this.#seqs = this.#seqs.length === 0 ? [seq] : this.#seqs.concat([seq]);
     } else {
       this.#add(actor, seq);
     }
@@ -123,21 +123,23 @@ export class VersionVector implements Iterable<[Actor, number]> {
     return Object.fromEntries([...this].sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
+  /**
+   * The actors of which an event is known, in order.
+   *
+   * @internal For the other packages of this project.
+   */
+  sortedActors(): readonly Actor[] {
+    // Most vectors that are written very often have one entry.
+    if (this.#actors.length < 2 && this.#seqs[0] !== 0) return this.#actors;
+    return this.#actors.filter((_, at) => this.#seqs[at] !== 0).sort();
+  }
+
   encode(writer: Writer): void {
-    // Most vectors that are written very often have one entry: nothing to sort.
-    const [only] = this.#actors;
-    if (this.#actors.length < 2 && this.#seqs[0] !== 0) {
-      writer.byte(this.#actors.length);
-      if (only === undefined) return;
-      writer.actor(only);
-      writer.uint(this.#seqs[0] as number);
-      return;
-    }
-    const entries = [...this].filter(([, seq]) => seq > 0).sort(([a], [b]) => (a < b ? -1 : 1));
-    writer.uint(entries.length);
-    for (const [actor, seq] of entries) {
+    const actors = this.sortedActors();
+    writer.uint(actors.length);
+    for (const actor of actors) {
       writer.actor(actor);
-      writer.uint(seq);
+      writer.uint(this.get(actor));
     }
   }
 
