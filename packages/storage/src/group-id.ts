@@ -32,7 +32,8 @@ const HEX_BYTE = /^[0-9a-f]{2}$/;
  * surrogate, a number that is no safe integer, and a key above {@link GROUP_KEY_BYTES_MAX} bytes.
  */
 export function encodeGroupId(id: GroupId): string {
-  const key = `${encodeUnfinished(id, false)}!`;
+  // Joined, it is one flat string. V8 hashes and compares a concatenated one in its runtime.
+  const key = [encodeUnfinished(id, false), "!"].join("");
   if (key.length > GROUP_KEY_BYTES_MAX) {
     throw invalid(`its key has ${key.length} bytes, the limit is ${GROUP_KEY_BYTES_MAX}`);
   }
@@ -90,7 +91,7 @@ export function decodeGroupKey(key: string): GroupId {
   }
   if (at !== end) throw badKey(key);
   // Ids are kept: those of one domain share its name, and an array that was pushed to has room for sixteen more.
-  const [domain = ""] = elements;
+  const domain = elements[0] ?? "";
   if (domain === lastDomain) elements[0] = lastDomain;
   else lastDomain = domain;
   return elements.slice();
@@ -118,7 +119,7 @@ export function encodeDomainPrefixes(domain: string): readonly string[] {
 
 /** An unsigned safe integer as a key part: self-delimiting, sorts as the numbers do. */
 export function encodeUint(value: number): string {
-  const digits = value.toString(16);
+  const digits = value < 16 ? HEX.charAt(value) : value.toString(16);
   return HEX.charAt(digits.length) + digits;
 }
 
@@ -126,7 +127,7 @@ export function encodeUint(value: number): string {
 export function decodeUint(key: string, at: number): { value: number; end: number } {
   const end = at + 1 + HEX.indexOf(key.charAt(at) || "?");
   const value = Number.parseInt(key.slice(at + 1, end), 16);
-  if (end <= at + 1 || !Number.isSafeInteger(value) || encodeUint(value) !== key.slice(at, end)) {
+  if (end <= at + 1 || !Number.isSafeInteger(value) || value < 0 || encodeUint(value) !== key.slice(at, end)) {
     throw new StorageError("CORRUPT", `not a number in a key: ${JSON.stringify(key.slice(at))}`);
   }
   return { value, end };

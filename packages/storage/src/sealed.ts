@@ -28,6 +28,14 @@ export function recordWriter(bytes: number): Writer {
   return block;
 }
 
+/** A copy in a shared block, for one of many records that are kept for a while. */
+export function blockCopy(record: Uint8Array): Uint8Array {
+  const writer = recordWriter(record.length);
+  const start = writer.length;
+  writer.raw(record);
+  return writer.peek(start);
+}
+
 /** Appends the seal to the record that begins at `start`, and cuts the record off. */
 export function seal(writer: Writer, place: string, start = 0): Uint8Array {
   writer.uint32(NO_SEAL);

@@ -27,15 +27,15 @@ export class CommitQueue<Item> {
     return this.#busy === 0 ? this.#writes : undefined;
   }
 
-  async add(item: Item): Promise<void> {
-    await new Promise<void>((resolve, reject) => {
+  add(item: Item): Promise<void> {
+    return new Promise<void>((resolve, reject) => {
       this.#waiting.push({ item, resolve, reject });
       if (this.#waiting.length === 1) this.alone(() => this.#drain()).catch(() => undefined);
     });
   }
 
   /** Runs `task` after everything queued so far, and before everything queued later. */
-  async alone<Result>(task: () => Promise<Result>): Promise<Result> {
+  alone<Result>(task: () => Promise<Result>): Promise<Result> {
     const turn = this.#turn.then(async () => {
       this.#busy++;
       this.#writes++;
@@ -49,7 +49,7 @@ export class CommitQueue<Item> {
       () => undefined,
       () => undefined,
     );
-    return await turn;
+    return turn;
   }
 
   async #drain(): Promise<void> {

@@ -1,6 +1,7 @@
+import { blockCopy } from "../sealed.ts";
 import type { WholeRecords } from "./record-slots.ts";
 
-/** Most groups whose records are kept from a listing, about a kilobyte each. */
+/** Most groups whose records are kept from a listing, about 700 bytes each. */
 const LISTED_MAX = 20_000;
 /** How often a pause in reading is looked for, and how many times at most. */
 const PAUSE_MS = 50;
@@ -24,8 +25,11 @@ export class GroupReads {
   readonly #listed = new Map<string, WholeRecords>();
 
   /** Keeps the present records of a group that is about to be loaded, until then or until it is written to. */
-  keepListed(key: string, records: WholeRecords): void {
-    if (this.#listed.size < LISTED_MAX) this.#listed.set(key, records);
+  keepListed(key: string, { newest, other, seed }: WholeRecords): void {
+    if (this.#listed.size >= LISTED_MAX) return;
+    // Each value of an engine has native memory of its own, which the process keeps once it was in use at the same time.
+    newest.bytes = blockCopy(newest.bytes);
+    this.#listed.set(key, { newest, other: other && blockCopy(other), seed });
   }
 
   takeListed(key: string): WholeRecords | undefined {

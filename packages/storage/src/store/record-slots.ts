@@ -91,5 +91,7 @@ function isOther(key: string, first: string): boolean {
 }
 
 function groupOf(key: string): string {
-  return key.slice(RECORD_SPACE.length, -1);
+  // A flat copy: V8 compares a slice in its runtime, and keeps the whole string for it.
+  const group = key.slice(RECORD_SPACE.length, -1);
+  return [group.charAt(0), group.slice(1)].join("");
 }

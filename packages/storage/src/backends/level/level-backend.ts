@@ -348,7 +348,7 @@ function apply(batch: LevelBatch, op: Op): void {
   else for (let seq = op.from; seq < op.upto; seq++) batch.del(logKey(op.log, seq));
 }
 
-function entryOf([key, value]: LevelEntry): Entry {
+function entryOf({ 0: key, 1: value }: LevelEntry): Entry {
   return { key, value: plain(value) };
 }
 

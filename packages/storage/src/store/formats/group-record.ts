@@ -233,7 +233,7 @@ function readParts(record: Uint8Array, reader: Reader): Parts | undefined {
 /** A whole record, as a row of the catalogue; what costs most is decoded when it is asked for. */
 export class GroupRecord implements CatalogueRow {
   readonly key: string;
-  readonly bytes: Uint8Array;
+  bytes: Uint8Array;
   readonly epoch: number;
   readonly type: string;
   readonly time: HybridTime;
@@ -250,7 +250,6 @@ export class GroupRecord implements CatalogueRow {
   readonly #bodyAt: number;
   readonly #historyAt: number;
   #id: GroupId | undefined;
-  #historyBytes: Uint8Array | undefined;
   #history: History | undefined;
 
   /** @param bytes for which {@link recordFault} finds nothing */
@@ -282,7 +281,7 @@ export class GroupRecord implements CatalogueRow {
   }
 
   get history(): Uint8Array {
-    return (this.#historyBytes ??= this.bytes.subarray(this.#historyAt, this.bytes.length - SEAL_BYTES));
+    return this.bytes.subarray(this.#historyAt, this.bytes.length - SEAL_BYTES);
   }
 
   get vector(): VersionVector {
