@@ -350,8 +350,8 @@ export class Core {
   }
 
   /** The group, created empty when it is not known. Throws `GROUP_DELETED`, `TYPE_CONFLICT` or `LIMIT_EXCEEDED`. */
-  open(id: GroupId, type: AnyCrdtType, recreate: boolean): Group {
-    const group = this.#table.open(id, type, recreate);
+  open(id: GroupId, type: AnyCrdtType, recreate: boolean, key?: string): Group {
+    const group = this.#table.open(id, type, recreate, key);
     if (this.selection.add(group.key)) this.#table.load(group, () => this.#sync.antiEntropy.catchUp(group));
     return group;
   }
@@ -565,12 +565,12 @@ export class Core {
 
   /** Tells watchers what has changed in this tick, and starts the commit; sends what is committed. */
   flush(): void {
-    if (!this.pipeline.hasEnded) this.#steps.advance();
+    if (!this.#steps.isEmpty && !this.pipeline.hasEnded) this.#steps.advance();
     this.#clients?.resume();
     this.#isAwake = false;
     this.#tickClock.end();
     const changed = [...this.#changed];
-    this.#changed.clear();
+    if (changed.length > 0) this.#changed.clear();
     // Watchers hear of remote changes first. Own writes are committed before watchers hear of them.
     for (const group of changed) this.#tell(group, true);
     this.#publishAndCommit();
@@ -583,7 +583,7 @@ export class Core {
 
   /** A receiver or proxy on this machine is mostly woken on this core, and would wait until the commit is under way. */
   #publishAndCommit(): void {
-    if (this.pipeline.publishAtOnce()) this.#send();
+    if (this.pipeline.publishAtOnce()) this.#sendQueues();
     const rests = !this.#isResting && this.#effects.rest !== undefined && this.pipeline.canWait;
     if (!rests) return this.pipeline.flush();
     this.#isResting = true;
@@ -623,6 +623,11 @@ export class Core {
   #send(): void {
     this.#isSending = true;
     this.serverLink?.flush();
+    this.#sendQueues();
+  }
+
+  #sendQueues(): void {
+    this.#isSending = true;
     for (const peer of this.#peers.members.values()) {
       for (const key of peer.flush((link, frame) => this.#effects.send(link, frame))) {
         const group = this.#table.groups.get(key);

@@ -3,12 +3,12 @@
 import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { BaseGroupStore, type GroupId, encodeGroupId } from "@coppice/storage";
 import type { LoginStatus } from "../core/access/own-credentials.ts";
-import { ANSWER_MS } from "./clients/client-role.ts";
 import type { Driver, PeerEvent } from "./driver.ts";
 import { checkFunction } from "../error.ts";
-import type { GroupHost } from "../replica/group-host.ts";
+import { type GroupHost, checkLoaded } from "../replica/group-host.ts";
 import { OPEN_OPTIONS, type OpenOptions, type ResolvedNodeOptions, checkDomain, checkType } from "./node-options.ts";
 import { Pins } from "./pins.ts";
+import { Probes } from "./probes.ts";
 import { type NodeParts, exposeParts } from "./node-parts.ts";
 import { type PeerStatus, lagsOf, peerStatus } from "./node-reports.ts";
 import { type StoreFactory, writeRecord } from "./node-storage.ts";
@@ -24,11 +24,10 @@ import {
   listSuperseded,
 } from "../replica/superseded.ts";
 import type { PeerId } from "../transport.ts";
-import { nextTurn, unless } from "../waiting.ts";
+import { unless } from "../waiting.ts";
 import type { HolderNode } from "./holder-node.ts";
 
-/** How long `open` waits for peers to say whether they know a group. */
-const PROBE_MS = 500;
+const NO_OPTIONS: OpenOptions = {};
 
 /** A running node: its groups, its peers, its storage. `createClient` makes one; `createNode` makes a `Node`, which has more. */
 export class BaseNode implements AsyncDisposable {
@@ -41,8 +40,7 @@ export class BaseNode implements AsyncDisposable {
   readonly #driver: Driver;
   readonly #holder: HolderNode | undefined;
   readonly #pins: Pins;
-  /** When the probes of this turn leave. */
-  #nextProbes: Promise<void> | undefined;
+  readonly #probes: Probes;
   #closing: Promise<void> | undefined;
 
   constructor(parts: NodeParts) {
@@ -52,6 +50,7 @@ export class BaseNode implements AsyncDisposable {
     this.#driver = parts.driver;
     this.#holder = parts.holder;
     this.#pins = new Pins(parts.driver, parts.pins);
+    this.#probes = new Probes(parts.driver);
     exposeParts(this, parts);
   }
 
@@ -70,70 +69,67 @@ export class BaseNode implements AsyncDisposable {
    * `GROUP_DELETED` unless `recreate`; `GROUP_DEGRADED` when what is stored cannot be read; `STORAGE_FAILED` when the
    * storage did not answer; `LIMIT_EXCEEDED`; `FORBIDDEN` for a client that is known not to have the right.
    */
-  async open<Value, Mutator extends View, View>(
+  open<Value, Mutator extends View, View>(
     id: GroupId,
     // oxlint-disable-next-line typescript/no-explicit-any -- the state is the type's own business
     type: CrdtType<any, Value, Mutator, View>,
-    options: OpenOptions = {},
+    options: OpenOptions = NO_OPTIONS,
   ): Promise<Replica<Value, Mutator, View>> {
-    this.#driver.checkOpen();
-    checkNames("open", options, OPEN_OPTIONS);
-    checkType(type);
-    const key = encodeGroupId(id);
-    checkDomain(this.#options, id);
-    const release = this.#driver.core.serverLink?.hold(key);
+    // Not async: with thousands of groups that wait, each suspended function shows in time and memory.
     try {
-      const open = (own: OpenOptions): Promise<GroupHost> => this.#host(id, key, type, own);
-      return new Replica<Value, Mutator, View>(
-        type,
-        await (this.#holder?.open(id, type, options, open) ?? open(options)),
+      this.#driver.checkOpen();
+      if (options !== NO_OPTIONS) checkNames("open", options, OPEN_OPTIONS);
+      checkType(type);
+      const key = encodeGroupId(id);
+      checkDomain(this.#options, id);
+      return (
+        this.#holder?.open(id, type, options, (own) => this.#open<Value, Mutator, View>(id, key, type, own)) ??
+        this.#open(id, key, type, options)
       );
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  async #open<Value, Mutator extends View, View>(
+    id: GroupId,
+    key: string,
+    type: AnyCrdtType,
+    { recreate = false, signal }: OpenOptions,
+  ): Promise<Replica<Value, Mutator, View>> {
+    const driver = this.#driver;
+    const { core, client } = driver;
+    const release = core.serverLink?.hold(key);
+    let host: GroupHost | undefined;
+    try {
+      // The content may come with the answer to the probe.
+      core.register(type);
+      const needsProbe = !core.groups.has(key) || this.#pins.isTombstone(key);
+      const isUnknownToAll = needsProbe && (await this.#probe(key, type.name, signal));
+      const needed = recreate && core.groups.get(key)?.phase === "deleted" ? "delete" : "read";
+      if (client?.lacks(key, needed) === true) await client.require(id, key, needed, signal);
+      driver.checkOpen();
+      const former = core.groups.get(key);
+      if (recreate && former?.phase === "deleted") driver.checkMember(former);
+      const group = core.open(id, type, recreate, key);
+      if (former === undefined) driver.services?.noteLookalike(id);
+      host = driver.host(group, type);
+      core.table.load(group, undefined, true);
+      while (group.isLoading) await driver.nextMove(group, signal, true);
+      driver.checkOpen();
+      checkLoaded(group);
+      if (isUnknownToAll && former === undefined && group.isEmpty) group.isCompared = true;
+      return new Replica(type, host);
+    } catch (error) {
+      host?.release();
+      throw error;
     } finally {
       release?.();
     }
   }
 
-  async #host(id: GroupId, key: string, type: AnyCrdtType, options: OpenOptions): Promise<GroupHost> {
-    // The content may come with the answer to the probe.
-    this.#driver.core.register(type);
-    const probe = (): Promise<boolean> => this.#probe(key, type.name, options.signal);
-    const needsProbe = !this.#driver.core.groups.has(key) || this.#pins.isTombstone(key);
-    const isUnknownToAll = needsProbe && (await this.#pins.opening(key, probe));
-    if (this.#driver.client !== undefined) {
-      const isRecreated = options.recreate === true && this.#driver.core.groups.get(key)?.phase === "deleted";
-      await this.#driver.client.require(id, key, isRecreated ? "delete" : "read", options.signal);
-    }
-    this.#driver.checkOpen();
-    const isNew = !this.#driver.core.groups.has(key);
-    const former = this.#driver.core.groups.get(key);
-    if (former?.phase === "deleted" && options.recreate === true) this.#driver.checkMember(former);
-    const group = this.#driver.core.open(id, type, options.recreate ?? false);
-    if (isNew) this.#driver.services?.noteLookalike(id);
-    const host = this.#driver.host(group, type);
-    try {
-      await this.#driver.activate(group, options.signal);
-    } catch (error) {
-      host.release();
-      throw error;
-    }
-    if (isUnknownToAll && group.isEmpty) group.isCompared = true;
-    return host;
-  }
-
-  /** Asks the linked peers about a group; returns whether there were any, and none knows it. */
-  async #probe(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
-    const { peers, serverLink } = this.#driver.core;
-    if (peers.size === 0 || serverLink?.credentials.isRejected === true) return false;
-    const timeoutMs = serverLink === undefined ? PROBE_MS : ANSWER_MS;
-    if (serverLink === undefined) {
-      // The requests of a busy server come in ticks of their own. This way those of a turn share a frame to each peer.
-      await (this.#nextProbes ??= nextTurn().then(() => (this.#nextProbes = undefined)));
-      this.#driver.checkOpen();
-    }
-    const isAnswered = await this.#driver.gather<boolean>({ timeoutMs, signal }, (done) =>
-      this.#driver.core.probe(key, typeName, done),
-    );
-    return isAnswered && !this.#driver.core.groups.has(key);
+  #probe(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
+    return this.#pins.opening(key, () => this.#probes.isUnknownToAll(key, typeName, signal));
   }
 
   /** The groups known here, from memory, without those that were deleted, unless `options` say otherwise. */
@@ -201,9 +197,9 @@ export class BaseNode implements AsyncDisposable {
     const release = core.serverLink?.hold(key);
     try {
       // Asked for as a type that it cannot have, the server names the right one, and sends no content.
-      const isNowhere = !core.groups.has(key) && (await this.#probe(key, "-", signal));
+      const isNowhere = !core.groups.has(key) && (await this.#probes.isUnknownToAll(key, "-", signal));
       await client.require(id, key, "delete", signal);
-      if (!isNowhere) await this.#delete(this.#driver.known(id).id, signal);
+      if (!isNowhere || core.groups.has(key)) await this.#delete(this.#driver.known(id).id, signal);
     } finally {
       release?.();
     }

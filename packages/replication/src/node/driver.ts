@@ -81,8 +81,8 @@ export class Driver implements HostEnvironment {
   /** How many callers want each prefix that was selected for them. */
   readonly #selectedBelow = new Map<string, number>();
   readonly #peerWatchers = new Watchers<(event: PeerEvent, peer: PeerId) => void>();
-  /** Groups that callers wait for to be loaded, each with one promise: thousands may be opened at once. */
-  readonly #loading = new Map<Group, { readonly moved: Promise<void>; readonly resolve: () => void }>();
+  /** The callers that wait for each group to be loaded. */
+  readonly #loading = new Map<Group, (() => void)[]>();
   readonly #waiters = new Map<Group, Watchers<() => void>>();
   /** Since the start. */
   readonly traffic: { framesIn: number; framesOut: number; bytesIn: number; bytesOut: number } = {
@@ -181,10 +181,10 @@ export class Driver implements HostEnvironment {
           this.#guard(group, () => watcher(message, origin));
       },
       moved: (group) => {
-        this.#loading.get(group)?.resolve();
+        this.#loading.get(group)?.forEach(call);
         this.#loading.delete(group);
-        for (const check of this.#waiters.get(group) ?? []) check();
-        for (const check of this.#deletionWatchers.get(group) ?? []) check();
+        this.#waiters.get(group)?.forEach(call);
+        this.#deletionWatchers.get(group)?.forEach(call);
       },
       levelChanged: (group) =>
         queueMicrotask(() => {
@@ -267,7 +267,7 @@ export class Driver implements HostEnvironment {
   stop(): void {
     this.#isStopped = true;
     for (const group of this.core.active) group.server?.dispose();
-    for (const { resolve } of this.#loading.values()) resolve();
+    for (const resolve of [...this.#loading.values()].flat()) resolve();
     for (const checks of this.#waiters.values()) for (const check of checks) check();
     for (const stop of this.#stopWatchers) stop();
   }
@@ -382,9 +382,9 @@ export class Driver implements HostEnvironment {
   }
 
   #tell(group: Group, changes: Changes): void {
-    for (const [origin, keys] of changes) {
-      for (const watcher of this.#watchers.get(group) ?? []) this.#guard(group, () => watcher(origin, keys));
-    }
+    changes.forEach((keys, origin) =>
+      this.#watchers.get(group)?.forEach((watcher) => this.#guard(group, () => watcher(origin, keys))),
+    );
   }
 
   /** Runs a program's callback; what it throws becomes a notice. */
@@ -547,24 +547,25 @@ export class Driver implements HostEnvironment {
 
   /** Loads a group. Rejects with `GROUP_DELETED`, `GROUP_DEGRADED`, `STORAGE_FAILED`, `CLOSED`. */
   async activate(group: Group, signal: AbortSignal | undefined, isAwaited = true): Promise<void> {
-    // It may be unloaded again before this goes on.
-    do {
-      this.core.table.load(group, undefined, isAwaited);
-      if (!isLoading(group)) break;
+    this.core.table.load(group, undefined, isAwaited);
+    while (group.isLoading) {
+      await this.nextMove(group, signal, isAwaited);
       this.checkOpen();
-      await (signal === undefined ? this.#nextMove(group) : unless(this.#nextMove(group), signal));
-      this.checkOpen();
-    } while (isLoading(group));
+    }
     checkLoaded(group);
   }
 
-  #nextMove(group: Group): Promise<void> {
-    const known = this.#loading.get(group);
-    if (known !== undefined) return known.moved;
-    let resolve = (): void => {};
-    const moved = new Promise<void>((done) => (resolve = done));
-    this.#loading.set(group, { moved, resolve });
-    return moved;
+  /** Resolves when the phase of a group that is to be loaded may have changed. Throws `CLOSED`. */
+  nextMove(group: Group, signal: AbortSignal | undefined, isAwaited: boolean): Promise<void> {
+    this.checkOpen();
+    const moved = new Promise<void>((resolve) => {
+      const others = this.#loading.get(group);
+      if (others === undefined) this.#loading.set(group, [resolve]);
+      else others.push(resolve);
+    });
+    // It was unloaded again before the caller went on.
+    if (group.phase === "stored") this.core.table.load(group, undefined, isAwaited);
+    return signal === undefined ? moved : unless(moved, signal);
   }
 
   /** What peers say until the time is up. */
@@ -615,8 +616,8 @@ export class Driver implements HostEnvironment {
   }
 }
 
-function isLoading({ failure, phase }: Group): boolean {
-  return failure === undefined && (phase === "loading" || phase === "stored");
+function call(fn: () => void): void {
+  fn();
 }
 
 /** Notices that something is well again. */

@@ -3,7 +3,6 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import type { LoginStatus } from "../core/access/own-credentials.ts";
 import type { SignalOptions } from "../option-checks.ts";
-import type { GroupHost } from "../replica/group-host.ts";
 import type { OpenOptions } from "./node-options.ts";
 import type { Lag, PeerStatus } from "./node-reports.ts";
 import type { Watchers } from "./watchers.ts";
@@ -34,12 +33,12 @@ export interface HolderNode {
   /** Of the group of a key, or of all. */
   lags(key: string | undefined): readonly Lag[];
   /** Opens a group there, and then here. */
-  open(
+  open<Opened>(
     id: GroupId,
     type: AnyCrdtType,
     options: OpenOptions,
-    here: (options: OpenOptions) => Promise<GroupHost>,
-  ): Promise<GroupHost>;
+    here: (options: OpenOptions) => Promise<Opened>,
+  ): Promise<Opened>;
   /** Runs a method there, after all that this tab has written so far. */
   call<Result>(method: Forwarded, argument: unknown, options?: SignalOptions): Promise<Result>;
   snapshot(id: GroupId | undefined, options: SignalOptions): Promise<void>;

@@ -144,3 +144,21 @@ it("a late joiner gets each group once, at whatever moment its program opens the
     await grove.stop(joiner.id);
   }
 });
+
+it("groups that are opened twice at once, on a slow link, come once", async () => {
+  await using grove = new Grove();
+  await fill(await grove.start("a", [], ONCE), 20);
+  // Longer than `open` waits.
+  grove.network.setFaults({ bytesPerSecond: 15 * LONG.length }, "a", "late");
+  const late = await grove.start("late", ["a"], ONCE);
+  const read = async (index: number) => {
+    const replica = await late.open(["late", index % 20], notes);
+    await replica.synced();
+    return replica.value()["text"];
+  };
+  expect(await Promise.all(Array.from({ length: 40 }, (_, index) => read(index)))).toEqual(Array(40).fill(LONG));
+  await grove.converged();
+  // Its answer comes behind all others.
+  await (await late.open("unknown", notes)).readBarrier({ from: 1, timeoutMs: 60_000 });
+  expect(late.peers()[0]?.bytesIn).toBeLessThan(1.1 * 20 * LONG.length);
+});

@@ -95,7 +95,13 @@ export class Pins {
   }
 
   /** Selects a group while it is asked for, so that peers tell of it; what is under way to remove it is done before. */
-  async opening<Result>(key: string, ask: () => Promise<Result>): Promise<Result> {
+  opening<Result>(key: string, ask: () => Promise<Result>): Promise<Result> {
+    const { selection } = this.#driver.core;
+    const isSelected = !selection.isPartial || selection.isOfClient;
+    return isSelected && !this.#forgetting.has(key) ? ask() : this.#selectAndAsk(key, ask);
+  }
+
+  async #selectAndAsk<Result>(key: string, ask: () => Promise<Result>): Promise<Result> {
     await this.#forgetting.get(key);
     const { selection, groups } = this.#driver.core;
     if (!selection.isPartial || (groups.has(key) && !this.isTombstone(key))) return await ask();

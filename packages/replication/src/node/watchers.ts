@@ -18,6 +18,13 @@ export class Watchers<Watcher> implements Iterable<Watcher> {
     const entries = [...this.#entries];
     for (const entry of entries) if (this.#entries.has(entry)) yield entry.watcher;
   }
+
+  /** The same without a generator, for the way of each write. */
+  forEach(visit: (watcher: Watcher) => void): void {
+    [...this.#entries].forEach((entry) => {
+      if (this.#entries.has(entry)) visit(entry.watcher);
+    });
+  }
 }
 
 /** Adds to the watchers under a key; returns how to take it out again. */

@@ -7,7 +7,6 @@ import type { OpenOptions } from "../node/node-options.ts";
 import type { Lag } from "../node/node-reports.ts";
 import { Watchers } from "../node/watchers.ts";
 import type { SignalOptions } from "../option-checks.ts";
-import type { GroupHost } from "../replica/group-host.ts";
 import { unless } from "../waiting.ts";
 import type { HolderStatus, News } from "./messages.ts";
 import type { TabDriver } from "./tab-driver.ts";
@@ -41,12 +40,12 @@ export class HolderProxy implements HolderNode {
     return this.status.lags.filter(({ group }) => key === undefined || encodeGroupId(group) === key);
   }
 
-  async open(
+  async open<Opened>(
     id: GroupId,
     type: AnyCrdtType,
     { recreate = false, ...options }: OpenOptions,
-    here: (options: OpenOptions) => Promise<GroupHost>,
-  ): Promise<GroupHost> {
+    here: (options: OpenOptions) => Promise<Opened>,
+  ): Promise<Opened> {
     this.#driver.checkListed(type);
     try {
       await this.#driver.link.call("open", [id, type.name, recreate], options.signal);

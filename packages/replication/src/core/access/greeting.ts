@@ -39,6 +39,7 @@ export class Greeting {
 
   /** The server has accepted a credential. */
   release(server: Peer): void {
+    if (server.holdsBack === undefined) return;
     server.holdsBack = undefined;
     for (const post of this.#held.splice(0)) post();
   }

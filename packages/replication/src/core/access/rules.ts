@@ -27,7 +27,7 @@ export interface User {
  * @internal For the other packages of this project.
  */
 export function allows(level: Level, needed: Level): boolean {
-  return LEVELS.indexOf(level) >= LEVELS.indexOf(needed);
+  return level === needed || level === "delete" || needed === "none" || (level === "write" && needed === "read");
 }
 
 export function higher(a: Level, b: Level): Level {

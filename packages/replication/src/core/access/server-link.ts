@@ -146,7 +146,6 @@ export class ServerLink {
         this.#greeting.release(server);
         if (message.kind === "access") this.#onAccess(server, message);
         else this.#onLevels(server, message);
-        this.#compareIfAnswered(server);
         return true;
       case "heartbeat":
         this.#onHeartbeat(server, message);
@@ -191,7 +190,6 @@ export class ServerLink {
       this.#reselect = undefined;
       this.#fallBehind();
       this.#greeting.release(server);
-      this.#compareIfAnswered(server);
     }
   }
 
@@ -230,7 +228,7 @@ export class ServerLink {
       const group = this.#isAnswered(key) ? groups.get(key) : undefined;
       return group && this.writes.refuse(server, group, false);
     }
-    const isSingle = !isPrefix(key);
+    const isSingle = selection.selections.groups.has(key) || !isPrefix(key);
     // No rule covers this group below a prefix, so it needs a decision.
     if (level === "unselected" && isSingle && selection.selections.covers(key) && selection.add(key))
       return this.#fallBehind();
@@ -289,19 +287,18 @@ export class ServerLink {
   }
 
   #compareIfAnswered(server: Peer): void {
-    if (this.#isBehind && this.#check === undefined && server.unanswered.size === 0) this.#compareAt = 0;
+    if (!this.#isBehind || this.#check !== undefined) return;
+    // Groups that are being opened are on their way, and would all be listed as missing.
+    if (server.unanswered.size + server.requests.probed.size === 0) this.#compareAt = 0;
   }
 
   /** Begins a comparison that is due. Call at the end of each tick, so that many answers lead to one. */
   flush(): void {
     const server = this.#server;
-    if (server !== undefined && this.#check === "requests") this.#checkRequests(server);
-    if (
-      server === undefined ||
-      this.credentials.status !== "accepted" ||
-      this.#core.now() < Math.min(this.#compareAt, this.#repeatAt)
-    )
-      return;
+    if (server === undefined) return;
+    if (this.#check === "requests") this.#checkRequests(server);
+    this.#compareIfAnswered(server);
+    if (this.credentials.status !== "accepted" || this.#core.now() < Math.min(this.#compareAt, this.#repeatAt)) return;
     this.#check = undefined;
     if (server.unanswered.size === 0) this.#isBehind = false;
     this.#compareAt = Number.POSITIVE_INFINITY;
@@ -319,7 +316,6 @@ export class ServerLink {
       this.#onCompared(server);
     }
     this.#check = undefined;
-    this.#compareIfAnswered(server);
   }
 
   tick(): void {

@@ -45,8 +45,8 @@ export class ByteArena {
   at(reference: number): Uint8Array {
     const chunk = this.#chunks[Math.floor(reference / CHUNK_BYTES)] ?? new Uint8Array(LENGTH_BYTES);
     const start = reference % CHUNK_BYTES;
-    const [a = 0, b = 0, c = 0] = [chunk[start], chunk[start + 1], chunk[start + 2]];
-    return chunk.subarray(start + LENGTH_BYTES, start + LENGTH_BYTES + a + (b << 8) + (c << 16));
+    const length = (chunk[start] ?? 0) + ((chunk[start + 1] ?? 0) << 8) + ((chunk[start + 2] ?? 0) << 16);
+    return chunk.subarray(start + LENGTH_BYTES, start + LENGTH_BYTES + length);
   }
 
   /** A record is not needed any more. */

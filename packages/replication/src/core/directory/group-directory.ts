@@ -155,7 +155,7 @@ export class GroupDirectory implements Groups {
       if (isWanted(key, this.#indexOf(row).name)) found.add(row);
     };
     for (const key of groups) {
-      const row = rows.find(key);
+      const row = this.#awake.get(key)?.row ?? rows.find(key);
       if (row !== undefined) take(row, key);
     }
     for (const prefix of prefixes) for (const row of this.#below(prefix)) take(row, this.#keyOf(row));
@@ -328,5 +328,6 @@ export class GroupDirectory implements Groups {
 
 /** Whether a row's vector has an entry; found out without decoding it. */
 function knowsEvents(row: CatalogueRow): boolean {
-  return row.history === undefined ? row.vector.size > 0 : row.history[0] !== 0;
+  const { history } = row;
+  return history === undefined ? row.vector.size > 0 : history[0] !== 0;
 }

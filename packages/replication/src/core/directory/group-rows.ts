@@ -103,8 +103,7 @@ export class GroupRows {
 
   /** The row of the group with this key. */
   find(key: string): RowNumber | undefined {
-    for (const row of this.withHash(groupHash(key))) if (isRecordOf(this.record(row), key)) return row;
-    return undefined;
+    return this.withHash(groupHash(key)).find((row) => isRecordOf(this.record(row), key));
   }
 
   /** The rows of groups whose keys have this hash; mostly one or none. */

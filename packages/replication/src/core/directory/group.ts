@@ -73,8 +73,8 @@ export class Group {
   journalBytes: number;
   /** Open replicas; the group stays loaded while there is one. */
   handles = 0;
-  /** When it was last used, in Unix milliseconds. */
-  usedAt = 0;
+  /** When it was last used, in Unix milliseconds. After a small integer, V8 would convert every group at its first use. */
+  usedAt: number = Number.NEGATIVE_INFINITY;
   #issued: Issued | undefined;
   #watchers = 0;
   #isWatchedClosely = false;
@@ -96,6 +96,11 @@ export class Group {
 
   get id(): GroupId {
     return this.#server?.id ?? this.#meta.id;
+  }
+
+  /** Whether it is not in memory yet, and nothing has failed. */
+  get isLoading(): boolean {
+    return this.failure === undefined && (this.phase === "loading" || this.phase === "stored");
   }
 
   /** Its place in catalogue lists. */

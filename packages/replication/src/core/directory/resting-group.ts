@@ -22,6 +22,8 @@ import { ActorNumbers } from "./actor-numbers.ts";
 /** Within what an int holds, whatever a clock said. */
 const DISTANCE_MS_MAX = 2 ** 50;
 
+const NO_HISTORY = Uint8Array.of(0, 0);
+
 /** A group without its state. */
 export interface RestingGroup {
   readonly key: string;
@@ -107,8 +109,10 @@ export class RestingCodec {
       this.#actors.write(body, issued.actor);
       body.uint(issued.seq);
     }
+    const { history } = meta;
     if (meta instanceof RestingMeta) body.raw(meta.packed);
-    else if (meta.history !== undefined) this.#actors.copyHistory(body, meta.history);
+    else if (history !== undefined) this.#actors.copyHistory(body, history);
+    else if (meta.vector.size === 0) body.raw(NO_HISTORY);
     else {
       const entries = [...meta.vector].filter(([, seq]) => seq > 0);
       body.uint(entries.length);

@@ -31,11 +31,7 @@ export class UnseenWrites {
 
   /** A peer told its vector of the group, in this epoch. */
   told(group: Group, vector: VersionVector): void {
-    if (this.#isSeen(group)) return;
-    for (const [actor, seq] of group.vector) {
-      if (actorNode(actor) === this.#node && vector.get(actor) < seq) return;
-    }
-    this.#saw(group);
+    if (!this.#isSeen(group) && this.#ownBeyond(group.vector, vector) === 0) this.#saw(group);
   }
 
   /** A peer acknowledged an event of this process. */
@@ -69,8 +65,13 @@ export class UnseenWrites {
   /** How many own writes of the group neither a peer is known to have, nor whoever superseded it knew (`theirs`). */
   count(group: Group, theirs: VersionVector | undefined): number {
     if (this.#isSeen(group) && group.server?.unacknowledged.isEmpty !== false) return 0;
+    return this.#ownBeyond(group.vector, theirs);
+  }
+
+  #ownBeyond(ours: VersionVector, theirs: VersionVector | undefined): number {
+    if (theirs?.includes(ours) === true) return 0;
     let events = 0;
-    for (const [actor, seq] of group.vector) {
+    for (const [actor, seq] of ours) {
       if (actorNode(actor) === this.#node) events += Math.max(0, seq - (theirs?.get(actor) ?? 0));
     }
     return events;

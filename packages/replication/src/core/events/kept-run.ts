@@ -13,9 +13,16 @@ const head = new Uint8Array(HEAD_BYTES_MAX);
  */
 export type KeptRun = Run | string;
 
+/** An array of each length, used again: V8 takes arguments from a byte array one by one, in its runtime. */
+const codesByLength: number[][] = [];
+
 export function pack(run: Run): KeptRun {
-  if (run.bytes.length > PACKED_MAX) return run;
-  return String.fromCharCode.apply(undefined, run.bytes as unknown as number[]);
+  const { bytes } = run;
+  const { length } = bytes;
+  if (length > PACKED_MAX) return run;
+  const codes = (codesByLength[length] ??= []);
+  for (let at = 0; at < length; at++) codes[at] = bytes[at] as number;
+  return String.fromCharCode(...codes);
 }
 
 export function unpack(kept: KeptRun): Run {

@@ -186,7 +186,7 @@ function readDependencies(reader: Reader, self: Actor, count: number): readonly 
 export function encodeRuns(runs: readonly Run[]): Uint8Array {
   const writer = new Writer(runs.reduce((sum, run) => sum + run.bytes.length + 5, 0));
   for (const run of runs) writer.bytes(run.bytes);
-  return writer.take();
+  return writer.peek();
 }
 
 export function decodeRuns(bytes: Uint8Array): Run[] {

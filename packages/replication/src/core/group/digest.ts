@@ -59,8 +59,16 @@ function formatLane(lane: number): string {
   return (lane >>> 16).toString(16).padStart(4, "0") + (lane & 0xffff).toString(16).padStart(4, "0");
 }
 
+/** A new group is looked for several times in a row. */
+let latest = { key: "", hash: foldedHash("") };
+
 /** A group's place in lists and sketches: 32 bits of its key's hash. Two groups may share one. */
 export function groupHash(key: string): number {
+  if (latest.key !== key) latest = { key, hash: foldedHash(key) };
+  return latest.hash;
+}
+
+function foldedHash(key: string): number {
   const hash = hashText(key);
   return (hash[0] ^ hash[1]) >>> 0;
 }

@@ -31,7 +31,8 @@ export class RecentRuns {
   add(run: Run): void {
     // `concat` allocates the exact length; `push` and spread reserve room for sixteen more.
     const kept = pack(run);
-    if (this.#runs.length < RUNS_FEW) this.#runs = this.#runs.concat([kept]);
+    if (this.#runs.length === 0) this.#runs = [kept];
+    else if (this.#runs.length < RUNS_FEW) this.#runs = this.#runs.concat([kept]);
     else this.#runs.push(kept);
     this.#bytes += memoryOf(kept);
   }

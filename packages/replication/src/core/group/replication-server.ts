@@ -32,7 +32,6 @@ export interface ServerEnvironment extends WriterEnvironment {
 
 /** Nothing; never added to. */
 const NO_FRESH: FreshRun[] = [];
-const NO_VIEWS: readonly { readonly type: AnyCrdtType; readonly view: unknown }[] = [];
 
 /**
  * The engine of one group: sequences its events, delivers them in causal order to its CRDT, and keeps what the journal
@@ -57,7 +56,9 @@ export class ReplicationServer {
   readonly incarnation: Incarnation;
   /** From the first write of a tick to its end. */
   #own: OwnEvents | undefined;
-  #views: readonly { readonly type: AnyCrdtType; readonly view: unknown }[] = NO_VIEWS;
+  /** The last view that was asked for, and its type. */
+  #view: unknown;
+  #viewType: AnyCrdtType | undefined;
   #fresh: FreshRun[] = NO_FRESH;
   #pending: PendingBuffer = NOTHING_PENDING;
   readonly #recent: RecentRuns;
@@ -193,11 +194,12 @@ export class ReplicationServer {
 
   #watchType(): void {
     this.dispose();
+    if (this.#type.watch === undefined) return;
     const failed = (error: unknown): void => {
       const message = `a listener of group ${this.key} threw: ${String(error)}`;
       this.#environment.notice("SUBSCRIBER_FAILED", message, { group: this.id });
     };
-    this.#stopWatching = this.#type.watch?.(this.#state, () => this.#changed("local"), failed);
+    this.#stopWatching = this.#type.watch(this.#state, () => this.#changed("local"), failed);
   }
 
   /** Makes an event of changes that did not come through a mutator; see `CrdtType.settle`. */
@@ -211,6 +213,7 @@ export class ReplicationServer {
 
   /** The same after events of others. Yjs tidies up formatting then: from a reader that would be a refused write. */
   #settleRemote(): void {
+    if (this.#type.settle === undefined) return;
     if (!this.#isSettlingReader()) return this.settleType();
     const own = this.#ownEvents();
     if (own.discardSettled(this.#type, this.#state)) this.#environment.altered(this.key);
@@ -257,7 +260,7 @@ export class ReplicationServer {
     this.#unknownBase = undefined;
     this.#trimRecent();
     this.#watchType();
-    this.#views = NO_VIEWS;
+    this.#viewType = undefined;
     this.#changed("remote");
     if (this.#isSettlingReader()) this.#settleRemote();
   }
@@ -269,10 +272,11 @@ export class ReplicationServer {
 
   /** Point reads as `type` offers them. */
   view(type: AnyCrdtType): unknown {
-    for (const known of this.#views) if (known.type === type) return known.view;
-    const view: unknown = type.view(this.#state);
-    this.#views = this.#views.concat([{ type, view }]);
-    return view;
+    if (this.#viewType !== type) {
+      this.#view = type.view(this.#state);
+      this.#viewType = type;
+    }
+    return this.#view;
   }
 
   /** The canonical bytes of the state; equal on replicas of equal vectors. */

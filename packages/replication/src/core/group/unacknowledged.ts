@@ -25,8 +25,9 @@ export class Unacknowledged {
 
   /** Takes an own run, unless it is known, and gives it back. */
   add(run: Run): Run {
+    if (this.#count === 0) return run;
     const last = this.#runs.findLast(({ actor }) => actor === run.actor);
-    if (this.#count === 0 || (last !== undefined && last.lastSeq >= run.lastSeq)) return run;
+    if (last !== undefined && last.lastSeq >= run.lastSeq) return run;
     this.#runs.push(run);
     if (this.#runs.length > this.#count) this.#runs.shift();
     return run;
@@ -39,7 +40,8 @@ export class Unacknowledged {
   }
 
   has({ actor, lastSeq }: Run): boolean {
-    return this.#runs.some((run) => run.actor === actor && run.lastSeq === lastSeq);
+    // Mostly it is the newest.
+    return this.#runs.findLastIndex((run) => run.actor === actor && run.lastSeq === lastSeq) >= 0;
   }
 
   /** A node has all that `vector` covers. True when nothing is left. */

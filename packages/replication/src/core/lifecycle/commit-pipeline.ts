@@ -203,7 +203,13 @@ export class CommitPipeline {
 
   /** Publishes the events that need not wait for their commit; returns whether any group had changed that has such. */
   publishAtOnce(): boolean {
-    if (this.#unpublished.size === 0) return false;
+    // Their digests are brought up to date by `flush`, when the events have left.
+    this.#unjournalled.forEach((group) => {
+      if (this.#keepsJournal(group)) return;
+      const fresh = group.server?.takeFresh() ?? [];
+      if (fresh.length > 0) this.#environment.publish(group, fresh);
+    });
+    if (this.#unpublished.size === 0) return this.#unjournalled.size > 0;
     for (const group of this.#unpublished) {
       // After a crash a client could be alone with an event of this node, and may send only its own.
       const mustWait = ({ source }: FreshRun): boolean => source === undefined && this.#environment.hasClients(group);
@@ -360,9 +366,7 @@ export class CommitPipeline {
   #publishUnjournalled(): void {
     for (const group of this.#unjournalled) {
       this.#unjournalled.delete(group);
-      if (!this.#dirty.has(group) || this.#keepsJournal(group)) continue;
-      this.#dirty.delete(group);
-      this.#finish(this.#part(group, false));
+      if (!this.#keepsJournal(group) && this.#dirty.delete(group)) this.#part(group, false);
     }
   }
 
@@ -372,9 +376,8 @@ export class CommitPipeline {
     const parts = new Map<Group, Part>();
     const dirty = this.#dirty;
     this.#dirty = new Set();
-    this.#unjournalled.clear();
-    this.#published.clear();
-    this.#uncounted.clear();
+    // Clearing allocates a new table, even for an empty set.
+    for (const set of [this.#unjournalled, this.#published, this.#uncounted]) if (set.size > 0) set.clear();
     const room = new SnapshotRoom();
     const hasRoom = (): boolean => room.isLeft && this.#unencoded.length === 0;
     for (const group of dirty) {
@@ -403,7 +406,7 @@ export class CommitPipeline {
     this.#deletions = [];
     this.#forgotten = [];
     this.#afterDeletions = [];
-    this.#repaired.clear();
+    if (repaired.length > 0) this.#repaired.clear();
     const superseded = this.#superseded;
     this.#superseded = [];
     this.#inFlight = { ticket: ++this.#lastTicket, parts, deletions, forgotten, repaired, superseded, afterwards };
@@ -579,6 +582,7 @@ export class CommitPipeline {
   }
 
   #passBarriers(isPassed: (barrier: Barrier) => boolean): void {
+    if (this.#barriers.length === 0) return;
     const passed = this.#barriers.filter(isPassed);
     this.#barriers = this.#barriers.filter((barrier) => !passed.includes(barrier));
     for (const { callback } of passed) callback();

@@ -110,9 +110,8 @@ export class GroupTable {
   }
 
   /** The group, created empty when it is not known. Throws `GROUP_DELETED` or `TYPE_CONFLICT`. */
-  open(id: GroupId, type: AnyCrdtType, recreate: boolean): Group {
+  open(id: GroupId, type: AnyCrdtType, recreate: boolean, key: string = encodeGroupId(id)): Group {
     this.register(type);
-    const key = encodeGroupId(id);
     const group = this.#directory.get(key);
     if (group === undefined) return this.#add(id, { key, type: type.name, epoch: 1 });
     if (group.phase === "deleted") {

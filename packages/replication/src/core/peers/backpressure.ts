@@ -35,6 +35,7 @@ export class Backpressure {
   /** Everything is committed: resumes the links. */
   release(): void {
     this.#bytes = 0;
+    if (this.#paused.size === 0) return;
     for (const link of this.#paused) this.#valves.resume(link);
     this.#paused.clear();
   }

@@ -8,6 +8,8 @@ export class PeerTable {
   readonly #members = new Map<PeerId, Peer>();
   /** Who selected what. */
   readonly #selecting = new Map<string, Set<Peer>>();
+  /** How many selections of all peers are prefixes. */
+  #prefixes = 0;
 
   /** Nodes that replicate as this one does. */
   get members(): ReadonlyMap<PeerId, Peer> {
@@ -28,6 +30,10 @@ export class PeerTable {
     const peers: Peer[] = [];
     for (const peer of this.#members.values()) if (peer.isInterestedIn(domain)) peers.push(peer);
     if (this.#selecting.size === 0) return peers;
+    if (this.#prefixes === 0) {
+      this.#selecting.get(key)?.forEach((peer) => counts(peer) && peers.push(peer));
+      return peers;
+    }
     const selecting = new Set<Peer>();
     for (const selection of groupKeyPrefixes(key)) {
       for (const peer of this.#selecting.get(selection) ?? []) if (counts(peer)) selecting.add(peer);
@@ -66,11 +72,13 @@ export class PeerTable {
   /** A peer replicates the groups of a selection, or does not any more. Throws `StorageError` for what is no selection. */
   select(peer: Peer, selection: string, isSelected: boolean): void {
     const others = this.#selecting.get(selection) ?? new Set();
+    const before = peer.selections.prefixes.size;
     if (isSelected) {
       peer.selections.add(selection);
       this.#selecting.set(selection, others.add(peer));
     } else if (peer.selections.delete(selection) && others.delete(peer) && others.size === 0) {
       this.#selecting.delete(selection);
     }
+    this.#prefixes += peer.selections.prefixes.size - before;
   }
 }

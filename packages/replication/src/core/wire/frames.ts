@@ -25,6 +25,9 @@ const SHARED_BYTES_MAX = 255;
 /** Sharing fewer than these saves less than copying them costs. */
 const SHARED_BYTES_MIN = 4;
 
+/** Up to here the length of a message without its kind takes one byte. */
+const SHORT_BYTES_MAX = 128;
+
 /** Memory for a whole message is taken once this part of it has come: its first fragment proves nothing of its size. */
 const PROVEN_PART = 1 / 16;
 
@@ -33,6 +36,8 @@ const writer = new Writer(1024);
 
 /** Packs encoded messages into frames, cutting those that do not fit into fragments. */
 export function packFrames(messages: readonly Uint8Array[], nextFragmentId: () => number): Uint8Array[] {
+  const only = messages.length === 1 ? messages[0] : undefined;
+  if (only !== undefined && only.length <= SHORT_BYTES_MAX) return [shortFrame(only)];
   const frames: Uint8Array[] = [];
   writer.reset();
   const room = FRAME_BYTES_MAX - FRAME_OVERHEAD;
@@ -48,7 +53,8 @@ export function packFrames(messages: readonly Uint8Array[], nextFragmentId: () =
     const shared = sharedBytes(formers[kind], message);
     writer.byte(kind);
     writer.byte(shared);
-    writer.bytes(message.subarray(1 + shared));
+    writer.uint(message.length - 1 - shared);
+    writer.rest(message, 1 + shared);
     formers[kind] = message;
   };
   for (const message of messages) {
@@ -59,7 +65,17 @@ export function packFrames(messages: readonly Uint8Array[], nextFragmentId: () =
   return frames;
 }
 
-/** The same, but a large message is cut only as its frames are taken. */
+/** The frame of a single write, with one copy. */
+function shortFrame(message: Uint8Array): Uint8Array {
+  const frame = new Uint8Array(3 + message.length);
+  frame.set(message, 3);
+  frame[0] = FRAME_FORMAT;
+  frame[1] = message[0] as number;
+  frame[3] = message.length - 1;
+  return frame;
+}
+
+/** As `packFrames`, but a large message is cut only as its frames are taken. */
 export function* framesOf(messages: readonly Uint8Array[], nextFragmentId: () => number): Generator<Uint8Array> {
   let from = 0;
   for (const [index, message] of messages.entries()) {
@@ -110,7 +126,8 @@ export function unpackFrame(frame: Uint8Array): Uint8Array[] {
     }
     const message = new Uint8Array(1 + shared + rest.length);
     message[0] = kind;
-    if (former !== undefined) message.set(former.subarray(1, 1 + shared), 1);
+    // A view of a short array would move its bytes out of the heap, which costs more than this loop.
+    for (let at = 1; at <= shared; at++) message[at] = former?.[at] as number;
     message.set(rest, 1 + shared);
     formers[kind] = message;
     messages.push(message);

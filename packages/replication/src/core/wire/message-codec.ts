@@ -223,11 +223,11 @@ function writeGroup(writer: Writer, group: GroupRef): void {
 }
 
 function writeVector(writer: Writer, { group, intent, vector }: Vector): void {
-  const entries = [...vector].filter(([, seq]) => seq > 0).sort(([a], [b]) => (a < b ? -1 : 1));
-  writer.uint(entries.length);
-  for (const [actor] of entries) writer.actor(actor);
+  const actors = vector.sortedActors();
+  writer.uint(actors.length);
+  actors.forEach((actor) => writer.actor(actor));
   writeGroup(writer, group);
-  for (const [, seq] of entries) writer.uint(seq);
+  actors.forEach((actor) => writer.uint(vector.get(actor)));
   writer.byte(INTENTS.indexOf(intent));
 }
 
@@ -477,13 +477,16 @@ function readIntent(reader: Reader): VectorIntent {
   return intent;
 }
 
+/** Consecutive messages are mostly of one type, and often of one group. */
+let lastGroup: GroupRef = { key: "", type: "-", epoch: 0 };
+
 function readGroup(reader: Reader): GroupRef {
-  const type = reader.string();
-  if (!TYPE_NAME.test(type)) throw malformed("not a type name");
+  const type = reader.stringLike(lastGroup.type);
+  if (type !== lastGroup.type && !TYPE_NAME.test(type)) throw malformed("not a type name");
   const epoch = reader.uintMax(SEQ_MAX, "an epoch");
-  const key = reader.string();
+  const key = reader.stringLike(lastGroup.key);
   if (key.length > KEY_BYTES_MAX) throw malformed("a group key is too long");
-  return { key, type, epoch };
+  return (lastGroup = { key, type, epoch });
 }
 
 function readVector(reader: Reader): Vector {

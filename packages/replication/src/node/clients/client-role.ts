@@ -88,16 +88,24 @@ export class ClientRole implements ClientRoleEnvironment {
       .catch((error: unknown) => this.#driver.notice("STORAGE_FAILED", `the levels of groups: ${String(error)}`)));
   }
 
+  /** Whether {@link require} has anything to wait for or to refuse. */
+  lacks(key: string, needed: "read" | "delete"): boolean {
+    const level = this.#driver.core.levels.get(key);
+    return needed === "read" ? level === "none" : level !== "delete";
+  }
+
   /** Throws `FORBIDDEN` for a level that is too low. One from an earlier link, or earlier credentials, is asked for first. */
   async require(id: GroupId, key: string, needed: "read" | "delete", signal: AbortSignal | undefined): Promise<void> {
     const { levels, serverLink } = this.#driver.core;
-    const isLow = (): boolean => (needed === "read" ? levels.get(key) === "none" : levels.get(key) !== "delete");
     const isComing = (): boolean => {
       // Only reading is worth waiting for a link: a deletion is sent later.
       if (serverLink?.credentials.status === "offline") return needed === "read" && levels.get(key) !== undefined;
       return serverLink?.credentials.isSettled === false || serverLink?.answerTo(key) === undefined;
     };
-    for (const until = performance.now() + ANSWER_MS; isLow() && isComing() && performance.now() < until;) {
+    for (
+      const until = performance.now() + ANSWER_MS;
+      this.lacks(key, needed) && isComing() && performance.now() < until;
+    ) {
       await unless(new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS)), signal);
       if (this.#driver.isStopped) throw closed();
     }
