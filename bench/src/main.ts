@@ -13,7 +13,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["replication", "nodes and replicas, beside raw limits: about two minutes"],
   ["slow-storage", "the group store over a backend that waits 20 ms a call: some seconds"],
   ["scale", "a node that knows 100 000 groups: a minute or two"],
-  ["peers", "nodes beside y-websocket, Hocuspocus and Loro, which it installs: seven minutes"],
+  ["peers", "nodes beside y-websocket, Hocuspocus and Loro, which it installs: ten minutes"],
   ["growth", "time at three sizes, up to 100 000 groups, a million keys, 250 MB: two minutes"],
   ["traces", "editing histories beside plain Yjs and Automerge, needs --traces PATH: a minute or two"],
   ["crdt", "the types alone, beside Yjs: ten seconds"],

@@ -8,32 +8,35 @@ import { parseArgs } from "node:util";
 import { installPeers } from "./peers/install.ts";
 import { disk, lateJoiner, restart } from "./peers/many-maps.ts";
 import { reconnection } from "./peers/reconnection.ts";
-import { BARE, BARE_LINK, OURS, PEERS, type SystemName } from "./peers/system.ts";
+import { BOUNDS, OURS, PEERS, type SystemName } from "./peers/system.ts";
 import { burst, latency } from "./peers/writes.ts";
 import { SECTION_OPTIONS, choose, runSections } from "./replication/sections.ts";
 
-const known: SystemName[] = [...OURS, ...PEERS, BARE, BARE_LINK];
+const known: SystemName[] = [...OURS, ...PEERS, ...BOUNDS];
 const command = parseArgs({ options: { ...SECTION_OPTIONS, systems: { type: "string" } }, allowPositionals: true });
 // automerge-repo takes longer than all others together, so it runs only when it is named.
 const named = command.values.systems?.split(",") ?? known.filter((name) => name !== "automerge-repo");
 const all = choose("system", named, known);
 /** These take part only in the rows in which they differ. */
-const VARIANTS: readonly SystemName[] = ["coppice-at-once", "coppice-snapshots", BARE, BARE_LINK];
+const VARIANTS: readonly SystemName[] = ["coppice-at-once", "coppice-snapshots", ...BOUNDS];
 const systems = (...variants: SystemName[]): SystemName[] =>
   all.filter((name) => !VARIANTS.includes(name) || variants.includes(name));
+
+const LINKS = ["bare-link", "bare-member"] as const;
 
 installPeers();
 await runSections(
   new Map([
     ["burst", () => burst(systems())],
-    ["large-joiner", () => lateJoiner(systems(BARE), { maps: 1, keys: 10_000 })],
-    ["late-joiner", () => lateJoiner(systems(BARE), { maps: 1_000, keys: 10 })],
-    ["latency", () => latency(systems("coppice-at-once", BARE_LINK), "from the host to a client")],
-    ["upstream", () => latency(systems(BARE_LINK), "from a client to the host")],
-    ["relay", () => latency(systems("coppice-at-once", BARE_LINK), "through a third process")],
-    ["reconnection", () => reconnection(systems(BARE_LINK))],
-    ["restart", () => restart(systems(BARE))],
-    ["disk", () => disk(systems("coppice-snapshots", BARE))],
+    ["large-joiner", () => lateJoiner(systems("bare"), { maps: 1, keys: 10_000 })],
+    ["late-joiner", () => lateJoiner(systems("bare"), { maps: 1_000, keys: 10 })],
+    ["warm-joiner", () => lateJoiner(systems("bare"), { maps: 1_000, keys: 10 }, 3)],
+    ["latency", () => latency(systems("coppice-at-once", ...LINKS), "from the host to a client")],
+    ["upstream", () => latency(systems(...LINKS), "from a client to the host")],
+    ["relay", () => latency(systems("coppice-at-once", ...LINKS), "through a third process")],
+    ["reconnection", () => reconnection(systems(...LINKS))],
+    ["restart", () => restart(systems("bare", "bare-store"))],
+    ["disk", () => disk(systems("coppice-snapshots", "bare"))],
   ]),
   command,
 );

@@ -5,41 +5,10 @@ import { createPublicKey, generateKeyPairSync, randomBytes, sign, verify } from 
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { WebSocket, WebSocketServer } from "ws";
-import type { Client, Host, SharedMap, System, Value } from "./system.ts";
+import { type Entries, LoggedMap } from "./logged-map.ts";
+import type { Client, Host, System } from "./system.ts";
 
-type Entries = Parameters<SharedMap["set"]>[0];
 type Login = readonly [key: string, signature: string, known: number];
-
-/** The only map of a process, with all that was ever set. */
-class LoggedMap implements SharedMap {
-  readonly log: Entries[number][] = [];
-  readonly #values = new Map<string, Value>();
-  readonly #send: (text: string) => void;
-  #listener = (): void => {};
-
-  constructor(send: (text: string) => void) {
-    this.#send = send;
-  }
-
-  set(entries: Entries): void {
-    this.apply(entries);
-    this.#send(JSON.stringify(entries));
-  }
-
-  apply(entries: Entries): void {
-    for (const [key, value] of entries) this.#values.set(key, value);
-    this.log.push(...entries);
-    this.#listener();
-  }
-
-  get(key: string): Value | undefined {
-    return this.#values.get(key);
-  }
-
-  onChange(listener: () => void): void {
-    this.#listener = listener;
-  }
-}
 
 async function host(directory: string): Promise<Host> {
   const database = new ClassicLevel(directory);

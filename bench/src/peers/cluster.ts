@@ -42,8 +42,12 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** A client with all maps of a host, and the milliseconds from its dial until it could read them. */
-  async join(name: SystemName, { address, ids, keys }: Hosted): Promise<{ client: Worker; ms: number }> {
+  async join(name: SystemName, { address, ids, keys }: Hosted, warmUps = 0): Promise<{ client: Worker; ms: number }> {
     const client = await this.start(name);
+    for (let left = warmUps; left > 0; left--) {
+      await client.ask("join", { address, ids, keys });
+      await client.ask("disconnect");
+    }
     return { client, ms: await client.ask<number>("join", { address, ids, keys }) };
   }
 

@@ -8,25 +8,30 @@ import type { SystemName } from "./system.ts";
 
 const STORED = { maps: 10_000, keys: 10 };
 
-/** How long a fresh process takes from its dial until it has read everything. */
+/** How long a new client takes from its dial until it has read everything, in a process that has had `warmUps` before it. */
 export async function lateJoiner(
   names: readonly SystemName[],
   size: { maps: number; keys: number },
+  warmUps = 0,
 ): Promise<Figure[]> {
-  const results = await inTurns(names, 5, async (name, cluster) => {
+  const results = await inTurns(names, warmUps > 0 ? 5 : 9, async (name, cluster) => {
     const hosted = await cluster.host(name, size);
     return async () => {
-      const { client, ms } = await cluster.join(name, hosted);
+      const { client, ms } = await cluster.join(name, hosted, warmUps);
       await client.kill();
       return ms;
     };
   });
-  return compare({ name: `late joiner, ${size.maps} x ${size.keys} keys`, unit: "ms", ratio: 0.5 }, results, median);
+  return compare(
+    { name: `late joiner, ${size.maps} x ${size.keys} keys${warmUps > 0 ? ", warm" : ""}`, unit: "ms", ratio: 0.5 },
+    results,
+    median,
+  );
 }
 
 /** A start on what a killed host has left: its time, and the memory that it adds to a process with the modules loaded. */
 export async function restart(names: readonly SystemName[]): Promise<Figure[]> {
-  const results = await inTurns(names, 3, async (name, cluster) => {
+  const results = await inTurns(names, 5, async (name, cluster) => {
     const { host, directory: left, ids, keys } = await cluster.host(name, STORED);
     await host.kill();
     return async () => {
