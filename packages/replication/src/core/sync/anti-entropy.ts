@@ -196,11 +196,6 @@ export class AntiEntropy {
     this.#requests.offered(peer, group, vector);
   }
 
-  /** See `Requests.expect`. */
-  expect(peer: Peer, key: string): void {
-    this.#requests.expect(peer, key);
-  }
-
   /** A reader waits for a group: it is requested first. */
   prioritize(group: Group): void {
     this.#requests.prioritize(group);

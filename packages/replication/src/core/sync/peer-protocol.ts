@@ -11,7 +11,6 @@ import { type GroupRef, type Hello, type Message, PROTOCOL_VERSION } from "../wi
 import { Peer } from "../peers/peer.ts";
 import type { PeerTable } from "../peers/peer-table.ts";
 import { PeerMeter } from "../peers/peer-meter.ts";
-import { requestsMax } from "./requests.ts";
 import type { SyncParts } from "./sync-parts.ts";
 import type { MemberProtocol } from "./member-protocol.ts";
 
@@ -45,9 +44,6 @@ const NOTHING = new VersionVector();
 /** A question to every linked peer whether it knows a group. */
 interface Probe {
   readonly key: string;
-  readonly hash: number;
-  /** Of a node that replicates whole domains: the peer that was asked for the content, too. */
-  readonly source: Peer | undefined;
   readonly question: Uint8Array;
   /** Who has not answered yet. */
   readonly left: Set<PeerId>;
@@ -160,10 +156,7 @@ export class PeerProtocol {
     this.members?.heartbeat();
     this.#environment.catchUp.greet();
     this.#environment.reads.greet(peer);
-    for (const probes of this.#probes.values()) {
-      const probe = [...probes].find(({ left }) => left.has(peer.id));
-      if (probe !== undefined) peer.post(probe.question);
-    }
+    for (const { left, question } of this.#probesOf()) if (left.has(peer.id)) peer.post(question);
     // What is selected must be known first: see `onAccess`.
     if (this.#core.selection.isPartial || peer.isPartial) return;
     // One side is enough: the other answers with what differs.
@@ -206,7 +199,6 @@ export class PeerProtocol {
       case "sketch":
         return antiEntropy.onSketch(peer, message);
       case "vector":
-        if (message.intent !== "answer") for (const probe of this.#probesOf(message.group.key)) this.#expect(probe);
         antiEntropy.onVector(peer, message);
         this.members?.take(peer, message);
         this.#environment.catchUp.onVector(peer, message);
@@ -250,36 +242,17 @@ export class PeerProtocol {
    * calls back that not all have.
    */
   probe(key: string, typeName: string, done: Probe["done"]): () => void {
-    const hash = groupHash(key);
-    const peers = [...this.#peers.members.values()];
-    // An only peer is to send the content at once, unless that may be on its way, or would wait behind other responses.
-    const only = peers.length === 1 ? peers[0] : undefined;
-    const { isPartial } = this.#core.selection;
-    const [earlier] = this.#probesOf(key);
-    const isAsked = only !== undefined && earlier?.source === only;
-    const isNew = !isPartial && earlier === undefined && !this.#core.groups.has(key);
-    const source = isAsked || (isNew && only !== undefined && isFree(only)) ? only : undefined;
-    const isWanted = (isPartial ? only : source) !== undefined;
+    // Who replicates single groups will want its content, and an only peer is to send that at once.
+    const isWanted = this.#core.selection.isPartial && this.#peers.members.size === 1;
     const group = { key, type: typeName, epoch: isWanted ? 1 : 0 };
     const question = encodeMessage({ kind: "vector", group, intent: "ask", vector: NOTHING });
-    const probe: Probe = { key, hash, source, question, left: new Set(), done };
+    const probe: Probe = { key, question, left: new Set(this.#peers.members.keys()), done };
     this.#probes.set(key, (this.#probes.get(key) ?? new Set<Probe>()).add(probe));
-    for (const peer of peers) {
-      probe.left.add(peer.id);
-      peer.requests.probed.add(hash);
-      // Those that have not said hello yet are asked when they do.
-      if (peer.hello !== undefined && !isAsked) peer.post(question);
-    }
+    for (const peer of this.#peers.members.values()) peer.requests.probed.add(groupHash(key));
+    // Those that have not said hello yet are asked when they do.
+    for (const peer of this.#peers.members.values()) if (peer.hello !== undefined) peer.post(question);
     if (probe.left.size === 0) this.#endProbe(probe, true);
-    return () => {
-      if (this.#probes.get(key)?.has(probe) === true) this.#expect(probe);
-      this.#endProbe(probe, false);
-    };
-  }
-
-  /** A probe ends before the content that it has asked for is here: that must not be requested again. */
-  #expect({ key, source }: Probe): void {
-    if (source !== undefined) this.#environment.antiEntropy.expect(source, key);
+    return () => this.#endProbe(probe, false);
   }
 
   /** No answer is to be expected about a group, or about any. */
@@ -302,7 +275,7 @@ export class PeerProtocol {
     const probes = this.#probes.get(probe.key);
     if (probes?.delete(probe) !== true) return;
     if (probes.size === 0) this.#probes.delete(probe.key);
-    for (const peer of this.#peers.members.values()) peer.requests.probed.delete(probe.hash);
+    for (const peer of this.#peers.members.values()) peer.requests.probed.delete(groupHash(probe.key));
     probe.done(isAnswered);
   }
 }
@@ -312,10 +285,6 @@ export function checkProtocol({ protocol }: Hello): void {
   if (protocol === PROTOCOL_VERSION) return;
   const message = `the peer speaks protocol ${protocol}, this node ${PROTOCOL_VERSION}; use versions that match`;
   throw new ReplicationError("MALFORMED_FRAME", message);
-}
-
-function isFree({ requests: { open, probed } }: Peer): boolean {
-  return open === 0 && probed.size < requestsMax(1);
 }
 
 function isPeersFault(error: unknown): error is Error {

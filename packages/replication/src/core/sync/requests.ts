@@ -51,17 +51,12 @@ export class Requests {
 
   /** Sends a request at once, regardless of limits and other open requests. */
   ask(peer: Peer, group: Group): void {
-    this.expect(peer, group.key);
-    this.#send(peer, group);
-  }
-
-  /** Counts a request as open. */
-  expect(peer: Peer, key: string): void {
     const { asked, rested, offers } = peer.requests;
-    offers.delete(key);
-    rested.delete(key);
-    asked.set(key, this.#core.now());
-    this.#sources.set(key, peer);
+    offers.delete(group.key);
+    rested.delete(group.key);
+    asked.set(group.key, this.#core.now());
+    this.#sources.set(group.key, peer);
+    this.#send(peer, group);
   }
 
   /**
