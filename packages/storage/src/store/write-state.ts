@@ -22,6 +22,8 @@ export interface WriteState {
 }
 
 const NO_TAIL: readonly number[] = [];
+/** Of all groups that were written to once. */
+const FIRST_TAIL: readonly number[] = [0];
 
 /** The state of a group of which nothing is stored. */
 export function emptyState(): WriteState {
@@ -79,7 +81,8 @@ export function hasJournalTail({ tail }: WriteState): boolean {
 /** Takes note of a record at the journal's end. */
 export function appendTo(state: WriteState, position: number, count: number): void {
   // Most groups have no tail most of the time, so the empty one is shared.
-  if (state.tail.length === 0) state.tail = [position];
+  if (state.tail.length === 0) state.tail = position === 0 ? FIRST_TAIL : [position];
+  else if (state.tail === FIRST_TAIL) state.tail = [0, position];
   else (state.tail as number[]).push(position);
   state.nextSeq++;
   state.nextPosition = Math.max(state.nextPosition, position + count);

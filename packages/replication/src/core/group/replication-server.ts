@@ -52,8 +52,7 @@ export class ReplicationServer {
   #state: unknown;
   #stopWatching: (() => void) | undefined;
   #isDirty = false;
-  /** Under which actor this process writes. */
-  readonly incarnation: Incarnation;
+  #incarnation: Incarnation | undefined;
   /** From the first write of a tick to its end. */
   #own: OwnEvents | undefined;
   /** The last view that was asked for, and its type. */
@@ -96,10 +95,14 @@ export class ReplicationServer {
     this.#state = this.#type.create();
     this.#past = new CausalPast(groupSeed(key, meta.type, meta.epoch));
     this.#clock = new HybridClock(environment.now, meta.time);
-    this.incarnation = new Incarnation(meta.id, environment);
     this.#recent = new RecentRuns(this.#past.vector);
     this.unacknowledged = unacknowledged(environment.unacknowledgedMax);
     this.#watchType();
+  }
+
+  /** Under which actor this process writes. Most loaded groups are only read, and need none. */
+  get incarnation(): Incarnation {
+    return (this.#incarnation ??= new Incarnation(this.id, this.#environment));
   }
 
   /** Whether this node lacks the code of the group's type. */
@@ -138,7 +141,7 @@ export class ReplicationServer {
 
   /** The last event issued here under the current actor. */
   get issued(): Issued | undefined {
-    return this.incarnation.issued;
+    return this.#incarnation?.issued;
   }
 
   /** The group's digest: O(1) for each event since it was last asked for. */
@@ -241,7 +244,7 @@ export class ReplicationServer {
 
   #replay(bytes: Uint8Array): void {
     try {
-      for (const run of this.unacknowledged.replay(decodeRuns(bytes), this.incarnation))
+      for (const run of this.unacknowledged.replay(decodeRuns(bytes), this))
         this.#accept({ run, source: undefined, repaired: false });
     } catch (error) {
       this.degraded = true;

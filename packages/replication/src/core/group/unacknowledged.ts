@@ -34,8 +34,8 @@ export class Unacknowledged {
   }
 
   /** Takes the own runs of those in the journal, and gives all back. Some are there again, behind a snapshot that holds them. */
-  replay(runs: readonly Run[], incarnation: Incarnation): readonly Run[] {
-    if (this.#count > 0) for (const run of runs) if (incarnation.isOwn(run.actor)) this.add(run);
+  replay(runs: readonly Run[], group: { readonly incarnation: Incarnation }): readonly Run[] {
+    if (this.#count > 0) for (const run of runs) if (group.incarnation.isOwn(run.actor)) this.add(run);
     return runs;
   }
 

@@ -55,3 +55,11 @@ it("a domain that no group could be of is refused", () => {
   expect(decodeMessage(encodeMessage(more("d".repeat(512))))).toEqual(more("d".repeat(512)));
   expect(() => decodeMessage(encodeMessage(more("d".repeat(513))))).toThrow("too long");
 });
+
+it("a message alone is packed as it is before others, whatever its length", () => {
+  for (let length = 1; length < 140; length++) {
+    const message = Uint8Array.from({ length }, (_, at) => at + 3);
+    const both = packFrames([message, bytes(1)], () => 0);
+    expect(packFrames([message], () => 0)).toEqual(both.map((frame) => frame.slice(0, -3)));
+  }
+});
