@@ -30,7 +30,16 @@ await runSections(
     ["burst", () => burst(systems())],
     ["large-joiner", () => lateJoiner(systems("bare"), { maps: 1, keys: 10_000 })],
     ["late-joiner", () => lateJoiner(systems("bare"), { maps: 1_000, keys: 10 })],
-    ["warm-joiner", () => lateJoiner(systems("bare"), { maps: 1_000, keys: 10 }, 3)],
+    // Not y-websocket: it would still be closing the thousand sockets of the client before.
+    [
+      "warm-joiner",
+      () =>
+        lateJoiner(
+          systems("bare").filter((name) => name !== "yjs"),
+          { maps: 1_000, keys: 10 },
+          3,
+        ),
+    ],
     ["latency", () => latency(systems("coppice-at-once", ...LINKS), "from the host to a client")],
     ["upstream", () => latency(systems(...LINKS), "from a client to the host")],
     ["relay", () => latency(systems("coppice-at-once", ...LINKS), "through a third process")],

@@ -6,7 +6,6 @@ import { ClassicLevel } from "classic-level";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { startHost } from "./coppice.ts";
 import type { SharedMap, System, Value } from "./system.ts";
 
 const TYPE = lwwMap<Value>();
@@ -48,7 +47,7 @@ function replay(entry: Uint8Array): SharedMap {
 export const system: System = {
   async host(directory) {
     const path = join(directory, "db");
-    if (!existsSync(path)) return await startHost(directory, {});
+    if (!existsSync(path)) return await (await import("./coppice.ts")).startHost(directory, {});
     const database = new ClassicLevel<string, Uint8Array>(path, { valueEncoding: "view" });
     const iterator = database.iterator({ highWaterMarkBytes: 1 << 20 });
     const maps = new Map<unknown, SharedMap>();
