@@ -29,7 +29,7 @@ await runSections(
   new Map([
     ["burst", () => burst(systems())],
     ["large-joiner", () => lateJoiner(systems("bare"), { maps: 1, keys: 10_000 })],
-    ["late-joiner", () => lateJoiner(systems("bare"), { maps: 1_000, keys: 10 })],
+    ["late-joiner", () => lateJoiner(systems("bare", "bare-groups"), { maps: 1_000, keys: 10 })],
     // Not y-websocket: it would still be closing the thousand sockets of the client before.
     [
       "warm-joiner",
@@ -44,7 +44,7 @@ await runSections(
     ["upstream", () => latency(systems(...LINKS), "from a client to the host")],
     ["relay", () => latency(systems("coppice-at-once", ...LINKS), "through a third process")],
     ["reconnection", () => reconnection(systems(...LINKS))],
-    ["restart", () => restart(systems("bare", "bare-store"))],
+    ["restart", () => restart(systems("bare", "bare-groups", "bare-store"))],
     ["disk", () => disk(systems("coppice-snapshots", "bare"))],
   ]),
   command,

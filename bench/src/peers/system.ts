@@ -42,7 +42,7 @@ export const PEERS_FOLDER: URL = new URL("../../peers/", import.meta.url);
 export const OURS = ["coppice", "coppice-at-once", "coppice-clients", "coppice-snapshots"] as const;
 export const PEERS = ["yjs", "hocuspocus", "loro", "automerge-repo"] as const;
 /** No systems, but the least code that does a part of the same. Each is the file of its name. */
-export const BOUNDS = ["bare", "bare-store", "bare-link", "bare-member"] as const;
+export const BOUNDS = ["bare-groups", "bare", "bare-store", "bare-link", "bare-member"] as const;
 
 export type SystemName = (typeof BOUNDS | typeof OURS | typeof PEERS)[number];
 
