@@ -103,17 +103,16 @@ async function checkDisks(world: World): Promise<void> {
     () => world.machines.every(({ isGone, process }) => isGone || process?.core !== undefined),
     ALONE_MS_MAX,
   );
+  // Counted, since one group may be unloaded again before the last is read.
+  let waiting = 0;
   for (const { process } of world.machines) {
-    for (const group of process?.core?.groups.values() ?? []) process?.core?.load(group, () => {});
+    for (const group of process?.core?.groups.values() ?? []) {
+      if (group.phase === "deleted") continue;
+      waiting++;
+      process?.core?.load(group, () => waiting--);
+    }
   }
   world.stir();
-  const isLoaded = await world.until(() => world.machines.every(isLoadedOn), ALONE_MS_MAX);
+  const isLoaded = await world.until(() => waiting === 0, ALONE_MS_MAX);
   if (!isLoaded) world.violate("durability", "a machine does not load its groups again");
-}
-
-function isLoadedOn({ process }: Machine): boolean {
-  for (const group of process?.core?.groups.values() ?? []) {
-    if (group.phase !== "active" && group.phase !== "deleted") return false;
-  }
-  return true;
 }
