@@ -1,19 +1,34 @@
 import { execFile } from "node:child_process";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { promisify } from "node:util";
+import { expect, onTestFinished, test } from "vitest";
 
-// What needs daemons, and nodes of released versions, is left to the deep run, which names no part and so has all.
-const PARTS = process.env["COPPICE_TEST_DEPTH"] === "quick" ? ["stored", "programs", "pages"] : [];
+// The parts that start daemons or build the releases are slow. CI and the deep run name no part, and so run all of them.
+const isQuick = process.env["COPPICE_TEST_DEPTH"] === "quick" && process.env["CI"] !== "true";
+const PARTS = isQuick ? ["stored", "programs", "pages"] : [];
+const PROGRAM = join(import.meta.dirname, "compatibility/run.mjs");
 
 test("what released versions offered and stored goes on working", async () => {
-  const program = join(import.meta.dirname, "compatibility/run.mjs");
   const output = await new Promise<string>((resolve) => {
-    execFile(process.execPath, [program, ...PARTS.flatMap((part) => ["--only", part])], (_, stdout, stderr) =>
+    execFile(process.execPath, [PROGRAM, ...PARTS.flatMap((part) => ["--only", part])], (_, stdout, stderr) =>
       resolve(stdout + stderr),
     );
   });
   expect(output.split("\n").filter((line) => !/^(?:not checked:|building) /.test(line))).toEqual([
-    expect.stringMatching(/^[1-9]\d{3} held, 0 broke$/),
+    expect.stringMatching(/^[1-9]\d{3,} held, 0 broke$/),
     "",
   ]);
 }, 900_000);
+
+test("a release that cannot be built fails the check", async () => {
+  const empty = await mkdtemp(join(tmpdir(), "coppice-released-"));
+  onTestFinished(() => rm(empty, { recursive: true, force: true }));
+  // No cached build, and a history without the released commits.
+  const env = { ...process.env, COPPICE_RELEASED: empty, GIT_DIR: empty };
+  await expect(promisify(execFile)(process.execPath, [PROGRAM, "--only", "beside"], { env })).rejects.toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/^broke the run: d1668e8 cannot be built/m),
+  });
+});

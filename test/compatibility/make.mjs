@@ -1,26 +1,33 @@
 /**
- * Takes this built checkout for released: writes down its surface, and adds what it stores to `data/VERSION`. See README.md.
+ * Takes a built checkout for released: writes down its surface, and adds what it stores to `data/VERSION`. See README.md.
  */
-import { execFileSync, spawn, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { parseArgs } from "node:util";
+import { parseArgs, promisify } from "node:util";
 import { startDaemon } from "./lib/daemon.mjs";
+import { openPlace } from "./lib/places.mjs";
+import { hasPostgres } from "./lib/postgres.mjs";
 import { releases } from "./lib/released.mjs";
 import { readRoutes } from "./lib/routes.mjs";
-import { commandOf, createWorkspace, linksOf, packagesOf } from "./lib/workspace.mjs";
+import { commandOf, createWorkspace, linksOf } from "./lib/workspace.mjs";
 import { deriveCommands } from "./make/commands.mjs";
 import { deriveExports } from "./make/exports.mjs";
+import { makeOperated } from "./make/operated.mjs";
 import { makeState } from "./make/state.mjs";
 
-const { values } = parseArgs({ options: { root: { type: "string" }, "newer-node": { type: "string" } } });
+const { values } = parseArgs({
+  options: { root: { type: "string" }, "newer-node": { type: "string" }, version: { type: "string" } },
+});
 const kit = fileURLToPath(new URL(".", import.meta.url));
 const root = resolve(values.root ?? join(kit, "../.."));
 const newerNode = values["newer-node"] ?? process.env.COPPICE_NEWER_NODE;
-const { version } = packagesOf(root).find(({ manifest: { name } }) => name === "coppice").manifest;
+if (!hasPostgres) throw new Error("PostgreSQL is not installed");
+const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+const version = values.version ?? manifest.version;
 const bin = commandOf(root);
 const folder = join(kit, "data", version);
 if (existsSync(folder)) throw new Error(`${folder} is there already: what was released is never made anew`);
@@ -30,7 +37,12 @@ execFileSync("npm", npm, { stdio: ["ignore", "ignore", "inherit"] });
 const tool = (name) => join(work, "node_modules", name);
 
 // Surface
-writeLines(join(kit, "surface/exports.json"), deriveExports(root, tool("typescript")), 2);
+const former = JSON.parse(readFileSync(join(kit, "surface/exports.json"), "utf8"));
+writeLines(
+  join(kit, "surface/exports.json"),
+  { ...deriveExports(root, tool("typescript"), former.entries), packed: Object.keys(manifest.exports) },
+  2,
+);
 writeLines(join(kit, "surface/commands.json"), await deriveCommands(bin), 3);
 const daemon = await startDaemon(bin, join(work, "daemon"));
 writeLines(join(kit, "surface/routes.json"), readRoutes((await daemon.call("GET /v1/openapi.json")).body), 3);
@@ -42,40 +54,52 @@ const workspace = createWorkspace(join(work, "workspace"), kit, linksOf(root));
 cpSync(join(kit, "make"), join(workspace, "make"), { recursive: true });
 const reader = join(workspace, "make/describe.mjs");
 const expected = { stores: {}, exports: {}, states: {} };
-for (const scheme of ["level", "lmdb", "sqlite"]) {
+
+// Daemons remember where they were, in a path that is nobody's.
+const state = join(tmpdir(), `coppice-${version}`);
+const makers = {
+  daemon: () => makeState(bin, state),
+  operated: () => makeOperated(bin, state),
+  application: () =>
+    JSON.parse(execFileSync(process.execPath, [join(workspace, "make/application.mjs")], { cwd: state })),
+};
+for (const [name, make] of Object.entries(makers)) {
+  rmSync(state, { recursive: true, force: true });
+  mkdirSync(state);
+  expected[name] = await make();
+  pack(state, `${name}.tar.gz`);
+}
+rmSync(state, { recursive: true });
+
+for (const scheme of ["level", "lmdb", "sqlite", "postgres", "s3"]) {
   const node = scheme === "sqlite" ? newerNode : process.execPath;
   if (node === undefined) throw new Error("SQLite needs Node.js 22.13: name one with --newer-node");
   for (const mode of ["closed", "killed"]) {
     const name = `${scheme}-${mode}`;
     const location = join(work, name);
-    const { sessions, times } = await fill(node, scheme, location, mode);
+    const { uri, save, stop } = await openPlace(scheme, location);
+    const { sessions, times } = await fill(node, uri, mode);
+    save();
     pack(location, `${name}.tar.gz`);
-    const found = describe(node, "storage", scheme, location, JSON.stringify(sessions));
+    const found = await describe(node, "storage", uri, JSON.stringify(sessions));
+    await stop();
     expected.stores[name] = { scheme, sessions, expected: found };
     if (name === "level-closed") {
-      expected.states = describe(node, "states", location);
-      describe(node, "export", location, join(folder, "groups.coppice"));
+      expected.states = await describe(node, "states", location);
+      await describe(node, "export", location, join(folder, "groups.coppice"));
       expected.exports.export = {
         file: "groups.coppice",
-        expected: describe(node, "read", join(folder, "groups.coppice")),
+        expected: await describe(node, "read", join(folder, "groups.coppice")),
       };
     }
     if (name !== "level-killed") continue;
-    describe(node, "backup", location, join(folder, "backup.coppice"));
+    await describe(node, "backup", location, join(folder, "backup.coppice"));
     for (const [round, at] of times.slice(0, 2).entries()) {
-      const past = describe(node, "read", join(folder, "backup.coppice"), at);
+      const past = await describe(node, "read", join(folder, "backup.coppice"), at);
       expected.exports[`backup as of round ${round}`] = { file: "backup.coppice", at, expected: past };
     }
   }
 }
-
-// Daemons remember where they were, in a path that is nobody's.
-const state = join(tmpdir(), `coppice-${version}`);
-rmSync(state, { recursive: true, force: true });
-mkdirSync(state);
-expected.daemon = await makeState(bin, state);
-pack(state, "daemon.tar.gz");
-rmSync(state, { recursive: true });
 writeLines(join(folder, "expected.json"), expected, 5);
 
 const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" }).trim();
@@ -83,8 +107,8 @@ writeLines(join(kit, "releases.json"), { ...releases, [version]: commit }, 1);
 rmSync(work, { recursive: true });
 
 /** Fills a storage, and ends the process at once where it is to be killed. */
-async function fill(node, scheme, location, mode) {
-  const child = spawn(node, [join(workspace, "make/storage.mjs"), scheme, location, mode], {
+async function fill(node, uri, mode) {
+  const child = spawn(node, [join(workspace, "make/storage.mjs"), uri, mode], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   let told;
@@ -95,13 +119,8 @@ async function fill(node, scheme, location, mode) {
   return told;
 }
 
-function describe(node, ...args) {
-  const { stdout, status } = spawnSync(node, [reader, ...args.map(String)], {
-    encoding: "utf8",
-    maxBuffer: 2 ** 26,
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  if (status !== 0) throw new Error(`describing ${args[0]} ended with ${status}`);
+async function describe(node, ...args) {
+  const { stdout } = await promisify(execFile)(node, [reader, ...args.map(String)], { maxBuffer: 2 ** 26 });
   return stdout === "" ? undefined : JSON.parse(stdout);
 }
 

@@ -1,14 +1,15 @@
-/** Holds this checkout, or another that is built, to what the released versions promised. See README.md. */
+/** Checks this checkout, or another built one, against the released versions. See README.md. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { buildReleased } from "./lib/released.mjs";
+import { hasPostgres } from "./lib/postgres.mjs";
+import { buildReleased, releases } from "./lib/released.mjs";
 import { commandOf, createWorkspace, linksOf } from "./lib/workspace.mjs";
 import { namedFiles } from "./surface/named.mjs";
 
@@ -18,6 +19,7 @@ const { values } = parseArgs({
     "newer-node": { type: "string" },
     only: { type: "string", multiple: true },
     times: { type: "boolean" },
+    all: { type: "boolean" },
   },
 });
 const PART_MS = 400_000;
@@ -27,12 +29,13 @@ const bin = commandOf(root);
 const scratch = mkdtempSync(join(tmpdir(), "coppice-compat-"));
 const links = linksOf(root);
 const workspace = createWorkspace(join(scratch, "workspace"), kit, links);
-const versions = readdirSync(join(kit, "data")).filter((name) => /^\d+\.\d+\.\d+$/.test(name));
+const versions = Object.keys(releases);
 let held = 0;
 let broke = 0;
 
 function tell(line) {
   if (line.startsWith("held ")) held++;
+  if (line.startsWith("held ") && values.all) console.log(line);
   if (!line.startsWith("broke ")) return;
   broke++;
   console.log(line);
@@ -82,6 +85,7 @@ const PROGRAMS = [
   ["libp2p", "gateway", "entry-points"],
   ["storage", "own-backend", "own-transport"],
   ["types", "documents", "own-type", "cluster"],
+  ["tables", "maps", "lists", "users", "hooks"],
 ];
 const STRICT = { strict: true, skipLibCheck: false, target: "es2022" };
 const FOR_NODE = {
@@ -128,7 +132,14 @@ async function compile(name, options, include, claims = new Map()) {
 }
 
 async function checkPrograms() {
-  const files = namedFiles(JSON.parse(readFileSync(join(kit, "surface/exports.json"), "utf8")));
+  const surface = JSON.parse(readFileSync(join(kit, "surface/exports.json"), "utf8"));
+  const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  for (const path of surface.packed) {
+    const file = exports[path]?.default ?? exports[path];
+    const what = `the package that people install exports ${path}`;
+    tell(typeof file === "string" && existsSync(join(root, file)) ? `held ${what}` : `broke ${what}: it is gone`);
+  }
+  const files = namedFiles(surface);
   mkdirSync(join(workspace, "named"));
   for (const { name, text } of files) writeFileSync(join(workspace, "named", name), text);
   const claims = new Map(files.map(({ name, claims: lines }) => [`named/${name}`, lines]));
@@ -139,26 +150,32 @@ async function checkPrograms() {
   });
 }
 
+const keeps = (version, name) => existsSync(join(kit, "data", version, `${name}.tar.gz`));
+
 /** What a released version has stored. */
 function storedBy(version) {
-  const stored = (...schemes) => ["data/stored.mjs", join(kit, "data", version), scratch, ...schemes];
-  const checks = [() => run(`${version} stored`, stored("level", "lmdb"))];
+  const folder = join(kit, "data", version);
+  const stored = (...schemes) => ["data/stored.mjs", folder, scratch, ...schemes];
+  const checks = [() => run(`${version} stored`, stored("level", "lmdb", "s3"))];
   if (newerNode !== undefined) checks.push(() => run(`${version} in SQLite`, stored("sqlite"), { node: newerNode }));
+  if (hasPostgres && keeps(version, "postgres-closed"))
+    checks.push(() => run(`${version} in PostgreSQL`, stored("postgres")));
+  if (keeps(version, "application"))
+    checks.push(() => run(`${version} application`, ["data/application-stored.mjs", folder, scratch]));
+  if (keeps(version, "operated"))
+    checks.push(() => run(`${version} operated`, ["data/operated.mjs", folder, scratch, bin]));
   return checks;
 }
 
-/** How the state of its daemons, and its nodes, get on with this version. */
+/** How the state of its daemons, its nodes and its clients get on with this version. */
 async function besideReleased(version) {
-  const daemon = ["data/daemons.mjs", join(kit, "data", version), scratch, bin];
-  const { folder, reason } = await buildReleased(version);
-  if (folder === undefined) {
-    console.log(`not checked: nodes of ${version} beside new ones: ${reason}`);
-    return [() => run(`${version} daemon`, daemon)];
-  }
-  const released = createWorkspace(join(scratch, `released-${version}`), kit, linksOf(folder));
+  const built = await buildReleased(version);
+  const released = createWorkspace(join(scratch, `released-${version}`), kit, linksOf(built));
+  const both = [released, workspace, version, scratch];
   return [
-    () => run(`${version} daemon`, [...daemon, commandOf(folder)]),
-    () => run(`${version} wire`, ["data/wire.mjs", released, workspace, version]),
+    () => run(`${version} daemon`, ["data/daemons.mjs", join(kit, "data", version), scratch, bin, commandOf(built)]),
+    () => run(`${version} wire`, ["data/wire.mjs", ...both]),
+    ...(keeps(version, "application") ? [() => run(`${version} clients`, ["data/application-wire.mjs", ...both])] : []),
   ];
 }
 
@@ -166,23 +183,20 @@ const hasSqlite = process.getBuiltinModule?.("node:sqlite") !== undefined;
 const newerNode = values["newer-node"] ?? process.env.COPPICE_NEWER_NODE ?? (hasSqlite ? process.execPath : undefined);
 if (newerNode === undefined)
   console.log("not checked: what SQLite stored; name a Node.js of 22.13 or later with --newer-node");
+if (!hasPostgres) console.log("not checked: what PostgreSQL stored; install its server");
 
 /** What `--only` chooses from. A part runs, or gives others that do. */
 const PARTS = {
   beside: versions.map((version) => () => besideReleased(version)),
-  stored: versions.flatMap(storedBy),
-  server: [() => run("server", ["surface/server.mjs", bin, scratch])],
   programs: [checkPrograms],
+  server: ["server", "operations"].map((name) => () => run(name, [`surface/${name}.mjs`, bin, scratch])),
+  stored: versions.flatMap(storedBy),
   pages: [() => compile("pages", FOR_PAGES, ["surface/page"])],
 };
-const chosen = values.only ?? Object.keys(PARTS);
-for (const name of chosen.filter((each) => !(each in PARTS))) {
-  console.error(`--only ${name}: there are ${Object.keys(PARTS).join(", ")}`);
-  process.exit(2);
-}
-const parts = chosen.flatMap((name) => PARTS[name]);
+const unknown = (name) => async () => tell(`broke --only ${name}: there are ${Object.keys(PARTS).join(", ")}`);
+const parts = (values.only ?? Object.keys(PARTS)).flatMap((name) => PARTS[name] ?? unknown(name));
 /** So many at a time: most of them also wait. */
-const AT_A_TIME = 6;
+const AT_A_TIME = 4;
 await Promise.all(
   Array.from({ length: AT_A_TIME }, async () => {
     while (parts.length > 0)

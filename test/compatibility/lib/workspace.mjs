@@ -18,10 +18,15 @@ const BESIDE = [
   "@automerge/automerge-repo",
   "@automerge/automerge-repo-network-websocket",
   "@types/node",
+  "@types/react",
+  "jose",
   "lmdb",
+  "react",
+  "react-dom",
   "ws",
   "y-websocket",
   "yjs",
+  "zod",
 ];
 
 /** The packages of a checkout, or those that a project has installed. */
@@ -65,7 +70,7 @@ export function linksOf(root) {
 export function createWorkspace(folder, kit, links) {
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, "package.json"), '{ "type": "module" }\n');
-  const isProgram = (path) => !/[/\\]\d+\.\d+\.\d+$/.test(path);
+  const isProgram = (path) => dirname(path) !== join(kit, "data") || path.endsWith(".mjs");
   for (const part of ["lib", "surface", "data"])
     cpSync(join(kit, part), join(folder, part), { recursive: true, filter: isProgram });
   for (const [name, target] of Object.entries(links)) {
