@@ -1,2 +1,2 @@
-// Version 0.1.0 could only be used from a clone, and programs for it import the default backend by this path.
+// Release fcc2c98 could only be used from a clone, and programs for it import the default backend by this path.
 export { type LevelOptions, levelStorage } from "../backends/level/index.ts";

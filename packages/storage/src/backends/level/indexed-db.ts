@@ -1,6 +1,6 @@
 /**
  * The backend in IndexedDB: what `levelStorage` is in a page. The layout is that of the package `browser-level`, which
- * version 0.1.0 stored with: a database `level-js-NAME` with one object store `NAME`, whose keys are the bytes of those
+ * release fcc2c98 stored with: a database `level-js-NAME` with one object store `NAME`, whose keys are the bytes of those
  * in `flat-keys.ts`.
  */
 import {
