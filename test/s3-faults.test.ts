@@ -23,7 +23,7 @@ const write = (backend: StorageBackend, key: string): Promise<void> => {
 describe.skipIf(address === "")("a bucket behind a bad network", () => {
   it("is refused when its server ignores conditions", async () => {
     await using proxy = await ObjectProxy.open(address);
-    proxy.fate = ({ headers }) => ("if-none-match" in headers && headers["if-none-match"] === "*" ? 200 : "pass");
+    proxy.fate = ({ headers }) => ("if-none-match" in headers && headers["if-none-match"] === "*" ? "accept" : "pass");
     await expect(behind(proxy).open()).rejects.toMatchObject({ code: "INVALID_OPTIONS", message: /ignores If-Match/ });
   });
 
@@ -39,6 +39,19 @@ describe.skipIf(address === "")("a bucket behind a bad network", () => {
     const keys: string[] = [];
     for await (const page of backend.scan()) keys.push(...page.map(({ key }) => key));
     expect(keys).toEqual(["k500", "k503", "kdrop", "kdrop-answer"]);
+  });
+
+  it.each([200, 204, 304, 403, 404, 412])("loses no write when the proxy itself responds with %i", async (status) => {
+    await using proxy = await ObjectProxy.open(address);
+    await using backend = behind(proxy);
+    // The first try of every request stops at the proxy.
+    const refused = new Set<string>();
+    proxy.fate = ({ method, path }) => (refused.delete(method + path) ? "pass" : (refused.add(method + path), status));
+    await backend.open();
+    for (const key of ["a", "b"]) await write(backend, key);
+    await backend.close();
+    await backend.open();
+    expect(await backend.getMany(["a", "b"])).toEqual([Uint8Array.of(1), Uint8Array.of(1)]);
   });
 
   it("costs two requests for a commit, whatever goes into it", async () => {

@@ -14,8 +14,11 @@ export interface ProxiedRequest {
   readonly headers: IncomingHttpHeaders;
 }
 
-/** What becomes of a request: passed on, refused with a status, or dropped before or after the server had it. */
-export type Fate = "pass" | "drop" | "drop-answer" | number;
+/**
+ * What becomes of a request: passed on, refused with a status, or dropped before or after the server had it. With
+ * "accept" it gets the response of a store that has written it.
+ */
+export type Fate = "pass" | "accept" | "drop" | "drop-answer" | number;
 
 /** An HTTP server on loopback that passes requests to another one, or does to them what a network can do. */
 export class ObjectProxy implements AsyncDisposable {
@@ -36,6 +39,7 @@ export class ObjectProxy implements AsyncDisposable {
     const body: Buffer[] = [];
     for await (const chunk of incoming) body.push(chunk as Buffer);
     if (fate === "drop") return void incoming.socket.destroy();
+    if (fate === "accept") return void outgoing.writeHead(200, { etag: '"1"', "x-amz-request-id": "1" }).end();
     if (typeof fate === "number") return void outgoing.writeHead(fate).end();
     const passed = request({ hostname, port, method, path, headers }, (answer) => {
       if (fate === "drop-answer") return void incoming.socket.destroy();

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AwsV4Signer } from "aws4fetch";
 import { concat } from "uint8arrays/concat";
 import { StorageError } from "../../error.ts";
+import { type Answer, AnswerCheck, type Operation, bareTag, errorCode } from "./answers.ts";
 import type { Condition, ObjectStore, StoredObject } from "./object-store.ts";
 import type { Credentials, S3Place } from "./options.ts";
 
@@ -23,6 +24,7 @@ const BAD_TRANSFERS: ReadonlySet<string> = new Set([
   "XAmzContentSHA256Mismatch",
 ]);
 const BUSY: ReadonlySet<number> = new Set([408, 409, 429]);
+const TOO_LARGE = 413;
 const NOT_IMPLEMENTED = 501;
 
 interface Call {
@@ -31,20 +33,15 @@ interface Call {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
-  /** Answers that say something, beside 200 to 299. */
+  /** Statuses other than 200 to 299 that are returned to the caller, if they come from the store. */
   readonly expected?: readonly number[];
   readonly signal?: AbortSignal | undefined;
-}
-
-interface Answer {
-  readonly status: number;
-  readonly headers: Headers;
-  readonly bytes: Uint8Array;
 }
 
 /** The objects of one bucket below a prefix, over the protocol of Amazon S3. */
 export class S3Client implements ObjectStore {
   readonly #place: S3Place;
+  readonly #check = new AnswerCheck();
   #credentials: Credentials | undefined;
   /** How far the server's clock is ahead of ours: requests are signed by its time. */
   #skewMs = 0;
@@ -86,8 +83,8 @@ export class S3Client implements ObjectStore {
   }
 
   async isUnchanged(name: string, tag: string): Promise<boolean> {
-    const headers = { "if-none-match": this.#takesBareTags ? bare(tag) : tag };
-    return (await this.call({ method: "GET", name, headers, expected: [304, 404] })).status === 304;
+    const headers = { "if-none-match": this.#takesBareTags ? bareTag(tag) : tag };
+    return this.#check.confirms(tag, await this.call({ method: "GET", name, headers, expected: [304, 404] }));
   }
 
   async put(name: string, bytes: Uint8Array): Promise<void> {
@@ -131,7 +128,7 @@ export class S3Client implements ObjectStore {
     const headers =
       condition === "absent"
         ? { "if-none-match": "*" }
-        : { "if-match": this.#takesBareTags ? bare(condition.tag) : condition.tag };
+        : { "if-match": this.#takesBareTags ? bareTag(condition.tag) : condition.tag };
     return await this.call({ method: "PUT", name, body, headers, expected: [404, 412, NOT_IMPLEMENTED] });
   }
 
@@ -147,18 +144,21 @@ export class S3Client implements ObjectStore {
       let retryAfterMs = 0;
       try {
         const answer = await this.#send(call);
-        if (answer.status < 300 || call.expected?.includes(answer.status) === true) return answer;
-        const code = /<Code>([^<]*)</.exec(new TextDecoder().decode(answer.bytes))?.[1] ?? "";
+        const isExpected = answer.status < 300 || call.expected?.includes(answer.status) === true;
+        if (isExpected && this.#check.isFromStore(operationOf(call), answer)) return answer;
+        const code = errorCode(answer);
+        // A proxy responds while the store restarts, and may have passed the request on. Only its size limit is permanent.
+        const isFromProxy = code === "" && answer.status !== TOO_LARGE;
         failure = this.#refusal(answer.status, code);
         if (failure.code === "FULL") throw isClear ? failure : new StorageError("IO", failure.message);
-        if (answer.status >= 500) isClear = false;
+        if (answer.status >= 500 || isFromProxy) isClear = false;
         if (this.#learnsTime(answer, code)) continue;
-        if (answer.status < 500 && !BUSY.has(answer.status) && !BAD_TRANSFERS.has(code)) {
-          if (!isDenied(answer.status, code) || hasNewCredentials) throw failure;
+        if (isDenied(answer.status, code) && !hasNewCredentials) {
           hasNewCredentials = true;
           this.#credentials = undefined;
           continue;
         }
+        if (answer.status < 500 && !isFromProxy && !BUSY.has(answer.status) && !BAD_TRANSFERS.has(code)) throw failure;
         retryAfterMs = 1000 * Number(answer.headers.get("retry-after") ?? 0) || 0;
       } catch (cause) {
         call.signal?.throwIfAborted();
@@ -218,6 +218,9 @@ export class S3Client implements ObjectStore {
           .digest("hex"),
       },
     }).sign();
+    // Added after signing, because proxies rewrite them. Compression changes or removes the tag, and a cached copy may be stale.
+    signed.headers.set("accept-encoding", "identity");
+    if (method === "GET") signed.headers.set("cache-control", "no-cache");
     const patienceMs = this.#place.timeoutMs / TRIES + (body?.length ?? 0) / BYTES_PER_MS;
     return await exchange(
       signed.url,
@@ -229,7 +232,11 @@ export class S3Client implements ObjectStore {
 
   #refusal(status: number, code: string): StorageError {
     const { name } = this.#place;
-    const answer = `${status}${code === "" ? "" : ` ${code}`}`;
+    if (code === "") {
+      const advice = "check the endpoint, the region, and any proxy in front of the store";
+      return new StorageError("IO", `${name}: the response with status ${status} is not an S3 response: ${advice}`);
+    }
+    const answer = `${status} ${code}`;
     if (status === 507 || code === "QuotaExceeded") {
       const advice = "make room there; writing goes on then, and nothing acknowledged is lost";
       return new StorageError("FULL", `${name}: the quota is used up (${answer}): ${advice}`);
@@ -270,8 +277,9 @@ function isDenied(status: number, code: string): boolean {
   return status === 401 || status === 403 || STALE_CREDENTIALS.has(code);
 }
 
-function bare(tag: string): string {
-  return tag.replaceAll('"', "");
+function operationOf({ method, name }: Call): Operation {
+  if (method === "GET") return name === "" ? "list" : "read";
+  return method === "PUT" ? "write" : method === "DELETE" ? "delete" : "multipart";
 }
 
 /** No metadata service is ever asked: credentials are given, or there are none. */

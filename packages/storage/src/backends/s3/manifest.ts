@@ -59,8 +59,9 @@ export class ManifestObject {
   /** Throws `CORRUPT`, `UNSUPPORTED_FORMAT`. */
   async read(): Promise<(StoredObject & { readonly manifest: Manifest }) | undefined> {
     const object = await this.#store.get(MANIFEST);
-    this.#tag = object?.tag;
+    // Decoded first: the tag of an unreadable response must not be paired with the previous manifest.
     this.#manifest = object && decode(object.bytes);
+    this.#tag = object?.tag;
     return object && this.#manifest && { ...object, manifest: this.#manifest };
   }
 
