@@ -5,6 +5,7 @@ import { ServerError } from "../../error.ts";
 import { type RouteContext, findGroup, unknownGroup, withDeadline, withReplica } from "../groups/context.ts";
 import type { DocumentFormat } from "../documents/document-formats.ts";
 import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, isKnown } from "../groups/etag.ts";
+import { REVALIDATED } from "../server/caching.ts";
 import { RequestFailure } from "../server/problem.ts";
 import { groupIdParams } from "../server/schemas.ts";
 
@@ -64,7 +65,7 @@ export function documentRoutes(
       const format = formatOf(formats, status.type);
       return await withReplica(context, status, (replica): FastifyReply => {
         const tag = entityTag(replica.digest());
-        void reply.header("etag", tag);
+        void reply.headers({ ...REVALIDATED, etag: tag });
         if (isKnown(headers["if-none-match"], tag)) return reply.code(304).send();
         const bytes = replica.read((view) => format.encode(view, query.since));
         return reply.type(BINARY).send(Buffer.from(bytes));

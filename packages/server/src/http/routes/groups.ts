@@ -13,6 +13,7 @@ import {
 } from "../groups/consistency.ts";
 import { type RouteContext, findGroup, withDeadline, withReplica } from "../groups/context.ts";
 import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, isKnown } from "../groups/etag.ts";
+import { REVALIDATED } from "../server/caching.ts";
 import { group, groupIdParams, numberInQuery } from "../server/schemas.ts";
 import { toJson, writingJson } from "../groups/wire-json.ts";
 
@@ -145,7 +146,7 @@ function valueRoute(app: FastifyInstance, context: RouteContext): void {
         wait.answer(reply, () => replica.sessionToken());
         const digest = replica.digest();
         const tag = entityTag(digest);
-        void reply.header("etag", tag);
+        void reply.headers({ ...REVALIDATED, etag: tag });
         if (isKnown(headers["if-none-match"], tag)) return reply.code(304).send();
         const value = writingJson(() => toJson(pick(replica.value(), query.key)));
         return { id: formatGroupId(status.id), type: status.type, digest, value };

@@ -4,6 +4,7 @@ import { Server as TlsServer, createSecureContext } from "node:tls";
 import { type FastifyInstance, type FastifyReply, fastify } from "fastify";
 import { ServerError } from "../../error.ts";
 import { jsonTrouble, parseExactJson } from "@coppice/crdt";
+import { NOT_CACHED } from "./caching.ts";
 import { limitConnections } from "./connections.ts";
 import { knownMethods } from "./known-methods.ts";
 import type { HttpLimits } from "./limits.ts";
@@ -168,6 +169,8 @@ function sendProblem(error: unknown, reply: FastifyReply, onError: AppOptions["o
   else void reply.removeHeader("connection");
   if (problem.status === 401) void reply.header("www-authenticate", "Bearer");
   if (problem.retryAfterSeconds !== undefined) void reply.header("retry-after", String(problem.retryAfterSeconds));
+  // Malformed URLs are refused before the guard runs, and a route may fail after it has allowed revalidation.
+  void reply.headers(NOT_CACHED);
   void reply.code(problem.status).type("application/problem+json").send(JSON.stringify(problem));
 }
 
@@ -188,6 +191,7 @@ function refuseConnection(error: Error & { readonly code?: string }, socket: Soc
     `HTTP/1.1 ${status} ${phrase}`,
     "content-type: application/problem+json",
     `content-length: ${Buffer.byteLength(body)}`,
+    `cache-control: ${NOT_CACHED["cache-control"]}`,
     "connection: close",
   ];
   socket.end(`${head.join("\r\n")}\r\n\r\n${body}`);

@@ -45,7 +45,10 @@ test("answers for hosts and origins that were allowed", async () => {
   const headers = { host: "box.example:7475", origin: "https://app.example" };
   const answer = await call("GET", "/v1/status", { headers });
   expect(answer.status).toBe(200);
-  expect(answer.headers).toMatchObject({ "access-control-allow-origin": "https://app.example", vary: "origin" });
+  expect(answer.headers).toMatchObject({
+    "access-control-allow-origin": "https://app.example",
+    vary: expect.stringContaining("origin"),
+  });
   expect(answer.headers["access-control-expose-headers"]).toContain("session-token");
   expect((await call("GET", "/v1/status", { headers: { origin: "https://app.example.evil" } })).status).toBe(403);
 });

@@ -14,6 +14,7 @@ import { tokenId } from "../../auth/token-text.ts";
 import { ServerError } from "../../error.ts";
 import { type UrlScheme, comparedHost } from "./address.ts";
 import { cookieOf } from "./cookies.ts";
+import { NOT_CACHED } from "./caching.ts";
 import type { HttpLimits } from "./limits.ts";
 import { RateLimiter, addressKey } from "./rate-limiter.ts";
 import { Users, holdLevel } from "./users.ts";
@@ -95,6 +96,7 @@ export function addGuard(app: FastifyInstance, options: GuardOptions): void {
     checkForm(request);
   };
   app.addHook("onRequest", (request, reply, done) => {
+    void reply.headers(NOT_CACHED);
     perAddress.check(addressKey(request.ip), "requests from this address");
     const { needs = NEED_OF_NOTHING, isProbe = false } = request.routeOptions.config;
     if (!isProbe) checkHost(request, options);
@@ -162,8 +164,7 @@ function checkOrigin(request: FastifyRequest, reply: FastifyReply, options: Guar
   }
   void reply
     .header("access-control-allow-origin", origin)
-    .header("access-control-expose-headers", "etag, idempotent-replayed, retry-after, session-token")
-    .header("vary", "origin");
+    .header("access-control-expose-headers", "etag, idempotent-replayed, retry-after, session-token");
 }
 
 /** A preflight carries no token; the origin it asks for has been checked. */

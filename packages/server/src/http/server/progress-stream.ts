@@ -35,7 +35,6 @@ export async function answerWork<Result>(
   if (request.headers.accept?.includes("text/event-stream") !== true) return await work(() => undefined, closing);
   return reply
     .type("text/event-stream; charset=utf-8")
-    .header("cache-control", "no-store")
     .send(Readable.from(tellOf(work, closing), { objectMode: false }));
 }
 
@@ -44,7 +43,8 @@ async function* tellOf<Result>(work: Work<Result>, closing: AbortSignal): AsyncG
   // One listener for each of the many groups that are worked on at once is no leak.
   setMaxListeners(0, controller.signal);
   const onClosing = (): void => controller.abort(closing.reason);
-  closing.addEventListener("abort", onClosing, { once: true });
+  if (closing.aborted) onClosing();
+  else closing.addEventListener("abort", onClosing, { once: true });
   let latest: WorkProgress | undefined;
   const finished = work(({ done, total }) => (latest = { done, total }), controller.signal).then(
     (result) => eventOf("result", result),
