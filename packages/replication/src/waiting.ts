@@ -107,14 +107,21 @@ export function unless<Result>(
   onStop?: OnStop,
 ): Promise<Result> {
   return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal?.reason);
-    if (signal?.aborted) return abort();
-    signal?.addEventListener("abort", abort, { once: true });
-    const stopped = onStop?.(() => reject(closed()));
-    promise.then(resolve, reject).finally(() => {
+    const release = (): void => {
       signal?.removeEventListener("abort", abort);
       stopped?.();
-    });
+    };
+    // The promise may never settle, so the listeners cannot wait for it.
+    const fail = (reason: unknown): void => {
+      release();
+      reject(reason);
+    };
+    const abort = (): void => fail(signal?.reason);
+    const stopped = onStop?.(() => fail(closed()));
+    // Even if the signal is already aborted: a later rejection without a handler would end the process.
+    promise.then(resolve, reject).finally(release);
+    if (signal?.aborted) abort();
+    else signal?.addEventListener("abort", abort, { once: true });
   });
 }
 

@@ -120,18 +120,22 @@ export async function presentInvite(
   let last: unknown;
   for (const address of addresses) {
     signal?.throwIfAborted();
-    const timeout = AbortSignal.timeout(JOIN_MS_MAX);
+    // The timer keeps the signal alive: within `AbortSignal.any`, Node.js 20 garbage-collects an `AbortSignal.timeout`.
+    const timeout = new AbortController();
+    const timer = setTimeout(() => timeout.abort(new Error("the invite timed out")), JOIN_MS_MAX);
     try {
       await presentAt(
         node,
         multiaddr(address),
         invite,
-        signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
+        signal === undefined ? timeout.signal : AbortSignal.any([signal, timeout.signal]),
       );
       return;
     } catch (error) {
       if (error instanceof ReplicationError) throw error;
       last = error;
+    } finally {
+      clearTimeout(timer);
     }
   }
   signal?.throwIfAborted();

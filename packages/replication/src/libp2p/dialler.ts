@@ -2,6 +2,7 @@
 import type { Connection, Stream } from "@libp2p/interface";
 import { abortQuietly } from "./abort-quietly.ts";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
+import { unref } from "#platform";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
 import { peerOf, withoutPeer } from "./address.ts";
@@ -208,9 +209,12 @@ export class Dialler {
     target.attempt = attempt;
     // Results of an earlier dial do not count for this one.
     this.#options.wasEncrypted(withoutPeer(target.address));
-    const signal = AbortSignal.any([attempt.signal, AbortSignal.timeout(DIAL_MS_MAX)]);
+    const { signal } = attempt;
+    // Not `AbortSignal.any` with `AbortSignal.timeout`: Node.js 20 garbage-collects such a timeout before it fires.
+    const timer = unref(setTimeout(() => attempt.abort(new Error("the dial timed out")), DIAL_MS_MAX));
     this.#dial(target, signal).then(
       (link) => {
+        clearTimeout(timer);
         target.attempt = undefined;
         target.missed = 0;
         target.hasLed = true;
@@ -219,6 +223,7 @@ export class Dialler {
         else if (this.#isWanted(target)) this.#redial(target);
       },
       (error: unknown) => {
+        clearTimeout(timer);
         target.attempt = undefined;
         this.#failed(target, signal.aborted ? new Error("it took too long", { cause: error }) : error, signal.aborted);
       },

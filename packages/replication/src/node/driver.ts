@@ -149,7 +149,10 @@ export class Driver implements HostEnvironment {
       },
       pause: (link) => this.transport().pause(link),
       resume: (link) => this.transport().resume(link),
-      drop: (peer) => void this.transport().disconnect(peer),
+      drop: (peer) =>
+        void this.transport()
+          .disconnect(peer)
+          .catch(() => {}),
       checksums: (peer, message) => this.services?.checksums.onMessage(peer, message),
       wake: (isLong) => {
         if (isLong) void this.#endTickLater();

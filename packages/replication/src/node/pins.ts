@@ -3,6 +3,7 @@ import { isPrefix, selectionOf } from "../core/directory/selections.ts";
 import type { Group } from "../core/directory/group.ts";
 import { ReplicationError } from "../error.ts";
 import { invalid } from "../option-checks.ts";
+import { unless } from "../waiting.ts";
 import type { Driver } from "./driver.ts";
 
 /** Under which name the pins lie beside the node's other small files: a list of selections, as JSON. */
@@ -82,7 +83,10 @@ export class Pins {
     core.serverLink?.sweep();
     if (core.selection.replicates(group.key))
       throw invalid(`group ${name} is pinned, or below a pinned id: unpin it before`);
-    const forgotten = new Promise<void>((resolve) => core.forget(group, resolve));
+    this.#driver.checkOpen();
+    // The commit never succeeds if the storage keeps failing until the node closes.
+    const committed = new Promise<void>((resolve) => core.forget(group, resolve));
+    const forgotten = unless(committed, undefined, (fn) => this.#driver.onStop(fn));
     this.#forgetting.set(group.key, forgotten);
     await forgotten;
     this.#forgetting.delete(group.key);

@@ -153,7 +153,8 @@ export function dashboardRoutes(app: FastifyInstance, context: RouteContext, not
     ({ grant }, reply) => {
       const leave = context.watchers.take();
       const stream = new EventStream(reply, context.limits.stalledMs);
-      let stop = (): void => undefined;
+      // Before `begin`, which calls `closed` immediately if the reader has already gone. The first overview comes later.
+      const stop = feed.subscribe((json) => void stream.send("overview", json));
       const closed = (): void => {
         stop();
         leave();
@@ -162,7 +163,7 @@ export function dashboardRoutes(app: FastifyInstance, context: RouteContext, not
       const end = (): void => stream.end();
       context.closing.addEventListener("abort", end, { once: true });
       stream.begin(grant, { closed });
-      stop = feed.subscribe((json) => void stream.send("overview", json));
+      if (context.closing.aborted) end();
     },
   );
 }

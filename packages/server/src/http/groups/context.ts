@@ -49,7 +49,8 @@ export async function withDeadline<R>(
     controller.abort(new ReplicationError("TIMEOUT", `it took more than ${limitMs} ms`));
   }, limitMs);
   const onClosing = (): void => controller.abort(context.closed.reason);
-  context.closed.addEventListener("abort", onClosing, { once: true });
+  if (context.closed.aborted) onClosing();
+  else context.closed.addEventListener("abort", onClosing, { once: true });
   try {
     return await wait(controller.signal);
   } finally {

@@ -35,7 +35,8 @@ export class PresenceDesk {
       // Anything that JSON can hold is a value.
       room.replica.presence.set(fromJson(state) as Parameters<AnyReplica["presence"]["set"]>[0], { user });
       clearTimeout(room.users.get(user));
-      const timer = setTimeout(() => void this.leave(group, user), PRESENT_MS);
+      // It fails if the node has closed meanwhile, which has ended the presence anyway.
+      const timer = setTimeout(() => void this.leave(group, user).catch(() => undefined), PRESENT_MS);
       timer.unref();
       room.users.set(user, timer);
     } finally {

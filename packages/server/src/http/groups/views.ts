@@ -164,6 +164,8 @@ export class Views {
     const all = session === undefined ? ends : [...ends, session.signal];
     for (const end of all) end.addEventListener("abort", onEnd, { once: true });
     try {
+      // A signal that is already aborted sends no event, and a view without a timeout would run on.
+      for (const end of all) end.throwIfAborted();
       const aborted = new Promise<never>((_resolve, reject) => {
         signal.addEventListener("abort", () => reject(signal.reason as Error), { once: true });
       });

@@ -165,7 +165,9 @@ function sessionRoutes(app: FastifyInstance, sessions: Sessions): void {
 /** Fires when the caller has gone. */
 function leaving({ raw }: FastifyReply): AbortSignal {
   const controller = new AbortController();
-  raw.once("close", () => controller.abort(new ReplicationError("CLOSED", "the caller went away")));
+  const abort = (): void => controller.abort(new ReplicationError("CLOSED", "the caller went away"));
+  if (raw.destroyed) abort();
+  else raw.once("close", abort);
   return controller.signal;
 }
 
