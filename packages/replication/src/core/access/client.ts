@@ -7,6 +7,7 @@ import type { Limits } from "../limits.ts";
 import { nodeBytes } from "../node-name.ts";
 import { Bucket, PeerMeter } from "../peers/peer-meter.ts";
 import { Peer } from "../peers/peer.ts";
+import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Access, CredentialReply, Level, Levels, Message, Sums } from "../wire/messages.ts";
 import { Login } from "./login.ts";
@@ -81,6 +82,7 @@ export class Client extends Peer {
     const own = { ...limits, queueBytesMax: limits.clientQueueBytesMax, messageBytesMax: limits.clientMessageBytesMax };
     super(link, own, new PeerMeter(EPHEMERAL_RATES));
     this.sentBytesMax = limits.messageBytesMax;
+    this.fragmentBytes = CLIENT_FRAGMENT_BYTES;
     this.#environment = environment;
     this.node = bytesToHex(nodeBytes(link.peer));
     const eventsPerSecondMax = limits.clientEventsPerSecondMax;

@@ -4,6 +4,7 @@ import type { Group } from "../directory/group.ts";
 import { isPrefix } from "../directory/selections.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
+import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
 import type { Access, CredentialReply, GroupRef, Heartbeat, Level, Levels, Message } from "../wire/messages.ts";
 import { Backoff } from "./backoff.ts";
 import { Greeting, type GreetingCheck } from "./greeting.ts";
@@ -106,6 +107,7 @@ export class ServerLink {
     this.#server = server;
     server.knowsSelections = true;
     server.sentBytesMax = this.#core.limits.clientMessageBytesMax;
+    server.fragmentBytes = CLIENT_FRAGMENT_BYTES;
     this.#heard = 0;
     this.#answers.clear();
     this.#greeting.linkUp(server);

@@ -1,7 +1,7 @@
 import type { Link, PeerId } from "../../transport.ts";
 import { PeerResponses } from "./peer-responses.ts";
 import { Selections } from "../directory/selections.ts";
-import { Reassembly, framesOf, packFrames } from "../wire/frames.ts";
+import { FRAGMENT_BYTES_MAX, Reassembly, framesOf, packFrames } from "../wire/frames.ts";
 import { type Limits, assumedMessageBytesMax } from "../limits.ts";
 import type { Group } from "../directory/group.ts";
 import type { Hello } from "../wire/messages.ts";
@@ -39,6 +39,8 @@ export class Peer {
   readonly #queueBytesMax: number;
   /** The largest message that it takes. */
   sentBytesMax: number;
+  /** Larger messages travel in fragments of this size. */
+  fragmentBytes: number = FRAGMENT_BYTES_MAX;
   readonly #tooLarge: (key: string, bytes: number) => void;
   /** Its first message. Before it arrives, only the own hello is sent. */
   hello: Hello | undefined;
@@ -264,11 +266,11 @@ export class Peer {
     if (this.#queue.length === 0) return this.#takeDropped();
     const queue = this.#queue;
     const nextId = (): number => this.#fragments++;
-    const isLong = this.#queueBytes > this.#queueBytesMax;
+    const isLong = this.#queueBytes > this.fragmentBytes;
     const nextMax = this.hasRoom ? FIRST_ANSWERS_BYTES : 2 * this.#answersBytesMax;
     this.#answersBytesMax = Math.min(nextMax, ANSWERS_PART * this.#queueBytesMax);
     this.discardQueue();
-    if (isLong) this.#unsent = framesOf(queue, nextId);
+    if (isLong) this.#unsent = framesOf(queue, nextId, this.fragmentBytes);
     else for (const frame of packFrames(queue, nextId)) this.#send(send, frame);
     this.#sendUnsent(send);
     return this.#isBlocked ? [] : this.#takeDropped();

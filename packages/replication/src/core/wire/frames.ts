@@ -15,6 +15,9 @@ const PACKED_BYTES_MAX = 16 * 1024;
 const FRAME_OVERHEAD = 8;
 /** Bytes of the headers around one fragment, at most. */
 const FRAGMENT_OVERHEAD = 64;
+export const FRAGMENT_BYTES_MAX: number = FRAME_BYTES_MAX - FRAGMENT_OVERHEAD;
+/** On the links of clients. Only a complete frame is a sign of life, so a large one would time out on a slow link. */
+export const CLIENT_FRAGMENT_BYTES: number = 32 * 1024;
 /**
  * Bounds the number of fragments of a message: one for this many bytes of the size limit. Each fragment takes memory,
  * however small it is.
@@ -76,12 +79,17 @@ function shortFrame(message: Uint8Array): Uint8Array {
 }
 
 /** As `packFrames`, but a large message is cut only as its frames are taken. */
-export function* framesOf(messages: readonly Uint8Array[], nextFragmentId: () => number): Generator<Uint8Array> {
+export function* framesOf(
+  messages: readonly Uint8Array[],
+  nextFragmentId: () => number,
+  fragmentBytes: number = FRAGMENT_BYTES_MAX,
+): Generator<Uint8Array> {
   let from = 0;
   for (const [index, message] of messages.entries()) {
-    if (message.length <= FRAME_BYTES_MAX) continue;
+    if (message.length <= fragmentBytes) continue;
     yield* packFrames(messages.slice(from, index), nextFragmentId);
-    for (const fragment of fragments(message, nextFragmentId())) yield* packFrames([fragment], nextFragmentId);
+    for (const fragment of fragments(message, nextFragmentId(), fragmentBytes))
+      yield* packFrames([fragment], nextFragmentId);
     from = index + 1;
   }
   yield* packFrames(messages.slice(from), nextFragmentId);
@@ -96,8 +104,7 @@ function sharedBytes(former: Uint8Array | undefined, message: Uint8Array): numbe
   return at <= SHARED_BYTES_MIN ? 0 : at - 1;
 }
 
-function* fragments(message: Uint8Array, id: number): Generator<Uint8Array> {
-  const size = FRAME_BYTES_MAX - FRAGMENT_OVERHEAD;
+function* fragments(message: Uint8Array, id: number, size: number = FRAGMENT_BYTES_MAX): Generator<Uint8Array> {
   const count = Math.ceil(message.length / size);
   for (let index = 0; index < count; index++) {
     yield encodeMessage({
