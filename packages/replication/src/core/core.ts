@@ -16,6 +16,7 @@ import { ChangeLog } from "./directory/change-log.ts";
 import { type Counts, noCounts } from "./counts.ts";
 import type { Group } from "./directory/group.ts";
 import type { Groups } from "./directory/group-directory.ts";
+import { addDigest, groupSeed } from "./group/digest.ts";
 import type { Issued } from "./group/incarnation.ts";
 import { GroupTable } from "./lifecycle/group-table.ts";
 import { SweepPace } from "./lifecycle/sweep-pace.ts";
@@ -179,7 +180,6 @@ export class Core {
       rosters,
       heartbeatMs,
       random: () => this.#options.random(),
-      countPublished: () => this.pipeline.countPublished(),
       isKnownType: (name) => this.type(name) !== undefined,
       wake: () => this.#wake(),
     }));
@@ -192,7 +192,12 @@ export class Core {
 
   #newPipeline(): CommitPipeline {
     const options = this.#options;
+    // Differs between nodes, so that two with the same unstored events do not find their sums equal.
+    const salt = groupSeed(options.self, "", 0);
     return new CommitPipeline({
+      isClient: options.client !== undefined,
+      conceal: (group, isConcealed) =>
+        void this.#table.groups.update(group, isConcealed ? addDigest(group.digest(), salt) : group.digest()),
       now: () => options.now(),
       steps: this.#steps,
       awaited: () => {
@@ -286,6 +291,7 @@ export class Core {
         this.pipeline.respond(group, prepare);
         this.#wake();
       },
+      storage: this.pipeline,
       enterEpoch: (group, ref, theirs) => this.#table.enterEpoch(group, ref, theirs),
       unseen: this.unseen,
       watch: this.watch,

@@ -80,7 +80,7 @@ export const DEFAULT_LIMITS: Limits = {
   clientsUnidentifiedMax: 1000,
 };
 
-/** The largest message for a peer that tells no limit, as version 0.1.0: its default, or what was set for all nodes. */
+/** The largest message for a peer that tells no limit, as release `fcc2c98`: its default, or what was set for all nodes. */
 export function assumedMessageBytesMax({ messageBytesMax }: Limits): number {
   return messageBytesMax === DEFAULT_LIMITS.messageBytesMax ? 64 * 1024 * 1024 : messageBytesMax;
 }

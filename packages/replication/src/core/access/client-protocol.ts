@@ -36,8 +36,6 @@ export interface ClientProtocolEnvironment extends SyncParts {
   readonly heartbeatMs: number;
   random(): number;
   isKnownType(name: string): boolean;
-  /** See `CommitPipeline.countPublished`. */
-  countPublished(): void;
   wake(): void;
 }
 
@@ -242,7 +240,6 @@ export class ClientProtocol {
           this.#levels.onSelections(client, message);
           return this.#compareIfDecided(client);
         }
-        if (message.kind === "sums") this.#environment.countPublished();
         return message.kind === "select"
           ? this.#levels.onSelect(client, message)
           : this.#gate.take(client, message, bytes);

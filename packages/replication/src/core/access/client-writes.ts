@@ -38,6 +38,7 @@ export class ClientWrites {
 
   /** Follows a client into a later epoch of a group that is loaded, deleted or unknown; returns whether it did. */
   enterEpoch(client: Client, group: Group | undefined, message: Events | Vector): boolean {
+    if (this.#core.storage.failure !== undefined) return false;
     const ref = message.group;
     const isAlive = ref.epoch % 2 === 1;
     const isFar = ref.epoch > (group?.epoch ?? 0) + EPOCH_STEP_MAX;
@@ -63,6 +64,8 @@ export class ClientWrites {
     if (!run.canFollow(vector)) return;
     const seq = vector.get(run.actor);
     if (seq < run.lastSeq) {
+      // Other clients would read what may never be stored. This client sends it again.
+      if (this.#core.storage.failure !== undefined) return;
       const objection = this.#objection(known, ref, run);
       if (objection !== undefined) return this.#refuse(client, ref, objection);
       if (client.events.judge(run.count, seq === 0 ? run.actor : undefined, this.#core.now()) !== "take") return;

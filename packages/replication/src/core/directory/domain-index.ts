@@ -69,13 +69,13 @@ export class DomainIndex {
   }
 
   /**
-   * Takes the group, with its digest as it is now, into the sum; returns whether that changed. A group that says nothing yet
+   * Takes the group, with this digest, into the sum; returns whether that changed. A group that says nothing yet
    * is left out.
    */
-  update(group: Group): boolean {
+  update(group: Group, digest: Digest): boolean {
     const isSilent = group.isEmpty && group.epoch === 1;
     if (isSilent && !this.#rows.has(group.row, COUNTED)) return false;
-    return this.count(group.row, group.digest());
+    return this.count(group.row, digest);
   }
 
   /** Takes a row into the sum, with this digest; returns whether that changed. */

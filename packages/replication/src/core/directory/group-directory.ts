@@ -260,11 +260,10 @@ export class GroupDirectory implements Groups {
     return number;
   }
 
-  /** Keeps row and domain in step with the group's digest; returns whether it had changed. */
-  update(group: Group): boolean {
+  /** Keeps row and domain in step with the group's digest, or gives them another one; returns whether it had changed. */
+  update(group: Group, digest: Digest = group.digest()): boolean {
     const index = this.#domains.get(group.domain);
-    if (index !== undefined) return index.update(group);
-    const digest = group.digest();
+    if (index !== undefined) return index.update(group, digest);
     const isChanged = !equalDigest(this.#rows.digest(group.row), digest);
     if (isChanged) this.#rows.setDigest(group.row, digest);
     return isChanged;

@@ -38,6 +38,10 @@ export interface PipelineEnvironment {
   publish(group: Group, fresh: readonly FreshRun[]): void;
   /** A group's digest may have changed. */
   changed(group: Group): void;
+  /** Whether this node is a client, whose vectors confirm nothing. */
+  readonly isClient: boolean;
+  /** Counts a group in sums with a digest that no peer can have, or with its true digest again. */
+  conceal(group: Group, isConcealed: boolean): void;
   /** Reads where a group's journal ends, then calls `located` or `locateFailed`. */
   locate(group: Group): void;
   notice(code: string, message: string, about?: NoticeSubject): void;
@@ -51,6 +55,8 @@ interface Part {
   readonly afterwards: (() => void)[];
   readonly positionBefore: number;
   readonly bytes: number;
+  /** Whether it has events that are not stored yet; a periodic snapshot has none. */
+  readonly hasNews: boolean;
   readonly snapshot: GroupSnapshot | undefined;
   /** Own runs that go into the journal once more, behind the snapshot: no peer is known to have them. */
   readonly repeated: readonly Run[];
@@ -88,9 +94,10 @@ interface Barrier {
  * commit). Where a domain publishes at once its events go ahead; states, vectors and acknowledgements wait as ever.
  *
  * The events of a failed commit are published all the same (fresh incarnations make that safe) and its writes are
- * rejected; from then on `failure` is set, until a commit with snapshots of all groups concerned succeeds. Whether a
- * failed commit has reached the disk is not known, so each of its groups is read again first: its journal goes on where
- * it really ends.
+ * rejected; from then on `failure` is set, until a commit with snapshots of all groups concerned succeeds. Until then
+ * no acknowledgement, vector or state of those groups leaves the node, because a peer would take it as confirmation.
+ * Whether a failed commit has reached the disk is not known, so each of its groups is read again first: its journal goes
+ * on where it really ends.
  */
 export class CommitPipeline {
   readonly #environment: PipelineEnvironment;
@@ -101,8 +108,15 @@ export class CommitPipeline {
   readonly #unpublished = new Set<Group>();
   /** Dirty groups whose events have all gone ahead. */
   readonly #published = new Set<Group>();
-  /** Groups with published events that their digest in the directory does not count yet. */
-  readonly #uncounted = new Set<Group>();
+  /** Groups that have published events since the last commit began. */
+  readonly #ahead = new Set<Group>();
+  /** See `concealUnstored`; and the commit whose groups it has concealed. */
+  readonly #concealed = new Set<Group>();
+  #concealedTicket = 0;
+  /** While the storage fails: the groups with events that it has not stored. */
+  readonly #unstored = new Set<Group>();
+  /** By group key, until they are stored. */
+  readonly #deleting = new Map<string, GroupMeta>();
   readonly #due = new Set<Group>();
   /** Groups whose last commit failed, until it is known where their journal ends; whether that was asked. */
   readonly #unlocated = new Map<Group, { readonly part: Part; isAsked: boolean }>();
@@ -191,6 +205,7 @@ export class CommitPipeline {
   dirty(group: Group): void {
     this.#dirty.add(group);
     this.#published.delete(group);
+    if (this.failure !== undefined) this.#unstored.add(group);
     if (!this.#keepsJournal(group)) this.#unjournalled.add(group);
     else if (this.#environment.publishesAtOnce(group)) this.#unpublished.add(group);
   }
@@ -217,16 +232,35 @@ export class CommitPipeline {
       this.#unpublished.delete(group);
       if (fresh.length === 0) continue;
       this.#published.add(group);
-      this.#uncounted.add(group);
+      this.#ahead.add(group);
       this.#environment.publish(group, fresh);
     }
     return true;
   }
 
-  /** Has sums count the events that went ahead of their commit: a client that linked just after them has not got them. */
-  countPublished(): void {
-    for (const group of this.#uncounted) this.#environment.changed(group);
-    this.#uncounted.clear();
+  /**
+   * Call before a sum is used. Makes each group whose events have left memory, but are not stored, differ from every peer's:
+   * an equal sum would confirm those events, and a sum without them would hide them from a client that has just linked.
+   */
+  concealUnstored(): void {
+    if (this.#environment.isClient) return;
+    for (const group of this.#ahead) this.#conceal(group);
+    this.#ahead.clear();
+    if (this.#inFlight === undefined || this.#inFlight.ticket === this.#concealedTicket) return;
+    this.#concealedTicket = this.#inFlight.ticket;
+    for (const { group, server, hasNews } of this.#inFlight.parts.values())
+      if (hasNews && group.server === server) this.#conceal(group);
+  }
+
+  #conceal(group: Group): void {
+    this.#concealed.add(group);
+    this.#environment.conceal(group, true);
+  }
+
+  /** Whether a failure of the storage keeps this node from answering about a group. */
+  withholds(group: Group): boolean {
+    if (this.failure === undefined || this.#environment.isClient) return false;
+    return this.#deleting.has(group.key) || (this.#unstored.has(group) && this.#keepsJournal(group));
   }
 
   /** A snapshot of the group goes into one of the next commits. */
@@ -259,7 +293,9 @@ export class CommitPipeline {
     this.#dirty.delete(group);
     this.#unjournalled.delete(group);
     this.#published.delete(group);
-    this.#uncounted.delete(group);
+    this.#ahead.delete(group);
+    this.#concealed.delete(group);
+    this.#unstored.delete(group);
     this.#notDue(group);
     this.#repaired.delete(group);
     this.#deferred.delete(group);
@@ -274,6 +310,7 @@ export class CommitPipeline {
 
   delete(meta: GroupMeta, afterwards: () => void): void {
     this.#deletions.push(meta);
+    this.#deleting.set(encodeGroupId(meta.id), meta);
     this.#afterDeletions.push(afterwards);
     this.#wantsSync = true;
   }
@@ -284,6 +321,7 @@ export class CommitPipeline {
     // A message that waits for the commit under way may hold a write or a deletion that was refused meanwhile.
     this.#inFlight?.parts.get(group)?.afterwards.splice(0);
     this.#forgotten.push(id);
+    this.#deleting.delete(group.key);
     this.#deletions = this.#deletions.filter((meta) => encodeGroupId(meta.id) !== encodeGroupId(id));
     this.#afterDeletions.push(afterwards);
     this.#wantsSync = true;
@@ -304,9 +342,11 @@ export class CommitPipeline {
 
   /**
    * Runs `prepare`, which reads the group, at a moment when all that the group holds is in one commit, and what it
-   * returns, which sends, once that commit is done.
+   * returns, which sends, once that commit has succeeded. If it fails, nothing is sent: the peer repeats its request.
    */
   respond(group: Group, prepare: () => () => void): void {
+    if (this.failure !== undefined) return this.withholds(group) ? undefined : prepare()();
+    if (this.#deleting.has(group.key)) return this.whenDeleted(() => this.respond(group, prepare));
     if (!this.#keepsJournal(group)) return prepare()();
     if (this.#dirty.has(group)) {
       const waiting = this.#deferred.get(group) ?? [];
@@ -377,7 +417,7 @@ export class CommitPipeline {
     const dirty = this.#dirty;
     this.#dirty = new Set();
     // Clearing allocates a new table, even for an empty set.
-    for (const set of [this.#unjournalled, this.#published, this.#uncounted]) if (set.size > 0) set.clear();
+    for (const set of [this.#unjournalled, this.#published, this.#ahead]) if (set.size > 0) set.clear();
     const room = new SnapshotRoom();
     const hasRoom = (): boolean => room.isLeft && this.#unencoded.length === 0;
     for (const group of dirty) {
@@ -446,6 +486,7 @@ export class CommitPipeline {
         afterwards: [],
         positionBefore: 0,
         bytes: 0,
+        hasNews: false,
         snapshot: undefined,
         repeated: [],
         version: 0,
@@ -453,13 +494,15 @@ export class CommitPipeline {
     }
     const fresh = server.takeFresh();
     server.settle();
-    this.#environment.changed(group);
+    // A retry changes nothing, and leaves the group concealed.
+    if (this.failure === undefined || fresh.length > 0 || !this.#concealed.has(group)) this.#environment.changed(group);
     const positionBefore = server.position;
     const { version } = server;
     if (!this.#keepsJournal(group)) {
       if (fresh.length > 0) this.#environment.publish(group, fresh);
       const snapshot = takesSnapshot ? this.#snapshot(server) : undefined;
-      return { group, server, fresh: [], afterwards: [], positionBefore, bytes: 0, snapshot, repeated: [], version };
+      const nothing = { fresh: [], afterwards: [], bytes: 0, hasNews: false, repeated: [] };
+      return { group, server, positionBefore, snapshot, version, ...nothing };
     }
     let bytes = 0;
     for (const { run } of fresh) {
@@ -467,15 +510,17 @@ export class CommitPipeline {
       server.position += run.count;
     }
     group.journalBytes += bytes;
+    const hasNews = this.failure === undefined ? bytes > 0 || server.snapshotRequired : this.#unstored.has(group);
     const snapshot = takesSnapshot || server.snapshotRequired ? this.#snapshot(server) : undefined;
     const isLong = group.journalBytes > Math.max(JOURNAL_BYTES_MIN, 2 * group.stateBytes);
-    if (isLong && snapshot === undefined) this.#due.add(group);
+    // Without the type's code no snapshot can shorten the journal.
+    if (isLong && snapshot === undefined && !server.hasUnknownType) this.#due.add(group);
     if (snapshot !== undefined) server.snapshotRequired = false;
     const repeated = snapshot === undefined || server.hasUnknownType ? [] : [...server.unacknowledged.runs];
     for (const { count } of repeated) server.position += count;
     const afterwards = (this.#deferred.get(group) ?? []).map((prepare) => prepare());
     this.#deferred.delete(group);
-    return { group, server, fresh, afterwards, positionBefore, bytes, snapshot, repeated, version };
+    return { group, server, fresh, afterwards, positionBefore, bytes, hasNews, snapshot, repeated, version };
   }
 
   /** All of a commit but its snapshots. */
@@ -524,10 +569,20 @@ export class CommitPipeline {
   #recovered(): void {
     if (this.failure !== undefined) this.#environment.notice("STORAGE_RECOVERED", "the storage accepts writes again");
     this.failure = undefined;
+    if (this.#unstored.size > 0) this.#unstored.clear();
+    for (const group of this.#concealed) {
+      if (this.#dirty.has(group)) continue;
+      this.#concealed.delete(group);
+      this.#environment.conceal(group, false);
+    }
   }
 
   #succeeded(commit: Commit): void {
     this.#recovered();
+    for (const meta of commit.deletions) {
+      const key = encodeGroupId(meta.id);
+      if (this.#deleting.get(key) === meta) this.#deleting.delete(key);
+    }
     for (const { group, server, snapshot, version, packedBytes } of commit.parts.values()) {
       if (group.server !== server) continue;
       group.isStored = true;
@@ -543,6 +598,7 @@ export class CommitPipeline {
   #failed(commit: Commit, failure: unknown): void {
     // Commits are retried: the same failure is notified once.
     const isNew = String(failure) !== String(this.failure);
+    if (this.failure === undefined) for (const group of this.#dirty) this.#unstored.add(group);
     this.failure = failure;
     this.#failures.set(commit.ticket, failure);
     if (this.#failures.size > FAILURES_MAX) this.#failures.delete(this.#failures.keys().next().value ?? 0);
@@ -551,11 +607,15 @@ export class CommitPipeline {
       this.#environment.notice("STORAGE_FAILED", message);
     }
     for (const part of commit.parts.values()) {
-      const { group, server, snapshot } = part;
+      const { group, server, snapshot, hasNews } = part;
+      if (hasNews && !this.#environment.isClient) part.afterwards.length = 0;
       if (server === undefined || group.server !== server) continue;
       server.snapshotRequired = true;
       if (snapshot !== undefined) this.#due.add(group);
+      const isStored = !hasNews && !this.#unstored.has(group);
       this.dirty(group);
+      if (isStored) this.#unstored.delete(group);
+      if (hasNews && !this.#environment.isClient) this.#conceal(group);
       this.#unlocated.set(group, { part, isAsked: false });
     }
     this.#wantsSync = true;

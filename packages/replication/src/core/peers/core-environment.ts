@@ -35,6 +35,12 @@ export interface CoreEnvironment {
   load(group: Group, then: (group: Group) => void): void;
   /** See `CommitPipeline.respond`. */
   respond(group: Group, prepare: () => () => void): void;
+  /** See `CommitPipeline`. */
+  readonly storage: {
+    readonly failure: unknown;
+    withholds(group: Group): boolean;
+    concealUnstored(): void;
+  };
   /** See `GroupTable.enterEpoch`. */
   enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean;
   /** Which own writes no peer is known to have. */

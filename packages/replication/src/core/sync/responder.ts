@@ -146,6 +146,7 @@ export class Responder {
 
   /** Answers the request of a peer that is at `vector`. */
   answer(peer: Peer, group: Group, vector: VersionVector): void {
+    if (this.#core.storage.withholds(group)) return;
     if (vector.includes(group.vector)) this.#antiEntropy.tell(peer, group, "answer");
     else this.#responses.add(peer, group, vector);
   }

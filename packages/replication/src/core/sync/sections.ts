@@ -14,12 +14,14 @@ export class Sections {
 
   /** Those of which there is something here. */
   of(peer: Peer): Section[] {
+    this.#core.storage.concealUnstored();
     const names = this.#isSelection(peer) ? [SELECTION] : this.#core.groups.domains.keys();
     return [...names].flatMap((name) => this.get(peer, name) ?? []);
   }
 
   /** The section of a name; undefined when the two do not compare it. */
   get(peer: Peer, name: string): Section | undefined {
+    this.#core.storage.concealUnstored();
     if (this.#isSelection(peer)) return name === SELECTION ? this.#selection(peer) : undefined;
     if (!peer.isInterestedIn(name) || !this.#core.isInterestedIn(name)) return undefined;
     const index = this.#core.groups.domains.get(name);
