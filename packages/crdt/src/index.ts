@@ -33,6 +33,8 @@ export { type OrSetMutator, orSet } from "./types/or-set.ts";
 export { jsonTrouble, parseExactJson } from "./exact-json.ts";
 export { fromJSON } from "./types/plain-data.ts";
 export { type PnCounterMutator, type PnCounterView, pnCounter } from "./types/pn-counter.ts";
+export { rebaserOf } from "./rebase/kernel-rebaser.ts";
+export type { RebaseContext, Rebaser, TimeShift } from "./rebase/rebaser.ts";
 export { type RowMap, type RowMapMutator, type RowMapView, type StoredRow, rowMap } from "./types/row-map.ts";
 export { type RwSetMutator, rwSet } from "./types/rw-set.ts";
 export {

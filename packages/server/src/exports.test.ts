@@ -38,6 +38,7 @@ const INTERNAL = new Set([
   "openUnknown",
   "parseExactJson",
   "placeBetween",
+  "rebaserOf",
   "selectBelow",
   "stepwise",
   "storageOf",

@@ -12,6 +12,7 @@ import * as A from "@automerge/automerge";
 import { unixMs } from "../clock.ts";
 import { Reader, Writer, malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
+import { type Rebaser, documentRebasers } from "../rebase/rebaser.ts";
 import type { CrdtType, Stamp, Transaction } from "../type.ts";
 
 const VERSION = 1;
@@ -205,6 +206,28 @@ function applyDelta<T>(state: AutomergeState<T>, delta: Uint8Array, _at: Stamp, 
   if (touched !== undefined) touch(state.doc, heads, touched);
 }
 
+/** Changes are named by their hashes, so a replica applies each once however often it arrives. */
+const rebaser: Rebaser<AutomergeState<unknown>> = {
+  isRepeatable: () => true,
+  rewrite(state, delta, _at, transaction) {
+    const changes = readChanges(delta);
+    // Checked first, because `take` rebuilds the whole document after a refusal.
+    const decoded = changes.map((bytes) => A.decodeChange(bytes));
+    const own = new Set(decoded.map(({ hash }) => hash));
+    if (!decoded.every(({ deps }) => deps.every((hash) => own.has(hash) || A.hasHeads(state.doc, [hash]))))
+      return false;
+    take(state, changes);
+    transaction.delta.raw(delta);
+    return true;
+  },
+  difference({ doc }, former) {
+    if (A.hasHeads(doc, A.getHeads(former.doc))) return undefined;
+    const writer = new Writer();
+    for (const bytes of A.getChangesSince(A.merge(A.clone(doc), former.doc), A.getHeads(doc))) writer.bytes(bytes);
+    return writer.take();
+  },
+};
+
 function load<T>(body: Uint8Array): A.Doc<T> {
   const reader = new Reader(body);
   const version = reader.byte();
@@ -241,6 +264,7 @@ export function automergeDoc<T extends object = Record<string, unknown>>(): Crdt
   AutomergeMutator<T>,
   AutomergeView<T>
 > {
+  documentRebasers.set(applyDelta, rebaser);
   return {
     name: "automerge",
     create: () => new AutomergeState(A.init<T>()),

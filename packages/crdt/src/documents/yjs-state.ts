@@ -127,6 +127,16 @@ export class YjsState {
   }
 }
 
+/** Applies updates of others, all of them or none. */
+export function applyUpdates(state: YjsState, updates: readonly Uint8Array[], touched: Set<string> | undefined): void {
+  const known = stateVectorOf(state.doc);
+  for (const update of updates) {
+    const gap = findGap(update, known);
+    if (gap !== undefined) throw malformed(gap);
+  }
+  state.applyRemote(updates, touched);
+}
+
 function isOpen(transaction: Transaction): boolean {
   try {
     transaction.begin();

@@ -1,6 +1,6 @@
 /** Updates of Yjs: what is in them, and whether a document can take them. */
 import * as Y from "yjs";
-import { malformed } from "../codec.ts";
+import { Reader, malformed } from "../codec.ts";
 
 /** Clocks by client: how much of each a document has. */
 export interface StateVector {
@@ -15,6 +15,15 @@ export function stateVectorOf({ store }: Y.Doc): StateVector {
     get: (client) => moved.get(client) ?? Y.getState(store, client),
     set: (client, clock) => moved.set(client, clock),
   };
+}
+
+/** The updates in the delta of an event. */
+export function readUpdates(delta: Uint8Array): Uint8Array[] {
+  const reader = new Reader(delta);
+  const updates: Uint8Array[] = [];
+  while (reader.left > 0) updates.push(reader.bytes().slice());
+  if (updates.length === 0) throw malformed("an event without updates");
+  return updates;
 }
 
 function decode(update: Uint8Array): ReturnType<typeof Y.decodeUpdate> {

@@ -13,11 +13,13 @@
  * state, until what they build on has come; a restart forgets them, and their provider brings them again.
  */
 import * as Y from "yjs";
-import { Reader, Writer, malformed } from "../codec.ts";
+import { Reader, Writer } from "../codec.ts";
 import { CrdtError } from "../error.ts";
+import { documentRebasers } from "../rebase/rebaser.ts";
 import type { CrdtType, Stamp } from "../type.ts";
-import { REMOTE, YjsState, applyYjsUpdate } from "./yjs-state.ts";
-import { checkYjsUpdate, dropWaiting, encodeYjsState, findGap, loadState, stateVectorOf } from "./yjs-update.ts";
+import { yjsRebaser } from "./yjs-rebaser.ts";
+import { REMOTE, YjsState, applyUpdates, applyYjsUpdate } from "./yjs-state.ts";
+import { checkYjsUpdate, dropWaiting, encodeYjsState, findGap, loadState, readUpdates } from "./yjs-update.ts";
 import { plainValue, readUndeclared } from "./yjs-value.ts";
 
 export { type YjsState, applyYjsUpdate, checkYjsUpdate, encodeYjsState };
@@ -66,27 +68,13 @@ function normalised(ranges: readonly Range[]): Range[] {
   return joined;
 }
 
-function readDelta(delta: Uint8Array): Uint8Array[] {
-  const reader = new Reader(delta);
-  const updates: Uint8Array[] = [];
-  while (reader.left > 0) updates.push(reader.bytes().slice());
-  if (updates.length === 0) throw malformed("an event without updates");
-  return updates;
-}
-
-/** Applies updates of others, all of them or none. */
-function applyUpdates(state: YjsState, updates: readonly Uint8Array[], touched: Set<string> | undefined): void {
-  const known = stateVectorOf(state.doc);
-  for (const update of updates) {
-    const gap = findGap(update, known);
-    if (gap !== undefined) throw malformed(gap);
-  }
-  state.applyRemote(updates, touched);
+function applyDelta(state: YjsState, delta: Uint8Array, _at: Stamp, touched?: Set<string>): void {
+  applyUpdates(state, readUpdates(delta), touched);
 }
 
 function joinState(state: YjsState, body: Uint8Array, touched: Set<string> | undefined): void {
   const update = readBody(body);
-  // Version 0.1.0 also encoded the updates that wait for others.
+  // Release `fcc2c98` also encoded the updates that wait for others.
   const isWhole = findGap(update, new Map()) === undefined;
   state.applyRemote([isWhole ? update : dropWaiting(update)], touched);
 }
@@ -142,6 +130,7 @@ function writeCanonical({ doc }: YjsState, writer: Writer): void {
 export function yjsDoc<const Shape extends YjsShape>(
   shape?: Shape,
 ): CrdtType<YjsState, YjsValue<Shape>, YjsMutator, YjsView> {
+  documentRebasers.set(applyDelta, yjsRebaser);
   const names = Object.entries(shape ?? {});
   const create = (): YjsState => {
     const state = new YjsState();
@@ -156,7 +145,7 @@ export function yjsDoc<const Shape extends YjsShape>(
       return { doc: state.doc };
     },
     view: ({ doc }) => ({ doc }),
-    apply: (state, delta, _at: Stamp, touched) => applyUpdates(state, readDelta(delta), touched),
+    apply: applyDelta,
     join: (state, body, _ours, _theirs, touched) => joinState(state, body, touched),
     encode: ({ doc }) => {
       const writer = new Writer();

@@ -42,6 +42,9 @@ export interface NestableType<Value, Mutator extends View, View = Mutator> exten
 /** The `decode` of each kernel type, to tell it from one that a program has put in its place. */
 export const kernelDecoders: WeakSet<object> = new WeakSet();
 
+/** The names of the kernel types that this program uses. */
+export const kernelNames: Set<string> = new Set();
+
 /** Makes a type of a name, of how it reads and writes its store, and of its plain-data operations. */
 export function kernelType<Value, Mutator extends View, View = Mutator>(
   name: string,
@@ -51,6 +54,7 @@ export function kernelType<Value, Mutator extends View, View = Mutator>(
   const { kind } = nesting;
   const decode = (body: Uint8Array): KernelState => decodeState(kind, body);
   kernelDecoders.add(decode);
+  kernelNames.add(name);
   return {
     name,
     nesting,

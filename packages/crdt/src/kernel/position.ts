@@ -80,6 +80,13 @@ export function placeBetween(
   return place < next ? place : positionBetween("", next, salt);
 }
 
+/** The position with another time in its first digits. A monotonic `retime` keeps the order of positions. */
+export function retimePosition(position: string, retime: (time: number) => number): string {
+  const time = readTime(position);
+  const corrected = Math.max(0, retime(time));
+  return corrected === time ? position : timeDigits(corrected) + (position.slice(TIME_DIGITS) || MIDDLE);
+}
+
 function timeDigits(time: number): string {
   return digits(time).padStart(TIME_DIGITS, LOWEST);
 }

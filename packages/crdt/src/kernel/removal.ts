@@ -102,7 +102,7 @@ export function writeVector(
   }
 }
 
-function writeCancels(cursor: Cursor, delta: Writer, cancels: readonly Cancels[], own: number): void {
+export function writeCancels(cursor: Cursor, delta: Writer, cancels: readonly Cancels[], own: number): void {
   delta.uint(cancels.length);
   for (const { kind, rows, children } of cancels) {
     delta.byte(OP_CHILD + kind);
@@ -197,7 +197,7 @@ export function clearMap(cursor: Cursor): boolean {
 }
 
 /** Puts a chain back under its key, and its map back where it was taken off because it had become empty. */
-function reattach(map: MapStore, key: string, first: Store): void {
+export function reattach(map: MapStore, key: string, first: Store): void {
   map.children.set(key, first);
   reattachMap(map);
 }

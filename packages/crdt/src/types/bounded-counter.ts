@@ -21,7 +21,7 @@ import type { CrdtType } from "../type.ts";
 export const ADDED = "+";
 export const TAKEN = "-";
 const HANDED = ">";
-const RECLAIMED = "!";
+export const RECLAIMED = "!";
 
 /** Reads a bounded counter. */
 export interface BoundedCounterView {

@@ -2,7 +2,7 @@
 // so every node applies them; only undo makes them.
 import { beginRun, writeAmount } from "../kernel/counter.ts";
 import { type Cursor, noteChange, writeKey } from "../kernel/cursor.ts";
-import { COUNTER_FIRST, OP_DELETE } from "../kernel/delta.ts";
+import { COUNTER_ADD, COUNTER_FIRST, OP_DELETE } from "../kernel/delta.ts";
 import { keepForRollback, setDots, writeGiven, writeRegister } from "../kernel/register.ts";
 import { removeKey, writeVector } from "../kernel/removal.ts";
 import {
@@ -79,6 +79,12 @@ export function lowerOwn(at: Cursor, row: CounterRow, amount: number): void {
   const transaction = at.begin();
   const { delta } = transaction;
   const left = Math.max(0, row.total - row.baseline - amount);
+  // An increment of 0 records the former total. Without it, a rebase would take the new run for an increment.
+  at.writePath(delta);
+  delta.byte(COUNTER_ADD);
+  writeAmount(delta, at.kind, 0);
+  delta.uint(transaction.seq - row.start);
+  writeAmount(delta, at.kind, row.total - row.baseline);
   at.writePath(delta);
   delta.byte(COUNTER_FIRST);
   writeAmount(delta, at.kind, left);

@@ -1,0 +1,81 @@
+// Divides an update of Yjs into smaller ones. Yjs can merge updates, but has no function for the reverse.
+import * as Y from "yjs";
+import { Writer } from "../codec.ts";
+
+type Struct = Y.Item | Y.GC;
+
+/** The most bytes of an update beside its structs: their count, client and clock, and an empty delete set. */
+const HEAD_BYTES = 32;
+
+/** Updates of at most `bytesMax` that can be applied in order. A single larger value stays in an update of its own. */
+export function divideUpdate(update: Uint8Array, bytesMax: number): Uint8Array[] {
+  if (update.length <= bytesMax) return [update];
+  const { structs } = Y.decodeUpdate(update);
+  const updates: Uint8Array[] = [];
+  let [first, count, body]: [Struct | undefined, number, Writer] = [undefined, 0, new Writer()];
+  const flush = (): void => {
+    if (first !== undefined) updates.push(updateOf(first.id, count, body.peek()));
+    [first, count, body] = [undefined, 0, new Writer()];
+  };
+  for (const whole of inCausalOrder(structs.filter((struct): struct is Struct => !(struct instanceof Y.Skip)))) {
+    for (const [struct, bytes] of partsOf(whole, bytesMax - HEAD_BYTES)) {
+      if (struct.id.client !== first?.id.client || body.length + bytes.length > bytesMax - HEAD_BYTES) flush();
+      first ??= struct;
+      count++;
+      body.raw(bytes);
+    }
+  }
+  flush();
+  // The difference to a state vector that covers every struct is the delete set.
+  const covered = new Map(structs.map(({ id, length }) => [id.client, id.clock + length]));
+  return [...updates, Y.diffUpdate(update, Y.encodeStateVector(covered))];
+}
+
+/** Numbers in an update are encoded as `Writer.uint` does. */
+function updateOf({ client, clock }: Y.ID, count: number, structs: Uint8Array): Uint8Array {
+  const writer = new Writer(structs.length + HEAD_BYTES);
+  for (const number of [1, count, client, clock]) writer.uint(number);
+  writer.raw(structs);
+  writer.uint(0);
+  return writer.take();
+}
+
+/** A struct with its bytes, in halves for as long as it is too large. */
+function partsOf(struct: Struct, bytesMax: number): (readonly [Struct, Uint8Array])[] {
+  const encoder = new Y.UpdateEncoderV1();
+  struct.write(encoder, 0);
+  const bytes = encoder.toUint8Array();
+  if (bytes.length <= bytesMax || !(struct instanceof Y.Item) || struct.length < 4) return [[struct, bytes]];
+  const { id, content, rightOrigin } = struct;
+  let half = struct.length >> 1;
+  // Yjs replaces both halves of a divided surrogate pair.
+  if (content instanceof Y.ContentString && (content.str.charCodeAt(half) & 0xfc00) === 0xdc00) half++;
+  const [start, before] = [Y.createID(id.client, id.clock + half), Y.createID(id.client, id.clock + half - 1)];
+  const rest = new Y.Item(start, null, before, null, rightOrigin, null, struct.parentSub, content.splice(half));
+  struct.length = half;
+  return [...partsOf(struct, bytesMax), ...partsOf(rest, bytesMax)];
+}
+
+/** Orders structs so that each follows those that it refers to. An update lists them by client. */
+function inCausalOrder(structs: readonly Struct[]): Struct[] {
+  const waiting = new Map<number, Struct[]>();
+  for (const struct of structs.toReversed()) {
+    const { client } = struct.id;
+    if (waiting.get(client)?.push(struct) === undefined) waiting.set(client, [struct]);
+  }
+  const ordered: Struct[] = [];
+  const isWaiting = (id: unknown): id is Y.ID =>
+    id instanceof Y.ID && (waiting.get(id.client)?.at(-1)?.id.clock ?? Infinity) <= id.clock;
+  for (const last of structs) {
+    const needed = [last.id];
+    for (let id = needed.at(-1); id !== undefined && needed.length <= structs.length + 1; id = needed.at(-1)) {
+      const queue = waiting.get(id.client) ?? [];
+      const next = isWaiting(id) ? queue.at(-1) : undefined;
+      const missing = next instanceof Y.Item ? [next.origin, next.rightOrigin, next.parent].find(isWaiting) : undefined;
+      if (missing !== undefined) needed.push(missing);
+      else if (next !== undefined) ordered.push(queue.pop() as Struct);
+      else needed.pop();
+    }
+  }
+  return ordered;
+}

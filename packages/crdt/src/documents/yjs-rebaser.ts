@@ -1,0 +1,57 @@
+// Rebases and divides the updates of Yjs. They keep their own ids, so a replica applies each once however often it arrives.
+import * as Y from "yjs";
+import { Writer } from "../codec.ts";
+import { CrdtError } from "../error.ts";
+import type { Rebaser } from "../rebase/rebaser.ts";
+import { divideUpdate } from "./yjs-divide.ts";
+import { type YjsState, applyUpdates } from "./yjs-state.ts";
+import { encodeYjsState, readUpdates } from "./yjs-update.ts";
+
+/** The most bytes of the length before an update in a delta. */
+const LENGTH_BYTES = 5;
+
+export const yjsRebaser: Rebaser<YjsState> = {
+  isRepeatable: () => true,
+  rewrite(state, delta, _at, transaction) {
+    try {
+      applyUpdates(state, readUpdates(delta), undefined);
+    } catch (error) {
+      if (error instanceof CrdtError) return false;
+      throw error;
+    }
+    transaction.delta.raw(delta);
+    return true;
+  },
+  difference({ doc }, former) {
+    const update = encodeYjsState(former.doc, Y.encodeStateVector(doc));
+    const { structs, ds } = Y.decodeUpdate(update);
+    const deleted = Y.createDeleteSetFromStructStore(doc.store).clients;
+    const isKnown =
+      structs.length === 0 && [...ds.clients].every(([client, ranges]) => covers(deleted.get(client) ?? [], ranges));
+    return isKnown ? undefined : deltaOf(update);
+  },
+  divide(state, delta, bytesMax) {
+    const deltas = readUpdates(delta).flatMap((update) => divideUpdate(update, bytesMax - LENGTH_BYTES).map(deltaOf));
+    // A part that stays too large is never sent. Under another client id, later edits do not have to follow it.
+    if (deltas.some(({ length }) => length > bytesMax)) state.drawClientId();
+    return deltas;
+  },
+};
+
+type Ranges = readonly { readonly clock: number; readonly len: number }[];
+
+/** Both are sorted, and adjacent ranges are joined. */
+function covers(outer: Ranges, inner: Ranges): boolean {
+  let index = 0;
+  return inner.every(({ clock, len }) => {
+    while ((outer[index + 1]?.clock ?? Infinity) <= clock) index++;
+    const range = outer[index];
+    return range !== undefined && range.clock <= clock && clock + len <= range.clock + range.len;
+  });
+}
+
+function deltaOf(update: Uint8Array): Uint8Array {
+  const writer = new Writer();
+  writer.bytes(update);
+  return writer.take();
+}

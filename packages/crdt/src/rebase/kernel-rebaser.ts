@@ -1,0 +1,109 @@
+// Rebases the events of the built-in types, operation by operation.
+import type { Actor } from "../actor.ts";
+import { Reader } from "../codec.ts";
+import { applyDelta } from "../kernel/apply.ts";
+import { Cursor } from "../kernel/cursor.ts";
+import { DeltaReader, Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
+import { kernelNames } from "../kernel/kernel-type.ts";
+import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import type { KernelState } from "../kernel/state.ts";
+import type { Store } from "../kernel/store.ts";
+import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
+import { STAMP } from "../types/schema-stamp.ts";
+import { carryListStructure, lacksTarget } from "./dependencies.ts";
+import { rewriteAppend, rewriteIncrement } from "./increments.ts";
+import type { Operation } from "./operation.ts";
+import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { type RebaseContext, type Rebaser, documentRebasers } from "./rebaser.ts";
+
+const kernelRebasers = new WeakMap<AnyCrdtType, Rebaser<unknown>>();
+
+/**
+ * Undefined for a custom type.
+ *
+ * @internal For the other packages of this project.
+ */
+export function rebaserOf(type: AnyCrdtType): Rebaser<unknown> | undefined {
+  const apply: object = Reflect.get(type, "apply");
+  if (apply !== applyDelta) return documentRebasers.get(apply);
+  if (!kernelNames.has(type.name)) return undefined;
+  if (!kernelRebasers.has(type)) kernelRebasers.set(type, new KernelRebaser(type));
+  return kernelRebasers.get(type);
+}
+
+class KernelRebaser implements Rebaser<KernelState> {
+  readonly #name: string;
+  readonly #root: Store;
+
+  constructor(type: AnyCrdtType) {
+    this.#name = type.name;
+    this.#root = (type.create() as KernelState).root;
+  }
+
+  isRepeatable(delta: Uint8Array, at: Stamp): boolean {
+    const { length, kinds, keys, paths } = this.#read(delta, at).operations;
+    for (let index = 0; index < length; index++) {
+      const kind = (kinds[index] as number) < 0 ? this.#root.kind : (kinds[index] as number);
+      if (shapeOf(kind) === SHAPE_COUNTER || shapeOf(kind) === SHAPE_LOG) return false;
+      // Rows and schema stamps merge their concurrent writes. An `mvRegister` would show the value twice.
+      const isRow = this.#name === "rowmap" && paths[index]?.keys.length === 0;
+      if (kind === KIND_MVREGISTER && !isRow && keys[index] !== STAMP) return false;
+    }
+    return true;
+  }
+
+  rewrite(
+    state: KernelState,
+    delta: Uint8Array,
+    at: Stamp,
+    transaction: Transaction,
+    context: RebaseContext<KernelState>,
+  ): boolean {
+    const { operations, actors } = this.#read(delta, at);
+    const roots = [
+      new Cursor(state, transaction, this.#root.kind),
+      new Cursor(context.former, undefined, this.#root.kind),
+    ];
+    let previous: Operation | undefined;
+    for (let index = 0; index < operations.length; index++) {
+      const [key, kind] = [operations.keys[index] as string, operations.kinds[index] as number];
+      const [cursor, former] = roots.map((root) => cursorAt(root, operations.paths[index] as Path, key, kind));
+      const operation: Operation = {
+        cursor: cursor as Cursor,
+        former: former as Cursor,
+        key,
+        value: operations.values[index],
+        details: operations.details[index] ?? PLAIN,
+        actors,
+        at,
+        context,
+      };
+      if (!this.#rewriteOperation(operation, previous)) return false;
+      previous = operation;
+    }
+    return true;
+  }
+
+  #rewriteOperation(operation: Operation, previous: Operation | undefined): boolean {
+    const shape = shapeOf(operation.cursor.kind);
+    if (shape === SHAPE_MAP) return rewriteRemoval(operation);
+    if (lacksTarget(operation)) return false;
+    if (shape === SHAPE_COUNTER) return rewriteIncrement(operation, previous, this.#name === "boundedcounter");
+    if (shape === SHAPE_LOG) return rewriteAppend(operation);
+    carryListStructure(operation);
+    rewriteWrite(operation);
+    return true;
+  }
+
+  #read(delta: Uint8Array, at: Stamp): { readonly operations: Operations; readonly actors: readonly Actor[] } {
+    const [reader, operations] = [new DeltaReader(new Reader(delta), at, this.#root), new Operations()];
+    reader.read(operations);
+    return { operations, actors: reader.actors };
+  }
+}
+
+/** A negative kind stands for the store at the end of the path. */
+function cursorAt(root: Cursor, { keys, kinds }: Path, key: string, kind: number): Cursor {
+  const map = keys.reduce((cursor, name, level) => cursor.child(name, kinds[level] as number), root);
+  return kind < 0 ? map : map.child(key, kind);
+}

@@ -1,0 +1,195 @@
+// Rebases register writes and removals. Each replaces only what the original had seen, so concurrent values survive.
+import type { Actor } from "../actor.ts";
+import { type Cursor, noteChange, writeKey } from "../kernel/cursor.ts";
+import { OP_DELETE } from "../kernel/delta.ts";
+import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "../kernel/kinds.ts";
+import { keepForRollback, liveDots, reveal, setDots, writeGiven } from "../kernel/register.ts";
+import {
+  type CancelledRow,
+  type Cancels,
+  applyRemoval,
+  reattach,
+  writeCancels,
+  writeVector,
+} from "../kernel/removal.ts";
+import {
+  type CounterRow,
+  CounterStore,
+  LogStore,
+  MapStore,
+  type RegisterDot,
+  RegisterStore,
+  type Store,
+  inChain,
+  isLiveRow,
+  prune,
+} from "../kernel/store.ts";
+import type { Operation } from "./operation.ts";
+import { shiftTimesIn } from "./times.ts";
+
+function dotsOf(store: Store | undefined): readonly RegisterDot[] {
+  if (store?.shape === SHAPE_REGISTER) return liveDots(store);
+  return store?.shape === SHAPE_LOG ? store.entries : [];
+}
+
+/** For each actor, the highest event that an operation names. */
+function namedBy({ details, actors }: Operation): Map<Actor, number> {
+  return new Map(details.actors.map((actor, index) => [actors[actor] as Actor, details.seqs[index] as number]));
+}
+
+/**
+ * The dots of a store that the original had seen: those that it names, and older ones that are gone from the former state.
+ * The original could not name the latter, because an event that is now lost had already replaced them.
+ */
+function seenDots(
+  { cursor, at, context }: Operation,
+  named: ReadonlyMap<Actor, number>,
+  store: Store | undefined,
+  former: Store | undefined,
+): RegisterDot[] {
+  let alive: Set<string> | undefined;
+  return dotsOf(store).filter((dot) => {
+    const { actor, seq } = context.originOf({ actor: cursor.state.actors.name(dot.actor), seq: dot.seq });
+    if (seq <= (named.get(actor) ?? 0)) return true;
+    if (dot.time >= at.time || !context.formerVector.covers(actor, seq)) return false;
+    alive ??= new Set(dotsOf(former).map((other) => context.former.actors.name(other.actor) + other.seq));
+    return !alive.has(actor + seq);
+  });
+}
+
+export function rewriteWrite(operation: Operation): void {
+  const { cursor, former, at } = operation;
+  const transaction = cursor.begin();
+  const { delta, seq, time } = transaction;
+  const { state } = cursor;
+  const own = state.own(transaction);
+  const named = namedBy(operation).set(at.actor, at.seq);
+  const seen = seenDots(operation, named, cursor.find(), former.find()).filter(({ actor }) => actor !== own);
+  cursor.writePath(delta);
+  delta.uint(1 + seen.length);
+  for (const dot of seen) {
+    cursor.open.actors.write(delta, state.actors, dot.actor, own);
+    delta.uint(dot.seq);
+  }
+  const value = writeGiven(delta, shiftTimesIn(reveal(operation.value), operation));
+  const register = cursor.ensure(transaction) as RegisterStore;
+  const kept = liveDots(register).filter(({ actor }) => actor !== own && !seen.some((dot) => dot.actor === actor));
+  keepForRollback(register, transaction);
+  setDots(register, state.actors, [...kept, { actor: own, seq, time, value }]);
+  const map = cursor.parent?.find() as MapStore | undefined;
+  if (map !== undefined) noteChange(transaction, map, cursor.key);
+  cursor.open.endOperation(delta, map);
+}
+
+/** Returns false if the part of a counter that the original had seen cannot be determined. */
+export function rewriteRemoval(operation: Operation): boolean {
+  const { cursor, former, details, key } = operation;
+  const map = cursor.find() as MapStore | undefined;
+  if (map === undefined) return true;
+  const [formerMap, cancels] = [former.find() as MapStore | undefined, new Map(details.cancels)];
+  const observation = new Observation(operation);
+  const keys = details.code === OP_DELETE ? [key] : [...map.children.keys()];
+  const found = keys.map(
+    (name) =>
+      [name, observation.chain(map.children.get(name), formerMap?.children.get(name), cancels.get(name))] as const,
+  );
+  if (observation.isUncertain) return false;
+  if (observation.vector.size > 0 || found.some(([, rows]) => rows.length > 0))
+    remove(cursor, details.code, found, observation.vector);
+  return true;
+}
+
+/** Collects what a removal had seen of the new state. */
+class Observation {
+  readonly vector: Map<number, number> = new Map();
+  isUncertain = false;
+  readonly #operation: Operation;
+  readonly #named: ReadonlyMap<Actor, number>;
+
+  constructor(operation: Operation) {
+    this.#operation = operation;
+    this.#named = namedBy(operation);
+  }
+
+  /** Observes the stores under one key; returns the counter rows to cancel there. */
+  chain(first: Store | undefined, former: Store | undefined, original: readonly Cancels[] = []): Cancels[] {
+    const found: Cancels[] = [];
+    for (let store = first; store !== undefined; store = store.sibling) {
+      const { kind } = store;
+      const [twin, named] = [inChain(former, kind), original.find((cancels) => cancels.kind === kind)];
+      for (const { actor, seq } of seenDots(this.#operation, this.#named, store, twin))
+        this.vector.set(actor, Math.max(seq, this.vector.get(actor) ?? 0));
+      const live = store.shape === SHAPE_COUNTER ? store.rows.filter(isLiveRow) : [];
+      const rows = live.flatMap((row) => this.#row(row, named?.rows ?? []) ?? []);
+      const children = new Map<string, readonly Cancels[]>();
+      for (const [key, child] of store.shape === SHAPE_MAP ? store.children : []) {
+        const inner = this.chain(child, (twin as MapStore | undefined)?.children.get(key), named?.children.get(key));
+        if (inner.length > 0) children.set(key, inner);
+      }
+      if (rows.length + children.size > 0) found.push({ kind, rows, children });
+    }
+    return found;
+  }
+
+  #row(row: CounterRow, original: readonly CancelledRow[]): CancelledRow | undefined {
+    const { cursor, actors, context } = this.#operation;
+    const actor = cursor.state.actors.name(row.actor);
+    const last = context.originOf({ actor, seq: row.last });
+    const named = original.find((cancelled) => actors[cancelled.actor] === last.actor);
+    if (named === undefined) return undefined;
+    if (last.seq <= named.last) return { ...row };
+    if (last.actor === actor) return { ...named, actor: row.actor };
+    // A rebased row has other totals than the original names.
+    this.isUncertain ||= context.originOf({ actor, seq: row.start }).seq <= named.last;
+    return undefined;
+  }
+}
+
+function remove(
+  cursor: Cursor,
+  code: number,
+  found: readonly (readonly [string, readonly Cancels[]])[],
+  vector: ReadonlyMap<number, number>,
+): void {
+  const transaction = cursor.begin();
+  const { delta, seq } = transaction;
+  const [own, map] = [cursor.state.own(transaction), cursor.find() as MapStore];
+  const listed = found.filter(([, cancels]) => code === OP_DELETE || cancels.length > 0);
+  cursor.writeMapPath(delta);
+  delta.byte(code);
+  if (code === OP_DELETE) writeKey(delta, found[0]?.[0] as string);
+  writeVector(cursor, delta, vector, own);
+  if (code !== OP_DELETE) delta.uint(listed.length);
+  for (const [key, cancels] of listed) {
+    if (code !== OP_DELETE) writeKey(delta, key);
+    writeCancels(cursor, delta, cancels, own);
+  }
+  for (const [key, cancels] of found) {
+    const first = map.children.get(key) as Store;
+    // `applyRemoval` cannot be rolled back, so it works on a copy.
+    transaction.onRollback(reattach, map, key, first);
+    map.children.set(key, copyOf(first, map));
+    applyRemoval(cursor.state.actors, map, key, { vector, cancels }, { actor: own, seq });
+  }
+  prune(map);
+  cursor.open.endOperation(delta, map);
+}
+
+/** Copies a store and its siblings. */
+function copyOf(store: Store, parent: MapStore): Store {
+  let copy: Store;
+  if (store.shape === SHAPE_REGISTER) {
+    copy = new RegisterStore(store.kind);
+    copy.assign(store.actor, store, store.value, store.more);
+  } else if (store.shape === SHAPE_COUNTER) {
+    copy = Object.assign(new CounterStore(store.kind), { rows: store.rows.map((row) => ({ ...row })) });
+  } else if (store.shape === SHAPE_LOG) {
+    copy = Object.assign(new LogStore(store.kind), store);
+  } else {
+    const map = (copy = new MapStore(store.kind, parent, store.key));
+    map.irregular = store.irregular;
+    for (const [key, child] of store.children) map.put(key, copyOf(child, map));
+  }
+  copy.sibling = store.sibling && copyOf(store.sibling, parent);
+  return copy;
+}

@@ -1,0 +1,57 @@
+// What a type provides so that its events can be applied again on another state, under new ids.
+import type { Actor } from "../actor.ts";
+import type { HybridTime } from "../clock.ts";
+import type { Dot } from "../dotted-version-vector.ts";
+import type { Stamp, Transaction } from "../type.ts";
+import type { VersionVector } from "../vector.ts";
+
+/**
+ * A correction of the writer's clock: times from `from` on move back by `by`.
+ *
+ * @internal For the other packages of this project.
+ */
+export interface TimeShift {
+  readonly from: HybridTime;
+  readonly by: number;
+}
+
+/**
+ * How the new state relates to the one in which the events were written.
+ *
+ * @internal For the other packages of this project.
+ */
+export interface RebaseContext<State> {
+  /** The writer's latest state, which includes all events that are being rebased. */
+  readonly former: State;
+  readonly formerVector: VersionVector;
+  readonly shift: TimeShift | undefined;
+  /** The event that a rebased one replaces; any other event itself. */
+  originOf(event: Dot): Dot;
+  /** The event that replaces a rebased one. */
+  successorOf(event: Dot): Dot | undefined;
+  /** Whether an event of the former state is absent from the new one, and will not be rebased. */
+  isLost(event: Dot): boolean;
+  /** Whether no further event of an actor can ever reach a member. */
+  isRetired(actor: Actor): boolean;
+}
+
+/** @internal For the other packages of this project. */
+export interface Rebaser<State> {
+  /** Whether the value is the same if a replica receives both the event and a rebased copy. Not so for an increment. */
+  isRepeatable(delta: Uint8Array, at: Stamp): boolean;
+  /**
+   * Writes the effect of the event `at` to `state` and to the transaction. Returns false if the event depends on something
+   * that `state` lacks; the caller then rolls the transaction back.
+   */
+  rewrite(state: State, delta: Uint8Array, at: Stamp, transaction: Transaction, context: RebaseContext<State>): boolean;
+  /** For documents, whose changes have ids of their own: a delta with all that `state` lacks of `former`, if anything. */
+  difference?(state: State, former: State): Uint8Array | undefined;
+  /**
+   * For a type that cannot roll a change back: divides its delta into deltas of at most `bytesMax`, to be applied in order.
+   * A part that cannot be divided stays larger.
+   */
+  divide?(state: State, delta: Uint8Array, bytesMax: number): Uint8Array[];
+}
+
+/** By the `apply` function of their type, so that a type which a program has derived and changed has none. */
+export const documentRebasers: WeakMap<object, Rebaser<never>> = new WeakMap();
