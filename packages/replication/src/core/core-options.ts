@@ -2,8 +2,9 @@ import type { Actor, AnyCrdtType } from "@coppice/crdt";
 import type { GroupCommit, GroupId } from "@coppice/storage";
 import type { Link, PeerId } from "../transport.ts";
 import type { OwnCredentialsEnvironment } from "./access/own-credentials.ts";
+import type { OutboxEnvironment } from "./access/outbox.ts";
 import type { OwnLevel } from "./access/own-levels.ts";
-import type { Durability } from "./lifecycle/commit-pipeline.ts";
+import type { Durability, Superseded } from "./lifecycle/commit-pipeline.ts";
 import type { Rosters } from "./sync/closed-membership.ts";
 import type { Peer } from "./peers/peer.ts";
 import type { Checksums } from "./wire/messages.ts";
@@ -36,6 +37,8 @@ export interface CoreEffects {
   locate(group: Group): void;
   /** Write atomically (and sync), then call `committed`. */
   commit(commit: GroupCommit, sync: boolean): void;
+  /** A state is set aside with the next commit. */
+  superseded?(state: Superseded): void;
   /** The group's state changed since the last call. */
   changed(group: Group, changes: Changes): void;
   /** Keys of a group were written to here, and someone wants to hear of that at once; `changed` follows. */
@@ -56,7 +59,8 @@ export interface CoreEffects {
 }
 
 /** What a core needs to be a client. */
-export interface ClientRoleEnvironment extends Pick<OwnCredentialsEnvironment, "credentials" | "loginChanged"> {
+export interface ClientRoleEnvironment
+  extends Pick<OwnCredentialsEnvironment, "credentials" | "loginChanged">, OutboxEnvironment {
   /** The levels of the last run. */
   readonly levels: ReadonlyMap<string, OwnLevel>;
   /** Store `Core.levels` for the next run. */
@@ -90,6 +94,8 @@ export interface CoreOptions {
   /** Whether the events of a group go to peers before their commit. Default: of none. */
   publishesAtOnce?(domain: string, key: string): boolean;
   readonly limits: Limits;
+  /** For a tab, whose events leave through a client: the largest message that can be sent. */
+  sentBytesMax?(): number;
   readonly syncIntervalMs: number;
   readonly heartbeatMs: number;
   /**

@@ -79,7 +79,7 @@ export class Core {
     this.#options = options;
     this.#effects = options.effects;
     this.#steadyNow = steadyClock(() => options.now());
-    this.#tickClock = new TickClock(() => options.now() + (this.serverLink?.clockOffsetMs ?? 0));
+    this.#tickClock = new TickClock(() => options.now() + (this.serverLink?.clock.offsetMs ?? 0));
     this.#actor = options.actor(false);
     this.levels = this.#newLevels();
     this.unseen = new UnseenWrites(actorNode(options.actor(false)));
@@ -133,6 +133,7 @@ export class Core {
       levels: this.levels,
       heartbeatMs,
       syncIntervalMs,
+      store: client,
       credentials: (done) => client.credentials(done),
       loginChanged: (status) => client.loginChanged(status),
       unserved: (domain) => client.unserved?.(domain),
@@ -206,8 +207,16 @@ export class Core {
       durabilityOf: (group) => this.durabilityOf(group),
       publishesAtOnce: (group) => options.publishesAtOnce?.(group.domain, group.key) === true,
       hasClients: (group) => this.#peers.audience(group).some(({ id }) => !this.#peers.members.has(id)),
-      commit: (commit, sync) => this.#effects.commit(commit, sync),
-      publish: (group, fresh) => this.#sync.gossip.publish(group, fresh),
+      commit: (commit, sync) => {
+        if (this.serverLink === undefined) this.#effects.commit(commit, sync);
+        // What the outbox says about a write is stored before the write is.
+        else this.serverLink.outbox.whenSaved(() => this.#effects.commit(commit, sync));
+      },
+      publish: (group, fresh) => {
+        this.#sync.gossip.publish(group, fresh);
+        this.serverLink?.writes.uploads.published(group, fresh);
+      },
+      superseded: (state) => this.#effects.superseded?.(state),
       changed: (group) => this.#table.changed(group),
       locate: (group) => this.#effects.locate(group),
       notice: (code, message, about) => this.#effects.notice(code, message, about),
@@ -227,6 +236,8 @@ export class Core {
       server: {
         limits: options.limits,
         unacknowledgedMax: options.client === undefined ? Number(this.selection.isPartial) : Number.POSITIVE_INFINITY,
+        sentBytesMax: () => this.serverLink?.messageBytesMax ?? options.sentBytesMax?.() ?? Number.POSITIVE_INFINITY,
+        wrote: (key, run, isNew) => this.serverLink?.writes.wrote(this.groups.get(key) as Group, run, isNew),
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
         altered: (key) => this.levels.setAltered(key, true),
         now: this.#tickClock.now,
@@ -245,7 +256,8 @@ export class Core {
       moved: (group) => {
         if (group.phase !== "active") this.watch.forget(group);
         if (group.phase === "deleted") this.presence.forget(group);
-        if (group.phase === "deleted" && this.groups.has(group.key)) this.serverLink?.writes.deleted(group.key);
+        if (group.phase === "deleted" && this.groups.has(group.key)) this.serverLink?.writes.epochs.deleted(group.key);
+        if (group.phase === "active") this.serverLink?.writes.authors.loaded(group);
         if (this.selection.takes(group)) this.#sync.antiEntropy.catchUp(group);
         this.#sync.catchUp.moved(group);
         this.#effects.moved(group);
@@ -319,7 +331,7 @@ export class Core {
 
   /** Whether a group may have own writes that no peer has. */
   hasUnsent(group: Group): boolean {
-    if (group.hasJournalTail || this.serverLink?.writes.stranded.has(group.key) === true) return true;
+    if (group.hasJournalTail || this.serverLink?.writes.isLacking(group) === true) return true;
     if (!this.selection.isPartial) return this.unseen.count(group, undefined) > 0;
     return this.serverLink?.writes.owes(group) ?? (group.server?.ownRuns().length ?? 0) > 0;
   }
@@ -352,7 +364,7 @@ export class Core {
     this.#table.addStored(row, hasJournalTail);
     // An epoch above 1 without events may be all that is left of an own deletion.
     if (this.serverLink !== undefined && row.epoch > 1 && row.vector.size === 0)
-      this.serverLink.writes.deleted(row.key);
+      this.serverLink.writes.epochs.deleted(row.key);
   }
 
   /** The group, created empty when it is not known. Throws `GROUP_DELETED`, `TYPE_CONFLICT` or `LIMIT_EXCEEDED`. */
@@ -434,7 +446,9 @@ export class Core {
   expectAcks(group: Group, level: PeerAckLevel, done: (refusal?: Error) => void, event?: Issued): AckHandle {
     const issued = event ?? group.server?.issued;
     if (issued === undefined) throw new TypeError("nothing was written");
-    return this.#sync.acknowledgements.expect(group, { ...issued, ...level }, done);
+    // A tab may ask about an event that was rebased since.
+    const current = group.server?.rebased?.renames.successorOf(issued) ?? issued;
+    return this.#sync.acknowledgements.expect(group, { ...current, ...level }, done);
   }
 
   #whenSynced(group: Group, then: (isDurable: boolean) => void): void {

@@ -154,8 +154,9 @@ export class BaseNode implements AsyncDisposable {
 
   /**
    * States that were moved aside (notice `MOVED_ASIDE`): a peer deleted the group, or deleted and created it anew, while
-   * this node held own writes that no peer is known to have. On a client also those with refused writes (notice
-   * `WRITE_REFUSED`), each with a `serial`. They stay until they are removed.
+   * this node held own writes that no peer is known to have. On a client also those with writes that were refused
+   * or could not be rebased (notice `WRITE_REFUSED`), each with a `serial`. They stay, and count in the save state's
+   * `setAside`, until they are removed.
    */
   async superseded(): Promise<readonly SupersededGroup[]> {
     this.#driver.checkOpen();
@@ -173,11 +174,11 @@ export class BaseNode implements AsyncDisposable {
   async removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
     this.#driver.checkOpen();
     const storage = await this.#driver.committed();
-    return await storage.removeSuperseded(
-      id,
-      epoch,
-      serial ?? (await findSuperseded(storage, id, epoch, serial))?.serial,
-    );
+    const found = serial ?? (await findSuperseded(storage, id, epoch, serial))?.serial;
+    const wasThere = await storage.removeSuperseded(id, epoch, found);
+    await this.#driver.setAside.remove(id, epoch, found);
+    this.#driver.tellTick();
+    return wasThere;
   }
 
   /**
@@ -290,7 +291,7 @@ export class BaseNode implements AsyncDisposable {
     this.#driver.checkOpen();
     if (this.login === undefined) throw invalid("renewCredential is for nodes with the option credential");
     this.#holder?.renewCredential();
-    this.#driver.core.serverLink?.credentials.renew();
+    this.#driver.core.serverLink?.renewCredential();
   }
 
   /** Calls `fn` whenever a peer is linked or its link is lost; returns how to stop. */
@@ -341,7 +342,7 @@ export class BaseNode implements AsyncDisposable {
       this.#driver.stop();
       try {
         await Promise.all([this.#options.clients?.stop(), this.#options.transport?.stop()]);
-        await this.#driver.client?.saveLevels();
+        await this.#driver.client?.save();
         await this.#driver.finished();
         await writeRecord(this.#driver, this.id, clean);
       } finally {

@@ -14,9 +14,8 @@ import {
 } from "@coppice/storage";
 import { randomBytes } from "../bytes.ts";
 import { callBack } from "../callbacks.ts";
-import type { OwnLevel } from "../core/access/own-levels.ts";
 import type { Level } from "../core/wire/messages.ts";
-import { ClientRole } from "./clients/client-role.ts";
+import { type ClientMemory, ClientRole } from "./clients/client-role.ts";
 import { Core } from "../core/core.ts";
 import type { CoreEffects } from "../core/core-options.ts";
 import type { NoticeSubject } from "../core/notice.ts";
@@ -26,6 +25,7 @@ import type { Changes, Origin } from "../core/group/changes.ts";
 import type { NodeEvents } from "./early-events.ts";
 import { ReplicationError, closed } from "../error.ts";
 import { statusOf } from "./group-status.ts";
+import { SetAside } from "./set-aside.ts";
 import { checkMember } from "./rosters.ts";
 import { type ResolvedNodeOptions, type Roster, policyOf, rosterOf } from "./node-options.ts";
 import { GroupHost, type HostEnvironment, checkLoaded } from "../replica/group-host.ts";
@@ -63,6 +63,7 @@ export type PeerEvent = "join" | "leave";
 export class Driver implements HostEnvironment {
   readonly core: Core;
   readonly storage: BaseGroupStorage;
+  readonly setAside: SetAside;
   /** Of a node that `createNode` has made. */
   services: NodeServices | undefined;
   /** Of a node that is a client. */
@@ -104,14 +105,16 @@ export class Driver implements HostEnvironment {
     storage: BaseGroupStorage,
     id: PeerId,
     selections?: readonly string[],
-    levels: ReadonlyMap<string, OwnLevel> = new Map(),
+    memory?: ClientMemory,
   ) {
     this.#options = options;
     this.#self = id;
     this.storage = storage;
     const node = nodeBytes(id);
     const processActor = createActor(node, randomBytes(8));
-    this.client = options.credential === undefined ? undefined : new ClientRole(this, options.credential, levels);
+    this.setAside = new SetAside(storage);
+    this.client =
+      options.credential === undefined ? undefined : memory && new ClientRole(this, options.credential, memory);
     this.core = new Core({
       client: this.client,
       self: id,
@@ -130,6 +133,7 @@ export class Driver implements HostEnvironment {
       },
       publishesAtOnce: (domain, key) => policyOf(options, domain, key).publish === "at-once",
       limits: options.limits,
+      sentBytesMax: () => this.sentBytesMax(),
       syncIntervalMs: options.syncIntervalMs,
       heartbeatMs: options.heartbeatMs,
       snapshotIntervalMs: (domain, key) => policyOf(options, domain, key).snapshotIntervalMs,
@@ -137,6 +141,11 @@ export class Driver implements HostEnvironment {
         options.groupPolicies.size === 0 ? undefined : (domain, key) => policyOf(options, domain, key).syncIntervalMs,
       idleGraceMs: options.idleGraceMs,
     });
+  }
+
+  /** See `CoreOptions.sentBytesMax`. */
+  protected sentBytesMax(): number {
+    return Number.POSITIVE_INFINITY;
   }
 
   /** What the core asks for, done. */
@@ -172,6 +181,7 @@ export class Driver implements HostEnvironment {
           failed: () => this.core.locateFailed(group),
         }),
       commit: (commit, sync) => void this.#commit(commit, sync),
+      superseded: (state) => this.setAside.add(state),
       changed: (group, changes) => this.#tell(group, changes),
       written: (group, keys) => {
         for (const watcher of this.#closeWatchers.get(group) ?? []) this.#guard(group, () => watcher(keys));
@@ -211,7 +221,7 @@ export class Driver implements HostEnvironment {
     return this.#tickWatchers.add(watcher);
   }
 
-  protected tellTick(): void {
+  tellTick(): void {
     if (this.#tickWatchers.size === 0 || this.#isStopped) return;
     for (const watcher of this.#tickWatchers) this.guard("a watcher of the node", watcher);
   }

@@ -22,6 +22,11 @@ export interface SaveState {
   readonly isOnline: boolean;
   /** Whether a write may be on this device only. */
   readonly hasUnsent: boolean;
+  /**
+   * How many states in `node.superseded()` hold writes that will not be sent. They count neither in `status` nor in
+   * `hasUnsent`. `node.removeSuperseded` dismisses one.
+   */
+  readonly setAside: number;
 }
 
 /** What React's `useSyncExternalStore` takes. The snapshot is the same object until it differs. */
@@ -37,6 +42,8 @@ export interface SaveFacts {
   /** Groups with own writes that no server is known to have, and those of them that are not stored either. */
   readonly unsent: readonly string[];
   readonly unstored: readonly string[];
+  /** A group once for each of its superseded states; absent from the status of a tab that runs a released version. */
+  readonly setAside?: readonly string[] | undefined;
 }
 
 /**
@@ -63,9 +70,16 @@ export function saveState(of: BaseNode | Replica<unknown, unknown>): SaveStateSt
   return { getSnapshot, subscribe };
 }
 
-function stateOf({ isOnline, hasFailed, unsent, unstored }: SaveFacts, key: string | undefined): SaveState {
+function stateOf(
+  { isOnline, hasFailed, unsent, unstored, setAside = [] }: SaveFacts,
+  key: string | undefined,
+): SaveState {
   const isAmong = (keys: readonly string[]): boolean => (key === undefined ? keys.length > 0 : keys.includes(key));
-  const rest = { isOnline, hasUnsent: isAmong(unsent) };
+  const rest = {
+    isOnline,
+    hasUnsent: isAmong(unsent),
+    setAside: setAside.filter((other) => other === (key ?? other)).length,
+  };
   if (hasFailed) return { status: "not saved", ...rest };
   if (isAmong(unstored)) return { status: "saving", ...rest };
   if (!isOnline) return { status: "offline", ...rest };
@@ -92,6 +106,11 @@ class UnsentGroups {
   constructor(driver: Driver) {
     this.#driver = driver;
     this.#candidates = new Set(driver.core.groups.keys());
+    // A client has read them at its start. A failure of the storage shows in the status.
+    void driver.setAside.load().then(
+      () => driver.tellTick(),
+      () => {},
+    );
     driver.watchGroups((ids) => {
       for (const id of ids) this.#candidates.add(encodeGroupId(id));
     });
@@ -108,12 +127,19 @@ class UnsentGroups {
       (group) => isVolatile(group) || (group.phase === "active" && !core.pipeline.holds(group)),
     );
     const hasFailed = core.pipeline.failure !== undefined || (!isOnline && unsent.some(isVolatile));
-    return { isOnline, hasFailed, unsent: unsent.map(({ key }) => key), unstored: unstored.map(({ key }) => key) };
+    return {
+      isOnline,
+      hasFailed,
+      unsent: unsent.map(({ key }) => key),
+      unstored: unstored.map(({ key }) => key),
+      setAside: this.#driver.setAside.keys,
+    };
   }
 
   #unsent(): Group[] {
     const { core } = this.#driver;
     for (const group of core.active) if (core.hasUnsent(group)) this.#candidates.add(group.key);
+    for (const group of core.serverLink?.writes.noted() ?? []) this.#candidates.add(group.key);
     return [...this.#candidates].flatMap((key) => {
       const group = core.groups.get(key);
       if (group !== undefined && core.hasUnsent(group)) return [group];

@@ -1,7 +1,9 @@
 // How a node starts: storage, transports, catalogue, clock.
 import type { BaseGroupStorage, GroupStorage, StorageBackend } from "@coppice/storage";
 import { bytesToHex, randomBytes } from "../bytes.ts";
+import type { ClientMemory } from "./clients/client-role.ts";
 import { readLevels } from "./clients/stored-levels.ts";
+import { readOutbox } from "./clients/stored-outbox.ts";
 import { Driver } from "./driver.ts";
 import { EarlyEvents } from "./early-events.ts";
 import { type NodeOptions, type ResolvedNodeOptions, resolveOptions } from "./node-options.ts";
@@ -33,6 +35,17 @@ export async function startNode<Made extends BaseNode>(
   }
 }
 
+async function readMemory(storage: BaseGroupStorage, starts: number): Promise<ClientMemory> {
+  const [levels, outbox] = await Promise.all([readLevels(storage), readOutbox(storage, starts)]);
+  return { levels, outbox, start: starts + 1 };
+}
+
+async function resumeClient({ core, setAside }: Driver, { outbox }: ClientMemory): Promise<void> {
+  // The record must name this start, or the next one would not trust it.
+  if (Object.keys(outbox?.groups ?? {}).length > 0) core.serverLink?.outbox.changed();
+  await Promise.all([setAside.load(), new Promise<void>((resolve) => core.serverLink?.outbox.whenSaved(resolve))]);
+}
+
 async function startOn<Made extends BaseNode>(
   storage: BaseGroupStorage,
   Class: NodeClass<Made>,
@@ -45,7 +58,8 @@ async function startOn<Made extends BaseNode>(
   const incarnation = bytesToHex(randomBytes(8));
   const context = { events: early.events, incarnation, ...secretsOf(storage) };
   const starting = signal === undefined ? {} : { signal };
-  const levels = options.credential === undefined ? undefined : await readLevels(storage);
+  const starts = record?.starts ?? 0;
+  const memory = options.credential === undefined ? undefined : await readMemory(storage, starts);
   const peers = record?.peers ?? [];
   const ofClients = new EarlyEvents();
   const started = await options.transport?.start(context, starting);
@@ -55,9 +69,10 @@ async function startOn<Made extends BaseNode>(
       starting,
     );
     const id = started ?? served ?? record?.nodeId ?? bytesToHex(randomBytes(16));
-    const driver = new Driver(options, storage, id, options.replicate && [...options.replicate, ...pins], levels);
+    const driver = new Driver(options, storage, id, options.replicate && [...options.replicate, ...pins], memory);
     const node = new Class({ id, incarnation, options, driver, pins });
-    await storage.writeNode({ nodeId: id, starts: (record?.starts ?? 0) + 1, clean: false, peers });
+    await storage.writeNode({ nodeId: id, starts: starts + 1, clean: false, peers });
+    if (memory !== undefined) await resumeClient(driver, memory);
     await driver.list(signal);
     const clients = await driver.services?.serveClients();
     early.attach(driver.events());

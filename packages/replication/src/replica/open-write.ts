@@ -43,7 +43,18 @@ export class OpenWrite<Mutator> {
     this.mutator = this.#unwatched(() => server.begin(replica.type) as Mutator);
   }
 
-  /** Keeps what was written, as one event. */
+  /** Whether a writer that can divide its work should end this event. Never on a member. */
+  get isLarge(): boolean {
+    return this.#server.isEventLarge;
+  }
+
+  /** Throws `LIMIT_EXCEEDED` if `commit` would. */
+  check(): void {
+    const oversize = this.#server.oversize();
+    if (oversize !== undefined) throw oversize;
+  }
+
+  /** Keeps what was written, as one event. Takes it back and throws `LIMIT_EXCEEDED` if a client could never send it. */
   commit<Result>(result: Result): Write<Result> {
     const server = this.#server;
     this.#unwatched(() => server.end(true));

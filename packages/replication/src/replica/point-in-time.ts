@@ -1,9 +1,9 @@
 /**
  * Restores a group as it was at a time: from a snapshot that holds nothing later, and the events of the journal after
- * it up to that time. Events carry hybrid timestamps, which rise along causality, so what is left is a state that every
- * replica which knew exactly those events had. Nothing here needs the code of the group's type.
+ * it up to that time. A rebased event keeps its time but follows later events, and is left out with them. So what is left
+ * is a state that every replica which knew exactly those events had. Nothing here needs the code of the group's type.
  */
-import { type HybridTime, Reader, VersionVector, Writer, hybridTime, unixMs } from "@coppice/crdt";
+import { type HybridTime, Reader, VersionVector, hybridTime, unixMs } from "@coppice/crdt";
 import {
   type BackedUp,
   type Digest,
@@ -21,8 +21,8 @@ import {
 import { groupSeed, vectorDigest } from "../core/group/digest.ts";
 import { ReplicationError } from "../error.ts";
 import { checkNames } from "../option-checks.ts";
-import { Run, decodeRuns, encodeRuns } from "../core/events/run.ts";
-import { writeDependencies } from "../core/events/run-builder.ts";
+import { type Run, decodeRuns, encodeRuns } from "../core/events/run.ts";
+import { prefixOf } from "../core/events/run-parts.ts";
 
 /** Consecutive events of a journal. */
 export interface PastRecord {
@@ -147,7 +147,7 @@ export function groupAt(history: GroupHistory, atMs: number): PointInTime {
   if (base === undefined) return { kind: "unreachable", sinceMs: reachOf(history) };
   const { snapshot } = base;
   const first = history.records[base.firstRecord];
-  const records = history.records.slice(base.firstRecord).flatMap(({ bytes }) => cut(bytes, until));
+  const records = cut(history.records.slice(base.firstRecord), snapshot?.vector.clone() ?? new VersionVector(), until);
   if (snapshot === undefined && records.length === 0) {
     // What an earlier epoch held went with its deletion.
     return history.meta.epoch === 1 ? { kind: "absent" } : { kind: "unreachable", sinceMs: bornMs(history) };
@@ -193,7 +193,7 @@ function leadsTo(base: GroupSnapshot | undefined, { newest, records }: GroupHist
     let at = position;
     for (const run of decodeRuns(bytes)) {
       const count = Math.min(run.count, newest.journalPosition - at);
-      if (count > 0) waiting.push(prefixOf(run, count));
+      if (count > 0) waiting.push(prefixOf(run, run.firstSeq + count - 1) as Run);
       at += run.count;
     }
     applyAll(waiting, vector);
@@ -205,9 +205,9 @@ function leadsTo(base: GroupSnapshot | undefined, { newest, records }: GroupHist
 function applyAll(waiting: Run[], vector: VersionVector): void {
   for (let progress = true; progress;) {
     progress = false;
-    for (const [index, run] of [...waiting.entries()].toReversed()) {
+    for (const run of waiting.splice(0)) {
       if (applyRun(run, vector)) progress = true;
-      if (vector.get(run.actor) >= run.lastSeq) waiting.splice(index, 1);
+      if (vector.get(run.actor) < run.lastSeq) waiting.push(run);
     }
   }
 }
@@ -224,15 +224,17 @@ function applyRun(run: Run, vector: VersionVector): boolean {
   return true;
 }
 
-/** A journal record without the events later than `until`; nothing when none is left. */
-function cut(bytes: Uint8Array, until: HybridTime): readonly PastRecord[] {
-  const runs: Run[] = [];
-  for (const run of decodeRuns(bytes)) {
-    const count = countUntil(run, until);
-    if (count > 0) runs.push(prefixOf(run, count));
-  }
-  const count = runs.reduce((sum, run) => sum + run.count, 0);
-  return count === 0 ? [] : [{ count, bytes: encodeRuns(runs) }];
+/** Journal records without the events later than `until`, and those that follow them. Moves `vector` on by the rest. */
+function cut(records: GroupHistory["records"], vector: VersionVector, until: HybridTime): readonly PastRecord[] {
+  const timely = records.map(({ bytes }) =>
+    decodeRuns(bytes).flatMap((run) => prefixOf(run, run.firstSeq + countUntil(run, until) - 1) ?? []),
+  );
+  applyAll(timely.flat(), vector);
+  return timely.flatMap((all) => {
+    const runs = all.flatMap((run) => prefixOf(run, vector.get(run.actor)) ?? []);
+    const count = runs.reduce((sum, run) => sum + run.count, 0);
+    return count === 0 ? [] : [{ count, bytes: encodeRuns(runs) }];
+  });
 }
 
 /** How many events of a run are not later than `until`: times rise within a run. */
@@ -244,34 +246,6 @@ function countUntil(run: Run, until: HybridTime): number {
     if (time > until) return count;
   }
   return run.count;
-}
-
-/** The first `count` events of a run as a run of their own: see `core/run.ts` for the columns. */
-function prefixOf(run: Run, count: number): Run {
-  if (count >= run.count) return run;
-  const { bytes } = run;
-  const writer = new Writer(bytes.length);
-  writer.actor(run.actor);
-  writer.uint(run.firstSeq);
-  writer.uint(count);
-  const times = skip(bytes, run.timesAt, count);
-  writer.raw(bytes.subarray(run.timesAt, times.at));
-  writeDependencies(
-    writer,
-    run.dependencies.filter(({ index }) => index < count),
-  );
-  const lengths = skip(bytes, run.lengthsAt, count);
-  writer.raw(bytes.subarray(run.lengthsAt, lengths.at));
-  writer.raw(bytes.subarray(run.deltasAt, run.deltasAt + lengths.sum));
-  return Run.decode(writer.take());
-}
-
-/** Where a column goes on behind its first `count` numbers, and their sum. */
-function skip(bytes: Uint8Array, from: number, count: number): { readonly at: number; readonly sum: number } {
-  const reader = new Reader(bytes, from);
-  let sum = 0;
-  for (let left = count; left > 0; left--) sum += reader.uint();
-  return { at: reader.at, sum };
 }
 
 /** When the first event of an epoch was made whose journal is there from its start. */

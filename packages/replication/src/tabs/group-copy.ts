@@ -1,9 +1,10 @@
 // A tab's side of one group that it has open.
-import { VersionVector } from "@coppice/crdt";
+import { type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { Run } from "../core/events/run.ts";
 import type { StateTransfer } from "../core/group/changes.ts";
+import type { Rebase } from "../core/group/rebase.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
 import { Watchers } from "../node/watchers.ts";
@@ -26,6 +27,8 @@ export class GroupCopy {
   readonly #link: HolderLink;
   /** What the holder is known to have; undefined until the group is loaded. */
   #held: VersionVector | undefined;
+  /** Runs of the last rebase that are not in the outbox yet, by actor and last sequence number. */
+  #rebased = new Set<string>();
   /** By what follows {@link origin}. */
   readonly #ownPresence = new Map<string, Uint8Array>();
   #presence: ReadonlyMap<PeerId, Uint8Array> = new Map();
@@ -46,7 +49,7 @@ export class GroupCopy {
   }
 
   get hasUnstored(): boolean {
-    return this.outbox.length > 0 || this.group.server?.incarnation.hasUnpublished === true;
+    return this.outbox.length + this.#rebased.size > 0 || this.group.server?.incarnation.hasUnpublished === true;
   }
 
   /** What the holder needs to know of the loaded group. */
@@ -97,14 +100,42 @@ export class GroupCopy {
     const { table, levels } = this.#driver.core;
     const own = group.server?.issued;
     const isKept = own !== undefined && update.epoch === group.epoch && (state?.vector.get(own.actor) ?? 0) >= own.seq;
-    const movesAside = this.hasUnstored && !isKept;
+    const rebase = this.#rebase(update, state);
+    const movesAside = rebase === undefined ? this.hasUnstored && !isKept : rebase.dropped > 0;
     this.outbox = [];
+    this.#rebased = new Set(rebase?.runs.map(({ actor, lastSeq }) => actor + lastSeq));
     if (update.epoch !== group.epoch) this.#ownPresence.clear();
     levels.setAltered(group.key, false);
-    table.replace(group, update, { state, movesAside, tellsWatchers: update.level !== "none" });
+    table.replace(group, update, { state, rebase, movesAside, tellsWatchers: update.level !== "none" });
     if (!movesAside) return;
     const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; its state is moved aside`;
     this.#driver.notice("MOVED_ASIDE", message, { group: group.id });
+  }
+
+  /** Rebases the writes that no holder has stored; undefined if there are none, or if they cannot count. */
+  #rebase({ epoch, type, level, rebase }: Update, base: StateTransfer | undefined): Rebase | undefined {
+    const { server } = this.group;
+    if (server?.epoch !== epoch || server.typeName !== type || level === "read" || level === "none") return undefined;
+    const fresh = server.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : []));
+    const runs = [...this.outbox, ...fresh];
+    if (runs.length === 0) return undefined;
+    const taken = rebase === undefined ? server.vector : unpack(rebase).vector;
+    const isUnsent = ({ actor, seq }: Dot): boolean => !taken.covers(actor, seq);
+    return server.rebase({
+      base,
+      runs,
+      isUnsent,
+      isExcluded: () => false,
+      renames: rebase?.renames,
+      shift: rebase?.shift,
+    });
+  }
+
+  /** Takes the runs that this tab has made from those of a commit. */
+  committed(runs: readonly Run[]): void {
+    const issuer = this.group.server?.incarnation.issuer;
+    for (const run of runs)
+      if (this.#rebased.delete(run.actor + run.lastSeq) || run.actor === issuer) this.outbox.push(run);
   }
 
   presence(): ReadonlyMap<PeerId, Uint8Array> {

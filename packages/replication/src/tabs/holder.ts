@@ -170,15 +170,16 @@ export class Holder {
 
   #status(): HolderStatus {
     const node = this.#node;
-    const { isOnline, hasFailed, unsent } = saveFacts(this.#driver);
+    const { isOnline, hasFailed, unsent, setAside } = saveFacts(this.#driver);
     return {
       peers: node.peers(),
       addresses: node.addresses(),
       lags: lagsOf(this.#driver.core),
       login: node.login,
-      clockOffsetMs: this.#driver.core.serverLink?.clockOffsetMs ?? 0,
+      clockOffsetMs: this.#driver.core.serverLink?.clock.offsetMs ?? 0,
+      sentBytesMax: this.#driver.core.serverLink?.messageBytesMax,
       isFetchingGroups: this.#driver.isFetchingGroups,
-      save: { isOnline, hasFailed, unsent },
+      save: { isOnline, hasFailed, unsent, setAside },
     };
   }
 }

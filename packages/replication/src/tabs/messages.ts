@@ -1,5 +1,5 @@
 /**
- * What tabs say to each other, as structured clones over `BroadcastChannel`. Version 1.
+ * What tabs say to each other, as structured clones over `BroadcastChannel`. Version 1; released tabs lack the optional fields.
  *
  * | channel                  | from   | message                                                         |
  * |--------------------------|--------|-----------------------------------------------------------------|
@@ -10,8 +10,9 @@
  *
  * The holder has the Web Lock of the first name, and each tab that of the last: the browser releases them when a tab ends.
  */
-import { type Actor, VersionVector } from "@coppice/crdt";
+import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
+import type { Rename } from "../core/group/renames.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";
 import type { Notice } from "../node/node-options.ts";
@@ -60,6 +61,8 @@ export interface HolderStatus {
   readonly lags: readonly Lag[];
   readonly login: Node["login"];
   readonly clockOffsetMs: number;
+  /** Of a client: the largest message that its server accepts. */
+  readonly sentBytesMax?: number | undefined;
   readonly isFetchingGroups: boolean;
   readonly save: Omit<SaveFacts, "unstored">;
 }
@@ -76,10 +79,18 @@ export interface Row extends Packed<GroupMeta> {
 export interface Update extends Row {
   /** The copy does not lead to this one, and is to be replaced. */
   readonly isReset: boolean;
+  /** With a reset: what the tab needs to rebase the writes that the holder has not taken. */
+  readonly rebase?: TabRebase | undefined;
   readonly runs: readonly Uint8Array[];
   readonly state: { readonly whole: boolean; readonly body: Uint8Array } | undefined;
   readonly presence: ReadonlyMap<PeerId, Uint8Array> | undefined;
   readonly broadcasts: readonly (readonly [Uint8Array, PeerId])[];
+}
+
+/** `vector` covers the tab's runs that this holder or an earlier one may have taken. */
+export interface TabRebase extends Packed<WithVector> {
+  readonly renames: readonly Rename[] | undefined;
+  readonly shift: TimeShift | undefined;
 }
 
 /** A tab's copy of a group: `vector` is what it has from the store, `runs` what it has written since. */

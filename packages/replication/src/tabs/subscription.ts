@@ -25,6 +25,8 @@ export class Subscription {
   readonly #users = new Set<string>();
   /** What the tab has, or will have with the updates under way. */
   #vector: VersionVector;
+  /** The tab's runs that this holder has taken, or that an earlier one may have. */
+  readonly #taken = new VersionVector();
   #server: ReplicationServer | undefined;
   #version: number | undefined;
   #told: Row | undefined;
@@ -37,6 +39,7 @@ export class Subscription {
     this.host = host;
     this.#core = driver.core;
     this.#vector = new VersionVector(copy.vector);
+    for (const { actor, lastSeq } of copy.runs.map((bytes) => Run.decode(bytes))) this.#taken.set(actor, lastSeq);
     this.#server = group.server;
     this.#needsReset = copy.epoch !== group.epoch || copy.type !== group.typeName;
     this.#stops = [
@@ -45,15 +48,20 @@ export class Subscription {
     ];
   }
 
-  /** Takes the tab's writes. Those that follow something that is no longer here are moved aside by the tab, at its reset. */
+  /** Takes the tab's writes. Those that follow something that is no longer here are rebased by the tab, at its reset. */
   take({ epoch, type, runs, isAltered }: Copy): void {
     const { server } = this.group;
     if (server?.epoch !== epoch || server.typeName !== type) return;
     if (isAltered) this.#needsReset = true;
     for (const run of runs.map((bytes) => Run.decode(bytes))) {
-      if (!server.adopt(run)) this.#needsReset = true;
-      else if (server === this.#server && this.#vector.get(run.actor) < run.lastSeq)
-        this.#vector.set(run.actor, run.lastSeq);
+      const { actor, lastSeq } = run;
+      const isNew = !this.#taken.covers(actor, lastSeq);
+      if (!server.adopt(run, isNew)) {
+        this.#needsReset = true;
+        continue;
+      }
+      if (isNew) this.#taken.set(actor, lastSeq);
+      if (server === this.#server && this.#vector.get(actor) < lastSeq) this.#vector.set(actor, lastSeq);
     }
   }
 
@@ -83,6 +91,9 @@ export class Subscription {
     return {
       ...this.#told,
       isReset,
+      rebase: isReset
+        ? { vector: [...this.#taken], renames: server?.rebased?.renames.list, shift: server?.rebased?.shift }
+        : undefined,
       // Of a view, the whole buffer would be cloned.
       runs: runs?.map(({ bytes }) => bytes.slice()) ?? [],
       state: state && { whole: state.whole, body: state.body },

@@ -76,16 +76,17 @@ export class TabDriver extends Driver {
     return () => selected.abort();
   }
 
+  protected override sentBytesMax(): number {
+    return this.holder.sentBytesMax ?? super.sentBytesMax();
+  }
+
   override get isFetchingGroups(): boolean {
     return this.holder.isFetchingGroups;
   }
 
   /** Hands the holder what is new to it: this tab's own runs, and states that it has moved aside. */
   async handOver({ records = [], superseded = [] }: GroupCommit): Promise<void> {
-    for (const { id, bytes } of records) {
-      const copy = this.#copies.get(encodeGroupId(id));
-      copy?.outbox.push(...decodeRuns(bytes).filter(({ actor }) => actor === copy.group.server?.incarnation.issuer));
-    }
+    for (const { id, bytes } of records) this.#copies.get(encodeGroupId(id))?.committed(decodeRuns(bytes));
     const written = [...this.#copies.values()].filter(({ outbox }) => outbox.length > 0);
     if (written.length + superseded.length === 0) return;
     await this.link.call("write", [written.map((copy) => copy.describe()), superseded.map(pack)]);
@@ -142,13 +143,14 @@ export class TabDriver extends Driver {
   }
 
   #saveFacts(): SaveFacts {
-    const { isOnline, hasFailed, unsent } = this.holder.save;
+    const { isOnline, hasFailed, unsent, setAside } = this.holder.save;
     const unstored = [...this.#copies].flatMap(([key, copy]) => (copy.hasUnstored ? key : []));
     return {
       isOnline,
       hasFailed: hasFailed || this.core.pipeline.failure !== undefined,
       unsent: [...unsent, ...unstored],
       unstored,
+      setAside,
     };
   }
 }

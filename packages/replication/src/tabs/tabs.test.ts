@@ -215,7 +215,7 @@ describe("as a client", () => {
     for (const node of [a, b]) await (await node.open("c", gCounter)).mutate((c) => c.increment());
     await Promise.all([a.close(), b.close()]);
     const [, c] = [await client(), await client()];
-    expect(saveState(c).getSnapshot()).toEqual({ status: "offline", isOnline: false, hasUnsent: true });
+    expect(saveState(c).getSnapshot()).toEqual({ status: "offline", isOnline: false, hasUnsent: true, setAside: 0 });
     await c.connect("memory:/server");
     await expect.poll(() => saveState(c).getSnapshot().status).toBe("saved on the server");
     const counter = await server.open("c", gCounter);

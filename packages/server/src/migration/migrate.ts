@@ -30,7 +30,7 @@ export interface MigrationReport extends CopyProgress {
 }
 
 /** What a node keeps beside keys and logs. Backends cannot list their secrets. */
-export const SECRETS: readonly string[] = ["former-states", "identity", "levels", "pins", "shares"];
+export const SECRETS: readonly string[] = ["former-states", "identity", "levels", "outbox", "pins", "shares"];
 
 /**
  * Can be interrupted and run again. Fails with `LOCKED` while the node runs, `CORRUPT` where its storage is damaged,

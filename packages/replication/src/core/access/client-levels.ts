@@ -124,6 +124,13 @@ export class ClientLevels {
     client.toldLogin = loginOf(client);
     const validMs = Math.min(Math.max(0, Math.ceil(expiresAt - this.#core.wallNow())), Number.MAX_SAFE_INTEGER);
     const messageBytesMax = this.#core.limits.clientMessageBytesMax;
+    // Hashed, since a client stores them and an id need not be well-formed text.
+    const users = rights.map(({ user }) =>
+      hashText(user.id)
+        .map((word) => word.toString(36))
+        .join("."),
+    );
+    if (users.length > 0) client.post(encodeMessage({ kind: "users", users }));
     client.tell({
       kind: "credential",
       isReply: true,

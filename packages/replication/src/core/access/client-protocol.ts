@@ -254,6 +254,11 @@ export class ClientProtocol {
       // Clients that came together are not rechecked together.
       client.recheckAt = now + this.#effects.recheckIntervalMs * (1 - this.#environment.random() / 2);
     }
+    if (client.user !== undefined) {
+      // What has waited since the login of another user is not this one's.
+      if (client.lastUser !== undefined && client.lastUser !== client.user) client.dropWaitingWrites();
+      client.lastUser = client.user;
+    }
     this.#levels.update(client, keys);
     this.#ready.add(client);
     this.#environment.wake();

@@ -1,12 +1,13 @@
 // What a client with the right to write or delete is still held to.
-import { CLOCK_STEPS_PER_MS, CrdtError, VersionVector, actorNode, hybridTime } from "@coppice/crdt";
+import { CLOCK_STEPS_PER_MS, CrdtError, type Dot, VersionVector, actorNode, hybridTime } from "@coppice/crdt";
 import { decodeGroupKey, formatGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import { Run } from "../events/run.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Bucket } from "../peers/peer-meter.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
-import type { Events, GroupRef, Vector } from "../wire/messages.ts";
+import { encodeMessage } from "../wire/message-codec.ts";
+import type { Events, GroupRef, Refusal, Vector } from "../wire/messages.ts";
 import type { Client } from "./client.ts";
 
 /** How far one message may move a group's epoch: a jump to the last one would end the group for good. */
@@ -14,6 +15,8 @@ const EPOCH_STEP_MAX = 64;
 /** Clients may use this part of a group's actors, so that they cannot make it pause for members. */
 const ACTORS_PART = 1 / 2;
 const MINUTE_MS = 60_000;
+
+type Objection = Pick<Refusal, "cause" | "reason">;
 
 export interface ClientWritesEnvironment extends SyncParts {
   isKnownType(name: string): boolean;
@@ -67,26 +70,27 @@ export class ClientWrites {
       // Other clients would read what may never be stored. This client sends it again.
       if (this.#core.storage.failure !== undefined) return;
       const objection = this.#objection(known, ref, run);
-      if (objection !== undefined) return this.#refuse(client, ref, objection);
+      if (objection !== undefined) return this.#refuseEvent(client, ref, { actor: run.actor, seq: seq + 1 }, objection);
       if (client.events.judge(run.count, seq === 0 ? run.actor : undefined, this.#core.now()) !== "take") return;
     }
     const group = known ?? (this.#mayCreate(client) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
     if (group !== undefined) this.#core.load(group, () => this.#apply(client, group, message, run));
   }
 
-  #objection(group: Group | undefined, ref: GroupRef, run: Run): string | undefined {
+  #objection(group: Group | undefined, ref: GroupRef, run: Run): Objection | undefined {
     const { clockSkewMaxMs, actorsPerGroupMax } = this.#core.limits;
-    if (group !== undefined && group.typeName !== ref.type) return `it is of type ${group.typeName}, not ${ref.type}`;
+    if (group !== undefined && group.typeName !== ref.type)
+      return { cause: "invalid", reason: `it is of type ${group.typeName}, not ${ref.type}` };
     // Without the code a malformed event would be passed on, and end the links between members.
-    if (!this.#environment.isKnownType(ref.type)) return unknownType(ref);
+    if (!this.#environment.isKnownType(ref.type)) return { cause: "unavailable", reason: unknownType(ref) };
     if (group?.vector.get(run.actor) === 0 && group.vector.size >= ACTORS_PART * actorsPerGroupMax) {
-      return "it has too many actors (actorsPerGroupMax)";
+      return { cause: "unavailable", reason: "it has too many actors (actorsPerGroupMax)" };
     }
     const time = run.timeOf(run.count - 1);
     if (time <= hybridTime(this.#core.wallNow() + clockSkewMaxMs)) return undefined;
     // Where the group's own clock is that far ahead, every writer has to follow it.
     if (time <= (group?.meta().time ?? 0) + run.count * CLOCK_STEPS_PER_MS) return undefined;
-    return `the client's clock is over ${clockSkewMaxMs} ms ahead (clockSkewMaxMs)`;
+    return { cause: "clock", reason: `the client's clock is over ${clockSkewMaxMs} ms ahead (clockSkewMaxMs)` };
   }
 
   #apply(client: Client, group: Group, { group: ref, wants }: Events, run: Run): void {
@@ -94,10 +98,16 @@ export class ClientWrites {
       if (group.server?.receive(run, client.id, false).isNew === true) client.counts.events += run.count;
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
-      return this.#refuse(client, ref, error.message);
+      const event = { actor: run.actor, seq: group.vector.get(run.actor) + 1 };
+      return this.#refuseEvent(client, ref, event, { cause: "invalid", reason: error.message });
     }
     this.#core.watch.received(group, run.bytes.length);
     if (wants !== "nothing") this.#environment.acknowledgements.answer(client, group, run, wants === "durable");
+  }
+
+  #refuseEvent(client: Client, ref: GroupRef, event: Dot, objection: Objection): void {
+    client.reply(encodeMessage({ kind: "refusal", key: ref.key, epoch: ref.epoch, ...event, ...objection }), ref.key);
+    this.#refuse(client, ref, objection.reason);
   }
 
   #refuse(client: Client, { key }: GroupRef, reason: string): void {
@@ -124,7 +134,7 @@ export class ClientWrites {
 }
 
 function unknownType({ type }: GroupRef): string {
-  return `this node has no code of type ${type}; add it to the option types`;
+  return `the server has no code of type ${type}; add it to its option types`;
 }
 
 /** What a client claims to know, without the events that are not known here. */

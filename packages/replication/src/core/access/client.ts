@@ -63,6 +63,8 @@ export class Client extends Peer {
   dropped = 0;
   /** How many messages about its rights were queued. Heartbeats carry the number, so it notices a lost one. */
   told = 0;
+  /** `user` when a credential last counted. */
+  lastUser: string | undefined;
   /** What it was last told of its credentials, and a hash of their rules. */
   toldLogin = "";
   rulesHash = "";
@@ -167,6 +169,14 @@ export class Client extends Peer {
     if (this.user === undefined && this.#waitingBytes + bytes > UNIDENTIFIED_BYTES_MAX) return void this.dropped++;
     this.#waiting.push({ message, bytes });
     this.#waitingBytes += bytes;
+  }
+
+  /** A vector can carry a deletion. */
+  dropWaitingWrites(): void {
+    for (const { message, bytes } of this.takeWaiting()) {
+      if (message.kind === "events" || message.kind === "vector") this.dropped++;
+      else this.wait(message, bytes);
+    }
   }
 
   takeWaiting(): readonly WaitingMessage[] {

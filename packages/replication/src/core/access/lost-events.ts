@@ -1,28 +1,71 @@
-// Finds the groups in which a client holds events that its server has lacked for long.
+// Finds the groups in which a client holds events that its server lacks, and that it cannot send.
 import type { VersionVector } from "@coppice/crdt";
 import type { Group } from "../directory/group.ts";
 import type { Peer } from "../peers/peer.ts";
+import type { Outbox } from "./outbox.ts";
 
-/** What the client had when the server was first seen to lack some of it. */
+/** What the server was first seen to lack some of, and its last answer. */
 interface Lack {
   readonly epoch: number;
   readonly vector: VersionVector;
-  readonly since: number;
+  server: Peer;
+  at: number;
+  answers: number;
 }
 
-/** A member can lose what it has passed on: in a crash, or by a restore. A client may not send the events of others. */
+/**
+ * A member can lose what it has passed on or confirmed: in a crash, or by a restore. It may also just be behind another
+ * member, so the client waits. The time adds up over links and restarts, since the links of a phone are short.
+ */
 export class LostEvents {
-  readonly #lacks = new WeakMap<Peer, Map<string, Lack>>();
+  readonly #outbox: Outbox;
+  readonly #lacks = new Map<string, Lack>();
 
-  /** For how long the server has lacked the same events on this link; without `theirs`, its vector, it lacks the epoch. */
-  lackedMs(server: Peer, { key, epoch, vector }: Group, theirs: VersionVector | undefined, now: number): number {
-    const lacks = this.#lacks.get(server) ?? new Map<string, Lack>();
-    this.#lacks.set(server, lacks);
-    const lack = lacks.get(key);
-    if (lack?.epoch === epoch && vector.includes(lack.vector) && theirs?.includes(lack.vector) !== true)
-      return now - lack.since;
-    if (theirs?.includes(vector) === true) lacks.delete(key);
-    else lacks.set(key, { epoch, vector: vector.clone(), since: now });
-    return 0;
+  constructor(outbox: Outbox) {
+    this.#outbox = outbox;
+  }
+
+  /** For how long the same events are lacking; undefined if none are known to be. */
+  lackedMs(group: Group): number | undefined {
+    return this.#outbox.notesOf(group)?.lackedMs;
+  }
+
+  /**
+   * Compares an answer with `ours`; without `theirs`, its vector, the server lacks the epoch. `isDoubtful`: the answer may
+   * be older than events that this server has pushed, so only a second one counts. Returns how many answers have shown the lack.
+   */
+  compare(
+    server: Peer,
+    group: Group,
+    { ours, theirs }: { readonly ours: VersionVector; readonly theirs: VersionVector | undefined },
+    isDoubtful: boolean,
+    now: number,
+  ): number {
+    const { key, epoch } = group;
+    const lack = this.#lacks.get(key);
+    if (theirs?.includes(ours) === true) {
+      this.forget(group);
+      return 0;
+    }
+    if (lack?.epoch === epoch && theirs?.includes(lack.vector) !== true) {
+      const notes = this.#outbox.edit(group);
+      notes.lackedMs = (notes.lackedMs ?? 0) + (lack.server === server ? now - lack.at : 0);
+      [lack.server, lack.at] = [server, now];
+      return ++lack.answers;
+    }
+    if (lack !== undefined) this.forget(group);
+    this.#lacks.set(key, { epoch, vector: ours, server, at: now, answers: 1 });
+    if (!isDoubtful) this.#outbox.edit(group).lackedMs ??= 0;
+    return 1;
+  }
+
+  /** Whether the last answer has lacked something. */
+  isOpen(group: Group): boolean {
+    return this.#lacks.get(group.key)?.epoch === group.epoch || this.lackedMs(group) !== undefined;
+  }
+
+  forget(group: Group): void {
+    this.#lacks.delete(group.key);
+    if (this.lackedMs(group) !== undefined) delete this.#outbox.edit(group).lackedMs;
   }
 }

@@ -28,6 +28,7 @@ export class OwnCredentials {
   /** Numbers the calls of the application, and so the presentations. */
   #fetches = 0;
   #serial = 0;
+  #answered = 0;
   #isFetching = false;
   #renewAt = Number.NEGATIVE_INFINITY;
   /** While fetching brings nothing that is accepted, and while a presentation has no answer. */
@@ -47,6 +48,16 @@ export class OwnCredentials {
   /** Whether the server has answered the newest credentials. */
   get isSettled(): boolean {
     return !this.#isFetching && this.#repeat === undefined;
+  }
+
+  /** Whether the credentials that were presented last are accepted. Until then the server may change the link's user. */
+  get isAccepted(): boolean {
+    return this.#status === "accepted" && this.#answered === this.#serial;
+  }
+
+  /** Whether a call of the application is under way, or has failed. */
+  get isOutdated(): boolean {
+    return this.#serial !== this.#fetches;
   }
 
   /** Whether the server has said that they do not count. */
@@ -109,6 +120,7 @@ export class OwnCredentials {
       this.#core.notice("CREDENTIAL_EXPIRED", "the credential has expired; writes wait until there is a new one");
     }
     this.#setStatus(status);
+    this.#answered = serial;
     if (serial !== this.#serial) return;
     this.#repeat = undefined;
     const refused = status === "expired" ? this.#refused : this.#credentials.length - accepted;

@@ -1,266 +1,408 @@
-// Brings a client's writes and deletions to its server, and takes back those that are refused.
-import { VersionVector } from "@coppice/crdt";
+// Decides what happens to a client's unconfirmed writes: they are sent, wait, are rebased, or are set aside.
+import { type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../directory/group.ts";
 import type { Run } from "../events/run.ts";
+import type { Rebase } from "../group/rebase.ts";
 import type { GroupTable } from "../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
-import { encodeEvents } from "../sync/acknowledgements.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
-import type { GroupRef, State, Vector } from "../wire/messages.ts";
+import {
+  type GroupRef,
+  PROTOCOL_VERSION,
+  type PointMessage,
+  type Refusal,
+  type State,
+  type Vector,
+} from "../wire/messages.ts";
+import { Authors } from "./authors.ts";
 import { LostEvents } from "./lost-events.ts";
+import type { Outbox } from "./outbox.ts";
+import { OwnEpochs } from "./own-epochs.ts";
 import type { OwnLevels } from "./own-levels.ts";
+import { allows } from "./rules.ts";
+import { SentEvents } from "./sent-events.ts";
+import type { ServerClock } from "./server-clock.ts";
+import { Uploads } from "./uploads.ts";
 
 export interface OwnWritesEnvironment extends SyncParts {
   readonly table: GroupTable;
   readonly levels: OwnLevels;
   readonly syncIntervalMs: number;
+  unserved(domain: string): void;
 }
 
-/** Whether a server's vector has the events that were taken for lost. */
-type HasArrived = (theirs: VersionVector) => boolean;
+/** What the link to the server provides. */
+export interface OwnWritesLink {
+  readonly outbox: Outbox;
+  readonly clock: ServerClock;
+  /** The server, once it has accepted the newest credentials and sent the group's level. */
+  answering(key: string): Peer | undefined;
+}
 
-/** Runs of one group that are sent before the server is asked how far it is. */
-const WINDOW_RUNS = 200;
-const WINDOW_BYTES = 256 * 1024;
+/** The server's whole state is needed. Nothing of the group is sent meanwhile. */
+interface Plan {
+  /** A `point` question of this number or a higher one follows everything that was sent. */
+  readonly question: number;
+  /** Its answer. A state that includes this vector shows which events that server has dropped. */
+  fence?: { readonly server: Peer; readonly vector: VersionVector };
+  refusal?: Refusal;
+  /** The server has refused this client's deletion. */
+  isEpochRefused?: boolean;
+}
+
 /** For so many comparison intervals, five minutes by default, a client waits for its server to get events that it lacks. */
-const BLOCKED_INTERVALS = 60;
-/** Stranded writes are reported with this answer: before it, the server may only be behind another member. */
-const STRANDED_ANSWERS = 4;
+const LACKING_INTERVALS = 60;
+/** A lack is reported with this answer: before it, the server may only be behind another member. */
+const REPORTED_ANSWERS = 4;
 
 /**
- * What is to be done with a group follows from its level and from what the server lacks of it. Both are found again after
- * a restart, so a refusal needs no record of its own.
+ * What is to be done with a group follows from its level, its journal and what the server lacks of it. All three are found
+ * again after a restart, so neither a refusal nor a planned rebase needs a record of its own.
  */
 export class OwnWrites {
+  readonly epochs: OwnEpochs;
+  readonly authors: Authors;
+  readonly uploads: Uploads;
   readonly #core: CoreEnvironment;
   readonly #environment: OwnWritesEnvironment;
-  /** The server's epoch of groups that are or were tombstones here; 0 while it is not known. */
-  readonly #epochs = new Map<string, number>();
-  /** Groups of which the server has lost something, or refused it although the level allows writing. */
-  readonly #refused = new Map<string, HasArrived | undefined>();
-  /** Runs that began a window. An answer that still lacks one shows no progress, and the next try has to wait. */
-  readonly #offered = new WeakSet<Run>();
-  readonly #blocked = new WeakMap<Run, { readonly server: Peer; readonly since: number }>();
-  readonly #lost = new LostEvents();
-  /** Groups of which the server lacks own events that are in a snapshot only, with how many answers have shown that. */
-  readonly stranded: Map<string, number> = new Map();
+  readonly #link: OwnWritesLink;
+  readonly #sent: SentEvents;
+  readonly #lost: LostEvents;
+  readonly #plans = new Map<string, Plan>();
+  /** Groups whose replacement is not stored yet. After a crash their former events would return, to be rebased again. */
+  readonly #replacing = new Map<string, unknown>();
+  /** Runs of which a notice has said that the server does not accept them yet. */
+  readonly #reported = new WeakSet<Run>();
 
-  constructor(core: CoreEnvironment, environment: OwnWritesEnvironment) {
+  constructor(core: CoreEnvironment, environment: OwnWritesEnvironment, link: OwnWritesLink) {
     this.#core = core;
     this.#environment = environment;
+    this.#link = link;
+    this.epochs = new OwnEpochs(core, environment.table);
+    this.authors = new Authors(link.outbox);
+    this.#sent = new SentEvents(link.outbox);
+    this.#lost = new LostEvents(link.outbox);
+    this.uploads = new Uploads(core, {
+      ...environment,
+      sent: this.#sent,
+      authors: this.authors,
+      clock: link.clock,
+      recipient: (group) => {
+        const isHeld = this.#plans.has(group.key) || this.#replacing.has(group.key) || !this.#mayWrite(group);
+        return isHeld ? undefined : link.answering(group.key);
+      },
+      blocked: (server, group) => this.#plan(server, group),
+    });
   }
 
-  /** Keys of the groups whose epoch is tracked. */
-  get tombstones(): ReadonlyMap<string, unknown> {
-    return this.#epochs;
+  #mayWrite({ key }: Group): boolean {
+    return allows(this.#environment.levels.get(key) ?? "write", "write");
   }
 
-  /** A group is a tombstone here: it stays selected until the server has that, too. */
-  deleted(key: string): void {
-    if (!this.#epochs.has(key)) this.#epochs.set(key, 0);
-    this.#core.selection.add(key);
+  /** An own run is complete. `isNew`: it cannot have left this node before. */
+  wrote(group: Group, run: Run, isNew: boolean): void {
+    if (isNew) this.authors.wrote(run);
+    this.uploads.wrote(group, run, isNew);
   }
 
-  /** The server has named a group. */
-  heard({ key, epoch }: GroupRef): void {
-    if (this.#epochs.has(key) || (epoch > 0 && epoch % 2 === 0))
-      this.#epochs.set(key, Math.max(epoch, this.#epochs.get(key) ?? 0));
-  }
-
-  /** Removes tombstones that the server has: only it can say whether the group was created anew. */
-  dropTombstones(isHeld: (key: string) => boolean): void {
-    for (const [key, epoch] of this.#epochs) {
-      const group = this.#core.groups.get(key);
-      if (group !== undefined && group.epoch > epoch) continue;
-      if (group?.phase === "deleted") {
-        if (group.handles > 0 || isHeld(key)) continue;
-        this.#environment.table.forget(group, () => {});
-      }
-      this.#epochs.delete(key);
-    }
-  }
-
-  #owesEpoch({ key, epoch }: Group): boolean {
-    return (this.#epochs.get(key) ?? epoch) < epoch;
+  /** The server has accepted the newest credentials. Returns whether they are another user's than the last ones. */
+  loggedIn(users: readonly string[] | undefined): boolean {
+    const { groups } = this.#core;
+    const mayOwe = (group: Group): boolean =>
+      group.hasJournalTail || group.phase === "active" || this.epochs.owes(group);
+    const hasChanged = this.authors.loggedIn(users, () => [...groups.values()].filter(mayOwe));
+    for (const group of this.#environment.table.active) this.uploads.resume(group);
+    return hasChanged;
   }
 
   /** Whether the server is not known to have every own write and deletion. */
   owes(group: Group): boolean {
-    return this.#owesEpoch(group) || (group.server?.ownRuns().length ?? 0) > 0;
+    return this.epochs.owes(group) || (group.server?.ownRuns().length ?? 0) > 0;
+  }
+
+  /** Whether this client holds events that the server lacks and that are not among its unconfirmed writes. */
+  isLacking(group: Group): boolean {
+    return this.#lost.lackedMs(group) !== undefined;
   }
 
   /** Whether something is to be done with a group. */
   isUnsettled(group: Group): boolean {
-    return this.owes(group) || this.stranded.has(group.key) || this.#needsState(group);
+    return this.owes(group) || this.#lost.isOpen(group) || this.#needsState(group);
+  }
+
+  /** Whether a vector of the group must stay here: the server would take its epoch for a deletion by the present user. */
+  hidesEpoch(group: Group): boolean {
+    return this.epochs.owes(group) && (this.#link.answering(group.key) === undefined || this.authors.isForeign(group));
+  }
+
+  /** Whether all unconfirmed writes of the group wait for another user's login. */
+  waitsForAuthor(group: Group): boolean {
+    const runs = group.server?.ownRuns() ?? [];
+    return (
+      runs.length > 0 && runs.every(({ actor, firstSeq }) => this.authors.isForeign(group, { actor, seq: firstSeq }))
+    );
+  }
+
+  #isForeignDeletion(group: Group): boolean {
+    return this.epochs.owes(group) && this.authors.isForeign(group);
   }
 
   #needsState(group: Group): boolean {
     // Without the code of its type, a state cannot be moved aside: that waits until the group is opened.
     if (group.phase !== "deleted" && group.server?.hasUnknownType !== false) return false;
-    if (this.#refused.has(group.key)) return true;
-    const own = this.#environment.levels.entries.get(group.key);
-    if (own?.level === "none" || own?.level === "read") return this.owes(group);
-    return own?.isAltered === true && !this.owes(group);
+    if (this.#isForeignDeletion(group)) return true;
+    if (this.waitsForAuthor(group)) return false;
+    if (this.#plans.has(group.key)) return true;
+    if (!this.#mayWrite(group)) return this.owes(group);
+    return this.#environment.levels.entries.get(group.key)?.isAltered === true && !this.owes(group);
   }
 
-  /** Takes the next step with a group whose level the server has told on this link. */
+  /** Takes the next step with a group whose level the server has sent on this link. */
   advance(server: Peer, group: Group): void {
-    const isReadable = this.#environment.levels.get(group.key) !== "none";
+    const { key } = group;
+    const isReadable = this.#environment.levels.get(key) !== "none";
     const nothing = { group: { ...refOf(group), epoch: 0 }, vector: new VersionVector() };
+    const plan = this.#plans.get(key);
     if (!this.#needsState(group)) {
-      const oldest = group.server?.ownRuns()[0];
-      if (oldest !== undefined) this.#offered.delete(oldest);
+      this.#plans.delete(key);
+      this.uploads.retry(group);
+      if (this.waitsForAuthor(group))
+        this.#reportWaiting(group, "another user wrote them; use a storage for each user");
       if (isReadable) this.#environment.antiEntropy.ask(server, group);
-    } else if (isReadable) server.post(encodeMessage({ kind: "vector", intent: "ask", ...nothing }));
-    else this.#replace(group, nothing.group, undefined);
+    } else if (!isReadable) this.#replace(group, nothing.group, undefined, undefined);
+    else if (plan !== undefined && plan.fence?.server !== server) {
+      askForTime(server);
+      const id = this.#environment.catchUp.nextQuestion();
+      server.post(encodeMessage({ kind: "point", key, epoch: 0, id, isReply: false, vector: nothing.vector }));
+    } else server.post(encodeMessage({ kind: "vector", intent: "ask", ...nothing }));
   }
 
-  /** The server does not take what this node has of a group. `isConflict`: it has the group as another type. */
-  refuse(server: Peer, group: Group, isConflict: boolean): void {
-    if (isConflict || this.owes(group)) return this.#takeServersState(server, group);
-    // With nothing of its own in it, this node is in a later epoch. The server will catch up, unless that was lost.
-    this.#findLost(server, group, undefined);
-  }
-
-  #takeServersState(server: Peer, group: Group, hasArrived?: HasArrived): void {
-    const isNew = !this.#refused.has(group.key);
-    if (isNew) this.#refused.set(group.key, hasArrived);
+  #plan(server: Peer, group: Group, cause?: Pick<Plan, "refusal" | "isEpochRefused">): void {
+    const known = this.#plans.get(group.key);
+    this.#plans.set(group.key, Object.assign(known ?? { question: this.#environment.catchUp.nextQuestion() }, cause));
     const request = (): void => {
       if (this.#needsState(group)) this.advance(server, group);
+      else this.#plans.delete(group.key);
     };
     // It may have been unloaded since an earlier refusal.
     if (group.phase === "stored") this.#core.load(group, request);
-    else if (isNew) request();
+    else if (known === undefined) request();
+  }
+
+  onPoint(server: Peer, group: Group, { id, vector }: PointMessage): void {
+    const plan = this.#plans.get(group.key);
+    if (plan === undefined || id < plan.question || plan.fence?.server === server) return;
+    plan.fence = { server, vector };
+    this.advance(server, group);
+  }
+
+  /** The server has the group as another type. */
+  onConflict(server: Peer, group: Group): void {
+    this.#plan(server, group);
+  }
+
+  /** The server names an event that it has refused. */
+  onRefusal(server: Peer, group: Group, refusal: Refusal): void {
+    if (refusal.epoch !== group.epoch || !group.vector.covers(refusal.actor, refusal.seq)) return;
+    if (refusal.cause !== "unavailable") this.#plan(server, group, { refusal });
+    else if (this.#reportWaiting(group, refusal.reason)) this.#environment.unserved(group.domain);
+  }
+
+  /** The server has refused an event or an epoch. A released server does not say which, nor why. */
+  onRefused(server: Peer, group: Group): void {
+    if (this.#plans.has(group.key)) return;
+    const hasRuns = group.server?.unacknowledged.isEmpty === false;
+    if (hasRuns && this.uploads.isAnswered(group)) {
+      askForTime(server);
+      this.uploads.checkClock(group, true);
+      return void this.#reportWaiting(group, "the server has refused them; its log has the reason");
+    }
+    if (this.epochs.owes(group) && !hasRuns) return this.#plan(server, group, { isEpochRefused: true });
+    // This node is in a later epoch. The server will catch up, unless that was lost.
+    if (group.epoch > 1) this.#compare(server, group, undefined);
+  }
+
+  /** Returns false if that was reported already. */
+  #reportWaiting(group: Group, reason: string): boolean {
+    const oldest = group.server?.unacknowledged.runs[0];
+    if (oldest === undefined || this.#reported.has(oldest)) return false;
+    this.#reported.add(oldest);
+    const message = `writes to group ${formatGroupId(group.id)} stay on this device for now: ${reason}`;
+    this.#core.notice("NOT_REPLICATED", message, { group: group.id });
+    return true;
   }
 
   /** Takes a state, or the end of a response. True when it has replaced the group's state, and needs no other handling. */
   onAnswer(server: Peer, group: Group, answer: State | Vector): boolean {
     const { group: ref, vector } = answer;
-    const isSame = ref.epoch === group.epoch && ref.type === group.typeName;
     group.server?.settleType();
-    if (isSame) this.#acknowledge(server, group, vector);
-    // The state may come much later than it was asked for, and from another server.
-    if (isSame && this.#refused.get(group.key)?.(vector) === true) this.#refused.delete(group.key);
-    if (answer.kind === "vector") this.#findStranded(group, isSame || ref.epoch === 0 ? vector : group.vector);
-    if (!this.#needsState(group)) {
-      if (answer.kind === "vector" && (isSame || ref.epoch === 0)) {
-        if (this.isUnsettled(group)) this.#upload(server, group, vector);
-        else this.#findLost(server, group, vector);
-      }
-      return false;
+    if (isSameGroup(group, ref)) {
+      this.#takeBack(group, vector);
+      this.#acknowledge(server, group, vector);
     }
-    const isWhole = answer.kind === "state" ? answer.whole : vector.size === 0 || ref.epoch % 2 === 0;
-    const isRefused = this.owes(group) || this.#refused.has(group.key);
-    if (!isWhole || !(isRefused || (isSame && vector.includes(group.vector)))) return false;
-    this.#replace(group, ref, answer.kind === "state" ? answer : undefined);
-    this.#environment.antiEntropy.ask(server, group);
-    return true;
+    if (this.#needsState(group)) {
+      const isWhole = answer.kind === "state" ? answer.whole : vector.size === 0 || ref.epoch % 2 === 0;
+      return isWhole && this.#settle(server, group, answer);
+    }
+    if (answer.kind === "vector" && isSameGroup(group, ref) && !group.hasJournalTail)
+      this.uploads.answered(group, vector, this.#compare(server, group, vector));
+    return false;
+  }
+
+  /** An answer about a group that is not selected by itself lacks something. The group is selected until that is settled. */
+  onLack(server: Peer, group: Group, answer: State | Vector): void {
+    if (!isSameGroup(group, answer.group) || group.hasJournalTail) return;
+    this.#takeBack(group, answer.vector);
+    if (answer.kind === "vector") this.#compare(server, group, answer.vector);
+    if (this.isUnsettled(group)) this.#core.selection.add(group.key);
+  }
+
+  /** A sum has shown that the server has the same events. */
+  onEqual(group: Group): void {
+    if (!this.uploads.isAnswered(group) && !this.#lost.isOpen(group) && group.vector.size > 0)
+      this.uploads.answered(group, new VersionVector(), true);
+  }
+
+  /** Call before a state is joined, which ends the recent runs. */
+  #takeBack(group: Group, theirs: VersionVector): void {
+    if (this.#mayWrite(group))
+      for (const run of group.server?.takeBackOwnRuns(theirs) ?? []) this.#sent.wereHeld(group, run);
   }
 
   /** An answer stands in for an acknowledgement that was lost, which a reader could not ask for again. */
   #acknowledge(server: Peer, group: Group, vector: VersionVector): void {
-    const { key, epoch } = group;
-    const actor = group.server?.issued?.actor;
     this.#core.selection.heard(server, group, vector);
-    if (actor === undefined) return;
-    this.#environment.acknowledgements.onAck(server, {
-      kind: "ack",
-      key,
-      epoch,
-      actor,
-      seq: vector.get(actor),
-      durable: false,
-    });
+    this.#environment.acknowledgements.onVector(server, group, vector);
   }
 
-  /** A server takes no states. Such events were written as a member, or confirmed by a member that has not passed them on. */
-  #findStranded(group: Group, theirs: VersionVector): void {
-    const { id, key } = group;
-    const events = this.#core.unseen.count(group, theirs) - sendableEvents(group);
-    if (events <= 0 || group.hasJournalTail) return void this.stranded.delete(key);
-    const answers = (this.stranded.get(key) ?? 0) + 1;
-    this.stranded.set(key, answers);
-    if (answers !== STRANDED_ANSWERS) return;
-    const message = `group ${formatGroupId(id)}: the server lacks ${events} earlier writes that a client cannot send; link once as a member`;
-    this.#core.notice("NOT_REPLICATED", message, { group: id });
-  }
-
-  /** A copy with events that the members have lost would differ for good, and no write that follows them could count. */
-  #findLost(server: Peer, group: Group, theirs: VersionVector | undefined): void {
-    const lackedMs = this.#lost.lackedMs(server, group, theirs, this.#core.now());
-    if (lackedMs < BLOCKED_INTERVALS * this.#environment.syncIntervalMs) return;
-    const ours = group.vector.clone();
-    this.#takeServersState(server, group, (later) => later.includes(ours));
-  }
-
-  #upload(server: Peer, group: Group, theirs: VersionVector): void {
-    const { acknowledgements, antiEntropy, levels } = this.#environment;
-    const runs = group.server?.ownRuns() ?? [];
-    const [oldest] = runs;
-    if (oldest === undefined || this.#offered.has(oldest) || levels.get(group.key) === "read") return;
-    if (!oldest.canFollow(theirs)) return this.#wait(server, group, oldest);
-    this.#offered.add(oldest);
-    const window: Uint8Array[] = [];
-    let bytes = 0;
-    for (const run of runs.slice(0, WINDOW_RUNS)) {
-      const message = encodeEvents(group, run, false, acknowledgements.wanted(group, run));
-      if (bytes >= WINDOW_BYTES || message.length > server.sentBytesMax) break;
-      bytes += message.length;
-      window.push(message);
+  /** Returns whether the server has everything but the unconfirmed writes. Without `theirs`, it lacks the epoch. */
+  #compare(server: Peer, group: Group, theirs: VersionVector | undefined): boolean {
+    const ours = group.server?.confirmedVector() ?? group.vector.clone();
+    const answers = this.#lost.compare(
+      server,
+      group,
+      { ours, theirs },
+      this.uploads.isComplete(group),
+      this.#core.now(),
+    );
+    if (!this.isLacking(group)) return true;
+    // A deletion must set these events aside, although the server once had them.
+    group.isUnseen = true;
+    if (answers === REPORTED_ANSWERS) {
+      const message = `group ${formatGroupId(group.id)}: the server lacks earlier writes that this client holds; it was restored, or is behind another member`;
+      this.#core.notice("NOT_REPLICATED", message, { group: group.id });
     }
-    if (window.length === 0) return this.refuse(server, group, false);
+    if (this.#isOverdue(group)) this.#plan(server, group);
+    return false;
+  }
+
+  #isOverdue(group: Group): boolean {
+    return (this.#lost.lackedMs(group) ?? 0) >= LACKING_INTERVALS * this.#environment.syncIntervalMs;
+  }
+
+  /** Has the server's whole state. It may come long after the request, and from another server, so all is decided again. */
+  #settle(server: Peer, group: Group, answer: State | Vector): boolean {
+    const { group: ref, vector } = answer;
+    const state = answer.kind === "state" ? answer : undefined;
+    const plan = this.#plans.get(group.key);
+    const isSame = isSameGroup(group, ref);
+    const isRefused = (!this.#mayWrite(group) && this.owes(group)) || this.#isForeignDeletion(group);
+    let rebase: Rebase | undefined;
+    if (!isRefused && plan === undefined) {
+      // A reader's altered copy.
+      if (!isSame || !vector.includes(group.vector)) return false;
+    } else if (!isRefused && plan !== undefined) {
+      if (plan.fence?.server !== server || !vector.includes(plan.fence.vector)) return false;
+      const isEarlier = !isSame && ref.epoch < group.epoch;
+      const isBehind = isEarlier ? plan.isEpochRefused !== true : isSame && !this.#compare(server, group, vector);
+      if (isSame && (!isBehind || this.#isOverdue(group))) rebase = this.#rebase(server, group, state, plan);
+      if ((isBehind && !this.#isOverdue(group)) || (isSame && (rebase?.isNeedless ?? true))) {
+        this.#plans.delete(group.key);
+        this.uploads.checkClock(group, false);
+        return false;
+      }
+    }
+    this.#replace(group, ref, state, rebase);
+    this.#environment.antiEntropy.ask(server, group);
+    return true;
+  }
+
+  #rebase(server: Peer, group: Group, base: State | undefined, { refusal }: Plan): Rebase | undefined {
     const engine = group.server;
-    this.#core.respond(group, () => () => {
-      if (group.server !== engine || this.#core.selection.withholds(group.key)) return;
-      for (const message of window) server.post(message, group.key);
+    if (engine === undefined) return undefined;
+    const runs = engine.ownRuns();
+    const toleranceMs = refusal?.cause === "clock" ? 0 : this.#core.limits.clockSkewMaxMs;
+    const isInvalid = ({ actor, seq }: Dot): boolean =>
+      refusal?.cause === "invalid" && refusal.actor === actor && refusal.seq === seq;
+    return engine.rebase({
+      base,
+      runs,
+      shift: this.#link.clock.shiftFor(runs, toleranceMs, base?.time ?? 0),
+      isUnsent: (event) => this.#sent.isUnsent(group, event, server.link),
+      isExcluded: (event) =>
+        isInvalid(event) || this.authors.isForeign(group, event) || !engine.fits(event, server.sentBytesMax),
     });
-    if (window.length < runs.length) antiEntropy.ask(server, group);
   }
 
-  /** The server lacks events that a write follows. Another member may bring them; if they are lost, it can never count. */
-  #wait(server: Peer, group: Group, oldest: Run): void {
-    const now = this.#core.now();
-    const blocked = this.#blocked.get(oldest);
-    if (blocked?.server !== server) this.#blocked.set(oldest, { server, since: now });
-    else if (now - blocked.since >= BLOCKED_INTERVALS * this.#environment.syncIntervalMs)
-      this.#takeServersState(server, group, (theirs) => oldest.canFollow(theirs));
-  }
-
-  #replace(group: Group, ref: GroupRef, state: State | undefined): void {
+  /** Without a rebase, all unconfirmed writes are set aside. */
+  #replace(group: Group, ref: GroupRef, state: State | undefined, rebase: Rebase | undefined): void {
     const { table, levels, acknowledgements } = this.#environment;
     const { key, id } = group;
-    const events = sendableEvents(group);
-    const isRefused = this.owes(group);
-    const theirs = state?.group.epoch === group.epoch ? state.vector : undefined;
-    const hasMore = ref.epoch <= group.epoch && !(theirs ?? new VersionVector()).includes(group.vector);
-    const isAhead = this.stranded.delete(key) || hasMore;
+    const events = rebase?.dropped ?? group.server?.ownRuns().reduce((sum, { count }) => sum + count, 0) ?? 0;
+    const isRefused = rebase === undefined ? this.owes(group) : events > 0;
+    const theirs = state?.group.epoch === group.epoch ? state.vector : new VersionVector();
+    const hasMore = this.isLacking(group) || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
+    const movesAside = rebase === undefined ? events > 0 || hasMore : !rebase.isComplete;
+    const reason = this.#plans.get(key)?.refusal?.reason;
     const level = levels.get(key);
-    acknowledgements.refuse(group, theirs);
-    this.#refused.delete(key);
-    levels.setAltered(key, false);
-    table.replace(
-      group,
-      { ...ref, epoch: Math.max(1, ref.epoch) },
-      { state, movesAside: events > 0 || isAhead, tellsWatchers: level !== "none" },
+    acknowledgements.replace(group, (event) =>
+      rebase === undefined ? (theirs.covers(event.actor, event.seq) ? event : "dropped") : rebase.outcomeOf(event),
     );
+    this.#plans.delete(key);
+    this.#lost.forget(group);
+    levels.setAltered(key, false);
+    const replacement = { state, rebase, movesAside, tellsWatchers: level !== "none" };
+    this.#replacing.set(key, replacement);
+    table.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, () => {
+      if (this.#replacing.get(key) === replacement) this.#replacing.delete(key);
+      this.uploads.resume(group);
+    });
     // Only now: a tombstone that is unloaded registers as a deletion once more.
-    this.#epochs.delete(key);
-    this.heard(ref);
-    if (isAhead && !isRefused) {
+    this.epochs.replaced(ref);
+    if (movesAside && !isRefused) {
       const lost = `group ${formatGroupId(id)} held writes that the server lacks; that state is in node.superseded()`;
       this.#core.notice("MOVED_ASIDE", lost, { group: id });
     }
     if (!isRefused) return;
     const what =
       events > 0 ? `${events} of this client's writes; the state with them is in node.superseded()` : "its deletion";
-    const message = `group ${formatGroupId(id)}, at level "${level}": the server has not taken ${what}`;
-    this.#core.notice("WRITE_REFUSED", message, { group: id });
+    const message = `group ${formatGroupId(id)}, at level "${level}": the server has not accepted ${what}`;
+    this.#core.notice("WRITE_REFUSED", reason === undefined ? message : `${message} (${reason})`, { group: id });
+  }
+
+  /** The groups with notes in the outbox. */
+  noted(): Group[] {
+    return Object.keys(this.#link.outbox.record.groups).flatMap((key) => this.#core.groups.get(key) ?? []);
+  }
+
+  /** Drops the notes that are no longer needed. Call only while everything is stored. */
+  sweep(): void {
+    const groupOf = (key: string): Group | undefined => this.#core.groups.get(key);
+    for (const group of this.noted()) this.authors.sweep(group, this.epochs.owes(group));
+    this.#sent.sweep(groupOf);
+    this.#link.outbox.sweep(groupOf);
   }
 }
 
-function sendableEvents({ server }: Group): number {
-  return server?.ownRuns().reduce((sum, { count }) => sum + count, 0) ?? 0;
+/** Whether the server's group is this one, or it has none and would create this one. */
+function isSameGroup(group: Group, { epoch, type }: GroupRef): boolean {
+  return epoch === 0 ? group.epoch === 1 : epoch === group.epoch && type === group.typeName;
+}
+
+/** Every server answers such a hello with a heartbeat. */
+function askForTime(server: Peer): void {
+  server.post(encodeMessage({ kind: "hello", protocol: PROTOCOL_VERSION, heard: false, domains: [] }));
 }

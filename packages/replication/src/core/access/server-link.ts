@@ -8,22 +8,21 @@ import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
 import type { Access, CredentialReply, GroupRef, Heartbeat, Level, Levels, Message } from "../wire/messages.ts";
 import { Backoff } from "./backoff.ts";
 import { Greeting, type GreetingCheck } from "./greeting.ts";
+import { Outbox, type OutboxEnvironment } from "./outbox.ts";
 import { OwnCredentials, type OwnCredentialsEnvironment } from "./own-credentials.ts";
 import { OwnWrites, type OwnWritesEnvironment } from "./own-writes.ts";
-import { allows } from "./rules.ts";
+import { ServerClock } from "./server-clock.ts";
 
 export interface ServerLinkEnvironment extends OwnWritesEnvironment, OwnCredentialsEnvironment {
+  readonly store: OutboxEnvironment;
   /** Ends the questions whether the server knows a group, or any group; see `PeerProtocol.probe`. */
   endProbes(key?: string): void;
-  unserved(domain: string): void;
 }
 
 /** A client compares once in this many intervals: its server pushes, and says when something was lost. */
 const COMPARE_EVERY = 12;
 /** How long a copy outlives the right to read it: a mistake in the application must not empty every device. */
 const KEPT_MS = 7 * 24 * 3_600_000;
-/** A smaller difference to the server's clock may be the delay of the link. */
-const CLOCK_TOLERANCE_MS = 5000;
 /** So few open groups, of so few actors, are requested on a new link without waiting to hear whether they differ. */
 const EARLY_REQUESTS_MAX = 4;
 const EARLY_ACTORS_MAX = 64;
@@ -37,6 +36,8 @@ export class ServerLink {
   readonly #environment: ServerLinkEnvironment;
   readonly credentials: OwnCredentials;
   readonly writes: OwnWrites;
+  readonly outbox: Outbox;
+  readonly clock: ServerClock;
   readonly #greeting: Greeting;
   #server: Peer | undefined;
   /** What the server has said of selected groups under the present credentials. */
@@ -55,18 +56,28 @@ export class ServerLink {
   #repeatAt = 0;
   #sweepAt = 0;
   #reselect: Backoff | undefined;
-  /** What to add to the own wall clock for the times of events. */
-  clockOffsetMs = 0;
+  /** Those of the reply that comes next. */
+  #users: readonly string[] | undefined;
 
   constructor(core: CoreEnvironment, environment: ServerLinkEnvironment) {
     this.#core = core;
     this.#environment = environment;
     this.credentials = new OwnCredentials(core, environment);
-    this.writes = new OwnWrites(core, environment);
+    this.outbox = new Outbox(environment.store, () => environment.wake());
+    this.clock = new ServerClock(this.outbox, () => core.wallNow());
+    this.writes = new OwnWrites(core, environment, {
+      outbox: this.outbox,
+      clock: this.clock,
+      answering: (key) =>
+        this.credentials.isAccepted && !this.writes.authors.expectsLogin && this.#isAnswered(key)
+          ? this.#server
+          : undefined,
+    });
     this.#greeting = new Greeting(core);
     core.selection.restrict({
       excludes: (key) => environment.levels.get(key) === "none" || this.#answers.get(key) === "unavailable",
-      withholds: (key) => !allows(environment.levels.get(key) ?? "write", "write"),
+      withholds: (group) => this.writes.hidesEpoch(group),
+      equal: (group) => this.writes.onEqual(group),
       keeps: (key) => this.#keeps(key),
       released: (key) => {
         this.#answers.delete(key);
@@ -74,6 +85,18 @@ export class ServerLink {
       },
     });
     for (const [key, { level }] of environment.levels.entries) if (level === "none") core.selection.add(key);
+  }
+
+  /** The largest message that the server accepts, as far as that is known. */
+  get messageBytesMax(): number {
+    return this.outbox.record.messageBytesMax ?? this.#core.limits.clientMessageBytesMax;
+  }
+
+  /** The application has another credential, which may be another user's. */
+  renewCredential(): void {
+    for (const group of this.#environment.table.active) group.server?.ownRuns();
+    this.writes.authors.expectLogin();
+    this.credentials.renew();
   }
 
   /** Undefined until the server has answered on this link. */
@@ -97,8 +120,13 @@ export class ServerLink {
 
   /** Below a prefix a group may owe its level to a decision. Of a forbidden copy the client must hear when that changes. */
   #keeps(key: string): boolean {
-    if (this.writes.stranded.has(key) && this.#core.groups.has(key)) return true;
-    if (this.#held.has(key) || this.writes.tombstones.has(key) || this.#core.selection.selections.isBelowPrefix(key))
+    const group = key in this.outbox.record.groups ? this.#core.groups.get(key) : undefined;
+    if (group !== undefined && this.writes.isLacking(group)) return true;
+    if (
+      this.#held.has(key) ||
+      this.writes.epochs.tombstones.has(key) ||
+      this.#core.selection.selections.isBelowPrefix(key)
+    )
       return true;
     return this.#environment.levels.get(key) === "none" && this.#core.groups.has(key);
   }
@@ -106,7 +134,9 @@ export class ServerLink {
   linkUp(server: Peer): void {
     this.#server = server;
     server.knowsSelections = true;
-    server.sentBytesMax = this.#core.limits.clientMessageBytesMax;
+    server.sentBytesMax = this.messageBytesMax;
+    this.#users = undefined;
+    this.writes.uploads.linkUp();
     server.fragmentBytes = CLIENT_FRAGMENT_BYTES;
     this.#heard = 0;
     this.#answers.clear();
@@ -137,7 +167,7 @@ export class ServerLink {
 
   /** Sees each message of the server first; true when it needs no other handling. */
   take(server: Peer, message: Message): boolean {
-    if ("group" in message) this.writes.heard(message.group);
+    if ("group" in message) this.writes.epochs.heard(message.group);
     switch (message.kind) {
       case "credential":
         if (message.isReply) this.#onLogin(server, message);
@@ -163,15 +193,30 @@ export class ServerLink {
           this.#compareSoon();
         }
         return !message.isReply;
-      case "state":
-      case "vector": {
-        const group = this.#isAnswered(message.group.key) ? this.#core.groups.get(message.group.key) : undefined;
-        if (group === undefined || (message.kind === "vector" && message.intent !== "answer")) return false;
-        return this.writes.onAnswer(server, group, message);
-      }
+      case "users":
+        this.#users = message.users;
+        return true;
       default:
-        return message.kind === "members";
+        return message.kind === "members" || this.#takeAboutWrites(server, message);
     }
+  }
+
+  #takeAboutWrites(server: Peer, message: Message): boolean {
+    if (message.kind === "state" || (message.kind === "vector" && message.intent === "answer")) {
+      const group = this.#core.groups.get(message.group.key);
+      if (group === undefined) return false;
+      if (this.#isAnswered(group.key)) return this.writes.onAnswer(server, group, message);
+      // Below a prefix a group has no level of its own, which the retries need.
+      const isLacking = message.group.epoch <= group.epoch && !message.vector.includes(group.vector);
+      if (isLacking && this.#core.selection.replicates(group.key)) this.writes.onLack(server, group, message);
+    } else if (message.kind === "ack" || message.kind === "refusal" || message.kind === "point") {
+      const group = this.#isAnswered(message.key) ? this.#core.groups.get(message.key) : undefined;
+      if (group === undefined) return false;
+      if (message.kind === "refusal") this.writes.onRefusal(server, group, message);
+      else if (message.kind === "point") this.writes.onPoint(server, group, message);
+      else this.writes.uploads.resume(group);
+    }
+    return false;
   }
 
   #isAnswered(key: string): boolean {
@@ -182,10 +227,15 @@ export class ServerLink {
     const wasAccepted = this.credentials.status === "accepted";
     this.#heard++;
     server.sentBytesMax = reply.messageBytesMax;
+    if (reply.messageBytesMax !== this.messageBytesMax) {
+      this.outbox.record.messageBytesMax = reply.messageBytesMax;
+      this.outbox.changed();
+    }
     this.credentials.onReply(reply);
+    if (this.credentials.isAccepted && !(this.credentials.isOutdated && this.writes.authors.expectsLogin))
+      this.#onAccepted(server);
     if (reply.accepted === 0) {
-      for (const key of this.#answers.keys()) server.unanswered.add(key);
-      this.#answers.clear();
+      this.#forgetAnswers(server);
       this.#environment.endProbes();
     } else if (!wasAccepted) {
       this.#compareAt = this.#repeatAt = Number.POSITIVE_INFINITY;
@@ -195,9 +245,21 @@ export class ServerLink {
     }
   }
 
+  #onAccepted(server: Peer): void {
+    // The levels of the former user say nothing about the writes of this one.
+    if (this.writes.loggedIn(this.#users)) {
+      this.#forgetAnswers(server);
+      this.#core.selection.tick();
+    }
+  }
+
+  #forgetAnswers(server: Peer): void {
+    for (const key of this.#answers.keys()) server.unanswered.add(key);
+    this.#answers.clear();
+  }
+
   #onHeartbeat(server: Peer, { now, hash }: Heartbeat): void {
-    const aheadMs = now - this.#core.wallNow();
-    this.clockOffsetMs = Math.abs(aheadMs) > CLOCK_TOLERANCE_MS ? aheadMs : 0;
+    this.clock.heard(now);
     if (hash === this.#heard >>> 0) return;
     this.#heard = hash;
     this.#check = undefined;
@@ -228,7 +290,7 @@ export class ServerLink {
     const { selection, groups } = this.#core;
     if (level === "refused") {
       const group = this.#isAnswered(key) ? groups.get(key) : undefined;
-      return group && this.writes.refuse(server, group, false);
+      return group && this.writes.onRefused(server, group);
     }
     const isSingle = selection.selections.groups.has(key) || !isPrefix(key);
     // No rule covers this group below a prefix, so it needs a decision.
@@ -275,7 +337,7 @@ export class ServerLink {
     if (group?.epoch !== ref.epoch || group.typeName === ref.type) return;
     admission.onConflict(server, ref);
     if (this.#core.selection.add(ref.key)) this.#fallBehind();
-    else this.writes.refuse(server, group, true);
+    else this.writes.onConflict(server, group);
   }
 
   /** Something may be missing here: compares once all selections are answered, or soon without the slow ones. */
@@ -297,6 +359,8 @@ export class ServerLink {
   /** Begins a comparison that is due. Call at the end of each tick, so that many answers lead to one. */
   flush(): void {
     const server = this.#server;
+    if (server !== undefined) this.writes.uploads.flush(server);
+    this.outbox.flush();
     if (server === undefined) return;
     if (this.#check === "requests") this.#checkRequests(server);
     this.#compareIfAnswered(server);
@@ -339,10 +403,9 @@ export class ServerLink {
     const { table, heartbeatMs } = this.#environment;
     const former = this.#retries;
     this.#retries = new Map();
-    const owed = [...this.writes.tombstones.keys(), ...this.writes.stranded.keys()].flatMap(
-      (key) => this.#core.groups.get(key) ?? [],
-    );
-    for (const group of new Set([...table.active, ...owed])) {
+    const owed = [...this.writes.epochs.tombstones.keys()].flatMap((key) => this.#core.groups.get(key) ?? []);
+    for (const group of new Set([...table.active, ...owed, ...this.writes.noted()])) {
+      if (this.writes.isLacking(group)) this.#core.selection.add(group.key);
       if (!this.#isAnswered(group.key) || (group.isCompared && !this.writes.isUnsettled(group))) continue;
       const oldest = group.server?.ownRuns()[0];
       const known = former.get(group);
@@ -355,9 +418,10 @@ export class ServerLink {
 
   /** Lets go of tombstones, forbidden copies and selections that are no longer needed. */
   sweep(): void {
-    const { selection, groups } = this.#core;
+    const { selection, groups, storage } = this.#core;
     const { table, levels } = this.#environment;
-    this.writes.dropTombstones((key) => this.#held.has(key));
+    this.writes.epochs.dropTombstones((key) => this.#held.has(key));
+    if (storage.isIdle && storage.failure === undefined) this.writes.sweep();
     for (const key of selection.selections.groups) {
       const isOver =
         this.#answers.get(key) === "none" && this.#core.wallNow() - (levels.entries.get(key)?.since ?? 0) >= KEPT_MS;

@@ -43,6 +43,8 @@ const keyOf = (index: number): string => encodeGroupId(["words", `group-${index}
 function serverFor(key: string, row: CatalogueRow): ReplicationServer {
   const environment = {
     limits: DEFAULT_LIMITS,
+    sentBytesMax: () => Infinity,
+    wrote: () => {},
     isReadOnly: () => false,
     altered: () => {},
     unacknowledgedMax: 0,

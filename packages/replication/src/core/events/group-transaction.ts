@@ -37,6 +37,11 @@ export class GroupTransaction implements Transaction {
     return this.delta.length > this.#start;
   }
 
+  /** How many bytes it has written. */
+  get bytes(): number {
+    return this.delta.length - this.#start;
+  }
+
   begin(): void {
     if (!this.#isOpen) throw new TypeError("a mutator was used outside the mutate() callback it was given to");
   }

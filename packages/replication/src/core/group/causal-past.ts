@@ -1,7 +1,7 @@
 import { type Actor, VersionVector, soleActor } from "@coppice/crdt";
 import type { Digest } from "@coppice/storage";
 import { addDigest, entryHash, subtractDigest, vectorDigest } from "./digest.ts";
-import type { Dependency, DependencyRow, Run } from "../events/run.ts";
+import type { Dependency, Run } from "../events/run.ts";
 
 const NONE: readonly Dependency[] = [];
 const NOBODY = "" as Actor;
@@ -118,15 +118,20 @@ export class CausalPast {
 
   /** The events of a run from index `from` up to `to`: next in their actor's sequence, their dependencies covered. */
   follow(run: Run, from: number, to: number): void {
-    const { actor } = run;
-    for (const row of run.dependencies) if (row.index >= from && row.index < to) this.#passBy(row);
+    for (const { index, list } of run.dependencies) if (index >= from && index < to) this.#passBy(list);
+    this.followEvent(run.actor, run.firstSeq + to - 1, NONE);
+  }
+
+  /** The same for one event. */
+  followEvent(actor: Actor, seq: number, dependencies: readonly Dependency[]): void {
+    if (dependencies.length > 0) this.#passBy(dependencies);
     const frontier = this.#frontier;
     if (frontier.length === 0) this.#frontier = soleActor(actor);
     else if (!frontier.includes(actor)) this.#frontier = frontier.concat([actor]);
-    this.#advance(actor, run.firstSeq + to - 1);
+    this.#advance(actor, seq);
   }
 
-  #passBy({ list }: DependencyRow): void {
+  #passBy(list: readonly Dependency[]): void {
     const isFollowed = (actor: Actor): boolean =>
       list.some((dependency) => dependency.actor === actor && dependency.seq === this.known(actor));
     this.#frontier = this.#frontier.filter((actor) => !isFollowed(actor));

@@ -1,4 +1,4 @@
-import type { AnyCrdtType, HybridClock } from "@coppice/crdt";
+import { type AnyCrdtType, type HybridClock, rebaserOf } from "@coppice/crdt";
 import type { CausalPast } from "./causal-past.ts";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import type { IncarnationEnvironment, Incarnation } from "./incarnation.ts";
@@ -39,6 +39,11 @@ export class OwnEvents {
     return this.#builder.count;
   }
 
+  /** Bytes of the open event. */
+  get openBytes(): number {
+    return this.#transaction.bytes;
+  }
+
   /** Whether a callback is running. */
   get isOpen(): boolean {
     return this.#transaction.isOpen;
@@ -59,11 +64,26 @@ export class OwnEvents {
     this.#transaction.rollback();
   }
 
-  /** Makes an event of changes that did not come through a mutator; see `CrdtType.settle`. */
-  settle(type: AnyCrdtType, state: unknown, touched: Set<string> | undefined): void {
+  /**
+   * Makes an event of changes that did not come through a mutator; see `CrdtType.settle`. Makes several if the changes are
+   * over `bytesMax` and the type can divide them. Returns whether every event is within that limit.
+   */
+  settle(type: AnyCrdtType, state: unknown, touched: Set<string> | undefined, bytesMax: number): boolean {
     const transaction = this.#start(touched);
     type.settle?.(state, transaction);
-    this.#end(transaction);
+    const { delta, bytes } = transaction;
+    const parts =
+      bytes > bytesMax ? rebaserOf(type)?.divide?.(state, delta.take(delta.length - bytes), bytesMax) : undefined;
+    if (parts === undefined) {
+      this.#end(transaction);
+      return bytes <= bytesMax;
+    }
+    transaction.rollback();
+    for (const part of parts) {
+      this.#start(touched).delta.raw(part);
+      this.#end(transaction);
+    }
+    return parts.every(({ length }) => length <= bytesMax);
   }
 
   /** Takes such changes from the type and makes no event of them; returns whether there were any. */

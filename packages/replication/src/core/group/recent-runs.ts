@@ -1,7 +1,7 @@
 import { VersionVector } from "@coppice/crdt";
 import { equals } from "uint8arrays/equals";
 import { type KeptRun, lastOf, memoryOf, pack, unpack } from "../events/kept-run.ts";
-import type { Run } from "../events/run.ts";
+import type { Dependency, Run } from "../events/run.ts";
 
 const RUNS_FEW = 4;
 /** Most runs compared to find one with other content. */
@@ -65,6 +65,11 @@ export class RecentRuns {
       if (seq > vector.get(actor)) missing.push(unpack(kept));
     }
     return missing;
+  }
+
+  /** The kept runs whose last event passes a test. */
+  filter(test: (last: Dependency) => boolean): Run[] {
+    return this.#runs.filter((kept) => test(lastOf(kept))).map(unpack);
   }
 
   /**

@@ -1,7 +1,15 @@
 // The engine of one active group: orders its events and applies them to its CRDT.
-import type { Actor, AnyCrdtType, GcInfo, HybridTime, Stepwise } from "@coppice/crdt";
-import { HybridClock, stepwise, VersionVector, Writer } from "@coppice/crdt";
-import type { Digest, GroupId, GroupMeta, GroupSnapshot, StoredGroup } from "@coppice/storage";
+import type { Actor, AnyCrdtType, GcInfo, HybridTime, Stepwise, TimeShift } from "@coppice/crdt";
+import { HybridClock, hybridTime, rebaserOf, stepwise, VersionVector, Writer } from "@coppice/crdt";
+import {
+  type Digest,
+  type GroupId,
+  type GroupMeta,
+  type GroupSnapshot,
+  type StoredGroup,
+  formatGroupId,
+} from "@coppice/storage";
+import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import { type Steps, lengthOf } from "../steps.ts";
 import { CausalPast } from "./causal-past.ts";
@@ -13,7 +21,10 @@ import type { Limits } from "../limits.ts";
 import { OwnEvents, callSynchronous, type WriterEnvironment } from "./own-events.ts";
 import { NOTHING_PENDING, type PendingBuffer, keepWaiting } from "./pending.ts";
 import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
+import { type RunEvent, bytesInRun, eventsOf, prefixOf } from "../events/run-parts.ts";
+import { Rebase, type RebaseRequest } from "./rebase.ts";
 import { RecentRuns } from "./recent-runs.ts";
+import type { Renames } from "./renames.ts";
 import { type Unacknowledged, unacknowledged } from "./unacknowledged.ts";
 
 /** What a replication server is given by its node. */
@@ -23,12 +34,18 @@ export interface ServerEnvironment extends WriterEnvironment {
   readonly now: () => number;
   /** How many own runs to keep in each group until they are acknowledged; see `Unacknowledged`. */
   readonly unacknowledgedMax: number;
+  /** The largest message in which an own event can leave this node; infinite unless it is a client. */
+  sentBytesMax(): number;
+  /** An own run is complete. `isNew`: it cannot have left this node before. */
+  wrote(key: string, run: Run, isNew: boolean): void;
   /** Whether this node may only read a group; and that its type has changed the state all the same, without an event. */
   isReadOnly(key: string): boolean;
   altered(key: string): void;
   /** This group has something to commit, publish or tell its watchers; called once until `settle()`. */
   dirty(key: string): void;
 }
+
+const LARGE_EVENT_BYTES = 256 * 1024;
 
 /** Nothing; never added to. */
 const NO_FRESH: FreshRun[] = [];
@@ -83,6 +100,8 @@ export class ReplicationServer {
    * Events may be missing here that a peer has: something was lost in storage, or a pending event could not be applied.
    */
   degraded = false;
+  /** Of the rebase that has made this state. */
+  rebased: { readonly renames: Renames; readonly shift: TimeShift | undefined } | undefined;
 
   /** A group that holds nothing yet; `meta` says what it is. */
   constructor(environment: ServerEnvironment, key: string, meta: GroupMeta, type: AnyCrdtType | undefined) {
@@ -205,19 +224,20 @@ export class ReplicationServer {
     this.#stopWatching = this.#type.watch(this.#state, () => this.#changed("local"), failed);
   }
 
-  /** Makes an event of changes that did not come through a mutator; see `CrdtType.settle`. */
-  settleType(): void {
-    if (this.#type.settle === undefined || this.isMutating) return;
+  /** Makes an event of changes that did not come through a mutator; see `CrdtType.settle`. False if it is too large. */
+  settleType(): boolean {
+    if (this.#type.settle === undefined || this.isMutating) return true;
     const own = this.#ownEvents();
     const before = own.count;
-    own.settle(this.#type, this.#state, this.#touchedIfWatched("local"));
+    const fits = own.settle(this.#type, this.#state, this.#touchedIfWatched("local"), this.#deltaBytesMax());
     this.#wrote(own, before);
+    return fits;
   }
 
   /** The same after events of others. Yjs tidies up formatting then: from a reader that would be a refused write. */
   #settleRemote(): void {
     if (this.#type.settle === undefined) return;
-    if (!this.#isSettlingReader()) return this.settleType();
+    if (!this.#isSettlingReader()) return void this.settleType();
     const own = this.#ownEvents();
     if (own.discardSettled(this.#type, this.#state)) this.#environment.altered(this.key);
     if (own.count === 0) this.#seal();
@@ -234,6 +254,85 @@ export class ReplicationServer {
       this.#type.join(this.#type.create(), former.body, new VersionVector(), former.vector, touched);
     }
     if (touched !== undefined) this.#wake();
+  }
+
+  /** Continues with the live document of another server if that has nothing more than this one, so that editors stay bound. */
+  keepDocument(former: ReplicationServer): void {
+    const [type, document] = [this.#type, former.#state];
+    const rebaser = type.watch !== undefined && former.#type === type ? rebaserOf(type) : undefined;
+    if (rebaser?.difference === undefined || rebaser.difference(this.#state, document) !== undefined) return;
+    this.settleType();
+    this.#seal();
+    const body = type.encode(this.#state);
+    this.#state = document;
+    this.#viewType = undefined;
+    this.#watchType();
+    type.join(document, body, former.vector, this.vector, this.#touchedIfWatched("remote"));
+    this.#settleRemote();
+  }
+
+  /** Computes how own events would apply on another state. */
+  rebase(request: RebaseRequest): Rebase {
+    const source = {
+      type: this.#type,
+      state: this.#state,
+      vector: this.vector,
+      now: hybridTime(this.#environment.now()),
+      deltaBytesMax: this.#deltaBytesMax(request.base?.frontier.length),
+      newActor: () => this.#environment.actor(true),
+      isOwn: (actor: Actor) => this.incarnation.isOwn(actor),
+    };
+    return new Rebase(source, request);
+  }
+
+  /** Whether a rebased copy of a run would count in addition to the run. Events of a custom type are never rebased. */
+  mayCountTwice(run: Run): boolean {
+    const rebaser = rebaserOf(this.#type);
+    if (rebaser !== undefined)
+      for (const event of eventsOf(run)) if (!rebaser.isRepeatable(event.delta, event)) return true;
+    return this.hasUnknownType;
+  }
+
+  /** The most bytes that a message has beside the run in it. */
+  get messageHeadBytes(): number {
+    return this.key.length + this.typeName.length + 16;
+  }
+
+  /** Whether a message with this event alone has at most `bytesMax`. */
+  fits({ delta, dependencies }: RunEvent, bytesMax: number): boolean {
+    return this.messageHeadBytes + bytesInRun(delta.length, dependencies.length) <= bytesMax;
+  }
+
+  #deltaBytesMax(furtherDependencies = 0): number {
+    const dependencies = this.#past.frontier.length + furtherDependencies;
+    return this.#environment.sentBytesMax() - this.messageHeadBytes - bytesInRun(0, dependencies);
+  }
+
+  /** The version vector without the own runs that are not acknowledged. */
+  confirmedVector(): VersionVector {
+    const runs = this.ownRuns();
+    const vector = this.vector.clone();
+    for (const { actor, firstSeq } of runs.toReversed()) vector.set(actor, firstSeq - 1);
+    return vector;
+  }
+
+  /** The own runs among the recent ones, acknowledged or not. */
+  recentOwnRuns(): Run[] {
+    return this.#recent.filter(({ actor }) => this.incarnation.isOwn(actor));
+  }
+
+  /** A server has confirmed own runs and lost them: those that are still in memory count as unacknowledged again. */
+  takeBackOwnRuns(theirs: VersionVector): readonly Run[] {
+    const confirmed = this.confirmedVector();
+    if (theirs.includes(confirmed)) return [];
+    const isLost = ({ actor, firstSeq, lastSeq }: Run): boolean =>
+      !theirs.covers(actor, lastSeq) && confirmed.covers(actor, firstSeq);
+    // Of a divided run, only the first parts may have been confirmed.
+    const runs = this.recentOwnRuns()
+      .filter(isLost)
+      .flatMap((run) => prefixOf(run, confirmed.get(run.actor)) ?? []);
+    this.unacknowledged.putBack(runs);
+    return runs;
   }
 
   /** The own runs that are not acknowledged, those of this tick included. */
@@ -322,16 +421,33 @@ export class ReplicationServer {
     return this.#ownEvents().begin(type, this.#state, this.#touchedIfWatched("local"));
   }
 
-  /** Keeps what was written since `begin`, or takes it back. */
+  /** Whether the open event should end soon: a link that breaks loses all of an event, and the next write may be large. */
+  get isEventLarge(): boolean {
+    const max = this.#deltaBytesMax();
+    return Number.isFinite(max) && (this.#own?.openBytes ?? 0) >= Math.min(max / 32, LARGE_EVENT_BYTES);
+  }
+
+  /** Why the open event could never be sent; undefined if it can. */
+  oversize(): ReplicationError | undefined {
+    const [bytes, max] = [this.#own?.openBytes ?? 0, this.#deltaBytesMax()];
+    if (bytes <= max) return undefined;
+    const message = `a write of ${bytes} bytes to group ${formatGroupId(this.id)} is over the ${max} that the server accepts at once; divide it, or raise limits.clientMessageBytesMax on the server and the client`;
+    return new ReplicationError("LIMIT_EXCEEDED", message);
+  }
+
+  /** Keeps what was written since `begin`, or takes it back. Throws `LIMIT_EXCEEDED` instead of keeping an oversize event. */
   end(keep: boolean): void {
     const own = this.#ownEvents();
     const before = own.count;
-    if (keep) own.commit();
+    const oversize = keep ? this.oversize() : undefined;
+    if (keep && oversize === undefined) own.commit();
     else own.rollback();
     // Earlier events may wait for the end of this callback.
     if (before > 0) this.#wake();
     this.#wrote(own, before);
-    this.settleType();
+    // Yjs cannot roll back. Its change returns as one that came without a mutator, and is divided.
+    const fits = this.settleType();
+    if (oversize !== undefined && !(fits && rebaserOf(this.#type)?.divide !== undefined)) throw oversize;
   }
 
   /** Whether a `mutate` callback runs. */
@@ -378,13 +494,17 @@ export class ReplicationServer {
     return { isNew: this.version !== before, hasGap: this.hasPending };
   }
 
-  /** Takes a run that a tab of this node has made, as an own one. False when something that it follows is not here. */
-  adopt(run: Run): boolean {
+  /**
+   * Takes a run that a tab of this node or a rebase has made, as an own one. False when something that it follows is not
+   * here. `isNew`: it cannot have left this node before.
+   */
+  adopt(run: Run, isNew: boolean): boolean {
     const known = this.#past.known(run.actor);
     if (run.lastSeq <= known) return true;
     if (run.firstSeq !== known + 1 || this.#past.uncovered(run, 0) < run.count) return false;
     this.#seal();
     this.#accept({ run: this.unacknowledged.add(run), source: undefined, repaired: false });
+    this.#environment.wrote(this.key, run, isNew);
     this.#settleRemote();
     return true;
   }
@@ -624,7 +744,9 @@ export class ReplicationServer {
     if (own === undefined || own.isOpen) return;
     this.#own = undefined;
     const run = own.take();
-    if (run !== undefined) this.#record({ run: this.unacknowledged.add(run), source: undefined, repaired: false });
+    if (run === undefined) return;
+    this.#record({ run: this.unacknowledged.add(run), source: undefined, repaired: false });
+    this.#environment.wrote(this.key, run, true);
   }
 
   #record(fresh: FreshRun): void {

@@ -1,5 +1,6 @@
 import type { VersionVector } from "@coppice/crdt";
 import type { Incarnation } from "./incarnation.ts";
+import { divideRun } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
 
 /**
@@ -44,10 +45,27 @@ export class Unacknowledged {
     return this.#runs.findLastIndex((run) => run.actor === actor && run.lastSeq === lastSeq) >= 0;
   }
 
+  /** Takes back runs that were acknowledged, and precede all that are kept. */
+  putBack(runs: readonly Run[]): void {
+    this.#runs = [...runs, ...this.#runs];
+  }
+
+  /** Divides the run at an index if it is longer than `bytesMax`; returns the run that is there now. */
+  divide(index: number, bytesMax: number): Run {
+    const run = this.#runs[index] as Run;
+    if (run.count > 1 && run.bytes.length > bytesMax)
+      this.#runs = [...this.#runs.slice(0, index), ...divideRun(run, bytesMax), ...this.#runs.slice(index + 1)];
+    return this.#runs[index] as Run;
+  }
+
   /** A node has all that `vector` covers. True when nothing is left. */
-  acknowledge(vector: Pick<VersionVector, "get">): boolean {
+  acknowledge(vector: VersionVector): boolean {
     if (this.#runs.length === 0) return false;
-    this.#runs = this.#runs.filter(({ actor, lastSeq }) => vector.get(actor) < lastSeq);
+    const isOpen = ({ actor, lastSeq }: Run): boolean => vector.get(actor) < lastSeq;
+    const oldest = this.#runs.findIndex(isOpen);
+    // Runs are acknowledged in order, and there may be very many: an acknowledgement need not look at them all.
+    if (oldest > 0 && vector.size === 1) this.#runs.splice(0, oldest);
+    else this.#runs = this.#runs.filter(isOpen);
     return this.#runs.length === 0;
   }
 }

@@ -21,6 +21,9 @@ export type Durability = "snapshot" | "log" | "sync";
 /** When events go to peers: once they are in the journal, or at the end of the tick in which they were made or came. */
 export type Publish = "after-commit" | "at-once";
 
+/** A state that is set aside. */
+export type Superseded = NonNullable<GroupCommit["superseded"]>[number];
+
 /** What the pipeline is given by the core. */
 export interface PipelineEnvironment {
   now(): number;
@@ -36,6 +39,7 @@ export interface PipelineEnvironment {
   commit(commit: GroupCommit, sync: boolean): void;
   /** A group's runs may now leave this node. */
   publish(group: Group, fresh: readonly FreshRun[]): void;
+  superseded(state: Superseded): void;
   /** A group's digest may have changed. */
   changed(group: Group): void;
   /** Whether this node is a client, whose vectors confirm nothing. */
@@ -303,8 +307,9 @@ export class CommitPipeline {
   }
 
   /** A state to keep, of an epoch that is superseded: it goes into the next commit, before what supersedes it. */
-  supersede(state: NonNullable<GroupCommit["superseded"]>[number]): void {
+  supersede(state: Superseded): void {
     this.#superseded.push(state);
+    this.#environment.superseded(state);
     this.#wantsSync = true;
   }
 

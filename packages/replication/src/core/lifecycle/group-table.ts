@@ -14,6 +14,7 @@ import type { ChangeLog } from "../directory/change-log.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
 import type { StateTransfer } from "../group/changes.ts";
 import { equalDigest } from "../group/digest.ts";
+import type { Rebase } from "../group/rebase.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import type { Group } from "../directory/group.ts";
 import { GroupDirectory } from "../directory/group-directory.ts";
@@ -54,6 +55,8 @@ export interface GroupTableEnvironment {
 export interface Replacement {
   /** A whole state; undefined for an empty one. */
   readonly state: StateTransfer | undefined;
+  /** Own events to apply on it. */
+  readonly rebase?: Rebase | undefined;
   /** Whether the former state is kept, as that of a superseded epoch is. */
   readonly movesAside: boolean;
   readonly tellsWatchers: boolean;
@@ -436,20 +439,29 @@ export class GroupTable {
     this.#environment.wake();
   }
 
-  /** Gives a loaded or deleted group another state, type or epoch, in one commit. Open handles go on with the new one. */
-  replace(group: Group, { key, type, epoch }: GroupRef, { state, movesAside, tellsWatchers }: Replacement): void {
+  /**
+   * Gives a loaded or deleted group another state, type or epoch, in one commit; calls back once that is on stable storage.
+   * Open handles go on with the new one.
+   */
+  replace(group: Group, { key, type, epoch }: GroupRef, replacement: Replacement, then: () => void = () => {}): void {
+    const { state, rebase, movesAside, tellsWatchers } = replacement;
     const { pipeline, server, changes } = this.#environment;
-    const former = group.server?.snapshot();
+    const engine = group.server;
+    const former = engine?.snapshot();
     if (movesAside && former !== undefined) {
       this.#lastSerial = Math.max(this.#lastSerial + 1, Math.floor(server.now()));
       pipeline.supersede({ ...former, serial: this.#lastSerial });
     }
-    this.forget(group, () => {});
+    this.forget(group, then);
     this.#directory.add(group.id, key, type, epoch);
     changes.note(key);
     this.load(group);
-    if (state !== undefined) group.server?.joinState(state);
-    if (tellsWatchers) group.server?.succeed(former);
+    const next = group.server;
+    if (state !== undefined) next?.joinState(state);
+    for (const run of rebase?.runs ?? []) next?.adopt(run, former?.vector.get(run.actor) === 0);
+    if (next !== undefined) next.rebased = rebase && { renames: rebase.renames, shift: rebase.shift };
+    if (engine?.epoch === epoch) next?.keepDocument(engine);
+    if (tellsWatchers) next?.succeed(former);
     this.#environment.moved(group);
   }
 

@@ -37,6 +37,7 @@ export interface CoreEnvironment {
   respond(group: Group, prepare: () => () => void): void;
   /** See `CommitPipeline`. */
   readonly storage: {
+    readonly isIdle: boolean;
     readonly failure: unknown;
     withholds(group: Group): boolean;
     concealUnstored(): void;

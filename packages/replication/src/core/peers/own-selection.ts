@@ -17,7 +17,10 @@ export interface ClientRestrictions {
   /** Whether a single group stays selected although nobody has it open. */
   keeps(key: string): boolean;
   released(selection: string): void;
-  withholds(key: string): boolean;
+  /** Whether the group's vector must not be sent now. */
+  withholds(group: Group): boolean;
+  /** The server has the same events of a loaded group. */
+  equal(group: Group): void;
 }
 
 /**
@@ -51,9 +54,9 @@ export class OwnSelection {
     for (const prefix of this.selections.prefixes) this.#addTop(prefix);
   }
 
-  /** Whether own events of a group stay here: about to be moved aside, they must not reach a server whose mind has changed. */
-  withholds(key: string): boolean {
-    return this.#client?.withholds(key) === true;
+  /** See `OwnWrites.hidesEpoch`. */
+  withholds(group: Group): boolean {
+    return this.#client?.withholds(group) === true;
   }
 
   get isOfClient(): boolean {
@@ -98,13 +101,14 @@ export class OwnSelection {
     from: number = 0,
     to: number = HASH_MAX,
   ): void {
-    // A client is the only one to have its events as such, so it waits until it is told of each group.
-    if (!this.isPartial || this.isOfClient) return;
+    if (!this.isPartial) return;
     for (const group of active) {
-      // The sum does not hold a write that still waits for its commit.
-      if (group.server?.incarnation.hasUnpublished === true) continue;
       const { hash } = group;
-      if (hash >= from && hash <= to && !except.has(hash) && covers(group)) this.heard(peer, group, group.vector);
+      if (hash < from || hash > to || except.has(hash) || !covers(group)) continue;
+      // A client is the only one to have its events as such, so it waits until it is told of each group.
+      if (this.#client !== undefined) this.#client.equal(group);
+      // The sum does not hold a write that still waits for its commit.
+      else if (group.server?.incarnation.hasUnpublished !== true) this.heard(peer, group, group.vector);
     }
   }
 

@@ -1,4 +1,4 @@
-import { type Actor, VersionVector } from "@coppice/crdt";
+import { type Actor, type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
@@ -22,8 +22,8 @@ export interface PeerAckLevel {
 /** A write that waits for peers. */
 interface Waiting extends PeerAckLevel {
   readonly epoch: number;
-  readonly actor: Actor;
-  readonly seq: number;
+  actor: Actor;
+  seq: number;
   readonly answered: Set<PeerId>;
   /** Of a durable level: who has it, and cannot promise stable storage. */
   readonly undurable: Set<PeerId>;
@@ -74,25 +74,37 @@ export class Acknowledgements {
     };
   }
 
-  /** A client's state is replaced: the writes that wait fail with `FORBIDDEN`, but for those that its server has `taken`. */
-  refuse(group: Group, taken: VersionVector | undefined): void {
+  /**
+   * A client's state is replaced. Each write that waits continues with the event that `outcomeOf` returns, fails with
+   * `FORBIDDEN` if it was dropped, or is done if it had nothing left to change.
+   */
+  replace(group: Group, outcomeOf: (event: Dot) => Dot | "dropped" | undefined): void {
     for (const waiting of this.#waiting.get(group.key) ?? []) {
-      if ((taken?.get(waiting.actor) ?? 0) >= waiting.seq) continue;
+      const outcome = waiting.epoch === group.epoch ? outcomeOf(waiting) : "dropped";
+      if (typeof outcome === "object") {
+        [waiting.actor, waiting.seq] = [outcome.actor, outcome.seq];
+        continue;
+      }
       this.#remove(group.key, waiting);
       const message = `the server has refused the write to group ${formatGroupId(group.id)}; see node.superseded()`;
-      waiting.done(new ReplicationError("FORBIDDEN", message));
+      waiting.done(outcome && new ReplicationError("FORBIDDEN", message));
     }
   }
 
   /** What to ask of the peers that get this run. */
   wanted(group: Group, run: Run): Events["wants"] {
-    let wants: Events["wants"] = "nothing";
+    return this.awaited(group, run) ?? (group.server?.unacknowledged.has(run) === true ? "applied" : "nothing");
+  }
+
+  /** What the writes in this run wait for, if any does. */
+  awaited(group: Group, run: Run): "applied" | "durable" | undefined {
+    let wants: "applied" | undefined;
     for (const { epoch, actor, seq, durable } of this.#waiting.get(group.key) ?? []) {
       if (epoch !== group.epoch || actor !== run.actor || seq < run.firstSeq || seq > run.lastSeq) continue;
       if (durable) return "durable";
       wants = "applied";
     }
-    return wants === "nothing" && group.server?.unacknowledged.has(run) === true ? "applied" : wants;
+    return wants;
   }
 
   /** Whether any write of the group waits for peers. */
@@ -118,7 +130,8 @@ export class Acknowledgements {
   #askAgain(peer: Peer, group: Group, { actor, seq }: Waiting, open: readonly Waiting[]): void {
     const before = group.vector.clone();
     before.set(actor, seq - 1);
-    const [run] = group.server?.runsSince(before) ?? [];
+    // A client repeats its runs itself. On a slow link, a large run would be repeated before it has arrived.
+    const [run] = this.#core.selection.isOfClient || peer.isBlocked ? [] : (group.server?.runsSince(before) ?? []);
     const durable = open.some((write) => write.actor === actor && write.durable);
     const { key, epoch } = group;
     // A run that is no longer among the recent ones can have reached the peer only in a state, which asks for no
@@ -127,9 +140,7 @@ export class Acknowledgements {
       run === undefined
         ? encodeMessage({ kind: "remind", key, epoch, actor, seq, durable })
         : encodeEvents(group, run, true, durable ? "durable" : "applied");
-    this.#core.respond(group, () => () => {
-      if (!this.#core.selection.withholds(key)) peer.post(message, key);
-    });
+    this.#core.respond(group, () => () => peer.post(message, key));
   }
 
   /** Acknowledges a run to a peer once it is applied here, and with `wantsDurable` once it is on stable storage. */
@@ -150,6 +161,15 @@ export class Acknowledgements {
     this.#core.load(known, (group) => {
       if (group.epoch === epoch) this.answer(peer, group, { actor, lastSeq: seq }, durable);
     });
+  }
+
+  /** A server's vector acknowledges the events that it covers. */
+  onVector(peer: Peer, group: Group, vector: VersionVector): void {
+    const { key, epoch } = group;
+    const actors = new Set(Array.from(this.#waiting.get(key) ?? [], ({ actor }) => actor));
+    const issuer = group.server?.issued?.actor;
+    for (const actor of issuer === undefined ? actors : actors.add(issuer))
+      this.onAck(peer, { kind: "ack", key, epoch, actor, seq: vector.get(actor), durable: false });
   }
 
   onAck(peer: Peer, ack: Ack): void {

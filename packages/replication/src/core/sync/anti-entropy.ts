@@ -169,6 +169,7 @@ export class AntiEntropy {
     if (intent === "ask" && this.isJoining(group))
       return this.#large.postpone(group, () => this.tell(peer, group, intent));
     this.#core.respond(group, () => {
+      if (this.#core.selection.withholds(group)) return () => {};
       // With a tombstone goes what the deleting node knew, so that a peer that knows more does not drop those events.
       const vector = (this.#core.unseen.deleted(group) ?? group.vector).clone();
       const message = encodeMessage({ kind: "vector", group: refOf(group), intent, vector });

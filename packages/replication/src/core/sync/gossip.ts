@@ -47,8 +47,10 @@ export class Gossip {
   /** Sends committed runs to the peers that the gossip rule selects. */
   publish(group: Group, fresh: readonly FreshRun[]): void {
     this.#count(group, fresh);
+    // See `Uploads`.
+    if (this.#core.selection.isOfClient) return;
     const interested = this.#core.peers.audience(group);
-    if (interested.length === 0 || this.#core.selection.withholds(group.key)) return;
+    if (interested.length === 0) return;
     const since = this.#core.now() - 2 * this.#heartbeatMs;
     for (const { run, source, repaired } of fresh) {
       // The neighbours are told once the whole response has arrived.

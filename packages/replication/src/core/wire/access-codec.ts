@@ -10,6 +10,8 @@ import {
   type Credential,
   type CredentialReply,
   LEVELS,
+  REFUSAL_CAUSES,
+  type Refusal,
 } from "./messages.ts";
 
 export function writeAccess(writer: Writer, message: AccessMessage): void {
@@ -20,6 +22,12 @@ export function writeAccess(writer: Writer, message: AccessMessage): void {
     for (const level of message.levels) writer.byte(level === undefined ? 0 : 1 + LEVELS.indexOf(level));
     return;
   }
+  if (message.kind === "refusal") return writeRefusal(writer, message);
+  if (message.kind === "users") {
+    writer.uint(message.users.length);
+    for (const user of message.users) writer.string(user);
+    return;
+  }
   if (message.kind === "recheck") {
     writer.string(message.origin);
     writer.uint(message.clock);
@@ -28,6 +36,21 @@ export function writeAccess(writer: Writer, message: AccessMessage): void {
   }
   writer.byte(message.kind === "select" ? Number(message.isSelected) : ACCESS_ANSWERS.indexOf(message.level));
   writer.string(message.selection);
+}
+
+function writeRefusal(writer: Writer, { key, epoch, actor, seq, cause, reason }: Refusal): void {
+  writer.string(key);
+  writer.uint(epoch);
+  writer.actor(actor);
+  writer.uint(seq);
+  writer.byte(REFUSAL_CAUSES.indexOf(cause));
+  writer.string(reason);
+}
+
+function readRefusal(reader: Reader): Refusal {
+  const event = { key: readName(reader), epoch: reader.uint(), actor: reader.actor(), seq: reader.uint() };
+  // A cause that a later version adds makes the client wait, which loses nothing.
+  return { kind: "refusal", ...event, cause: REFUSAL_CAUSES[reader.byte()] ?? "unavailable", reason: reader.string() };
 }
 
 function writeSelections(writer: Writer, { sum, list }: AllSelections): void {
@@ -62,6 +85,11 @@ export function readAccess(reader: Reader, kind: AccessMessage["kind"]): AccessM
   if (kind === "levels") {
     const levels = Array.from({ length: reader.count() }, () => LEVELS[reader.uintMax(LEVELS.length, "a level") - 1]);
     return { kind, levels };
+  }
+  if (kind === "refusal") return readRefusal(reader);
+  if (kind === "users") {
+    const length = reader.uintMax(CREDENTIALS_MAX, "the number of users");
+    return { kind, users: Array.from({ length }, () => reader.string()) };
   }
   if (kind === "recheck") {
     return { kind, origin: readName(reader), clock: reader.uint(), user: readName(reader), prefix: readName(reader) };

@@ -59,6 +59,8 @@ const KINDS = [
   "checksums",
   "selections",
   "levels",
+  "users",
+  "refusal",
 ];
 const INTENTS: readonly VectorIntent[] = ["ask", "answer", "tell"];
 const REPAIRED = 1;
@@ -328,6 +330,8 @@ function readMessage(reader: Reader, kind: string | undefined): Message | undefi
     case "recheck":
     case "selections":
     case "levels":
+    case "users":
+    case "refusal":
       return readAccess(reader, kind);
     default:
       return undefined;

@@ -33,6 +33,8 @@
  * | 25   | checksums | uint id, byte reply, uint buckets, bytes sums: 8 a bucket; none in a question, or while at work |
  * | 26   | selections | byte n (0 or 1), n * (uint groups, digest), bytes list (`selection-list.ts`); after an empty one: uint hash of the list |
  * | 27   | levels    | bytes: for each selection of that list 0 (not answered here), or 1 + its place in `LEVELS`   |
+ * | 28   | users     | uint n, n * string id: of a client's accepted credentials; before each reply to `credential` |
+ * | 29   | refusal   | string key, uint epoch, actor, uint seq, byte cause (`REFUSAL_CAUSES`), string reason; before `refused` |
  *
  * cell: four uint32, little-endian. group: string type, uint epoch, string key. hash: uint of 32 bits. digest: two uint32,
  * little-endian. What changes least from one group to the next stands first: see `frames.ts`.
@@ -320,7 +322,36 @@ export interface Recheck {
   readonly prefix: string;
 }
 
-export type AccessMessage = Select | Access | AllSelections | Levels | Credential | CredentialReply | Recheck;
+/** The users whose credentials the following reply accepts. */
+export interface Users {
+  readonly kind: "users";
+  readonly users: readonly string[];
+}
+
+/** `invalid`: the event can never count. `clock`: its time is too far ahead. `unavailable`: no event of the group counts now. */
+export const REFUSAL_CAUSES = ["invalid", "clock", "unavailable"] as const;
+
+/** The first event of a client's run that the server has not accepted. */
+export interface Refusal {
+  readonly kind: "refusal";
+  readonly key: string;
+  readonly epoch: number;
+  readonly actor: Actor;
+  readonly seq: number;
+  readonly cause: (typeof REFUSAL_CAUSES)[number];
+  readonly reason: string;
+}
+
+export type AccessMessage =
+  | Select
+  | Access
+  | AllSelections
+  | Levels
+  | Credential
+  | CredentialReply
+  | Recheck
+  | Users
+  | Refusal;
 
 /** The contents of all groups that two members replicate, summed up in buckets; see `node/content-checksums.ts`. */
 export interface Checksums {

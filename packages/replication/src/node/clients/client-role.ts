@@ -1,8 +1,9 @@
-// The I/O of a node with the option `credential`: its credentials, its stored levels, and waiting for its server.
+// The I/O of a node with the option `credential`: its credentials, its small files, and waiting for its server.
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { type CredentialSource, checkCredentials } from "../../access/access-options.ts";
 import { callWithin } from "../../access/deadline.ts";
 import { callBack } from "../../callbacks.ts";
+import type { OutboxRecord } from "../../core/access/outbox.ts";
 import type { LoginStatus } from "../../core/access/own-credentials.ts";
 import type { OwnLevel } from "../../core/access/own-levels.ts";
 import type { ClientRoleEnvironment } from "../../core/core-options.ts";
@@ -13,6 +14,7 @@ import type { Driver } from "../driver.ts";
 import { Watchers } from "../watchers.ts";
 import { ServerDialler } from "./server-dialler.ts";
 import { writeLevels } from "./stored-levels.ts";
+import { writeOutbox } from "./stored-outbox.ts";
 
 /** How long `open` waits for the server's answer before it goes on with what is known here. */
 export const ANSWER_MS = 2000;
@@ -21,19 +23,31 @@ const LOOK_AGAIN_MS = 10;
 /** Levels that change within this time are written together. */
 const WRITE_AFTER_MS = 100;
 
+/** What a client's earlier runs have stored, and the number of this start. */
+export interface ClientMemory {
+  readonly levels: ReadonlyMap<string, OwnLevel>;
+  readonly outbox: OutboxRecord | undefined;
+  readonly start: number;
+}
+
 export class ClientRole implements ClientRoleEnvironment {
   readonly levels: ReadonlyMap<string, OwnLevel>;
+  readonly outbox: OutboxRecord | undefined;
   readonly dialler: ServerDialler;
   readonly loginWatchers: Watchers<(status: LoginStatus) => void> = new Watchers();
   readonly #driver: Driver;
   readonly #source: CredentialSource;
+  readonly #start: number;
+  #hasOutboxFailed = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #written: Promise<void> = Promise.resolve();
 
-  constructor(driver: Driver, source: CredentialSource, levels: ReadonlyMap<string, OwnLevel>) {
+  constructor(driver: Driver, source: CredentialSource, { levels, outbox, start }: ClientMemory) {
     this.#driver = driver;
     this.#source = source;
     this.levels = levels;
+    this.outbox = outbox;
+    this.#start = start;
     this.dialler = new ServerDialler(driver);
   }
 
@@ -86,6 +100,26 @@ export class ClientRole implements ClientRoleEnvironment {
     return (this.#written = this.#written
       .then(() => writeLevels(storage, core.levels.entries))
       .catch((error: unknown) => this.#driver.notice("STORAGE_FAILED", `the levels of groups: ${String(error)}`)));
+  }
+
+  saveOutbox(record: OutboxRecord, done: (isSaved: boolean) => void): void {
+    const end = (isSaved: boolean, error?: unknown): void => {
+      // It is retried: the same failure is reported once.
+      if (!isSaved && !this.#hasOutboxFailed && !this.#driver.isStopped)
+        this.#driver.notice("STORAGE_FAILED", `the record of unsent writes: ${String(error)}`);
+      this.#hasOutboxFailed = !isSaved;
+      done(isSaved);
+    };
+    void writeOutbox(this.#driver.storage, record, this.#start).then(
+      () => end(true),
+      (error: unknown) => end(false, error),
+    );
+  }
+
+  /** Writes the small files that have changed. A failure is a notice. */
+  async save(): Promise<void> {
+    await this.saveLevels();
+    await new Promise<void>((resolve) => this.#driver.core.serverLink?.outbox.whenSaved(resolve));
   }
 
   /** Whether {@link require} has anything to wait for or to refuse. */

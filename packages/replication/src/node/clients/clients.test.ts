@@ -317,19 +317,21 @@ describe("own writes", () => {
     await expect(mistaken).rejects.toMatchObject(FORBIDDEN);
     expect(await read(ann, OTHER)).toEqual({ title: "x" });
     const note = await ann.open(NOTE, notes);
-    await expect(note.mutate((map) => map.set("a", "x".repeat(2000)), TAKEN)).rejects.toMatchObject(FORBIDDEN);
+    expect(() => note.mutate((map) => map.set("a", "x".repeat(2000)))).toThrow(/clientMessageBytesMax/);
+    expect(note.value()).toEqual({});
     await note.mutate((map) => map.set("a", "short"), TAKEN);
   });
 
-  test("that follow what the members have lost are moved aside in the end", async () => {
+  test("that follow what the members have lost are rebased in the end", async () => {
     await using app = new Application();
     app.users.set("ann", ANN);
     await write(await app.server(), NOTE, "lost");
     const note = await (await app.client("ann", { syncIntervalMs: 10 })).open(NOTE, notes);
     await app.stop("server");
-    await app.server();
-    await expect(note.mutate((map) => map.set("a", "x"), TAKEN)).rejects.toMatchObject(FORBIDDEN);
+    const server = await app.server();
+    await note.mutate((map) => map.set("a", "x"), TAKEN);
     await note.mutate((map) => map.set("b", "x"), TAKEN);
+    expect(await read(server, NOTE)).toEqual({ a: "x", b: "x" });
   });
 
   test("count again once a copy with what the members have lost is moved aside", async () => {
@@ -446,9 +448,10 @@ describe("own writes", () => {
     await hers.mutate(({ doc }) => doc.getText("text").insert(10, "!"), TAKEN);
     await expect.poll(() => his.digest() === original.digest(), SOON).toBe(true);
     expect(app.codes()).toEqual([]);
-    const tidied = his.read(({ doc }) => doc);
     app.grant("bob", NOTE, "write", server);
-    await expect.poll(() => his.read(({ doc }) => doc !== tidied), SOON).toBe(true);
+    await expect.poll(() => his.access, SOON).toBe("write");
+    await his.mutate(({ doc }) => doc.getText("text").format(5, 5, { bold: true }), TAKEN);
+    await expect.poll(() => his.contentHash() === original.contentHash(), SOON).toBe(true);
     app.grant("bob", NOTE, "read", server);
     await expect.poll(() => his.access, SOON).toBe("read");
     his

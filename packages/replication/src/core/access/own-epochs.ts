@@ -1,0 +1,58 @@
+// Tracks which of a client's deletions its server has.
+import type { Group } from "../directory/group.ts";
+import type { GroupTable } from "../lifecycle/group-table.ts";
+import type { CoreEnvironment } from "../peers/core-environment.ts";
+import type { GroupRef } from "../wire/messages.ts";
+
+export class OwnEpochs {
+  readonly #core: CoreEnvironment;
+  readonly #table: GroupTable;
+  /** The server's epoch of groups that are or were tombstones here; 0 while it is not known. */
+  readonly #epochs = new Map<string, number>();
+
+  constructor(core: CoreEnvironment, table: GroupTable) {
+    this.#core = core;
+    this.#table = table;
+  }
+
+  /** Keys of the groups whose epoch is tracked. */
+  get tombstones(): ReadonlyMap<string, unknown> {
+    return this.#epochs;
+  }
+
+  /** A group is a tombstone here: it stays selected until the server has that, too. */
+  deleted(key: string): void {
+    if (!this.#epochs.has(key)) this.#epochs.set(key, 0);
+    this.#core.selection.add(key);
+  }
+
+  /** The server has named a group. */
+  heard({ key, epoch }: GroupRef): void {
+    if (this.#epochs.has(key) || (epoch > 0 && epoch % 2 === 0))
+      this.#epochs.set(key, Math.max(epoch, this.#epochs.get(key) ?? 0));
+  }
+
+  /** The group is in the server's epoch again. */
+  replaced(ref: GroupRef): void {
+    this.#epochs.delete(ref.key);
+    this.heard(ref);
+  }
+
+  /** Removes tombstones that the server has: only it can say whether the group was created again. */
+  dropTombstones(isHeld: (key: string) => boolean): void {
+    for (const [key, epoch] of this.#epochs) {
+      const group = this.#core.groups.get(key);
+      if (group !== undefined && group.epoch > epoch) continue;
+      if (group?.phase === "deleted") {
+        if (group.handles > 0 || isHeld(key)) continue;
+        this.#table.forget(group, () => {});
+      }
+      this.#epochs.delete(key);
+    }
+  }
+
+  /** Whether the server is not known to have the group's epoch. */
+  owes({ key, epoch }: Group): boolean {
+    return (this.#epochs.get(key) ?? epoch) < epoch;
+  }
+}

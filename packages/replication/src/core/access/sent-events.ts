@@ -1,0 +1,116 @@
+// Knows which of a client's events no member can hold. Only those may be rebased if they would count twice.
+import type { Actor, Dot } from "@coppice/crdt";
+import type { Link } from "../../transport.ts";
+import type { Group } from "../directory/group.ts";
+import type { Run } from "../events/run.ts";
+import type { Outbox } from "./outbox.ts";
+
+/** Of one actor: the last event that may have been sent, and the last that may have gone to another than the recipient. */
+interface Reach {
+  sent: number;
+  elsewhere: number;
+}
+
+interface Sent {
+  readonly epoch: number;
+  /** An actor that is missing may have sent everything. */
+  readonly actors: Map<Actor, Reach>;
+  /** The server process to which the group was last sent. */
+  recipient: string | undefined;
+  /** The change of the outbox that has to be saved before an increment or append is sent. */
+  version: number;
+}
+
+/**
+ * The outbox records what was never sent, not what was sent. So a write on a working link costs no additional write to the
+ * storage, and a missing record is safe. A mark is withdrawn on stable storage before the event leaves.
+ */
+export class SentEvents {
+  readonly #outbox: Outbox;
+  readonly #groups = new Map<string, Sent>();
+
+  constructor(outbox: Outbox) {
+    this.#outbox = outbox;
+  }
+
+  #of(group: Group): Sent {
+    const known = this.#groups.get(group.key);
+    if (known?.epoch === group.epoch) return known;
+    const marks = Object.entries(this.#outbox.notesOf(group)?.neverSentAfter ?? {});
+    const actors = new Map(marks.map(([actor, seq]) => [actor as Actor, { sent: seq, elsewhere: seq }]));
+    const sent = { epoch: group.epoch, actors, recipient: undefined, version: 0 };
+    this.#groups.set(group.key, sent);
+    return sent;
+  }
+
+  /** A run is new. `mustWait`: it will not be sent right after its commit. */
+  wrote(group: Group, run: Run, mustWait: boolean): void {
+    const { actors } = this.#of(group);
+    const reach = actors.get(run.actor) ?? { sent: run.firstSeq - 1, elsewhere: run.firstSeq - 1 };
+    actors.set(run.actor, reach);
+    if (!mustWait || this.#outbox.notesOf(group)?.neverSentAfter?.[run.actor] !== undefined) return;
+    if (group.server?.mayCountTwice(run) === true)
+      (this.#outbox.edit(group).neverSentAfter ??= {})[run.actor] = reach.sent;
+  }
+
+  /** A server once had these events. */
+  wereHeld(group: Group, { actor, lastSeq }: Run): void {
+    const reach = this.#of(group).actors.get(actor);
+    if (reach !== undefined) reach.elsewhere = Math.max(reach.elsewhere, lastSeq);
+  }
+
+  /**
+   * Returns the first of these runs that may be sent now; the others may once the outbox is saved. `isAll`: no run waits
+   * behind them.
+   */
+  release(group: Group, runs: readonly Run[], isAll: boolean, link: Link): readonly Run[] {
+    const sent = this.#of(group);
+    const marks = this.#outbox.notesOf(group)?.neverSentAfter;
+    const counts = (run: Run): boolean => group.server?.mayCountTwice(run) !== false;
+    const marked = marks === undefined ? [] : runs.filter((run) => run.lastSeq > (marks[run.actor] ?? run.lastSeq));
+    if (marks !== undefined && marked.some(counts)) {
+      if (isAll) delete this.#outbox.edit(group).neverSentAfter;
+      else for (const { actor, lastSeq } of marked) marks[actor] = lastSeq;
+      sent.version = this.#outbox.changed();
+    }
+    const waiting = this.#outbox.isSaved(sent.version) ? -1 : runs.findIndex(counts);
+    const released = waiting < 0 ? runs : runs.slice(0, waiting);
+    if (released.length > 0) this.#send(sent, released, link);
+    return released;
+  }
+
+  #send(sent: Sent, runs: readonly Run[], link: Link): void {
+    const recipient = processOf(link);
+    if (sent.recipient !== recipient)
+      for (const reach of sent.actors.values()) reach.elsewhere = Math.max(reach.elsewhere, reach.sent);
+    sent.recipient = recipient;
+    for (const { actor, lastSeq } of runs) {
+      const reach = sent.actors.get(actor);
+      if (reach !== undefined) reach.sent = Math.max(reach.sent, lastSeq);
+    }
+  }
+
+  /** Whether no member holds an event. `dropper` has shown that it has handled all that it was sent, and lacks the event. */
+  isUnsent(group: Group, { actor, seq }: Dot, dropper: Link): boolean {
+    const { actors, recipient } = this.#of(group);
+    const reach = actors.get(actor);
+    return reach !== undefined && seq > reach.elsewhere && (seq > reach.sent || recipient === processOf(dropper));
+  }
+
+  /** Forgets the groups without unconfirmed writes. */
+  sweep(groupOf: (key: string) => Group | undefined): void {
+    for (const key of new Set([...this.#groups.keys(), ...Object.keys(this.#outbox.record.groups)])) {
+      const group = groupOf(key);
+      if (group?.hasJournalTail === true || group?.server?.unacknowledged.isEmpty === false) continue;
+      if (group !== undefined && this.#outbox.notesOf(group)?.neverSentAfter !== undefined) {
+        delete this.#outbox.edit(group).neverSentAfter;
+        this.#of(group).version = this.#outbox.changed();
+      }
+      if (this.#outbox.isSaved(this.#groups.get(key)?.version ?? 0)) this.#groups.delete(key);
+    }
+  }
+}
+
+function processOf({ peer, incarnation }: Link): string {
+  return `${peer} ${incarnation}`;
+}

@@ -1,0 +1,210 @@
+// Applies a node's own events again on a state that lacks what they followed. See "Rebase" in `docs/architecture.md`.
+import {
+  type Actor,
+  type AnyCrdtType,
+  type Dot,
+  type HybridTime,
+  type RebaseContext,
+  type Rebaser,
+  type TimeShift,
+  VersionVector,
+  rebaserOf,
+} from "@coppice/crdt";
+import { GroupTransaction } from "../events/group-transaction.ts";
+import { RunBuilder } from "../events/run-builder.ts";
+import { RunCollector, type RunEvent, eventsOf } from "../events/run-parts.ts";
+import type { Run } from "../events/run.ts";
+import { CausalPast } from "./causal-past.ts";
+import type { StateTransfer } from "./changes.ts";
+import { ZERO_DIGEST } from "./digest.ts";
+import { type Rename, Renames } from "./renames.ts";
+
+const RUN_BYTES_MAX = 128 * 1024;
+
+export interface RebaseRequest {
+  /** The whole state to build on; undefined for an empty one. */
+  readonly base: StateTransfer | undefined;
+  /** Own runs in the order in which they were made. Events that the base has are skipped. */
+  readonly runs: readonly Run[];
+  /** Whether an event must be left out, because the server would refuse it. */
+  isExcluded(event: RunEvent): boolean;
+  /** Whether it is certain that no member holds an event. */
+  isUnsent(event: Dot): boolean;
+  readonly shift?: TimeShift | undefined;
+  /** Of an earlier rebase that led to the base. */
+  readonly renames?: readonly Rename[] | undefined;
+}
+
+/** What the group adds to a request. */
+export interface RebaseSource {
+  readonly type: AnyCrdtType;
+  readonly state: unknown;
+  readonly vector: VersionVector;
+  readonly now: HybridTime;
+  readonly deltaBytesMax: number;
+  newActor(): Actor;
+  isOwn(actor: Actor): boolean;
+}
+
+/** The constructor computes the result on a copy of the base, and changes nothing. */
+export class Rebase {
+  /** To be applied on the base, in order. Some are the original events, which keep their ids. */
+  readonly runs: readonly Run[];
+  readonly renames: Renames;
+  /** Whether the result has everything that the former state had. */
+  readonly isComplete: boolean;
+  /** Whether every event of the former state keeps its id, so that there is nothing to do. */
+  readonly isNeedless: boolean;
+  readonly #source: RebaseSource;
+  readonly #request: RebaseRequest;
+  readonly #rebaser: Rebaser<unknown> | undefined;
+  readonly #state: unknown;
+  readonly #past = new CausalPast(ZERO_DIGEST);
+  readonly #collector = new RunCollector(RUN_BYTES_MAX);
+  readonly #transaction = new GroupTransaction(new RunBuilder());
+  /** By original actor. Two tabs may have written concurrently, which one actor could not express. */
+  readonly #writers = new Map<Actor | undefined, { readonly actor: Actor; time: HybridTime }>();
+  /** For each actor, its first event in the request. */
+  readonly #first = new Map<Actor, number>();
+  readonly #dropped = new Set<string>();
+  /** The event that carries all that a document lacked. */
+  #difference: Dot | undefined;
+
+  constructor(source: RebaseSource, request: RebaseRequest) {
+    const { type, vector } = source;
+    const { base, runs } = request;
+    this.#source = source;
+    this.#request = request;
+    this.#rebaser = rebaserOf(type);
+    this.renames = new Renames(request.renames);
+    this.#state = base === undefined ? type.create() : type.decode(base.body);
+    this.#past.load(base?.vector ?? new VersionVector(), base?.frontier ?? []);
+    for (const { actor, firstSeq } of runs.toReversed()) this.#first.set(actor, firstSeq);
+    const hasExcluded = this.#takeAll(this.#context());
+    const lacking = [...vector].filter(([actor, seq]) => {
+      const before = Math.min(seq, (this.#first.get(actor) ?? Number.POSITIVE_INFINITY) - 1);
+      return this.#past.known(actor) < before && this.renames.successorOf({ actor, seq: before }) === undefined;
+    });
+    const lacksOwn = this.#dropped.size > 0 || lacking.some(([actor]) => source.isOwn(actor));
+    const isRestored = lacksOwn && !hasExcluded && this.#addDifference();
+    this.runs = this.#collector.take();
+    this.isComplete = isRestored || (!lacksOwn && lacking.length === 0);
+    this.isNeedless = this.#past.vector.includes(vector);
+  }
+
+  get shift(): TimeShift | undefined {
+    return this.#request.shift;
+  }
+
+  /** How many of the events are not in the result. */
+  get dropped(): number {
+    return this.#dropped.size;
+  }
+
+  /** The event of the result that stands for an original one; `"dropped"`; or undefined if it had nothing left to change. */
+  outcomeOf(event: Dot): Dot | "dropped" | undefined {
+    if (this.#past.known(event.actor) >= event.seq) return event;
+    if (this.#dropped.has(event.actor + event.seq)) return "dropped";
+    return this.renames.successorOf(event) ?? this.#difference ?? (this.#isLost(event) ? "dropped" : undefined);
+  }
+
+  #isLost(event: Dot): boolean {
+    const { actor, seq } = event;
+    if (this.#past.known(actor) >= seq || this.renames.successorOf(event) !== undefined) return false;
+    return seq < (this.#first.get(actor) ?? Number.POSITIVE_INFINITY) || this.#dropped.has(actor + seq);
+  }
+
+  #context(): RebaseContext<unknown> {
+    const { shift, base } = this.#request;
+    return {
+      former: this.#source.state,
+      formerVector: this.#source.vector,
+      shift,
+      originOf: (event) => this.renames.originOf(event) ?? event,
+      successorOf: (event) => this.renames.successorOf(event),
+      isLost: (event) => this.#isLost(event),
+      isRetired: (actor) => this.#request.isUnsent({ actor, seq: (base?.vector.get(actor) ?? 0) + 1 }),
+    };
+  }
+
+  /** Returns whether an event was excluded. */
+  #takeAll(context: RebaseContext<unknown>): boolean {
+    let hasExcluded = false;
+    for (const run of this.#request.runs) {
+      for (const event of eventsOf(run)) {
+        if (this.#past.known(event.actor) >= event.seq || this.renames.successorOf(event) !== undefined) continue;
+        const isExcluded = this.#request.isExcluded(event);
+        hasExcluded ||= isExcluded;
+        if (isExcluded || !(this.#keep(event) || this.#rewrite(event, context)))
+          this.#dropped.add(event.actor + event.seq);
+      }
+    }
+    return hasExcluded;
+  }
+
+  /** Takes an event as it is, if it can follow. */
+  #keep(event: RunEvent): boolean {
+    const { actor, seq, time, delta, dependencies } = event;
+    if (time >= (this.#request.shift?.from ?? Number.POSITIVE_INFINITY)) return false;
+    if (this.#past.known(actor) !== seq - 1 || !this.#past.covers(dependencies)) return false;
+    // Only a rewrite needs the state.
+    if (this.#rebaser !== undefined) this.#source.type.apply(this.#state, delta, event);
+    this.#past.followEvent(actor, seq, dependencies);
+    this.#collector.add(event);
+    return true;
+  }
+
+  #rewrite(event: RunEvent, context: RebaseContext<unknown>): boolean {
+    const rebaser = this.#rebaser;
+    if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
+      return false;
+    const { shift } = context;
+    const transaction = this.#begin(
+      event.actor,
+      event.time - (shift !== undefined && event.time >= shift.from ? shift.by : 0),
+    );
+    let isRewritten = false;
+    try {
+      isRewritten = rebaser.rewrite(this.#state, event.delta, event, transaction, context);
+    } catch (error) {
+      // A counter may have no room left on the new state.
+      if (!(error instanceof RangeError)) throw error;
+    }
+    if (!isRewritten) transaction.rollback();
+    else if (!transaction.hasWritten) transaction.commit();
+    else this.renames.add(event, this.#end());
+    return isRewritten;
+  }
+
+  /** A document can bring what own edits build on: its changes apply once, whichever node sends them. */
+  #addDifference(): boolean {
+    const { state, now, deltaBytesMax } = this.#source;
+    if (this.#rebaser?.difference === undefined) return false;
+    const delta = this.#rebaser.difference(this.#state, state);
+    const deltas = delta === undefined ? [] : (this.#rebaser.divide?.(this.#state, delta, deltaBytesMax) ?? [delta]);
+    if (deltas.some(({ length }) => length > deltaBytesMax)) return false;
+    for (const part of deltas) {
+      this.#begin(undefined, now).delta.raw(part);
+      this.#difference = this.#end();
+    }
+    this.#dropped.clear();
+    return true;
+  }
+
+  #begin(origin: Actor | undefined, time: HybridTime): GroupTransaction {
+    const writer = this.#writers.get(origin) ?? { actor: this.#source.newActor(), time: 0 };
+    this.#writers.set(origin, writer);
+    const transaction = this.#transaction;
+    transaction.time = writer.time = Math.max(time, writer.time + 1);
+    transaction.delta.reset();
+    transaction.start(writer.actor, this.#past.known(writer.actor) + 1, undefined);
+    return transaction;
+  }
+
+  #end(): Dot {
+    const { actor, seq, time, delta } = this.#transaction;
+    this.#transaction.commit();
+    this.#collector.add({ actor, seq, time, delta: delta.peek(), dependencies: this.#past.extend(actor, seq) });
+    return { actor, seq };
+  }
+}

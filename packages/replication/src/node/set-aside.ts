@@ -1,0 +1,42 @@
+// Keeps the list of a node's superseded states in memory, for the save state.
+import { type BaseGroupStorage, type SupersededState, encodeGroupId } from "@coppice/storage";
+
+type StateName = Pick<SupersededState, "id" | "epoch" | "serial">;
+
+export class SetAside {
+  readonly #storage: BaseGroupStorage;
+  /** The group key of each state, by its name. */
+  readonly #states = new Map<string, string>();
+  #loading: Promise<void> | undefined;
+
+  constructor(storage: BaseGroupStorage) {
+    this.#storage = storage;
+  }
+
+  /** A group's key once for each of its states. */
+  get keys(): string[] {
+    return [...this.#states.values()];
+  }
+
+  /** Adds the stored states; idempotent. */
+  load(): Promise<void> {
+    return (this.#loading ??= this.#read());
+  }
+
+  async #read(): Promise<void> {
+    for await (const page of this.#storage.listSuperseded()) for (const state of page) this.add(state);
+  }
+
+  add(state: StateName): void {
+    this.#states.set(nameOf(state), encodeGroupId(state.id));
+  }
+
+  async remove(id: StateName["id"], epoch: number, serial: number | undefined): Promise<void> {
+    await this.#loading?.catch(() => {});
+    this.#states.delete(nameOf({ id, epoch, ...(serial !== undefined && { serial }) }));
+  }
+}
+
+function nameOf({ id, epoch, serial }: StateName): string {
+  return [encodeGroupId(id), epoch, serial].join();
+}
