@@ -13,7 +13,7 @@ import type { RowSource, WriteAllOptions } from "./table.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { RowChange, Selection, TableRows } from "./table-rows.ts";
-import { type TableWrite, nothingWritten, transact, writeRow, writeRows } from "./transaction.ts";
+import { type TableWrite, nothingWritten, transact, transactEach, writeRow, writeRows } from "./transaction.ts";
 import { nextTurn } from "./turns.ts";
 
 const ROWS_PER_TURN = 1000;
@@ -227,9 +227,7 @@ export class OpenTable {
     const turnRows = (this.definition.partitions ?? 1) > 64 ? 4 * ROWS_PER_TURN : ROWS_PER_TURN;
     const write = async (): Promise<void> => {
       signal?.throwIfAborted();
-      await transact(() => {
-        for (const row of turn) this.put(row);
-      });
+      await transactEach(turn, (row) => this.put(row));
       rows += turn.length;
       turn = [];
       onProgress?.({ rows });

@@ -55,6 +55,8 @@ class Transaction {
   readonly #options: MutateOptions | undefined;
   readonly #open = new Map<string, { readonly group: TableGroup; readonly write: OpenWrite<GroupMutator> }>();
   readonly #groups = new Map<TableGroup, GroupWrites>();
+  /** Of the group that was written to last. */
+  #latest: OpenWrite<GroupMutator> | undefined;
   #node: BaseNode | undefined;
   #reliesOn: BaseNode | undefined;
   /** Why it cannot be kept, though its callback may go on. */
@@ -66,6 +68,11 @@ class Transaction {
   }
 
   readonly acknowledge = (): Promise<unknown> => Promise.all([...this.#acknowledged, this.#earlier()]);
+
+  /** Whether an event has become so large that further rows should go into another. */
+  get isLarge(): boolean {
+    return this.#latest?.isLarge === true;
+  }
 
   /** Something was not written because it was so already. */
   reliesOn(node: BaseNode): void {
@@ -85,6 +92,7 @@ class Transaction {
   ): TableWrite<Result> {
     const { mutator, wrote } = this.#groups.get(group) ?? this.#begin(group);
     const { version } = group.table;
+    this.#latest = this.#open.get(group.key)?.write;
     try {
       stamp(group, mutator);
       const result = change(mutator, wrote);
@@ -130,6 +138,7 @@ class Transaction {
 
   commit(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
+    for (const { write } of this.#open.values()) write.check();
     this.#acknowledged = [...this.#open.values()].map(({ write }) => write.commit(undefined));
     this.#tell();
   }
@@ -231,6 +240,17 @@ export function transact<Result>(fn: () => TableWrite<Result> | Result, options?
     if (outer === undefined) transaction.rollback();
     else outer.fail(error);
     throw error;
+  }
+}
+
+/** Writes items in one transaction, or on a client in as many as it takes to keep each event small enough to be sent. */
+export async function transactEach<Item>(items: readonly Item[], write: (item: Item) => unknown): Promise<void> {
+  const isNested = current !== undefined;
+  for (let next = 0; next < items.length;) {
+    await transact(() => {
+      do write(items[next++] as Item);
+      while (next < items.length && (isNested || current?.isLarge !== true));
+    });
   }
 }
 

@@ -6,7 +6,7 @@ import type { OpenTable } from "../open-table.ts";
 import { rowKeyText } from "../row-key.ts";
 import type { Table } from "../table.ts";
 import type { AnyRow } from "../table-index.ts";
-import { transact } from "../transaction.ts";
+import { transactEach } from "../transaction.ts";
 import { nextTurn } from "../turns.ts";
 import { type Decimal, type NumberStyle, styleOf } from "./cell-number.ts";
 import { CellValues } from "./cell-values.ts";
@@ -108,9 +108,7 @@ class Import {
 
   async putInto(table: OpenTable): Promise<void> {
     for await (const batch of this.#batches()) {
-      await transact(() => {
-        for (const { line, row } of batch) this.#try(line, () => void table.put(row));
-      });
+      await transactEach(batch, ({ line, row }) => this.#try(line, () => void table.put(row)));
       await this.#turn();
     }
   }
