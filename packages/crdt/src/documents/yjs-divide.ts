@@ -11,6 +11,8 @@ const HEAD_BYTES = 32;
 export function divideUpdate(update: Uint8Array, bytesMax: number): Uint8Array[] {
   if (update.length <= bytesMax) return [update];
   const { structs } = Y.decodeUpdate(update);
+  // The difference to a state vector that covers every struct is the delete set.
+  const covered = new Map(structs.map(({ id, length }) => [id.client, id.clock + length]));
   const updates: Uint8Array[] = [];
   let [first, count, body]: [Struct | undefined, number, Writer] = [undefined, 0, new Writer()];
   const flush = (): void => {
@@ -26,8 +28,6 @@ export function divideUpdate(update: Uint8Array, bytesMax: number): Uint8Array[]
     }
   }
   flush();
-  // The difference to a state vector that covers every struct is the delete set.
-  const covered = new Map(structs.map(({ id, length }) => [id.client, id.clock + length]));
   return [...updates, Y.diffUpdate(update, Y.encodeStateVector(covered))];
 }
 

@@ -67,6 +67,8 @@ export class Rebase {
   /** For each actor, its first event in the request. */
   readonly #first = new Map<Actor, number>();
   readonly #dropped = new Set<string>();
+  /** The event that is being rewritten; its operations may refer to each other. */
+  #current: Dot | undefined;
   /** The event that carries all that a document lacked. */
   #difference: Dot | undefined;
 
@@ -120,8 +122,8 @@ export class Rebase {
       former: this.#source.state,
       formerVector: this.#source.vector,
       shift,
-      originOf: (event) => this.renames.originOf(event) ?? event,
-      successorOf: (event) => this.renames.successorOf(event),
+      originOf: (event) => (isSame(event, this.#transaction) ? this.#current : this.renames.originOf(event)) ?? event,
+      successorOf: (event) => (isSame(event, this.#current) ? this.#transaction : this.renames.successorOf(event)),
       isLost: (event) => this.#isLost(event),
       isRetired: (actor) => this.#request.isUnsent({ actor, seq: (base?.vector.get(actor) ?? 0) + 1 }),
     };
@@ -159,6 +161,7 @@ export class Rebase {
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
     const { shift } = context;
+    this.#current = event;
     const transaction = this.#begin(
       event.actor,
       event.time - (shift !== undefined && event.time >= shift.from ? shift.by : 0),
@@ -207,4 +210,8 @@ export class Rebase {
     this.#collector.add({ actor, seq, time, delta: delta.peek(), dependencies: this.#past.extend(actor, seq) });
     return { actor, seq };
   }
+}
+
+function isSame(one: Dot, other: Dot | undefined): boolean {
+  return one.seq === other?.seq && one.actor === other.actor;
 }

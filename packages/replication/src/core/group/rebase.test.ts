@@ -1,0 +1,279 @@
+import {
+  type AnyCrdtType,
+  type MutatorOf,
+  UndoHistory,
+  boundedCounter,
+  gCounter,
+  list,
+  lwwMap,
+  orLog,
+  pnCounter,
+  rowMap,
+} from "@coppice/crdt";
+import { automergeDoc } from "@coppice/crdt/automerge";
+import { Random } from "@coppice/crdt/testing";
+import { applyYjsUpdate, encodeYjsState, yjsDoc } from "@coppice/crdt/yjs";
+import { describe, expect, test } from "vitest";
+import { Copies, HOUR, HOUR_BACK, deliver, edit, everything, join, rebase } from "./rebase.test-support.ts";
+import type { ReplicationServer } from "./replication-server.ts";
+
+const FIRST_SEED = Number(process.env["SEED"] ?? 1);
+const SEEDS = Array.from(
+  { length: process.env["COPPICE_TEST_DEPTH"] === "deep" ? 600 : 50 },
+  (_, index) => FIRST_SEED + index,
+);
+/** Gives every event a new id, and keeps its time. */
+const RENAME_ALL = { from: 0, by: 0 };
+
+function edits(random: Random, count: number, ...copies: ReplicationServer[]): void {
+  for (let left = count; left > 0; left--) random.pick(copies).mutate(everything, (all: never) => edit(all, random));
+}
+
+/** A server and a client that have written concurrently, after a common history. */
+function diverged(seed: number, aheadMs: number) {
+  const [random, copies] = [new Random(seed), new Copies(everything)];
+  const server = copies.copy(1);
+  edits(random, 25, server);
+  const client = copies.copy(2, server, { aheadMs });
+  edits(random, 50, server, client);
+  return { copies, server, client };
+}
+
+describe("with random edits of every built-in type", () => {
+  test("a rebase has the value that the original events would have had", () => {
+    for (const seed of SEEDS) {
+      const { copies, server, client } = diverged(seed, 0);
+      const merged = copies.copy(3, server);
+      deliver(merged, client.ownRuns());
+      const { dropped, isComplete } = rebase(client, server, { shift: RENAME_ALL });
+      expect([dropped, isComplete, server.value(everything)], `seed ${seed}`).toEqual([
+        0,
+        true,
+        merged.value(everything),
+      ]);
+    }
+  });
+
+  test("a corrected clock gives the value that a right one would have", () => {
+    for (const seed of SEEDS) {
+      const [right, wrong] = [diverged(seed, 0), diverged(seed, HOUR)];
+      deliver(right.server, right.client.ownRuns());
+      rebase(wrong.client, wrong.server, { shift: HOUR_BACK });
+      // A position between two nodes is the midpoint of their times, so concurrent siblings may differ in order.
+      const values = [right, wrong].map(({ server }) => ({
+        ...(server.value(everything) as object),
+        nodes: undefined,
+      }));
+      expect(values[1], `seed ${seed}`).toEqual(values[0]);
+    }
+  });
+
+  test("replicas converge when the lost events return, and no increment counts twice", () => {
+    for (const seed of SEEDS) {
+      const [random, copies] = [new Random(seed), new Copies(everything)];
+      const server = copies.copy(1);
+      edits(random, 20, server);
+      const lost = copies.copy(3, server);
+      edits(random, 15, lost);
+      const client = copies.copy(2, lost);
+      const totalOf = (copy: ReplicationServer): number => (copy.value(everything) as { total: number }).total;
+      const before = totalOf(client);
+      edits(random, 40, server, client);
+      const most = copies.copy(4, server);
+      join(most, client);
+      const { runs, dropped } = rebase(client, server);
+      const byEvents = copies.copy(5, lost);
+      deliver(byEvents, [...server.ownRuns(), ...runs]);
+      join(server, lost);
+      expect(byEvents.canonical(), `seed ${seed}`).toEqual(server.canonical());
+      expect(totalOf(server)).toBeGreaterThanOrEqual(dropped === 0 ? totalOf(most) : before);
+      expect(totalOf(server)).toBeLessThanOrEqual(totalOf(most));
+    }
+  });
+});
+
+/** A server that was restored to `kept`, and a client that has also seen `lost`. */
+function restored<Type extends AnyCrdtType>(type: Type, ...history: ((mutator: MutatorOf<Type>) => unknown)[]) {
+  const [kept = () => {}, lost = () => {}] = history;
+  const copies = new Copies(type);
+  const server = copies.copy(1);
+  server.mutate(type, kept);
+  const ahead = copies.copy(3, server);
+  ahead.mutate(type, lost);
+  const client = copies.copy(2, ahead);
+  const write = (change: (mutator: MutatorOf<Type>) => unknown, copy = client): unknown => copy.mutate(type, change);
+  return { copies, server, client, write, value: () => server.value(type) };
+}
+
+describe("after the server has lost an event", () => {
+  test("a deletion removes the value that the lost event had replaced, but not a concurrent one", () => {
+    const { server, client, write, value } = restored(
+      lwwMap<string>(),
+      (map) => [map.set("a", "old"), map.set("b", "old")],
+      (map) => [map.set("a", "lost"), map.set("b", "lost")],
+    );
+    write((map) => map.set("b", "concurrent"), server);
+    write((map) => map.clear());
+    join(client, server);
+    expect(rebase(client, server).isComplete).toBe(false);
+    expect(value()).toEqual({ b: "concurrent" });
+  });
+
+  test("an element keeps its place although its neighbour is lost", () => {
+    const { server, client, write, value } = restored(
+      list<string>(),
+      (items) => items.push("a", "z"),
+      (items) => items.insert(1, "lost"),
+    );
+    write((items) => items.insert(2, "mine"));
+    rebase(client, server);
+    expect(value()).toEqual(["a", "mine", "z"]);
+  });
+
+  test("only the increment of a lost row is dropped", () => {
+    const { server, client, write, value } = restored(
+      rowMap({ visits: pnCounter }),
+      (rows) => rows.set("kept", {}),
+      (rows) => rows.set("lost", {}),
+    );
+    for (const key of ["lost", "kept"]) write((rows) => rows.at(key).visits.increment());
+    write((rows) => rows.set("new", { n: 1 }));
+    expect(rebase(client, server).dropped).toBe(1);
+    expect(value()).toEqual({ kept: { visits: 1 }, new: { n: 1, visits: 0 } });
+  });
+
+  test("of events that may have been sent, increments are dropped and rows are not", () => {
+    const { server, client, write, value } = restored(
+      rowMap({ visits: pnCounter }),
+      (rows) => rows.set("a", {}),
+      (rows) => rows.set("lost", {}),
+    );
+    write((rows) => rows.at("a").visits.increment());
+    write((rows) => rows.set("b", {}));
+    expect(rebase(client, server, { isUnsent: () => false }).dropped).toBe(1);
+    expect(value()).toEqual({ a: { visits: 0 }, b: { visits: 0 } });
+  });
+
+  test("events that can follow keep their bytes, and an excluded one takes no other with it", () => {
+    const { server, client, write, value } = restored(lwwMap<number>());
+    for (const key of ["a", "refused", "c"]) {
+      write((map) => map.set(key, 1));
+      client.ownRuns();
+    }
+    const { runs, dropped } = rebase(client, server, { isExcluded: ({ seq }) => seq === 2 });
+    expect([runs[0]?.bytes, dropped, value()]).toEqual([client.ownRuns()[0]?.bytes, 1, { a: 1, c: 1 }]);
+  });
+
+  test("an undo still undoes", () => {
+    for (const [type, change, expected] of [
+      [gCounter, (counter: MutatorOf<typeof gCounter>, n: number) => counter.increment(n), 5],
+      [orLog<number>(), (log: { append(n: number): void }, n: number) => log.append(n), [5]],
+    ] as [AnyCrdtType, (mutator: unknown, n: number) => void, unknown][]) {
+      const { server, client, value } = restored(
+        type,
+        () => {},
+        (mutator) => change(mutator, 100),
+      );
+      const history = new UndoHistory(type);
+      for (const n of [5, 3]) client.mutate(history.type, (mutator) => change(mutator, n));
+      client.mutate(history.type, () => history.undo());
+      rebase(client, server);
+      expect(value()).toEqual(expected);
+    }
+  });
+
+  test("a bounded counter spends only rights that the server has", () => {
+    const { server, client, write, value } = restored(boundedCounter);
+    write((counter) => counter.increment(5));
+    deliver(server, client.ownRuns());
+    write((counter) => counter.increment(10));
+    client.ownRuns();
+    client.unacknowledged.acknowledge(client.vector);
+    for (const amount of [4, 4]) write((counter) => counter.decrement(amount));
+    expect([rebase(client, server).dropped, value()]).toEqual([1, 1]);
+  });
+
+  test("events of a custom type are dropped", () => {
+    const { server, client, write } = restored(
+      { ...gCounter, name: "own" },
+      () => {},
+      (counter) => counter.increment(),
+    );
+    write((counter) => counter.increment());
+    expect(rebase(client, server)).toMatchObject({ dropped: 1, runs: [] });
+  });
+
+  const texts = yjsDoc({ a: "text", b: "text" });
+  const append =
+    (name: string, text: string) =>
+    ({ doc }: MutatorOf<typeof texts>) =>
+      doc.getText(name).insert(doc.getText(name).length, text);
+
+  test("a Yjs edit keeps its own id, and brings lost text only if it builds on that", () => {
+    for (const [name, expected] of [
+      ["a", { a: "kept lost mine", b: "" }],
+      ["b", { a: "kept", b: " mine" }],
+    ] as const) {
+      const { server, client, write, value } = restored(texts, append("a", "kept"), append("a", " lost"));
+      write(append(name, " mine"));
+      expect(rebase(client, server, { isUnsent: () => false })).toMatchObject({ dropped: 0, isComplete: name === "a" });
+      expect(value()).toEqual(expected);
+      join(server, client);
+      expect(value()).toEqual(client.value(texts));
+    }
+  });
+
+  test("an Automerge change brings the lost changes that it follows", () => {
+    const type = automergeDoc<{ items?: string[] }>();
+    const push = (item: string) => (doc: MutatorOf<typeof type>) =>
+      doc.change((draft) => void (draft.items === undefined ? (draft.items = [item]) : draft.items.push(item)));
+    const { server, client, write, value } = restored(type, push("kept"), push("lost"));
+    write(push("mine"));
+    expect(rebase(client, server).isComplete).toBe(true);
+    join(server, client);
+    expect(value()).toEqual({ items: ["kept", "lost", "mine"] });
+  });
+});
+
+describe("a Yjs change above the limit", () => {
+  const type = yjsDoc({ text: "text", items: "array" });
+
+  test("is divided into events that apply in order", () => {
+    for (const seed of SEEDS.slice(0, 20)) {
+      const [random, copies] = [new Random(seed), new Copies(type)];
+      let source = copies.copy(1);
+      for (let writers = 0; writers < 4; writers++) {
+        source = copies.copy(1, source);
+        source.mutate(type, ({ doc }: MutatorOf<typeof type>) => {
+          const [text, items] = [doc.getText("text"), doc.getArray("items")];
+          for (let left = 5; left > 0; left--) {
+            text.insert(2 * random.below(text.length / 2), "😀".repeat(1 + random.below(400)));
+            items.insert(
+              random.below(items.length),
+              Array.from({ length: 200 }, () => random.below(1e6)),
+            );
+            text.delete(2 * random.below(text.length / 2), 2);
+          }
+        });
+      }
+      const update = encodeYjsState((source.view(type) as MutatorOf<typeof type>).doc);
+      const [client, server] = [copies.copy(2, undefined, { bytesMax: 600 }), copies.copy(3)];
+      client.mutate(type, ({ doc }: MutatorOf<typeof type>) => applyYjsUpdate(doc, update));
+      deliver(server, client.ownRuns());
+      expect(server.vector.total()).toBeGreaterThan(update.length / 600);
+      expect(server.value(type)).toEqual(source.value(type));
+    }
+  });
+
+  test("throws if one value is too large, and later edits do not depend on it", () => {
+    const copies = new Copies(type);
+    const [client, server] = [copies.copy(2, undefined, { bytesMax: 600 }), copies.copy(1)];
+    const write = (change: (mutator: MutatorOf<typeof type>) => void) => client.mutate(type, change);
+    expect(() => write(({ doc }) => doc.getArray("items").push([new Uint8Array(1000)]))).toThrow(
+      /clientMessageBytesMax/,
+    );
+    write(({ doc }) => doc.getText("text").insert(0, "later"));
+    rebase(client, server, { isExcluded: (event) => !client.fits(event, 600) });
+    expect(server.value(type)).toEqual({ text: "later", items: [] });
+  });
+});
