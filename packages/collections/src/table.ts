@@ -80,11 +80,11 @@ export interface Table<
   delete(key: Key): TableWrite<boolean>;
   /** Deletes the rows of a range, all or nothing; returns how many. `{}` empties the table. */
   deleteAll(range: Range<Row, IndexName>): TableWrite<number>;
-  /** Puts many rows, in turns of a thousand, each of which is awaited; resolves to how many. */
+  /** Puts many rows, in turns of a thousand, or on a client fewer large ones, each of which is awaited; resolves to how many. */
   putAll(rows: RowSource<Input>, options?: WriteAllOptions): Promise<number>;
   /**
    * Makes the table equal to `rows`: reads all of them aside first, so that a source that fails changes nothing, then writes
-   * what differs, all or nothing.
+   * what differs, all or nothing. On a client it rejects with `LIMIT_EXCEEDED` if that is above `clientMessageBytesMax`.
    */
   replaceAll(rows: RowSource<Input>, options?: WriteAllOptions): Promise<void>;
   /** Rows that share a unique value, because they were written on nodes that did not see each other. */

@@ -50,7 +50,10 @@ export interface Limits {
   readonly clientNewGroupsPerMinuteMax: number;
   /** Groups and prefixes that a client may have selected; further ones are not served. Default 10 000. */
   readonly clientSelectionsMax: number;
-  /** What a client may write to one group in one tick, in bytes; more is refused. Default 8 MiB. */
+  /**
+   * Largest message that a server accepts from a client, and so the largest single write; a larger one throws. A client uses
+   * its own value until a server has sent its limit. Default 8 MiB.
+   */
   readonly clientMessageBytesMax: number;
   /** As `queueBytesMax`, for one client. Default 1 MiB. */
   readonly clientQueueBytesMax: number;

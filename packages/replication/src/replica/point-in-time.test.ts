@@ -184,3 +184,22 @@ test.each([planRestore, restoreAt])("a misspelt prefix is refused, and does not 
   const options = { at: T1, prefx: "a" };
   await expect(read((async function* () {})(), options).next()).rejects.toThrow("has no option prefx");
 });
+
+test("a rebased write is left out with the later write that it follows", async () => {
+  const network = createMemoryNetwork();
+  const access = {
+    identify: (id: string) => ({ id }),
+    decide: (_: unknown, ids: readonly unknown[]) => ids.map(() => "write" as const),
+  };
+  const past = new Past({ clients: network.transport("server"), access });
+  let now = T1;
+  const options = { transport: network.transport("client"), credential: "ann", now: () => now + 86_400_000 };
+  await using client = await createNode(options);
+  const counter = await client.open("a", gCounter);
+  const written = counter.mutate((value) => value.increment(10), { ack: { replicas: 1 }, timeoutMs: 60_000 });
+  await past.count("a", (now = T3));
+  await client.connect("memory:/server");
+  await written;
+  const backup = await collect(past.backup());
+  expect([await valuesAt(backup, T2), await valuesAt(backup, T3)]).toEqual([{}, { a: 11 }]);
+});

@@ -125,6 +125,7 @@ export class GroupCopy {
       base,
       runs,
       isUnsent,
+      mayWrite: true,
       isExcluded: () => false,
       renames: rebase?.renames,
       shift: rebase?.shift,

@@ -70,14 +70,14 @@ async function tab(options: NodeOptions = {}, shared: SharedTabsOptions = {}) {
 }
 
 /** A server, and the options of its clients. */
-async function serve() {
+async function serve(options: NodeOptions = {}) {
   const network = createMemoryNetwork();
   let level: Level = "delete";
   const access = {
     identify: (id: string) => ({ id, rules: { read: [["list"]] } }),
     decide: (_: unknown, groups: readonly unknown[]) => groups.map(() => level),
   };
-  const server = await start({ clients: network.transport("server"), access });
+  const server = await start({ clients: network.transport("server"), access, ...options });
   const transport = () => network.transport("page");
   const grant = (next: Level): void => {
     level = next;
@@ -269,6 +269,44 @@ describe("as a client", () => {
     for (const replica of replicas) await replica.mutate((m) => m.set("k", 2), { ack: { replicas: 1 } });
     expect(b.notices).toContain("MOVED_ASIDE");
     expect((await b.readSuperseded(["m", 1], 1))?.value).toMatchObject({ lost: 1 });
+  });
+
+  it("tabs that write all through a rebase lose nothing and count nothing twice", async () => {
+    const { server, transport } = await serve();
+    const client = () => tab({ credential: "ann", now: () => Date.now() + 7_200_000 }, { transport });
+    const [a, b] = [await client(), await client()];
+    const counters = [await a.open("c", gCounter), await b.open("c", gCounter)];
+    const there = await server.open("c", gCounter);
+    let written = 0;
+    const write = async (): Promise<void> => {
+      for (const counter of counters) counter.mutate((c) => c.increment());
+      written += counters.length;
+      await new Promise(setImmediate);
+    };
+    await write();
+    await a.sync();
+    void a.connect("memory:/server");
+    while (there.value() === 0 && written < 20_000) await write();
+    await expect
+      .poll(() => [there, ...counters].map((counter) => counter.value()))
+      .toEqual([written, written, written]);
+    await expect.poll(() => saveState(b).getSnapshot()).toMatchObject({ hasUnsent: false, setAside: 0 });
+  });
+
+  it("every tab knows the server's size limit, and what was set aside", async () => {
+    const { client, grant } = await serve({ limits: { clientMessageBytesMax: 1000 } });
+    const [a, b] = [await client(), await client()];
+    const peer = await a.connect("memory:/server");
+    const replica = await b.open("m", map);
+    await replica.mutate((m) => m.set("k", 1), { ack: { replicas: 1 } });
+    expect(() => replica.mutate((m) => m.set("k".repeat(1000), 1))).toThrow(/clientMessageBytesMax/);
+    await a.disconnect(peer);
+    await replica.mutate((m) => m.set("refused", 1));
+    grant("read");
+    await a.connect("memory:/server");
+    await expect.poll(() => saveState(replica).getSnapshot().setAside).toBe(1);
+    await a.removeSuperseded("m", 1);
+    await expect.poll(() => saveState(b).getSnapshot().setAside).toBe(0);
   });
 
   it("all below an id stays selected while any tab wants it", async () => {

@@ -55,11 +55,6 @@ export class OwnCredentials {
     return this.#status === "accepted" && this.#answered === this.#serial;
   }
 
-  /** Whether a call of the application is under way, or has failed. */
-  get isOutdated(): boolean {
-    return this.#serial !== this.#fetches;
-  }
-
   /** Whether the server has said that they do not count. */
   get isRejected(): boolean {
     return this.isSettled && (this.#status === "refused" || this.#status === "expired");
@@ -83,8 +78,8 @@ export class OwnCredentials {
     this.#setStatus("offline");
   }
 
-  /** Asks the application now. The answer to an earlier call no longer counts. */
-  renew(): void {
+  /** Asks the application now. The answer to an earlier call no longer counts. Returns the serial of this call. */
+  renew(): number {
     const serial = ++this.#fetches;
     this.#isFetching = true;
     this.#renewAt = Number.NEGATIVE_INFINITY;
@@ -99,6 +94,7 @@ export class OwnCredentials {
       this.present();
       this.#environment.wake();
     });
+    return serial;
   }
 
   /** Presents the credentials until they are answered. */

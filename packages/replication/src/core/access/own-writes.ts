@@ -57,6 +57,7 @@ interface Plan {
 const LACKING_INTERVALS = 60;
 /** A lack is reported with this answer: before it, the server may only be behind another member. */
 const REPORTED_ANSWERS = 4;
+const DOCUMENT_ANSWERS = 2;
 
 /**
  * What is to be done with a group follows from its level, its journal and what the server lacks of it. All three are found
@@ -166,6 +167,8 @@ export class OwnWrites {
     const isReadable = this.#environment.levels.get(key) !== "none";
     const nothing = { group: { ...refOf(group), epoch: 0 }, vector: new VersionVector() };
     const plan = this.#plans.get(key);
+    // No answer could ever end the lack.
+    if (!isReadable && plan === undefined && this.isLacking(group)) return this.#plan(server, group);
     if (!this.#needsState(group)) {
       this.#plans.delete(key);
       this.uploads.retry(group);
@@ -295,7 +298,9 @@ export class OwnWrites {
       const message = `group ${formatGroupId(group.id)}: the server lacks earlier writes that this client holds; it was restored, or is behind another member`;
       this.#core.notice("NOT_REPLICATED", message, { group: group.id });
     }
-    if (this.#isOverdue(group)) this.#plan(server, group);
+    // A document loses nothing by a rebase, so it need not wait for a server that is only behind.
+    const isHarmless = answers === DOCUMENT_ANSWERS && theirs !== undefined && group.server?.isDocument === true;
+    if (this.#isOverdue(group) || (isHarmless && this.#mayWrite(group))) this.#plan(server, group);
     return false;
   }
 
@@ -318,8 +323,9 @@ export class OwnWrites {
       if (plan.fence?.server !== server || !vector.includes(plan.fence.vector)) return false;
       const isEarlier = !isSame && ref.epoch < group.epoch;
       const isBehind = isEarlier ? plan.isEpochRefused !== true : isSame && !this.#compare(server, group, vector);
-      if (isSame && (!isBehind || this.#isOverdue(group))) rebase = this.#rebase(server, group, state, plan);
-      if ((isBehind && !this.#isOverdue(group)) || (isSame && (rebase?.isNeedless ?? true))) {
+      if (isSame) rebase = this.#rebase(server, group, state, plan);
+      const mustWait = isBehind && !this.#isOverdue(group) && rebase?.isComplete !== true;
+      if (mustWait || rebase?.isNeedless === true) {
         this.#plans.delete(group.key);
         this.uploads.checkClock(group, false);
         return false;
@@ -340,6 +346,7 @@ export class OwnWrites {
     return engine.rebase({
       base,
       runs,
+      mayWrite: this.#mayWrite(group),
       shift: this.#link.clock.shiftFor(runs, toleranceMs, base?.time ?? 0),
       isUnsent: (event) => this.#sent.isUnsent(group, event, server.link),
       isExcluded: (event) =>

@@ -56,6 +56,8 @@ export class ServerLink {
   #repeatAt = 0;
   #sweepAt = 0;
   #reselect: Backoff | undefined;
+  /** Credentials with a lower serial are from before the application's last `renewCredential`. */
+  #renewedSerial = 0;
   /** Those of the reply that comes next. */
   #users: readonly string[] | undefined;
 
@@ -96,7 +98,7 @@ export class ServerLink {
   renewCredential(): void {
     for (const group of this.#environment.table.active) group.server?.ownRuns();
     this.writes.authors.expectLogin();
-    this.credentials.renew();
+    this.#renewedSerial = this.credentials.renew();
   }
 
   /** Undefined until the server has answered on this link. */
@@ -232,8 +234,7 @@ export class ServerLink {
       this.outbox.changed();
     }
     this.credentials.onReply(reply);
-    if (this.credentials.isAccepted && !(this.credentials.isOutdated && this.writes.authors.expectsLogin))
-      this.#onAccepted(server);
+    if (this.credentials.isAccepted && reply.serial >= this.#renewedSerial) this.#onAccepted(server);
     if (reply.accepted === 0) {
       this.#forgetAnswers(server);
       this.#environment.endProbes();

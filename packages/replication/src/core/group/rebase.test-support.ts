@@ -85,6 +85,7 @@ export function rebase(client: ReplicationServer, server: ReplicationServer, mor
   const result = client.rebase({
     base,
     runs: client.ownRuns(),
+    mayWrite: true,
     isUnsent: () => true,
     isExcluded: () => false,
     ...more,

@@ -209,18 +209,18 @@ describe("after the server has lost an event", () => {
     ({ doc }: MutatorOf<typeof texts>) =>
       doc.getText(name).insert(doc.getText(name).length, text);
 
-  test("a Yjs edit keeps its own id, and brings lost text only if it builds on that", () => {
-    for (const [name, expected] of [
-      ["a", { a: "kept lost mine", b: "" }],
-      ["b", { a: "kept", b: " mine" }],
-    ] as const) {
-      const { server, client, write, value } = restored(texts, append("a", "kept"), append("a", " lost"));
-      write(append(name, " mine"));
-      expect(rebase(client, server, { isUnsent: () => false })).toMatchObject({ dropped: 0, isComplete: name === "a" });
-      expect(value()).toEqual(expected);
-      join(server, client);
-      expect(value()).toEqual(client.value(texts));
-    }
+  test.each(["a", "b"])("a Yjs edit of %s keeps its own id, and the lost text returns with it", (name) => {
+    const { server, client, write, value } = restored(texts, append("a", "kept"), append("a", " lost"));
+    write(append(name, " mine"));
+    expect(rebase(client, server, { isUnsent: () => false })).toMatchObject({ dropped: 0, isComplete: true });
+    expect(value()).toEqual(client.value(texts));
+    join(server, client);
+    expect(value()).toEqual(client.value(texts));
+  });
+
+  test("a reader does not restore a document", () => {
+    const { server, client } = restored(texts, append("a", "kept"), append("a", " lost"));
+    expect(rebase(client, server, { mayWrite: false })).toMatchObject({ runs: [], isComplete: false });
   });
 
   test("an Automerge change brings the lost changes that it follows", () => {

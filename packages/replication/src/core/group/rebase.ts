@@ -30,6 +30,8 @@ export interface RebaseRequest {
   isExcluded(event: RunEvent): boolean;
   /** Whether it is certain that no member holds an event. */
   isUnsent(event: Dot): boolean;
+  /** Whether the node may make further events. */
+  readonly mayWrite: boolean;
   readonly shift?: TimeShift | undefined;
   /** Of an earlier rebase that led to the base. */
   readonly renames?: readonly Rename[] | undefined;
@@ -43,7 +45,6 @@ export interface RebaseSource {
   readonly now: HybridTime;
   readonly deltaBytesMax: number;
   newActor(): Actor;
-  isOwn(actor: Actor): boolean;
 }
 
 /** The constructor computes the result on a copy of the base, and changes nothing. */
@@ -83,14 +84,12 @@ export class Rebase {
     this.#past.load(base?.vector ?? new VersionVector(), base?.frontier ?? []);
     for (const { actor, firstSeq } of runs.toReversed()) this.#first.set(actor, firstSeq);
     const hasExcluded = this.#takeAll(this.#context());
-    const lacking = [...vector].filter(([actor, seq]) => {
-      const before = Math.min(seq, (this.#first.get(actor) ?? Number.POSITIVE_INFINITY) - 1);
-      return this.#past.known(actor) < before && this.renames.successorOf({ actor, seq: before }) === undefined;
-    });
-    const lacksOwn = this.#dropped.size > 0 || lacking.some(([actor]) => source.isOwn(actor));
-    const isRestored = lacksOwn && !hasExcluded && this.#addDifference();
+    const lacksEarlier = [...vector].some(([actor, seq]) =>
+      this.#isLost({ actor, seq: Math.min(seq, (this.#first.get(actor) ?? Number.POSITIVE_INFINITY) - 1) }),
+    );
+    const isWhole = this.#dropped.size === 0 && !lacksEarlier;
+    this.isComplete = isWhole || (request.mayWrite && !hasExcluded && this.#addDifference());
     this.runs = this.#collector.take();
-    this.isComplete = isRestored || (!lacksOwn && lacking.length === 0);
     this.isNeedless = this.#past.vector.includes(vector);
   }
 
@@ -179,7 +178,7 @@ export class Rebase {
     return isRewritten;
   }
 
-  /** A document can bring what own edits build on: its changes apply once, whichever node sends them. */
+  /** A document can bring back all that was lost: its changes apply once, whichever node sends them. */
   #addDifference(): boolean {
     const { state, now, deltaBytesMax } = this.#source;
     if (this.#rebaser?.difference === undefined) return false;

@@ -271,6 +271,11 @@ export class ReplicationServer {
     this.#settleRemote();
   }
 
+  /** Whether its type is Yjs or Automerge. */
+  get isDocument(): boolean {
+    return rebaserOf(this.#type)?.difference !== undefined;
+  }
+
   /** Computes how own events would apply on another state. */
   rebase(request: RebaseRequest): Rebase {
     const source = {
@@ -280,7 +285,6 @@ export class ReplicationServer {
       now: hybridTime(this.#environment.now()),
       deltaBytesMax: this.#deltaBytesMax(request.base?.frontier.length),
       newActor: () => this.#environment.actor(true),
-      isOwn: (actor: Actor) => this.incarnation.isOwn(actor),
     };
     return new Rebase(source, request);
   }

@@ -62,3 +62,14 @@ it("a list that is asked for again and again is queued once, until it has left",
   peer.flush(() => true);
   expect(peer.takesList("d")).toBe(false);
 });
+
+it("a large message goes to the transport only as fast as that takes it", () => {
+  const peer = new Peer({ peer: "a", incarnation: "", addresses: [] }, DEFAULT_LIMITS);
+  let frames = 0;
+  peer.post(new Uint8Array(2_000_000), "key");
+  peer.flush(() => ++frames < 2);
+  expect(frames).toBe(2);
+  peer.drained();
+  peer.flush(() => ++frames > 0);
+  expect(frames).toBe(8);
+});

@@ -200,6 +200,21 @@ describe("a server that was restored", () => {
     expect((await device.readSuperseded(ID, 1))?.value).toEqual({ "only copy": "x" });
   });
 
+  test("gets a document back without the wait, and the editor stays bound", async () => {
+    await using site = new Site();
+    await (await (await site.serve()).open(ID, text)).mutate(({ doc }) => doc.getText("text").insert(0, "lost"));
+    const device = await site.device({ syncIntervalMs: 60_000 });
+    await device.connect(DOOR);
+    const body = (await device.open(ID, text)).read(({ doc }) => doc).getText("text");
+    await expect.poll(() => body.length).toBe(4);
+    site.serverDisk = new SimulatedDisk();
+    const there = await (await site.serve()).open(ID, text);
+    await expect.poll(() => there.value()).toEqual({ text: "lost" });
+    body.insert(4, " and found");
+    await expect.poll(() => there.value()).toEqual({ text: "lost and found" });
+    await expect.poll(stateOf(device)).toEqual(SAVED);
+  });
+
   /** The device has seen an increment of 100, which only the returned disk has. */
   async function losing(site: Site) {
     await add(await site.serve(), 100);
