@@ -1,4 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+import "@coppice/storage/dispose-symbols";
 import { type StoredRow, type StructFields, type StructValue, type Value, isEqualValue } from "@coppice/crdt";
 import type { BaseNode } from "@coppice/replication";
 import { checkPut, checkUpdate } from "./checked-row.ts";

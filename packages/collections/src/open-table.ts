@@ -1,4 +1,5 @@
 // What programs do with an open table, without its types.
+import "@coppice/storage/dispose-symbols";
 import type { StoredRow } from "@coppice/crdt";
 import type { SignalOptions } from "@coppice/replication";
 import { appendKey, dayAhead } from "./append-key.ts";

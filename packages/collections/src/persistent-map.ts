@@ -1,4 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+import "@coppice/storage/dispose-symbols";
 import type { StoredRow, Value } from "@coppice/crdt";
 import type { BaseNode } from "@coppice/replication";
 import { copyOf } from "./copy-of.ts";

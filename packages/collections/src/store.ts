@@ -1,4 +1,5 @@
 // Keeps the rows of a table in groups, and loads them.
+import "@coppice/storage/dispose-symbols";
 import {
   type BaseNode,
   type OpenOptions,

@@ -1,5 +1,6 @@
 // What a storage engine must do: the base class of all backends.
 /// <reference lib="esnext.disposable" preserve="true" />
+import "./dispose-symbols.ts";
 import { checkOptions } from "./check-options.ts";
 import { StorageError, throwIfAborted } from "./error.ts";
 import { Lifecycle, type Status } from "./lifecycle.ts";

@@ -1,3 +1,4 @@
+import "@coppice/storage/dispose-symbols";
 import type { StructFields } from "@coppice/crdt";
 import { listFiles } from "#files";
 import type { Table } from "../table.ts";

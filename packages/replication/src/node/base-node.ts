@@ -1,5 +1,6 @@
 // What a program can do with every node, member or client.
 /// <reference lib="esnext.disposable" preserve="true" />
+import "@coppice/storage/dispose-symbols";
 import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { BaseGroupStore, type GroupId, encodeGroupId } from "@coppice/storage";
 import type { LoginStatus } from "../core/access/own-credentials.ts";

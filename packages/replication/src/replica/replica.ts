@@ -1,5 +1,6 @@
 // The public class `Replica`: a typed handle of an open group.
 /// <reference lib="esnext.disposable" preserve="true" />
+import "@coppice/storage/dispose-symbols";
 import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import { ChangeStream } from "./change-stream.ts";

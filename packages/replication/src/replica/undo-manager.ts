@@ -1,4 +1,5 @@
 // Undo and redo of what is written through one replica.
+import "@coppice/storage/dispose-symbols";
 import { type AnyCrdtType, UndoHistory, type UndoOptions, type UndoStep } from "@coppice/crdt";
 import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
 import { Replica } from "./replica.ts";

@@ -1,4 +1,5 @@
 // The storage of a tab's node: the holder.
+import "@coppice/storage/dispose-symbols";
 import {
   type GroupCommit,
   type GroupId,

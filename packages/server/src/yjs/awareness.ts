@@ -1,5 +1,6 @@
 // Cursors and names of the editors of a document, as the bindings of Yjs take them.
 /// <reference lib="esnext.disposable" preserve="true" />
+import "@coppice/storage/dispose-symbols";
 import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
 import { type Replica, saveState } from "@coppice/replication";
 import type { Doc } from "yjs";

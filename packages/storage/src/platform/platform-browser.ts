@@ -13,7 +13,7 @@ interface LockManager {
   request(name: string, options: { ifAvailable: boolean }, hold: (lock: object | null) => unknown): Promise<unknown>;
 }
 interface Transform {
-  readonly readable: AsyncIterable<Uint8Array>;
+  readonly readable: { getReader(): { read(): Promise<{ readonly value?: Uint8Array }>; cancel(): Promise<void> } };
   readonly writable: { getWriter(): { write(bytes: Uint8Array): Promise<void>; close(): Promise<void> } };
 }
 declare const navigator: { readonly locks?: LockManager };
@@ -49,12 +49,18 @@ async function pump(stream: Transform, input: Uint8Array, lengthMax: number): Pr
   written.catch(() => undefined);
   const chunks: Uint8Array[] = [];
   let length = 0;
-  for await (const chunk of stream.readable) {
+  // Streams are not async iterable before Safari 27.
+  const reader = stream.readable.getReader();
+  for (;;) {
+    const { value: chunk } = await reader.read();
+    if (chunk === undefined) return concat(chunks, length);
     length += chunk.length;
-    if (length > lengthMax) throw new RangeError(`more than ${lengthMax} bytes when decompressed`);
+    if (length > lengthMax) {
+      reader.cancel().catch(() => undefined);
+      throw new RangeError(`more than ${lengthMax} bytes when decompressed`);
+    }
     chunks.push(chunk);
   }
-  return concat(chunks, length);
 }
 
 /** Resolves in a later turn of the event loop, when what waits has had its turn. */

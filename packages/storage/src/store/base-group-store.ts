@@ -1,4 +1,5 @@
 // Keeps groups in one backend: loads, lists and commits them.
+import "../dispose-symbols.ts";
 import { checkCommitNames, checkOptions } from "../check-options.ts";
 import { isKey, type Op, type StorageBackend } from "../backend.ts";
 import { claim, type Claimant, hasClaim, unclaim } from "./backend-claims.ts";

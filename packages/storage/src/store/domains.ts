@@ -1,5 +1,6 @@
 // Divides groups among backends by their domain.
 /// <reference lib="esnext.disposable" preserve="true" />
+import "../dispose-symbols.ts";
 import { isStorageBackend, type StorageBackend } from "../backend.ts";
 import { checkCommitNames, checkFunctions, checkOptions } from "../check-options.ts";
 import { StorageError } from "../error.ts";

@@ -1,3 +1,4 @@
+import "../dispose-symbols.ts";
 import { concat } from "uint8arrays/concat";
 import { checkOptions } from "../check-options.ts";
 import { CODEC_DEFLATE } from "#platform";
