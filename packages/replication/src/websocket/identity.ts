@@ -23,7 +23,7 @@ export interface Identity {
 /** The node's key, made at the first start. Fails with `STORAGE_FAILED`, and with `INVALID_OPTIONS` without Web Crypto. */
 export async function loadIdentity(context: Pick<TransportContext, "readSecret" | "writeSecret">): Promise<Identity> {
   const stored = await context.readSecret("identity");
-  const seed = stored === undefined ? crypto.getRandomValues(new Uint8Array(KEY_BYTES)) : seedOf(stored);
+  const seed = stored === undefined ? createSeed() : seedOf(stored);
   const identity = await identityOf(seed).catch((error: unknown) => {
     const needs = "a page from https: or localhost, in Chrome 137, Firefox 129, Safari 17 or later";
     throw invalid(`WebSocket links need Ed25519 of Web Crypto: ${needs} (${String(error)})`);
@@ -32,6 +32,13 @@ export async function loadIdentity(context: Pick<TransportContext, "readSecret" 
     await context.writeSecret("identity", concatBytes(hexToBytes(STORED_PREFIX), seed, identity.publicKey));
   }
   return identity;
+}
+
+function createSeed(): Uint8Array {
+  const seed = crypto.getRandomValues(new Uint8Array(KEY_BYTES));
+  // WebKitGTK cannot import a key whose first byte is zero.
+  seed[0] ||= 1;
+  return seed;
 }
 
 function seedOf(stored: Uint8Array): Uint8Array {
