@@ -2,7 +2,7 @@
 import { invalid } from "../option-checks.ts";
 
 // The compiler's library for Node.js lacks the names that only browsers have.
-interface Browser {
+interface Browser extends Partial<EventTarget> {
   readonly navigator?: {
     readonly locks?: { request(name: string, options: { signal: AbortSignal }, hold: () => unknown): Promise<unknown> };
   };
@@ -19,6 +19,11 @@ export function takeLock(name: string, signal: AbortSignal): Promise<() => void>
     if (locks === undefined) throw invalid("tabs needs Web Locks: serve the page over HTTPS, or from localhost");
     locks.request(name, { signal }, () => new Promise<void>((release) => resolve(release))).catch(reject);
   });
+}
+
+/** Calls `fn` when the page enters (`pagehide`) or leaves (`pageshow`) the back/forward cache, where WebKit drops its locks. */
+export function onPageCache(type: "pagehide" | "pageshow", signal: AbortSignal, fn: () => void): void {
+  browser.addEventListener?.(type, (event) => "persisted" in event && event.persisted && fn(), { signal });
 }
 
 /** Listens on a channel until the signal fires; returns how to send on it. */

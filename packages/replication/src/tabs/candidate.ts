@@ -5,7 +5,7 @@ import type { BaseNode } from "../node/base-node.ts";
 import { startNode } from "../node/start-node.ts";
 import { type NodeClass, openParts } from "../node/node-parts.ts";
 import type { Transport } from "../transport.ts";
-import { browser, takeLock, untilAborted } from "./browser.ts";
+import { browser, onPageCache, takeLock, untilAborted } from "./browser.ts";
 import { takeIn } from "./former-stores.ts";
 import { Holder } from "./holder.ts";
 
@@ -37,6 +37,8 @@ export class Candidate {
     const { signal } = this.#life;
     browser.document?.addEventListener("freeze", () => this.#withdraw(), { signal });
     browser.document?.addEventListener("resume", () => this.#lineUp(), { signal });
+    onPageCache("pagehide", signal, () => this.#withdraw());
+    onPageCache("pageshow", signal, () => this.#lineUp());
     this.#lineUp();
   }
 

@@ -3,7 +3,7 @@ import { bytesToHex, randomBytes } from "../bytes.ts";
 import { ReplicationError, closed } from "../error.ts";
 import type { PeerId } from "../transport.ts";
 import { unless } from "../waiting.ts";
-import { browser, onAbort, openChannel, postOnce, takeLock } from "./browser.ts";
+import { browser, onAbort, onPageCache, openChannel, postOnce, takeLock } from "./browser.ts";
 import type { HolderCalls } from "./holder-calls.ts";
 import { type News, type Request, VERSION, type Welcome, unpackError } from "./messages.ts";
 
@@ -23,6 +23,7 @@ export class HolderLink {
   readonly tab: string = bytesToHex(randomBytes(6));
   readonly #life = new AbortController();
   readonly #calls = new Map<number, Call>();
+  #joined = new AbortController();
   #send: (request: Request) => void = () => {};
   #lastNumber = 0;
   #term = "";
@@ -36,7 +37,16 @@ export class HolderLink {
   }
 
   async open(name: string): Promise<void> {
-    const { signal, tab } = this;
+    // The holder takes a tab without its lock for closed, so a restored page introduces itself as a new one.
+    const rejoin = (): void => void this.#join(name, bytesToHex(randomBytes(6))).catch(() => {});
+    await this.#join(name, this.tab);
+    onPageCache("pageshow", this.signal, rejoin);
+  }
+
+  async #join(name: string, tab: string): Promise<void> {
+    this.#joined.abort();
+    const { signal } = (this.#joined = new AbortController());
+    this.#term = "";
     onAbort(signal, await takeLock(`${name} ${tab}`, signal));
     this.#send = openChannel<News, Request>(`${name} ${tab}`, signal, (news) => this.#receive(news));
     const greet = (): void => postOnce(`${name} hi`, tab);
@@ -70,6 +80,7 @@ export class HolderLink {
 
   close(reason: unknown = closed()): void {
     this.#life.abort(reason);
+    this.#joined.abort(reason);
     for (const { reject } of this.#calls.values()) reject(reason);
   }
 
