@@ -6,6 +6,7 @@
  * |------------------------------|----------------------------------------|
  * | ` l` + log + ` ` + uint(seq) | a log entry                            |
  * | ` m`                         | the marker that a sync barrier writes  |
+ * | ` o`                         | the token of the last page to open it  |
  * | ` x` + name                  | a secret, where there are no files     |
  * | key                          | a value                                |
  */
@@ -15,6 +16,8 @@ import { decodeUint, encodeUint } from "../group-id.ts";
 export const LOG_SPACE = " l";
 export const MARKER_KEY = " m";
 export const MARKER_VALUE: Uint8Array = new Uint8Array([1]);
+/** In IndexedDB: random bytes of the page that opened the database last. */
+export const OPENER_KEY = " o";
 export const SECRET_SPACE = " x";
 
 /** Below and above everything that begins with a character of a key. */

@@ -44,12 +44,14 @@ export class IndexedDbConnection {
   readonly #location: string;
   #database: Database | undefined;
   #reconnecting: Promise<void> | undefined;
+  #check: Promise<void> | undefined;
 
   constructor(location: string) {
     this.#location = location;
   }
 
   async open(): Promise<void> {
+    this.#check = undefined;
     await this.#connect(true);
   }
 
@@ -58,17 +60,36 @@ export class IndexedDbConnection {
     this.#database = undefined;
   }
 
+  /** Delays transactions until `check` resolves. If it rejects, they fail with its error until the next `open`. */
+  waitFor(check: Promise<void>): void {
+    this.#check = check;
+    check.then(
+      () => this.#check === check && (this.#check = undefined),
+      () => undefined,
+    );
+  }
+
   /** Makes requests in one transaction, and resolves with them once it is complete. A failed one is tried once more. */
-  async run<Requests>(mode: Mode, request: (store: ObjectStore) => Requests): Promise<Requests> {
+  run<Requests>(mode: Mode, request: (store: ObjectStore) => Requests): Promise<Requests> {
+    const transact = (): Promise<Requests> => this.#transact(mode, request);
+    return this.#withRetry(() => this.#check?.then(transact) ?? transact());
+  }
+
+  /** Like `run`, but does not wait for a check. */
+  runNow<Requests>(mode: Mode, request: (store: ObjectStore) => Requests): Promise<Requests> {
+    return this.#withRetry(() => this.#transact(mode, request));
+  }
+
+  async #withRetry<Result>(attempt: () => Promise<Result>): Promise<Result> {
     const database = this.#database;
     try {
-      return await this.#transact(mode, request);
+      return await attempt();
     } catch (error) {
-      if (isQuotaError(error)) throw error;
+      if (isQuotaError(error) || error instanceof StorageError) throw error;
       if (this.#database === database) {
         await (this.#reconnecting ??= this.#connect(false).finally(() => (this.#reconnecting = undefined)));
       }
-      return await this.#transact(mode, request);
+      return await attempt();
     }
   }
 

@@ -147,3 +147,23 @@ it("writes nothing into a storage that the browser has cleared, until it is open
   await backend.open();
   expect(await backend.get("a")).toBeUndefined();
 });
+
+it("a page that returns from the back/forward cache continues, unless another page has opened the storage", async ({
+  onTestFinished,
+}) => {
+  const page = new EventTarget();
+  vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const restore = (): boolean => page.dispatchEvent(Object.assign(new Event("pageshow"), { persisted: true }));
+  // The browser has dropped the lock.
+  vi.stubGlobal("navigator", {});
+  await using backend = await opened();
+  restore();
+  await backend.write([{ op: "put", key: "k", value: Uint8Array.of(1) }]);
+  await (await opened()).close();
+  restore();
+  await expect(backend.write([{ op: "del", key: "k" }])).rejects.toMatchObject({ code: "LOCKED" });
+  await backend.close();
+  await backend.open();
+  expect(await backend.get("k")).toEqual(Uint8Array.of(1));
+});

@@ -17,7 +17,7 @@ import {
   StorageBackend,
 } from "../../backend.ts";
 import { StorageError } from "../../error.ts";
-import { canLock, lockLocation } from "../../platform/platform-browser.ts";
+import { canLock } from "../../platform/platform-browser.ts";
 import {
   type KeyRange,
   SECRET_SPACE,
@@ -29,6 +29,7 @@ import {
   valueRange,
 } from "../flat-keys.ts";
 import { IndexedDbConnection, type ObjectStore, isQuotaError } from "./indexed-db-connection.ts";
+import { openLocked } from "./indexed-db-lock.ts";
 
 declare const IDBKeyRange: {
   bound(from: Uint8Array, upto: Uint8Array, isFromOpen: boolean, isUptoOpen: boolean): unknown;
@@ -58,7 +59,7 @@ class IndexedDbBackend extends StorageBackend {
   };
   readonly #location: string;
   readonly #connection: IndexedDbConnection;
-  #unlock: (() => void) | undefined;
+  #close: (() => void) | undefined;
 
   constructor(location: string) {
     super();
@@ -68,18 +69,11 @@ class IndexedDbBackend extends StorageBackend {
   }
 
   protected override async doOpen(): Promise<void> {
-    this.#unlock = await lockLocation(this.#location);
-    try {
-      await this.#connection.open();
-    } catch (error) {
-      this.#unlock?.();
-      throw error;
-    }
+    this.#close = await openLocked(this.#location, this.#connection);
   }
 
   protected override async doClose(): Promise<void> {
-    this.#connection.close();
-    this.#unlock?.();
+    this.#close?.();
   }
 
   protected override async doWrite(ops: readonly Op[]): Promise<void> {
