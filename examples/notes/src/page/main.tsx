@@ -18,7 +18,8 @@ function fail(error: unknown): void {
   root.render(<Message title="Your notes cannot be shown">{String(error)}</Message>);
 }
 
-navigator.serviceWorker.register("/service-worker.js").catch(console.warn);
+// Some private windows and embedded browsers have no service workers. The page then needs the server to start.
+if ("serviceWorker" in navigator) navigator.serviceWorker.register("/service-worker.js").catch(console.warn);
 if (session === null) root.render(<SignIn />);
 else {
   try {
