@@ -1,7 +1,6 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { gCounter, orMap, struct } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
@@ -9,57 +8,45 @@ import { libp2pTransport } from "@coppice/replication/libp2p";
 import { createGroupStore, exportGroups, importGroups } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";
 import { backendSuite } from "@coppice/storage/testing";
-import { findChromium, NO_CHROMIUM, Profile } from "./chromium.ts";
+import { findChromium, Profile, tabOf } from "./chromium.ts";
+import type { Device, Tab } from "./device.ts";
+import { describeInEngines } from "./engines.ts";
 import type { PageApi, PageGroup } from "./page.ts";
-import { bundlePage, PageServer } from "./page-server.ts";
-
-const executable = findChromium();
-const name = executable === undefined ? `in a browser (skipped: ${NO_CHROMIUM})` : "in Chromium";
-if (executable === undefined) console.warn(`Browser tests are skipped: ${NO_CHROMIUM}.`);
+import { bundlePage, leaveAndReturn, PageServer } from "./page-server.ts";
 
 const words = struct({ words: orMap(gCounter), total: gCounter });
 
-describe.skipIf(executable === undefined)(name, () => {
-  let profile: Profile;
-  let code: string;
+let bundled: Promise<string> | undefined;
+const pageCode = (): Promise<string> => (bundled ??= bundlePage());
+
+/** Calls a function of `page.ts` in a tab. */
+function call<Name extends keyof PageApi>(
+  tab: Tab,
+  method: Name,
+  ...args: Parameters<PageApi[Name]>
+): Promise<Awaited<ReturnType<PageApi[Name]>>> {
+  return tab.evaluate(`coppice.${method}(...${JSON.stringify(args)})`);
+}
+
+describeInEngines("storage", (engine) => {
+  let device: Device;
   let server: PageServer;
   let address: string;
-  let page: Page;
-  const problems: string[] = [];
+  let page: Tab;
 
   beforeAll(async () => {
-    code = await bundlePage();
-    server = new PageServer(code);
+    server = new PageServer(await pageCode());
     address = await server.listen();
-    profile = new Profile(executable ?? "");
+    device = await engine.start();
     page = await newPage();
   });
 
   afterAll(async () => {
-    await profile?.remove();
+    await device?.remove();
     await server?.close();
   });
 
-  async function newPage(url = address): Promise<Page> {
-    const opened = await (await profile.context()).newPage();
-    opened.on("pageerror", (error) => problems.push(error.message));
-    await opened.goto(url);
-    await opened.waitForFunction(() => globalThis.coppice !== undefined);
-    return opened;
-  }
-
-  /** Calls a function of `page.ts` in a page. */
-  async function call<Name extends keyof PageApi>(
-    on: Page,
-    method: Name,
-    ...args: Parameters<PageApi[Name]>
-  ): Promise<Awaited<ReturnType<PageApi[Name]>>> {
-    const run = async (request: { method: string; args: unknown[] }): Promise<unknown> => {
-      const functions = globalThis.coppice as unknown as Record<string, (...values: unknown[]) => Promise<unknown>>;
-      return await functions[request.method]?.(...request.args);
-    };
-    return (await on.evaluate(run, { method, args })) as Awaited<ReturnType<PageApi[Name]>>;
-  }
+  const newPage = (): Promise<Tab> => device.open(address);
 
   const names: string[] = [];
   backendSuite({
@@ -76,7 +63,7 @@ describe.skipIf(executable === undefined)(name, () => {
     expect(await call(page, "suiteNames")).toEqual(names);
   });
 
-  it("groups are listed and loaded again, in a reloaded page and in a browser started anew", async () => {
+  it("groups are listed and loaded again, in a reloaded page and in a restarted browser", async () => {
     await call(page, "fill", "round-trip");
     const first = await call(page, "read", "round-trip");
     expect(first.map(({ id }) => id)).toEqual(["large", "small"]);
@@ -87,7 +74,7 @@ describe.skipIf(executable === undefined)(name, () => {
     }
     await page.reload();
     expect(await call(page, "read", "round-trip")).toEqual(first);
-    await profile.stop();
+    await device.restart();
     page = await newPage();
     expect(await call(page, "read", "round-trip")).toEqual(first);
     expect(await call(page, "check", "round-trip")).toEqual({ damaged: 0, groups: 2 });
@@ -129,27 +116,6 @@ describe.skipIf(executable === undefined)(name, () => {
     // The lock goes when the tab's process has ended, which takes a moment.
     await expect.poll(() => call(page, "hold", "tabs")).toBe("open");
     await call(page, "release");
-  });
-
-  it("a quota that is used up: FULL with advice, reads go on, and so do writes once there is more", async () => {
-    // An origin of its own: what a browser has told an origin to be free, it lets it use.
-    const elsewhere = new PageServer(code);
-    const other = await newPage(await elsewhere.listen());
-    const origin = new URL(other.url()).origin;
-    const devtools = await (await profile.context()).newCDPSession(other);
-    await devtools.send("Storage.overrideQuotaForOrigin", { origin, quotaSize: 2_000_000 });
-    const { written, ...failure } = await call(other, "fillUp", "quota", 1000);
-    expect(failure).toEqual({ code: "FULL", message: expect.stringContaining("quota") });
-    expect(written).toBeGreaterThan(0);
-    expect(await call(other, "countFilled")).toBe(written);
-    await devtools.send("Storage.overrideQuotaForOrigin", { origin });
-    expect(await call(other, "fillUp", "quota", written + 10)).toMatchObject({ written: written + 10 });
-    await call(other, "closeFilled");
-    expect(await call(other, "fillUp", "quota", 0)).toMatchObject({ code: undefined });
-    expect(await call(other, "countFilled")).toBe(written + 10);
-    await call(other, "closeFilled");
-    await other.close();
-    await elsewhere.close();
   });
 
   it("what a browser exports, Node.js imports, and the other way round", async () => {
@@ -213,10 +179,80 @@ describe.skipIf(executable === undefined)(name, () => {
     expect(await call(page, "dial", address)).toBe(`could not reach ${address}: ${reason}`);
   });
 
+  it("a table with partitions stores a row that is compressed, and has it after a reload", async () => {
+    const text = "Minutes of the meeting. ".repeat(200);
+    expect(await call(page, "addCard", "cards", text)).toBe(1);
+    await page.reload();
+    expect(await call(page, "addCard", "cards", text)).toBe(2);
+  });
+
+  it("the WebSocket link makes its key also from random bytes that begin with zero", async () => {
+    const other = await newPage();
+    expect(await call(other, "startWithZeros")).toMatch(/^12D3KooW/);
+    await other.close();
+  });
+
+  it("a page that returns from the back/forward cache has its lock again, or stops writing if the store was used", async () => {
+    const tab = await newPage();
+    const reopen = async (): Promise<void> => {
+      await expect.poll(() => call(tab, "hold", "cached")).toBe("open");
+    };
+    await reopen();
+    // A browser that loads the page again instead has nothing to get wrong.
+    if (!(await leaveAndReturn(tab))) await reopen();
+    expect(await call(tab, "addGroup", "first")).toBe("stored");
+    expect(await call(page, "hold", "cached")).toMatch(/^LOCKED /);
+    const isRestored = await leaveAndReturn(tab, async () => {
+      await expect.poll(() => call(page, "hold", "cached")).toBe("open");
+      expect(await call(page, "addGroup", "second")).toBe("stored");
+      await call(page, "release");
+    });
+    if (!isRestored) await reopen();
+    expect(await call(tab, "addGroup", "third")).toMatch(isRestored ? /^LOCKED .*reload the page/ : "stored");
+    await tab.close();
+  });
+
+  it("without Ed25519, the error names the browser versions that have it", async () => {
+    const other = await newPage();
+    expect(await call(other, "startWithoutEd25519")).toMatch(/^INVALID_OPTIONS .*Ed25519.*Safari 17/);
+    await other.close();
+  });
+
   it("nothing failed aside", () => {
-    expect(problems).toEqual([]);
+    expect(device.errors).toEqual([]);
+  });
+
+  it("the driver does report uncaught errors and unhandled rejections", async () => {
+    await call(page, "failAside");
+    await expect
+      .poll(() => page.evaluate("0").then(() => device.errors.join()))
+      .toMatch(/(?=.*thrown aside)(?=.*rejected aside)/s);
   });
 });
+
+// Only Chromium lets a test change the quota of a running page.
+it.skipIf(findChromium() === undefined)(
+  "a quota that is used up: FULL with advice, reads go on, and so do writes once there is more",
+  async ({ onTestFinished }) => {
+    const [server, profile] = [new PageServer(await pageCode()), new Profile(findChromium() ?? "")];
+    onTestFinished(() => profile.remove().then(() => server.close()));
+    const page = await (await profile.context()).newPage();
+    await page.goto(await server.listen());
+    const [other, origin] = [tabOf(page), new URL(page.url()).origin];
+    const devtools = await page.context().newCDPSession(page);
+    await devtools.send("Storage.overrideQuotaForOrigin", { origin, quotaSize: 2_000_000 });
+    const { written, ...failure } = await call(other, "fillUp", "quota", 1000);
+    expect(failure).toEqual({ code: "FULL", message: expect.stringContaining("quota") });
+    expect(written).toBeGreaterThan(0);
+    expect(await call(other, "countFilled")).toBe(written);
+    await devtools.send("Storage.overrideQuotaForOrigin", { origin });
+    expect(await call(other, "fillUp", "quota", written + 10)).toMatchObject({ written: written + 10 });
+    await call(other, "closeFilled");
+    expect(await call(other, "fillUp", "quota", 0)).toMatchObject({ code: undefined });
+    expect(await call(other, "countFilled")).toBe(written + 10);
+    await call(other, "closeFilled");
+  },
+);
 
 /** The fingerprint of bytes as the page makes them. */
 function bytes(length: number, seed: number): string {

@@ -1,7 +1,10 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
-import { type Browser, type BrowserContext, chromium } from "playwright-core";
+import { join } from "node:path";
+import { type Browser, type BrowserContext, type Page, chromium } from "playwright-core";
+import { ACTION_TIMEOUT_MS, type Device, type Tab, findProgram } from "./device.ts";
+import { missingFeatures, removeFeatures } from "./oldest-browsers.ts";
+import { startDevice } from "./start-device.ts";
 
 const NAMES = ["chromium", "chromium-browser", "google-chrome-stable", "google-chrome", "chrome", "microsoft-edge"];
 
@@ -14,23 +17,65 @@ const QUIET = [
   "--disable-background-networking",
   "--disable-component-update",
   "--disable-sync",
+  // The flags above leave some services on, such as autofill and the check for leaked passwords.
+  "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
 ];
-
-/** For hangs only: a busy machine can take longer than the 30 s that Playwright allows an action. */
-const ACTION_TIMEOUT_MS = 120_000;
 
 export const NO_CHROMIUM =
   "no Chromium found: install it (Debian: apt-get install chromium), or set CHROMIUM_PATH to its executable";
 
 /** An installed Chromium: that of CHROMIUM_PATH, else the first of the usual names on the PATH. */
 export function findChromium(): string | undefined {
-  const chosen = process.env["CHROMIUM_PATH"];
-  if (chosen !== undefined && chosen !== "") {
-    if (!existsSync(chosen)) throw new Error(`CHROMIUM_PATH names no file: ${chosen}`);
-    return chosen;
-  }
-  const folders = (process.env["PATH"] ?? "").split(delimiter);
-  return NAMES.flatMap((name) => folders.map((folder) => join(folder, name))).find((path) => existsSync(path));
+  return findProgram(NAMES, "CHROMIUM_PATH");
+}
+
+/** Starts a Chromium whose pages have only the APIs that the oldest supported browsers have. */
+export function startChromium(executablePath: string): Promise<Device> {
+  return startDevice(async ({ directory, proxyPort, onError }) => {
+    const proxy = { server: `socks5://127.0.0.1:${proxyPort}`, bypass: "<-loopback>" };
+    const context = await chromium.launchPersistentContext(directory, {
+      executablePath,
+      headless: true,
+      args: QUIET,
+      proxy,
+    });
+    context.setDefaultTimeout(ACTION_TIMEOUT_MS);
+    await context.addInitScript(removeFeatures, missingFeatures());
+    context.on("weberror", (event) => onError(event.error().stack || event.error().message));
+    context.on("dialog", (dialog) => void dialog.accept().catch(() => undefined));
+    return {
+      async open(url) {
+        const page = await context.newPage();
+        await page.goto(url);
+        return tabOf(page);
+      },
+      announceOffline: (isOffline) => context.setOffline(isOffline),
+      stop: () => context.close(),
+    };
+  });
+}
+
+export function tabOf(page: Page): Tab {
+  const crash = async (): Promise<void> => {
+    const devtools = await page.context().newCDPSession(page);
+    devtools.send("Page.crash").catch(() => undefined);
+    await page.waitForEvent("crash");
+  };
+  const clearSiteData = async (): Promise<void> => {
+    const devtools = await page.context().newCDPSession(page);
+    await devtools.send("Storage.clearDataForOrigin", { origin: new URL(page.url()).origin, storageTypes: "all" });
+  };
+  return {
+    evaluate: (expression) => page.evaluate(expression),
+    click: (selector) => page.locator(selector).first().click(),
+    type: (keys) => page.keyboard.type(keys),
+    goto: async (url) => void (await page.goto(url)),
+    back: async () => void (await page.goBack()),
+    reload: async () => void (await page.reload()),
+    close: () => page.close(),
+    crash,
+    clearSiteData,
+  };
 }
 
 /** A browser in which each context is another device, with its storage in memory. */

@@ -1,64 +1,87 @@
-// examples/notes with two users in Chromium, under faults. OFFLINE_SECONDS=60 keeps one of them offline for so long.
+// examples/notes with two users, under faults. OFFLINE_SECONDS=60 keeps one of them offline for so long.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { findChromium, launchBrowser, newDevice } from "./chromium.ts";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { ACTION_TIMEOUT_MS, type Device, type Tab } from "./device.ts";
+import { describeInEngines } from "./engines.ts";
 import { ServerProcess } from "./server-process.ts";
 
-const executable = findChromium();
 const OFFLINE_MS = 1000 * Number(process.env["OFFLINE_SECONDS"] ?? 0);
 const SAVED = "saved on the server";
+const EDITOR = ".tiptap[contenteditable=true]";
+const CLEAR_STORAGE = `indexedDB.databases().then((all) => {
+  localStorage.clear();
+  return Promise.all(all.map(({ name }) => new Promise((done) => (indexedDB.deleteDatabase(name).onsuccess = () => done()))));
+})`;
 
-const press = (page: Page, name: string) => page.getByRole("button", { name }).click();
-const status = (page: Page) => () => page.textContent("[role=status]");
+interface User extends Tab {
+  readonly device: Device;
+}
+
+const element = (selector: string): string => `document.querySelector(${JSON.stringify(selector)})`;
+const press = (page: Tab, name: string) => page.click(`//button[starts-with(., "${name}") or @title="${name}"]`);
+const content = (page: Tab, selector: string) => () =>
+  page.evaluate<string | undefined>(`${element(selector)}?.textContent`);
+const status = (page: Tab) => content(page, "[role=status]");
 /** Without the names at cursors. */
-const text = (page: Page) => () =>
-  page.evaluate<string | undefined>('document.querySelector(".tiptap")?.editor.getText()');
+const text = (page: Tab) => () => page.evaluate<string | undefined>(`${element(".tiptap")}?.editor.getText()`);
 
-async function type(page: Page, words: string): Promise<void> {
-  await page.focus(".tiptap[contenteditable=true]");
-  await page.evaluate('document.querySelector(".tiptap").editor.commands.focus("end")');
-  await page.keyboard.type(words);
+/** Waits until the element exists and contains `words`. */
+async function shows(page: Tab, selector: string, words: string): Promise<void> {
+  await vi.waitFor(async () => expect(await content(page, selector)()).toContain(words), ACTION_TIMEOUT_MS);
+}
+
+async function type(page: Tab, words: string): Promise<void> {
+  await shows(page, EDITOR, "");
+  await page.evaluate(`void (${element(EDITOR)}.focus(), ${element(EDITOR)}.editor.commands.focus("end"))`);
+  if (words !== "") await page.type(words);
+}
+
+async function fill(page: Tab, selector: string, words: string): Promise<void> {
+  await page.click(selector);
+  await page.evaluate(`${element(selector)}.select()`);
+  await page.type(words);
 }
 
 /** The socket closes a moment later, and would carry the first keys. */
-async function goOffline(page: Page): Promise<void> {
-  await page.context().setOffline(true);
-  await expect.poll(status(page)).toMatch(/^offline/);
+async function goOffline(user: User): Promise<void> {
+  await user.device.setOffline(true);
+  await expect.poll(status(user)).toMatch(/^offline/);
 }
 
-async function enter(page: Page, name: string, password: string): Promise<void> {
-  await page.getByLabel("Name").fill(name);
-  await page.getByLabel("Password").fill(password);
-  await page.keyboard.press("Enter");
+async function enter(page: Tab, name: string, password: string): Promise<void> {
+  await fill(page, "[autocomplete=username]", name);
+  await fill(page, "[type=password]", password);
+  await page.click("button.primary");
 }
 
-describe.skipIf(executable === undefined)("the notes example", { timeout: 240_000 }, () => {
-  const problems: string[] = [];
+describeInEngines("the notes example", (engine) => {
+  const devices: Device[] = [];
   let directory: string;
   let server: ServerProcess;
-  let browser: Browser;
-  let ann: Page;
-  let bob: Page;
+  let ann: User;
+  let bob: User;
 
-  async function signUp(name: string): Promise<Page> {
-    const context = await newDevice(browser);
-    context.on("weberror", (event) => problems.push(String(event.error().stack)));
-    const page = await context.newPage();
-    await page.goto(server.url);
+  async function signUp(name: string): Promise<User> {
+    const device = await engine.start();
+    devices.push(device);
+    const page = await device.open(server.url);
     await press(page, "I am new here");
     await enter(page, name, "a long password");
-    await page.getByText("No notes yet").waitFor();
-    return page;
+    await shows(page, "nav", "No notes yet");
+    return { ...page, device };
   }
 
   async function share(level: string): Promise<void> {
     await press(ann, "Share");
-    await ann.selectOption("#share select", level);
-    await ann.keyboard.press("Escape");
+    await shows(ann, "#share:popover-open select", "");
+    const select = element("#share select");
+    await ann.evaluate(
+      `(${select}.value = "${level}", ${select}.dispatchEvent(new Event("change", { bubbles: true })))`,
+    );
+    await ann.evaluate(`${element("#share")}.hidePopover()`);
     await expect.poll(status(ann)).toBe(SAVED);
   }
 
@@ -73,12 +96,11 @@ describe.skipIf(executable === undefined)("the notes example", { timeout: 240_00
     directory = mkdtempSync(join(tmpdir(), "coppice-notes-"));
     server = new ServerProcess([join(import.meta.dirname, "../../examples/notes/dist/server/main.js")], directory);
     await server.start();
-    browser = await launchBrowser(executable ?? "");
     [ann, bob] = [await signUp("ann"), await signUp("bob")];
   }, 240_000);
 
   afterAll(async () => {
-    await Promise.all([browser?.close(), server?.kill()]);
+    await Promise.all([...devices.map((device) => device.remove()), server?.kill()]);
     rmSync(directory, { recursive: true });
   });
 
@@ -86,34 +108,36 @@ describe.skipIf(executable === undefined)("the notes example", { timeout: 240_00
     await press(ann, "New note");
     await type(ann, "Plan\nStart.");
     await share("write");
-    await bob.getByLabel("Search").fill("START");
+    await fill(bob, "[type=search]", "START");
     await bob.click("nav a");
     await agreed();
     await type(bob, "");
     // At once: a pause between keys would begin another step of undo.
-    await bob.keyboard.insertText(" oops");
+    await bob.evaluate('document.execCommand("insertText", false, " oops")');
+    await expect.poll(text(ann)).toContain("oops");
     await agreed();
     await type(ann, " Ann.");
     await agreed();
-    expect(await bob.textContent(".collaboration-carets__label")).toBe("ann");
+    await shows(bob, ".collaboration-carets__label", "ann");
     await press(bob, "Undo");
     expect(await agreed()).toBe("Plan\n\nStart. Ann.");
-    await bob.getByLabel("Search").fill("oops");
-    await expect.poll(() => bob.textContent("nav")).toBe("No note has these words.");
+    await fill(bob, "[type=search]", "oops");
+    await expect.poll(content(bob, "nav")).toBe("No note has these words.");
   });
 
   it("both type in one paragraph while one is offline, who also starts the page anew", async () => {
-    await bob.evaluate("navigator.serviceWorker.ready");
+    await bob.evaluate("navigator.serviceWorker.ready.then(() => true)");
     await goOffline(bob);
     await Promise.all([type(ann, "[online]"), type(bob, "(away)")]);
     await expect.poll(status(bob)).toBe("offline, saved here");
     await bob.reload();
+    await shows(bob, "[role=status]", "");
     expect(await status(bob)()).toBe("offline, saved here");
     await sleep(OFFLINE_MS);
     await expect.poll(text(bob)).toContain("(away)");
     await type(bob, "(still)");
     expect(await text(bob)()).toBe("Plan\n\nStart. Ann.(away)(still)");
-    await bob.context().setOffline(false);
+    await bob.device.setOffline(false);
     expect((await agreed())?.match(/\[online]|\(away\)|\(still\)/g)).toHaveLength(3);
   });
 
@@ -129,17 +153,17 @@ describe.skipIf(executable === undefined)("the notes example", { timeout: 240_00
     await goOffline(bob);
     await type(bob, " late");
     await share("read");
-    await bob.context().setOffline(false);
-    expect(await bob.textContent("[role=alert]")).toContain("were not accepted");
+    await bob.device.setOffline(false);
+    await shows(bob, "[role=alert]", "were not accepted");
     expect(await agreed()).not.toContain("late");
-    await expect.poll(() => bob.getAttribute(".tiptap", "contenteditable")).toBe("false");
+    await shows(bob, ".tiptap[contenteditable=false]", "");
     await share("none");
-    await bob.getByText("no longer shared with you").waitFor();
+    await shows(bob, "main", "no longer shared with you");
     await press(bob, "Keep as my note");
     await expect.poll(text(bob)).toMatch(/ late$/);
     await share("write");
     await bob.click("nav a:has(b)");
-    await bob.getByText("Shared by").waitFor();
+    await shows(bob, "main", "Shared by");
     // His copy was emptied with the refusal, and the editor is there before the text.
     await agreed();
     await type(bob, " back");
@@ -147,28 +171,30 @@ describe.skipIf(executable === undefined)("the notes example", { timeout: 240_00
   });
 
   it("a page whose storage is cleared says so, and has everything after signing in again", async () => {
-    const devtools = await bob.context().newCDPSession(bob);
-    await devtools.send("Storage.clearDataForOrigin", { origin: new URL(server.url).origin, storageTypes: "all" });
+    await (bob.clearSiteData?.() ?? bob.evaluate(CLEAR_STORAGE));
     // Not by Bob: a snapshot may have failed already, which makes his editor read-only.
     await type(ann, "!");
-    expect(await bob.textContent("[role=alert]")).toContain("cannot save");
+    await shows(bob, "[role=alert]", "cannot save");
     await press(bob, "Reload");
     await enter(bob, "bob", "a wrong password");
-    expect(await bob.textContent("[role=alert]")).toBe("Wrong name or password.");
+    await shows(bob, "[role=alert]", "Wrong name or password.");
     await enter(bob, "bob", "a long password");
     expect(await agreed()).toMatch(/ back!$/);
-    await expect.poll(() => bob.locator("nav a").count()).toBe(2);
+    await expect.poll(() => bob.evaluate('document.querySelectorAll("nav a").length')).toBe(2);
   });
 
   it("a deleted note goes for both; a session that has ended is told", async () => {
-    ann.once("dialog", (dialog) => void dialog.accept());
     await press(ann, "Delete");
-    await bob.getByText("This note is not available").waitFor();
+    // WebDriver accepts the confirmation with the next command to that page.
+    await shows(ann, "nav", "No notes yet");
+    await shows(bob, "main", "This note is not available");
     await expect.poll(status(ann)).toBe(SAVED);
-    await bob.request.post(`${server.url}api/sign-out`, {
-      data: await bob.evaluate("JSON.parse(localStorage.session)"),
+    await fetch(`${server.url}api/sign-out`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: await bob.evaluate<string>("localStorage.session"),
     });
-    expect(await bob.textContent("[role=alert]")).toContain("Your session has ended");
-    expect(problems).toEqual([]);
+    await shows(bob, "[role=alert]", "Your session has ended");
+    expect(devices.flatMap(({ errors }) => errors)).toEqual([]);
   });
 });

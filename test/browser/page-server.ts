@@ -3,6 +3,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { build, type Plugin } from "vite";
+import type { Tab } from "./device.ts";
 
 /** Fails the build when anything in the page's modules needs Node.js. */
 const browserOnly: Plugin = {
@@ -59,7 +60,8 @@ export class PageServer {
       else if (request.url === "/") {
         response.setHeader("content-type", "text/html");
         response.end('<!doctype html><meta charset="utf-8"><script type="module" src="/page.js"></script>');
-      } else response.writeHead(404).end();
+      } else if (request.url === "/empty") response.setHeader("content-type", "text/html").end("<!doctype html>");
+      else response.writeHead(404).end();
     });
   }
 
@@ -72,4 +74,15 @@ export class PageServer {
     this.#server.closeAllConnections();
     await new Promise((resolve) => this.#server.close(resolve));
   }
+}
+
+/**
+ * Navigates a tab to an empty page of its `PageServer`, runs `meanwhile`, and goes back. Returns whether the browser
+ * restored the page from its back/forward cache, as WebKit does, instead of loading it again.
+ */
+export async function leaveAndReturn(tab: Tab, meanwhile?: () => Promise<unknown>): Promise<boolean> {
+  await tab.goto(await tab.evaluate("(globalThis.hasLeft = true, `${location.origin}/empty`)"));
+  await meanwhile?.();
+  await tab.back();
+  return await tab.evaluate("globalThis.hasLeft === true");
 }

@@ -1,6 +1,7 @@
 /** What runs in the page: the built packages, over IndexedDB. The test calls it by name. */
 import {
   checkStorage,
+  createClient,
   createGroupStore,
   createMemoryNetwork,
   createNode,
@@ -24,6 +25,8 @@ import { levelStorage } from "coppice/level";
 import { libp2pTransport } from "coppice/libp2p";
 import { backendSuite } from "@coppice/storage/testing";
 import { sharedTabs } from "coppice/tabs";
+import { webSocketTransport } from "coppice/websocket";
+import { defineTable, openTable, unchecked } from "coppice/collections";
 
 /** A stored group as the test compares it; bytes as what {@link fingerprint} makes of them. */
 export interface PageGroup {
@@ -208,6 +211,14 @@ const api = {
     return "open";
   },
 
+  /** Adds a group to the store of `hold`. Returns the code and the message of the error, if that fails. */
+  async addGroup(id: string): Promise<string | undefined> {
+    return await held?.commit({ created: [meta(id, 0)] }).then(
+      () => "stored",
+      ({ code, message }: StorageError) => `${code} ${message}`,
+    );
+  },
+
   async release(): Promise<void> {
     await held?.close();
   },
@@ -302,6 +313,48 @@ const api = {
     const replica = await node.open(["w", 1], words);
     await replica.mutate((group) => group.total.increment(1), { ack: { replicas: 1 }, timeoutMs: 60_000 });
     return { id: node.id, value: replica.value() };
+  },
+
+  /** Appends a row to a stored table with partitions, waits for `synced`, and returns the number of rows. */
+  async addCard(place: string, text: string): Promise<number> {
+    const schema = unchecked<{ board: string; id: string; text: string }>();
+    await using node = await createClient({ storage: levelStorage(place) });
+    using table = await openTable(
+      node,
+      defineTable({ name: "cards", key: ["board", "id"], partitionBy: "board", schema }),
+    );
+    await table.put({ board: "plans", id: crypto.randomUUID(), text });
+    await table.synced();
+    return table.size;
+  },
+
+  /** Returns the id of a new client whose random bytes all begin with zero. */
+  async startWithZeros(): Promise<string> {
+    const getRandomValues = crypto.getRandomValues.bind(crypto);
+    crypto.getRandomValues = (array) => Object.assign(getRandomValues(array), [0]);
+    await using node = await createClient({
+      storage: levelStorage("zeros"),
+      transport: webSocketTransport([]),
+      credential: "ann",
+    });
+    return node.id;
+  },
+
+  /** Returns the error with which a client with shared tabs fails to start where Web Crypto has no Ed25519. */
+  async startWithoutEd25519(): Promise<string> {
+    crypto.subtle.importKey = () => Promise.reject(new DOMException("Unrecognized name", "NotSupportedError"));
+    const tabs = sharedTabs({ transport: () => webSocketTransport(["/v1/link"]) });
+    return await createClient({ storage: levelStorage("old"), tabs, credential: "ann" }).then(
+      () => "started",
+      ({ code, message }: StorageError) => `${code} ${message}`,
+    );
+  },
+
+  async failAside(): Promise<void> {
+    void Promise.reject(new Error("rejected aside"));
+    setTimeout(() => {
+      throw new Error("thrown aside");
+    });
   },
 
   /** Why a peer cannot be reached. */

@@ -1,34 +1,27 @@
-// Twenty tabs on one store in Chromium. They get the store in the order in which they were opened.
+// Twenty tabs on one store. They get the store in the order in which they were opened.
 import { createNode, gCounter } from "coppice";
 import { startGateway, webSocketClients } from "coppice/http";
-import type { Page } from "playwright-core";
 import { expect, it } from "vitest";
-import { Profile, findChromium } from "./chromium.ts";
-import { PageServer, bundlePage } from "./page-server.ts";
-import type {} from "./tabs-page.ts";
+import type { Tab } from "./device.ts";
+import { describeInEngines } from "./engines.ts";
+import { PageServer, bundlePage, leaveAndReturn } from "./page-server.ts";
 
-const executable = findChromium();
+async function started(tab: Tab): Promise<void> {
+  await expect.poll(() => tab.evaluate("globalThis.counter !== undefined")).toBe(true);
+}
 
 /** Resolves to when the write was stored, in Unix milliseconds. */
-function count(tab: Page): Promise<number> {
-  return tab.evaluate(async () => {
-    await counter.mutate((group) => group.increment());
-    return Date.now();
-  });
+function count(tab: Tab): Promise<number> {
+  return tab.evaluate("counter.mutate((group) => group.increment()).then(() => Date.now())");
 }
 
-async function crash(tab: Page): Promise<void> {
-  const devtools = await tab.context().newCDPSession(tab);
-  devtools.send("Page.crash").catch(() => {});
-  await tab.waitForEvent("crash");
-}
-
-it.skipIf(executable === undefined)(
-  "twenty tabs lose nothing when holders close and crash, offline too",
-  { timeout: 400_000 },
-  async ({ annotate, onTestFinished }) => {
-    const [files, profile] = [new PageServer(await bundlePage("tabs-page.ts")), new Profile(executable ?? "")];
-    onTestFinished(() => profile.remove().then(() => files.close()));
+describeInEngines("tabs", (engine) => {
+  it("twenty tabs lose nothing when holders close, reload and crash, offline too", async ({
+    annotate,
+    onTestFinished,
+  }) => {
+    const [files, device] = [new PageServer(await bundlePage("tabs-page.ts")), await engine.start()];
+    onTestFinished(() => device.remove().then(() => files.close()));
     const address = await files.listen();
     const [types, clients] = [[gCounter], webSocketClients()];
     await using node = await createNode({
@@ -43,14 +36,12 @@ it.skipIf(executable === undefined)(
       port: 0,
       allowOrigins: [new URL(address).origin],
     });
-    const context = await profile.context();
-    const open = async (): Promise<Page> => {
-      const tab = await context.newPage();
-      await tab.goto(`${address}#${gateway.url.replace("http", "ws")}/v1/link`);
-      await tab.waitForFunction(() => globalThis.counter !== undefined);
+    const open = async (): Promise<Tab> => {
+      const tab = await device.open(`${address}#${gateway.url.replace("http", "ws")}/v1/link`);
+      await started(tab);
       return tab;
     };
-    const tabs: Page[] = [];
+    const tabs: Tab[] = [];
     while (tabs.length < 20) tabs.push(await open());
     let total = 0;
     const countInAll = async (status: string, since = Date.now()): Promise<number> => {
@@ -63,23 +54,62 @@ it.skipIf(executable === undefined)(
 
     await annotate(`without a takeover: ${await countInAll("saved on the server")} ms`);
     expect(node.clients()).toHaveLength(1);
+    const reloaded = tabs.shift() as Tab;
+    await reloaded.reload();
+    await started(reloaded);
+    tabs.push(reloaded);
+    await countInAll("saved on the server");
     for (const status of ["saved on the server", "offline"]) {
-      await context.setOffline(status === "offline");
-      for (const [how, end] of Object.entries({ close: (tab: Page) => tab.close(), crash })) {
-        const holder = tabs.shift() as Page;
+      await device.setOffline(status === "offline");
+      for (const how of tabs[0]?.crash === undefined ? (["close"] as const) : (["close", "crash"] as const)) {
+        const holder = tabs.shift() as Tab;
         const since = Date.now();
-        await end(holder);
+        await holder[how]?.();
         await annotate(
           `${how}, ${status}: all ${tabs.length} tabs had stored a write after ${await countInAll(status, since)} ms`,
         );
-        await holder.close();
+        if (how === "crash") await holder.close();
       }
     }
 
     for (const tab of tabs.reverse()) await tab.close();
-    await context.setOffline(false);
+    await device.setOffline(false);
     await open();
     const served = await node.open("counter", gCounter);
     await expect.poll(() => served.value()).toBe(total);
-  },
-);
+    expect(device.errors).toEqual([]);
+  });
+
+  it("a tab that navigates away is replaced, and works again after going back", async ({ onTestFinished }) => {
+    const [files, device] = [new PageServer(await bundlePage("tabs-page.ts")), await engine.start()];
+    onTestFinished(() => device.remove().then(() => files.close()));
+    const address = await files.listen();
+    const tabs: Tab[] = [];
+    while (tabs.length < 2) {
+      // No server listens there, so no WebSocket keeps the page out of the back/forward cache.
+      tabs.push(await device.open(`${address}#ws://127.0.0.1:1/v1/link`));
+      await started(tabs.at(-1) as Tab);
+    }
+    const [first, second] = tabs as [Tab, Tab];
+    await count(first);
+    let total = 1;
+    // The first tab leaves as the holder, and then while it waits for its turn.
+    for (let round = 0; round < 2; round++) {
+      await leaveAndReturn(first, () => count(second));
+      await started(first);
+      await count(first);
+      total += 2;
+      for (const tab of tabs) await expect.poll(() => tab.evaluate("counter.value()")).toBe(total);
+    }
+    await second.close();
+    await count(first);
+    // It leaves as the only tab.
+    await leaveAndReturn(first);
+    await started(first);
+    await count(first);
+    await first.reload();
+    await started(first);
+    expect(await first.evaluate("counter.value()")).toBe(total + 2);
+    expect(device.errors).toEqual([]);
+  });
+});

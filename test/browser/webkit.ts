@@ -1,0 +1,156 @@
+// WebKitGTK, which shares its engine with Safari, driven over WebDriver. It has no headless mode, so it runs under Xvfb.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { Builder, By, Key, type WebDriver } from "selenium-webdriver";
+import { vi } from "vitest";
+import { ACTION_TIMEOUT_MS, type Device, type Tab, findProgram } from "./device.ts";
+import { type Surroundings, startDevice } from "./start-device.ts";
+
+export function findWebKit(): string | undefined {
+  return findProgram(["xvfb-run"]) && findProgram(["WebKitWebDriver"], "WEBKIT_DRIVER_PATH");
+}
+
+export function startWebKit(executable: string): Promise<Device> {
+  return startDevice(async (surroundings) => {
+    const server = await startDriverServer(executable, surroundings.directory);
+    try {
+      await vi.waitFor(() => fetch(`${server.url}/status`), ACTION_TIMEOUT_MS);
+      const driver = await new Builder()
+        .disableEnvironmentOverrides()
+        .usingServer(server.url)
+        .withCapabilities({
+          browserName: "MiniBrowser",
+          unhandledPromptBehavior: "accept",
+          timeouts: { script: ACTION_TIMEOUT_MS, pageLoad: ACTION_TIMEOUT_MS },
+          "webkitgtk:browserOptions": {
+            args: ["--automation", `--proxy=socks5://127.0.0.1:${surroundings.proxyPort}`],
+          },
+        })
+        .build();
+      const session = new Session(driver, await driver.getWindowHandle(), surroundings.onError);
+      return { open: (url) => session.open(url), closeTabs: () => session.closeTabs(), stop: () => server.stop() };
+    } catch (error) {
+      await server.stop();
+      throw new Error(`WebKit did not start: ${server.output()}`, { cause: error });
+    }
+  });
+}
+
+interface DriverServer {
+  readonly url: string;
+  output(): string;
+  stop(): Promise<void>;
+}
+
+async function startDriverServer(executable: string, directory: string): Promise<DriverServer> {
+  const port = await freePort();
+  const env = { PATH: process.env["PATH"], HOME: directory, TMPDIR: directory, WEBKIT_DISABLE_COMPOSITING_MODE: "1" };
+  // In its own process group, so that one signal ends the display, the driver and the browser.
+  const child = spawn("xvfb-run", ["--auto-servernum", executable, `--port=${port}`], { env, detached: true });
+  const closed = once(child, "close");
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (bytes) => (output += String(bytes)));
+  return {
+    url: `http://127.0.0.1:${port}`,
+    output: () => output,
+    async stop() {
+      if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, "SIGTERM");
+      await closed;
+    },
+  };
+}
+
+async function freePort(): Promise<number> {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), "close");
+  return port;
+}
+
+/** WebDriver sends commands to one current window, so the tabs take turns. */
+class Session {
+  readonly #driver: WebDriver;
+  /** A blank window that stays open: the session ends with its last window. */
+  readonly #blank: string;
+  readonly #onError: Surroundings["onError"];
+  #current: string;
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(driver: WebDriver, blank: string, onError: Surroundings["onError"]) {
+    this.#onError = onError;
+    this.#driver = driver;
+    this.#blank = this.#current = blank;
+  }
+
+  async open(url: string): Promise<Tab> {
+    const driver = this.#driver;
+    const handle = await this.#in(this.#blank, async () => {
+      await driver.switchTo().newWindow("tab");
+      this.#current = await driver.getWindowHandle();
+      await driver.get(url);
+      return this.#current;
+    });
+    const inTab = <Result>(run: () => Promise<Result>): Promise<Result> => this.#in(handle, run);
+    return {
+      evaluate: (expression) => inTab(() => evaluate(driver, expression, this.#onError)),
+      async click(selector) {
+        const locator = selector.startsWith("//") ? By.xpath(selector) : By.css(selector);
+        // As in Playwright, the click is retried while the element is missing, hidden or replaced.
+        await vi.waitFor(() => inTab(() => driver.findElement(locator).click()), ACTION_TIMEOUT_MS);
+      },
+      type: (keys) => inTab(() => driver.actions().sendKeys(keys.replaceAll("\n", Key.ENTER)).perform()),
+      goto: (next) => inTab(() => driver.get(next)),
+      back: () => inTab(() => driver.navigate().back()),
+      reload: () => inTab(() => driver.navigate().refresh()),
+      close: () => inTab(() => driver.close()),
+    };
+  }
+
+  async closeTabs(): Promise<void> {
+    for (const handle of await this.#in(this.#blank, () => this.#driver.getAllWindowHandles())) {
+      if (handle !== this.#blank) await this.#in(handle, () => this.#driver.close());
+    }
+  }
+
+  #in<Result>(handle: string, run: () => Promise<Result>): Promise<Result> {
+    const result = this.#queue.then(async () => {
+      if (this.#current !== handle) await this.#driver.switchTo().window(handle);
+      this.#current = handle;
+      return await run();
+    });
+    this.#queue = result.catch(() => undefined);
+    return result;
+  }
+}
+
+/**
+ * WebDriver reports no errors of pages, so the first evaluation in a page starts to collect them, and each one fetches them.
+ * The result is passed as JSON, because WebDriver would turn `undefined` into `null`.
+ */
+async function evaluate<Result>(
+  driver: WebDriver,
+  expression: string,
+  onError: Surroundings["onError"],
+): Promise<Result> {
+  const script = `
+    if (window.uncaught === undefined) {
+      window.uncaught = [];
+      addEventListener("error", ({ message }) => uncaught.push(message));
+      addEventListener("unhandledrejection", ({ reason }) => uncaught.push(reason + "\\n" + reason?.stack));
+    }
+    Promise.resolve()
+      .then(() => (${expression}))
+      .then((value) => ({ value }), (error) => ({ failure: error + "\\n" + error?.stack }))
+      .then((outcome) => JSON.stringify({ ...outcome, errors: uncaught.splice(0) }))
+      .then(arguments[0]);`;
+  const outcome = JSON.parse(await driver.executeAsyncScript(script)) as {
+    value: Result;
+    failure?: string;
+    errors: string[];
+  };
+  for (const error of outcome.errors) onError(error);
+  if (outcome.failure !== undefined) throw new Error(outcome.failure);
+  return outcome.value;
+}
