@@ -46,8 +46,10 @@ interface DriverServer {
 async function startDriverServer(executable: string, directory: string): Promise<DriverServer> {
   const port = await freePort();
   const env = { PATH: process.env["PATH"], HOME: directory, TMPDIR: directory, WEBKIT_DISABLE_COMPOSITING_MODE: "1" };
-  // In its own process group, so that one signal ends the display, the driver and the browser.
-  const child = spawn("xvfb-run", ["--auto-servernum", executable, `--port=${port}`], { env, detached: true });
+  // The shell leads a new process group, and ends the display, the driver and the browser when its input closes.
+  // That also happens when the test run is interrupted.
+  const command = ["xvfb-run", "--auto-servernum", executable, `--port=${port}`];
+  const child = spawn("sh", ["-c", '"$@" & read line; kill 0', "sh", ...command], { env, detached: true });
   const closed = once(child, "close");
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (bytes) => (output += String(bytes)));
@@ -55,7 +57,7 @@ async function startDriverServer(executable: string, directory: string): Promise
     url: `http://127.0.0.1:${port}`,
     output: () => output,
     async stop() {
-      if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, "SIGTERM");
+      child.stdin.end();
       await closed;
     },
   };
