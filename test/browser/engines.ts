@@ -20,8 +20,8 @@ const ENGINES = [
 export function describeInEngines(title: string, suite: (engine: Engine) => void): void {
   for (const { name, executable, start, packages } of ENGINES) {
     const remark = executable === undefined ? ` (skipped; on Debian: apt-get install ${packages})` : "";
-    const options = { skip: executable === undefined, timeout: 400_000, tags: name === "Chromium" ? [] : ["deep"] };
-    describe(`${title} in ${name}${remark}`, options, () => {
+    const options = { timeout: 400_000, tags: name === "Chromium" ? [] : ["deep"] };
+    describe.skipIf(executable === undefined)(`${title} in ${name}${remark}`, options, () => {
       suite({ name, start: () => start(executable ?? "") });
     });
   }
