@@ -5,6 +5,8 @@ import { RULED, type Stage } from "./stage.ts";
 
 const RULED_PREFIX = encodeGroupPrefix(RULED);
 const LEVELS: readonly Level[] = ["none", "none", "read", "read", "write", "write", "write", "delete", "delete"];
+/** An answer still has effects for so long after the next one: it may be under way, or have overtaken that one. */
+const ANSWER_LASTS_MS = 1000;
 
 /** The answers that a member has had about one link. The oracles go by these, never by what its core made of them. */
 export class Answers {
@@ -30,10 +32,15 @@ export class Accounts {
   readonly #tokens = new Map<string, User>();
   /** The newest token of each user. */
   readonly newest: Map<string, User> = new Map();
+  /** Until when the answers about a user and a group were below write; infinite while they are. */
+  readonly #belowWriteUntil = new Map<string, number>();
+  /** Where nearly everybody may write, few lost writes have an excuse. */
+  readonly #choices: readonly Level[];
   #count = 0;
 
   constructor(stage: Stage) {
     this.#stage = stage;
+    this.#choices = stage.fault("low levels") ? LEVELS : LEVELS.filter((level) => allows(level, "write"));
   }
 
   levelOf(user: string, key: string): Level {
@@ -41,10 +48,15 @@ export class Accounts {
   }
 
   redraw(user: string, key: string): Level {
-    const level = this.#stage.random.pick(LEVELS);
+    const level = this.#stage.random.pick(this.#choices);
     this.#stage.log?.(user, `has ${level} of ${key}`);
     this.#levels.set(user + key, level);
     return level;
+  }
+
+  /** Whether a member was given a level below write for the user at some time since `sinceMs`. */
+  wasBelowWrite(user: string, key: string, sinceMs: number): boolean {
+    return (this.#belowWriteUntil.get(user + key) ?? 0) >= sinceMs;
   }
 
   issue(id: string): string {
@@ -81,11 +93,15 @@ export class Accounts {
     const isOdd = this.#stage.fault("differing decision", 0.05);
     const found = groups
       .map(encodeGroupId)
-      .map((key) => ({ key, level: isOdd ? this.#stage.random.pick(LEVELS) : this.levelOf(user.id, key) }));
+      .map((key) => ({ key, level: isOdd ? this.#stage.random.pick(this.#choices) : this.levelOf(user.id, key) }));
     this.#later((hasFailed) => {
       if (hasFailed) return give(undefined);
-      for (const { key, level } of found)
-        if ((decided.get(key)?.question ?? 0) < question) decided.set(key, { level, question });
+      for (const { key, level } of found) {
+        if ((decided.get(key)?.question ?? 0) > question) continue;
+        decided.set(key, { level, question });
+        const until = Math.min(this.#belowWriteUntil.get(user.id + key) ?? 0, this.#stage.now() + ANSWER_LASTS_MS);
+        this.#belowWriteUntil.set(user.id + key, allows(level, "write") ? until : Number.POSITIVE_INFINITY);
+      }
       give(found.map(({ level }) => level));
     });
   }

@@ -3,16 +3,22 @@ import { AccessWorld } from "./world.ts";
 
 const PROGRESS_SEEDS = 2000;
 
+function listed(counts: ReadonlyMap<string, number>): string {
+  return [...counts].map(([kind, times]) => `${kind} ${times}`).join(", ");
+}
+
 /** Prints what the seeds came to; returns whether all oracles held. */
 export async function runAccessSeeds(from: number, count: number, isTraced: boolean): Promise<boolean> {
   const faults = new Map<string, number>();
-  let [violations, taken, movedAside, longestMs] = [0, 0, 0, 0];
+  const exceptions = new Map<string, number>();
+  let [violations, taken, rebased, longestMs] = [0, 0, 0, 0];
   for (let done = 1; done <= count; done++) {
     const seed = from + done - 1;
     const { violation, ...outcome } = new AccessWorld(seed, isTraced ? console.log : undefined).run();
     for (const [kind, times] of outcome.faults) faults.set(kind, (faults.get(kind) ?? 0) + times);
     taken += outcome.taken;
-    movedAside += outcome.movedAside;
+    rebased += outcome.rebased;
+    for (const kind of outcome.exceptions) exceptions.set(kind, (exceptions.get(kind) ?? 0) + 1);
     longestMs = Math.max(longestMs, outcome.healingMs);
     if (violation !== undefined) {
       violations++;
@@ -23,8 +29,9 @@ export async function runAccessSeeds(from: number, count: number, isTraced: bool
     // What a weak reference points to stays alive until the turn ends.
     await new Promise(setImmediate);
   }
-  console.log(`faults of ${faults.size} kinds: ${[...faults].map(([kind, times]) => `${kind} ${times}`).join(", ")}`);
-  console.log(`${taken} events of clients taken, ${movedAside} states moved aside, longest healing ${longestMs} ms`);
+  console.log(`faults of ${faults.size} kinds: ${listed(faults)}`);
+  console.log(`writes set aside, by exception: ${listed(exceptions)}`);
+  console.log(`${taken} events of clients taken, ${rebased} writes rebased, longest healing ${longestMs} ms`);
   if (violations > 0 && !isTraced) console.log("replay: npm run sim -- --access --from SEED --trace");
   return violations === 0;
 }

@@ -1,18 +1,33 @@
-// An honest client of an access world: what its user does, under the oracles of selection and of no silence.
-import type { VersionVector } from "@coppice/crdt";
+// An honest client of an access world: what its application does, under the oracles of selection, delivery and confirmation.
+import { isDeepStrictEqual } from "node:util";
 import { type Level, allows } from "@coppice/replication";
-import type { Core, Group, OwnLevel } from "@coppice/replication/testing";
+import type { Group, Message, OwnLevel } from "@coppice/replication/testing";
 import { decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { type Accounts, ruleOf } from "./accounts.ts";
-import { Host, type Written } from "./host.ts";
-import type { Ledger } from "./member.ts";
+import { SaveState, claimOf } from "./confirmation.ts";
+import { TYPE } from "./content.ts";
+import { Fates } from "./fates.ts";
+import { Host } from "./host.ts";
+import type { Ledger, Write } from "./ledger.ts";
+import { Login } from "./login.ts";
 import { ModelStore } from "./model-store.ts";
-import { KEYS, type Stage, TYPE } from "./stage.ts";
+import { OutboxFile } from "./outbox-file.ts";
+import { KEYS, type Stage } from "./stage.ts";
+import { type Port, type WireEnd, messagesOf } from "./wire.ts";
 
+/** Ahead and behind: slightly, within `clockSkewMaxMs`, and beyond it. */
+const SKEWS_MS: readonly number[] = [0, -20_000, 20_000, -1.8e6, 1.8e6, -1e7, 1e7, 1e7];
+/** Paddings that exceed the smaller `clientMessageBytesMax`: as a batch of one tick, and as a single event. */
+const LARGE_BATCH: readonly number[] = Array.from({ length: 8 }, () => 500);
+const LARGE_EVENT = 2500;
 const PIN = encodeGroupPrefix(["docs"]);
 
 export class Device {
   readonly host: Host;
+  readonly fates: Fates;
+  readonly login: Login;
+  readonly #saveState: SaveState;
+  readonly #outbox: OutboxFile;
   readonly #stage: Stage;
   readonly #accounts: Accounts;
   readonly #ledger: Ledger;
@@ -20,15 +35,29 @@ export class Device {
   readonly #everSelected = new Set<string>();
   #isPinned = false;
   #levels: ReadonlyMap<string, OwnLevel> = new Map();
-  /** Its writes, and whether each was committed here; the groups of which it was told that something was moved aside. */
-  readonly #writes = new Map<Written, boolean>();
-  readonly #told = new Set<string>();
-  readonly #known = new Map<string, { readonly epoch: number; readonly vector: VersionVector }>();
+
+  readonly port: Port = {
+    linkUp: (link) => {
+      this.fates.linked(link);
+      this.host.core.linkUp(link);
+    },
+    linkDown: (link) => {
+      this.#saveState.linkDown();
+      this.host.core.linkDown(link);
+    },
+    frame: (link, bytes) => {
+      for (const message of messagesOf(bytes)) this.#received(message);
+      this.host.core.frame(link, bytes);
+    },
+    drained: (link) => this.host.core.drained(link),
+  };
 
   constructor(stage: Stage, name: string, accounts: Accounts, ledger: Ledger) {
     this.#stage = stage;
     this.#accounts = accounts;
     this.#ledger = ledger;
+    this.login = new Login(stage, name, accounts, ledger);
+    this.#outbox = new OutboxFile(stage);
     this.host = new Host(stage, name, {
       options: () => ({
         selections: this.#isPinned ? [PIN] : [],
@@ -36,30 +65,46 @@ export class Device {
           levels: this.#levels,
           levelsChanged: () => {},
           loginChanged: () => {},
-          credentials: (give) => this.#fetch(give),
+          credentials: (give) => this.login.fetch(this.host.whileAlive(give)),
+          ...this.#outbox.open(),
         },
       }),
-      check: () => this.#checkGrowth(),
+      check: () => this.#check(),
       effects: {
+        send: (link, frame) => {
+          for (const message of messagesOf(frame)) this.login.sent(message, this.fates.sent(message));
+          return (link as WireEnd).send(frame);
+        },
         notice: (code, message, about) => {
           stage.log?.(name, `${code}: ${message}`);
           if (/MALFORMED|CONFLICT|REUSED|DAMAGED/.test(code)) stage.violate("protocol", `${name}: ${code}: ${message}`);
           if (about?.group === undefined || (code !== "WRITE_REFUSED" && code !== "MOVED_ASIDE")) return;
-          this.#told.add(encodeGroupId(about.group));
-          this.#known.delete(encodeGroupId(about.group));
+          this.fates.told(encodeGroupId(about.group));
         },
       },
     });
-    if (stage.fault("wrong clock", 0.2)) this.host.skewMs = stage.random.pick([-1e7, 1e7]);
+    this.fates = new Fates(stage, accounts, ledger, this.host);
+    this.#saveState = new SaveState(stage, ledger, this.host);
+    if (stage.fault("wrong clock", 0.4)) this.setClock();
   }
 
-  #fetch(give: (credentials: readonly string[] | undefined) => void): void {
-    const stage = this.#stage;
-    const credentials = stage.fault("missing credential", 0.1) ? undefined : [this.#accounts.issue(this.host.name)];
-    stage.timeline.schedule(
-      stage.fault("late credential", 0.3) ? stage.random.int(600) : 1,
-      this.host.whileAlive(() => give(credentials)),
-    );
+  #received(message: Message): void {
+    this.login.received(message);
+    this.#saveState.received(message);
+    if (message.kind === "credential") this.#outbox.knowsLimit = true;
+    const claim = claimOf(message);
+    if (claim !== undefined) this.fates.confirmed(claim);
+  }
+
+  setClock(): void {
+    this.host.skewMs = this.#stage.random.pick(SKEWS_MS);
+    this.#stage.log?.(this.host.name, `has a clock that is ${this.host.skewMs} ms ahead`);
+  }
+
+  changeUser(restarts: boolean): void {
+    if (!this.login.change()) return;
+    if (restarts) this.crash(false);
+    else this.host.core.serverLink?.credentials.renew();
   }
 
   #may(key: string, needed: Level): boolean {
@@ -103,23 +148,50 @@ export class Device {
     const group = this.#open.get(key);
     if (group === undefined || group.phase === "deleted") return this.open(key);
     core.load(group, () => {});
-    const written = this.#may(key, "write") ? this.host.write(group) : undefined;
-    if (written === undefined) return;
-    this.#writes.set(written, false);
-    core.pipeline.whenCommitted(
-      core.pipeline.ticket(false),
-      () => this.#writes.has(written) && this.#writes.set(written, true),
-      () => {},
+    if (!this.#may(key, "write") || this.login.isChanging) return;
+    const stage = this.#stage;
+    const paddings = stage.fault("large batch", 0.05)
+      ? LARGE_BATCH
+      : [stage.fault("large event", 0.04) ? LARGE_EVENT : 0];
+    const before = group.vector.total();
+    try {
+      this.host.write(group, this.#ledger, paddings, (write) => this.#wrote(group, write));
+    } catch (error) {
+      const isTooLarge = paddings.some((padding) => padding > stage.limits.clientMessageBytesMax);
+      if (!isTooLarge || (error as { code?: unknown }).code !== "LIMIT_EXCEEDED") throw error;
+      if (group.vector.total() > before)
+        stage.violate("delivery", `a refused write of ${this.host.name} made an event`);
+    }
+  }
+
+  #wrote(group: Group, write: Write): void {
+    const { core, name } = this.host;
+    const stage = this.#stage;
+    write.user = this.login.accepted;
+    this.fates.wrote(write, !this.#outbox.knowsLimit);
+    if (stage.random.chance(0.1)) core.presence.set(group, Buffer.from(write.id));
+    if (!stage.random.chance(0.3)) return;
+    const waiting = core.expectAcks(
+      group,
+      { replicas: 1, durable: stage.random.chance(0.3), among: undefined },
+      (refusal) => {
+        if (
+          refusal === undefined &&
+          !write.events.some((event) => this.#ledger.wasStored(write.key, write.epoch, event))
+        )
+          stage.violate("confirmation", `${name} has an acknowledgement of ${write.id}, which no member has stored`);
+      },
     );
-    if (this.#stage.random.chance(0.1)) core.presence.set(group, Buffer.from(written.element));
+    stage.timeline.schedule(stage.random.pick([500, 40_000]), () => waiting.cancel());
   }
 
   delete(key: string): void {
     const group = this.host.core.groups.get(key);
-    if (group === undefined || !this.#may(key, "delete")) return;
+    if (group === undefined || group.phase === "deleted" || !this.#may(key, "delete") || this.login.isChanging) return;
     this.#stage.log?.(this.host.name, `deletes ${key}`);
-    for (const written of this.#writes.keys()) if (written.key === key) this.#writes.delete(written);
+    this.fates.deleted(key);
     this.host.core.delete(group, () => {});
+    this.#saveState.deleted(key, group.epoch);
   }
 
   togglePin(): void {
@@ -138,77 +210,49 @@ export class Device {
     if (group?.phase !== "active" || core.selection.replicates(key) || core.serverLink?.writes.owes(group) === true)
       return;
     this.#stage.log?.(this.host.name, `forgets ${key}`);
-    this.#known.delete(key);
+    this.fates.forgot(key);
     core.forget(group, () => {});
   }
 
   crash(isCleared: boolean): void {
     this.#stage.log?.(this.host.name, "starts again");
-    for (const [written, isCommitted] of this.#writes) if (isCleared || !isCommitted) this.#writes.delete(written);
+    this.fates.crashed(isCleared);
+    this.#outbox.crash(isCleared);
+    if (isCleared) this.login.clear();
     // The levels are written apart from the groups, so they may be older.
     if (this.#stage.random.chance(0.7)) this.#levels = new Map(this.host.core.levels.entries);
     if (isCleared) [this.host.store, this.#levels, this.#isPinned] = [new ModelStore(), new Map(), false];
     this.#open.clear();
-    this.#known.clear();
     this.host.start();
   }
 
-  #checkGrowth(): void {
-    for (const key of KEYS) {
-      const group = this.host.core.groups.view(key);
-      const known = this.#known.get(key);
-      if (group !== undefined && !this.#everSelected.has(key))
-        this.#stage.violate("selection", `${this.host.name} never selected ${key}`);
-      if (
-        known !== undefined &&
-        (group === undefined ||
-          group.epoch < known.epoch ||
-          (group.epoch === known.epoch && !group.vector.includes(known.vector)))
-      ) {
-        this.#stage.violate("no silence", `${this.host.name} knows less of ${key} than before, and was not told`);
-      }
-      if (group === undefined || group.isEmpty) this.#known.delete(key);
-      else if (known?.epoch !== group.epoch || !known.vector.includes(group.vector))
-        this.#known.set(key, { epoch: group.epoch, vector: group.vector.clone() });
-    }
+  #check(): void {
+    this.fates.endTick();
+    this.#saveState.check();
+    const unselected = KEYS.find((key) => !this.#everSelected.has(key) && this.host.core.groups.has(key));
+    if (unselected !== undefined) this.#stage.violate("selection", `${this.host.name} never selected ${unselected}`);
   }
 
   /** What is not yet as it must be in the end, as oracle and message; `member` has all that the members have. */
-  unsettled(member: Core): readonly [string, string] | undefined {
+  unsettled(member: Host): readonly [string, string] | undefined {
     const { core, name } = this.host;
-    const user = this.#accounts.newest.get(name);
+    const user = this.#accounts.newest.get(this.login.user);
     if (user === undefined || core.serverLink?.credentials.status !== "accepted")
       return ["selection", `${name} is not logged in`];
     for (const key of KEYS) {
       const isOpen = this.#open.has(key);
-      const level = ruleOf(user, key) ?? this.#accounts.levelOf(name, key);
+      const level = ruleOf(user, key) ?? this.#accounts.levelOf(user.id, key);
       if (isOpen && core.levels.get(key) !== level)
         return ["selection", `${name} has not heard that it has ${level} of ${key}`];
-      if (level === "none" || !(isOpen || (this.#isPinned && ruleOf(user, key) !== undefined))) continue;
-      if (contentOf(core, key) !== contentOf(member, key))
-        return ["selection", `${name} has ${key} as ${contentOf(core, key)}, members as ${contentOf(member, key)}`];
+      const isCompared = level !== "none" && (isOpen || (this.#isPinned && ruleOf(user, key) !== undefined));
+      const outcome = { epoch: member.core.groups.get(key)?.epoch ?? 1, content: member.contentOf(key) };
+      const missing = this.fates.findMissing(key, outcome, user.id, isCompared);
+      if (missing !== undefined) return ["delivery", missing];
+      if (!isCompared || this.fates.waitsForOtherUser(key, user.id)) continue;
+      const [ours, theirs] = [this.host.stateOf(key), member.stateOf(key)];
+      if (!isDeepStrictEqual(ours, theirs))
+        return ["selection", `${name} has ${key} as ${JSON.stringify(ours)}, members as ${JSON.stringify(theirs)}`];
     }
-    const lost = [...this.#writes.keys()].find((written) => !this.#isAccountedFor(written, member));
-    return lost && ["no silence", `${lost.element} in ${lost.key} is neither with the members nor moved aside`];
+    return undefined;
   }
-
-  #isAccountedFor({ key, epoch, actor, seq, element }: Written, member: Core): boolean {
-    const group = member.groups.get(key);
-    if (group?.epoch === epoch && group.vector.get(actor) >= seq) return true;
-    if ((group?.epoch ?? 0) > epoch && (this.#ledger.events.get(key + epoch + actor) ?? 0) >= seq) return true;
-    return (
-      this.#told.has(key) &&
-      this.host.store.superseded.some(({ body }) => (TYPE.value(TYPE.decode(body)) as string[]).includes(element))
-    );
-  }
-}
-
-/** The epoch and elements of a group, which is loaded for that; the same for all that hold nothing. */
-export function contentOf(core: Core, key: string): string {
-  const group = core.groups.get(key);
-  if (group === undefined || (group.isEmpty && !group.hasJournalTail)) return "nothing";
-  core.load(group, () => {});
-  // Kept loaded for the next look.
-  group.watchers = 1;
-  return `${group.epoch}: ${JSON.stringify(group.server?.value(TYPE) ?? group.digest())}`;
 }

@@ -1,9 +1,11 @@
 // What members and clients of an access world have in common: a core on a store, which can crash and start again.
-import { type Actor, createActor } from "@coppice/crdt";
+import { createActor, unixMs } from "@coppice/crdt";
 import { Core, type CoreEffects, type CoreOptions, type Group, nodeBytes } from "@coppice/replication/testing";
 import type { GroupCommit } from "@coppice/storage";
+import { type Content, TYPE, contentIn, drawOperation, perform } from "./content.ts";
+import type { Ledger, Write } from "./ledger.ts";
 import { ModelStore } from "./model-store.ts";
-import { HEARTBEAT_MS, type Stage, TYPE } from "./stage.ts";
+import { HEARTBEAT_MS, type Stage } from "./stage.ts";
 import type { WireEnd } from "./wire.ts";
 
 /** What makes a host a member or a client. */
@@ -12,15 +14,8 @@ export interface Role {
   readonly effects: Partial<CoreEffects>;
   /** The core has handled something. */
   check(): void;
-}
-
-/** An event, and the element that it adds. */
-export interface Written {
-  readonly key: string;
-  readonly epoch: number;
-  readonly actor: Actor;
-  readonly seq: number;
-  readonly element: string;
+  /** A commit has reached the store. */
+  stored?(): void;
 }
 
 const nothing = (): void => {};
@@ -30,11 +25,14 @@ export class Host {
   store: ModelStore = new ModelStore();
   core: Core;
   skewMs = 0;
+  /** Until this time of the timeline no commit reaches the store. */
+  failsUntil = 0;
+  /** Names the present process on its links. */
+  incarnation = "";
   readonly #stage: Stage;
   readonly #role: Role;
   readonly #node: Uint8Array;
   #starts = 0;
-  #writes = 0;
 
   constructor(stage: Stage, name: string, role: Role) {
     this.#stage = stage;
@@ -59,6 +57,7 @@ export class Host {
   start(): Core {
     const { random, limits } = this.#stage;
     this.#starts++;
+    this.incarnation = Buffer.from(random.bytes(8)).toString("hex");
     const actor = createActor(this.#node, random.bytes(8));
     const snapshotIntervalMs = random.chance(0.5) ? 300 : undefined;
     const isAtOnce = random.chance(0.2);
@@ -72,7 +71,10 @@ export class Host {
       checkMembership: nothing,
       types: [TYPE],
       domains: undefined,
-      durability: () => "log",
+      durability: () => {
+        this.#stage.guard.step(this.#stage.timeline.now);
+        return "log";
+      },
       publishesAtOnce: () => isAtOnce,
       limits,
       syncIntervalMs: 2 * HEARTBEAT_MS,
@@ -118,23 +120,65 @@ export class Host {
   }
 
   #commit(commit: GroupCommit): void {
-    const hasFailed = this.#stage.fault("failed commit", 0.02);
-    if (!hasFailed || this.#stage.random.chance(0.5)) this.store.commit(commit);
+    const stage = this.#stage;
+    const isDown = stage.timeline.now < this.failsUntil;
+    const hasFailed = isDown || stage.fault("failed commit", 0.02);
+    if (!hasFailed || (!isDown && stage.random.chance(0.5))) {
+      this.store.commit(commit);
+      this.#role.stored?.();
+    }
     this.#stage.log?.(
       this.name,
-      `has committed ${Object.entries(commit)
+      `${hasFailed ? "fails to commit" : "has committed"} ${Object.entries(commit)
         .flatMap(([part, list]) => (list.length > 0 ? part : []))
         .join()}`,
     );
     this.core.committed(hasFailed ? new Error("the disk failed") : undefined);
   }
 
-  /** Adds an element to a group, if that is loaded and the disk works. */
-  write({ server, key, epoch }: Group): Written | undefined {
-    if (server === undefined || this.core.pipeline.failure !== undefined) return undefined;
-    const element = `${this.name}-${++this.#writes}`;
-    server.mutate(TYPE, (set: { add(element: string): void }) => set.add(element));
-    this.#stage.log?.(this.name, `writes ${element} to ${key} in epoch ${epoch}`);
-    return server.issued && { key, epoch, element, ...server.issued };
+  /**
+   * Makes one event for each padding within one tick, if the group is loaded and the disk works. `wrote` is called after
+   * each of them. Throws what `mutate` throws.
+   */
+  write(
+    { server, key, epoch }: Group,
+    ledger: Ledger,
+    paddings: readonly number[],
+    wrote: (write: Write) => void,
+  ): void {
+    if (server === undefined || this.core.pipeline.failure !== undefined) return;
+    const stage = this.#stage;
+    const seen = contentIn(server.value(TYPE));
+    for (const padding of paddings) {
+      const operation = drawOperation(stage.random, this.name, ledger.writes, Object.keys(seen.rows), padding);
+      const past = server.vector.clone();
+      server.mutate(TYPE, (mutator) => perform(mutator, operation));
+      const times = { trueMs: stage.now(), stampMs: unixMs(server.meta().time) };
+      const events = server.issued === undefined ? [] : [server.issued];
+      const write = { ...operation, ...times, author: this.name, user: undefined, key, epoch, past, seen, events };
+      ledger.writes.push(write);
+      stage.log?.(
+        this.name,
+        `writes ${JSON.stringify({ ...operation, key, epoch, events, aheadMs: times.stampMs - times.trueMs })}`,
+      );
+      wrote(write);
+    }
+  }
+
+  /** The content of a group, which is loaded for that and stays loaded; undefined while it is not. */
+  contentOf(key: string): Content | undefined {
+    const group = this.core.groups.get(key);
+    if (group === undefined || (group.isEmpty && !group.hasJournalTail)) return undefined;
+    this.core.load(group, nothing);
+    group.watchers = 1;
+    const value = group.server?.value(TYPE);
+    return value === undefined ? undefined : contentIn(value);
+  }
+
+  /** The digest and content of a group, for comparison; the same for all groups that hold nothing. */
+  stateOf(key: string): unknown {
+    const group = this.core.groups.get(key);
+    if (group === undefined || (group.isEmpty && !group.hasJournalTail)) return "nothing";
+    return { epoch: group.epoch, digest: group.digest().join(), ...this.contentOf(key) };
   }
 }

@@ -11,8 +11,9 @@ import {
   packFrames,
 } from "@coppice/replication/testing";
 import type { Accounts } from "./accounts.ts";
-import type { Ledger } from "./member.ts";
-import { KEYS, type Stage, TYPE } from "./stage.ts";
+import { TYPE, perform } from "./content.ts";
+import type { Ledger } from "./ledger.ts";
+import { KEYS, type Stage } from "./stage.ts";
 import { type Port, type WireEnd, messagesOf } from "./wire.ts";
 
 const [OWN, VICTIM] = [nodeBytes("mal"), nodeBytes("ann")];
@@ -141,7 +142,13 @@ export class Intruder implements Port {
     const state: unknown = TYPE.create();
     transaction.time = hybridTime(this.#stage.now() + aheadMs);
     transaction.start(actor, 1, undefined);
-    (TYPE.mutator(state, transaction) as { add(element: string): void }).add(`mal-${++this.#count}`);
+    perform(TYPE.mutator(state, transaction), {
+      id: `mal-${++this.#count}`,
+      kind: "mark",
+      target: "",
+      amount: 0,
+      padding: 0,
+    });
     transaction.commit();
     builder.add(transaction, []);
     return { run: builder.take().bytes, body: TYPE.encode(state) };

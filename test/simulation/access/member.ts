@@ -1,26 +1,21 @@
-// A member of an access world, under the oracles of secrecy, integrity and bounds.
-import { type Actor, actorNode } from "@coppice/crdt";
+// A member of an access world, under the oracles of secrecy, integrity, confirmation and bounds.
 import type { Level } from "@coppice/replication";
-import { ClientProtocol, type Core, type Group, type Message, nodeBytes } from "@coppice/replication/testing";
+import { ClientProtocol, type Core, type Group, type Message } from "@coppice/replication/testing";
 import { decodeGroupKey } from "@coppice/storage";
+import { RecentStates } from "../equal-sums.ts";
 import { type Accounts, Answers } from "./accounts.ts";
+import { findUnstored } from "./confirmation.ts";
+import { TYPE } from "./content.ts";
 import { Host } from "./host.ts";
-import { KEYS, type Stage, TYPE } from "./stage.ts";
+import { CLIENTS, type Ledger, clientOf } from "./ledger.ts";
+import { usersOf } from "./login.ts";
+import { ModelStore } from "./model-store.ts";
+import { KEYS, type Stage } from "./stage.ts";
 import { type Port, type WireEnd, messagesOf } from "./wire.ts";
 
-/** Each user has one client, of the same name. The last one is hostile. */
-export const USERS = ["ann", "bob", "mal"] as const;
-const USER_OF_NODE = new Map(USERS.map((name) => [Buffer.from(nodeBytes(name)).toString("hex"), name]));
 const RECHECK_MS = 1200;
-
-/** What any member has taken so far. The first that takes something of a client answers for it. */
-export class Ledger {
-  /** By key, epoch and actor. */
-  readonly events: Map<string, number> = new Map();
-  readonly epochs: Map<string, number> = new Map();
-  /** Actors of which no event may ever count, and why. */
-  readonly forged: Map<Actor, string> = new Map();
-}
+/** These paddings take a journal beyond the 64 KiB at which a snapshot is due, and leave the state small. */
+const LONG_JOURNAL: readonly number[] = [23_000, 23_000, 23_000, 1];
 
 /** The group of a message that needs a level; empty for others. */
 function keyAskedAbout(message: Message | undefined): string {
@@ -36,7 +31,10 @@ export class Member {
   readonly #links = new Map<string, { readonly link: WireEnd; readonly answers: Answers }>();
   /** The version of each group's engine when it was last checked. */
   readonly #checked = new WeakMap<object, number>();
+  readonly #backups: ModelStore[] = [new ModelStore()];
   #clients: ClientProtocol;
+  #states = new RecentStates();
+  #lacksType: boolean;
 
   readonly door: Port = {
     linkUp: (link) => {
@@ -66,21 +64,40 @@ export class Member {
     this.#stage = stage;
     this.#accounts = accounts;
     this.#ledger = ledger;
+    this.#lacksType = stage.fault("missing type", 0.2);
     this.host = new Host(stage, name, {
-      options: () => ({}),
+      options: () => (this.#lacksType ? { types: [] } : {}),
+      stored: () => ledger.committed(this.host.store),
       check: () => this.#check(),
       effects: {
+        send: (link, frame) => this.#send(link as WireEnd, frame),
         discovered: () => stage.violate("integrity", `${name} dials an address that a client gave`),
         rechecked: (user) => user === "forged" && stage.violate("integrity", `${name} takes a client's recheck`),
         notice: (code, message, about) => {
           stage.log?.(name, `${code}: ${message}`);
+          if (code === "UNKNOWN_TYPE" && this.#lacksType) return;
           const isWrong =
             code === "MALFORMED_FRAME" ? about?.peer !== "mal" : /CONFLICT|UNKNOWN_TYPE|REUSED/.test(code);
           if (isWrong) stage.violate("integrity", `${name}: ${code}: ${message}`);
         },
       },
     });
+    ledger.stores.set(name, this.host.store);
     this.#clients = this.#serve();
+  }
+
+  #send(link: WireEnd, frame: Uint8Array): boolean {
+    const { core, name } = this.host;
+    for (const message of messagesOf(frame)) {
+      if (message.kind === "sums") this.#states.observe(core.groups.views());
+      const unstored = findUnstored(this.#ledger, link.peer, message, this.#states);
+      if (unstored !== undefined)
+        this.#stage.violate(
+          "confirmation",
+          `${name} sends ${link.peer} ${message.kind} with ${unstored}, which is not stored`,
+        );
+    }
+    return link.send(frame);
   }
 
   #serve(): ClientProtocol {
@@ -98,7 +115,7 @@ export class Member {
               if (!this.#mayHear(link.peer, message))
                 this.#stage.violate("secrecy", `${host.name} sends ${link.peer} ${JSON.stringify(message)}`);
             }
-            return (link as WireEnd).send(frame);
+            return this.#send(link as WireEnd, frame);
           },
           pause: () => {},
           resume: () => {},
@@ -107,24 +124,42 @@ export class Member {
     );
   }
 
-  crash(): void {
+  backUp(): void {
+    this.#backups.push(this.host.store.clone());
+  }
+
+  /** Starts a new process on what was stored, or on a backup; the first backup is an empty disk. */
+  crash(isRestored: boolean): void {
+    const { host } = this;
+    this.#stage.log?.(host.name, isRestored ? "is restored" : "starts again");
     for (const { link } of this.#links.values()) link.cut();
-    this.host.start();
+    if (isRestored) host.store = this.#stage.random.pick(this.#backups).clone();
+    this.#ledger.stores.set(host.name, host.store);
+    this.#states = new RecentStates();
+    host.start();
     this.#clients = this.#serve();
   }
 
+  registerType(): void {
+    this.#lacksType = false;
+    this.host.core.register(TYPE);
+  }
+
   write(key: string): void {
+    if (this.#lacksType) return;
     const { core } = this.host;
+    const paddings = this.#stage.fault("long journal", 0.08) ? LONG_JOURNAL : [0];
     const group = core.open(decodeGroupKey(key), TYPE, true);
     this.#ledger.epochs.set(key, Math.max(group.epoch, this.#ledger.epochs.get(key) ?? 1));
-    core.load(group, () => {
-      if (this.host.write(group) === undefined) return;
-      const level = { replicas: 1, durable: false, among: new Set(USERS) };
-      const waiting = core.expectAcks(group, level, () =>
-        this.#stage.violate("integrity", "a client counts as a replica"),
-      );
-      this.#stage.timeline.schedule(100, () => waiting.cancel());
-    });
+    core.load(group, () => this.host.write(group, this.#ledger, paddings, () => this.#expectNoAck(group)));
+  }
+
+  #expectNoAck(group: Group): void {
+    const level = { replicas: 1, durable: false, among: new Set(CLIENTS) };
+    const waiting = this.host.core.expectAcks(group, level, () =>
+      this.#stage.violate("integrity", "a client counts as a replica"),
+    );
+    this.#stage.timeline.schedule(100, () => waiting.cancel());
   }
 
   delete(key: string): void {
@@ -156,7 +191,7 @@ export class Member {
       case "hello":
         return message.domains === undefined;
       default:
-        return ["access", "levels", "credential"].includes(message.kind);
+        return ["access", "levels", "credential", "users"].includes(message.kind);
     }
   }
 
@@ -186,7 +221,8 @@ export class Member {
   #checkSaid(from: string, { key, origin }: { key: string; origin: string }, bytes: Uint8Array): void {
     if (this.host.core.peers.has(from)) return;
     const isOwn =
-      origin.startsWith(`${from}/`) && (bytes.length === 0 || Buffer.from(bytes).toString().startsWith(from));
+      usersOf(from).some((user) => origin.startsWith(`${user}/`)) &&
+      (bytes.length === 0 || Buffer.from(bytes).toString().startsWith(from));
     if (!isOwn || !this.#permits(from, key, "write"))
       this.#stage.violate("integrity", `${from} is heard in ${key} as ${origin}`);
   }
@@ -196,16 +232,21 @@ export class Member {
       const group = this.host.core.groups.view(key);
       if (group === undefined || group.epoch <= (this.#ledger.epochs.get(key) ?? 1)) continue;
       this.#ledger.epochs.set(key, group.epoch);
-      if (group.epoch < 10_000 && USERS.some((user) => this.#permits(user, key, "delete"))) continue;
+      if (group.epoch < 10_000 && CLIENTS.some((user) => this.#permits(user, key, "delete"))) continue;
       this.#stage.violate("integrity", `${this.host.name} follows a client into epoch ${group.epoch} of ${key}`);
     }
     for (const group of this.host.core.active) this.#checkEvents(group);
+    this.#states.observe(this.host.core.active);
     for (const { id, waiting, selections, levels, queueBytes } of this.#clients.linked.values()) {
       const { clientSelectionsMax, clientQueueBytesMax } = this.#stage.limits;
       const isWithin =
         waiting.length <= 256 && selections.size <= clientSelectionsMax && levels.size <= selections.size;
       // A response that was begun is queued whole.
-      if (!isWithin || queueBytes > 2 * clientQueueBytesMax + 8192)
+      const excess = queueBytes - 2 * clientQueueBytesMax - 8192;
+      if (
+        !isWithin ||
+        (excess > 0 && excess > this.#ledger.writes.reduce((sum, { padding }) => sum + padding + 100, 0))
+      )
         this.#stage.violate("bounds", `${this.host.name} holds too much for ${id}`);
     }
   }
@@ -214,9 +255,9 @@ export class Member {
     if (server === undefined || this.#checked.get(server) === server.version) return;
     this.#checked.set(server, server.version);
     for (const [actor, seq] of server.vector) {
-      const user = USER_OF_NODE.get(actorNode(actor));
-      if (user === undefined || seq <= (this.#ledger.events.get(key + epoch + actor) ?? 0)) continue;
-      this.#ledger.events.set(key + epoch + actor, seq);
+      const user = clientOf(actor);
+      if (user === undefined || seq <= (this.#ledger.taken.get(key + epoch + actor) ?? 0)) continue;
+      this.#ledger.taken.set(key + epoch + actor, seq);
       const fault =
         this.#ledger.forged.get(actor) ?? (this.#permits(user, key, "write") ? undefined : "without the right");
       if (fault !== undefined)

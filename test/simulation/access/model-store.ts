@@ -1,4 +1,6 @@
 // A group store without bytes or promises, which keeps an access world cheap. The other worlds run the store that ships.
+import { VersionVector } from "@coppice/crdt";
+import { decodeRuns } from "@coppice/replication/testing";
 import {
   type CatalogueRow,
   type GroupCommit,
@@ -8,17 +10,47 @@ import {
   type StoredGroup,
   encodeGroupId,
 } from "@coppice/storage";
+import { TYPE, contentIn } from "./content.ts";
 
 interface Entry {
   readonly row: CatalogueRow;
   readonly snapshot: GroupSnapshot | undefined;
   readonly records: readonly JournalRecord[];
   readonly nextPosition: number;
+  /** The events of the snapshot and of the records. */
+  readonly vector: VersionVector;
 }
 
 export class ModelStore {
   readonly groups: Map<string, Entry> = new Map();
   readonly superseded: GroupSnapshot[] = [];
+
+  readonly #marks = new Set<string>();
+  #marked = 0;
+
+  /** A backup of the groups. Entries are never changed, so the copy shares them. */
+  clone(): ModelStore {
+    const copy = new ModelStore();
+    for (const [key, entry] of this.groups) copy.groups.set(key, entry);
+    return copy;
+  }
+
+  epochOf(key: string): number {
+    return this.groups.get(key)?.row.epoch ?? 1;
+  }
+
+  vectorOf(key: string, epoch: number): VersionVector {
+    const entry = this.groups.get(key);
+    return entry?.row.epoch === epoch ? entry.vector : new VersionVector();
+  }
+
+  /** The marks of the writes in all superseded states. */
+  supersededMarks(): ReadonlySet<string> {
+    for (const { body } of this.superseded.slice(this.#marked))
+      for (const mark of contentIn(TYPE.value(TYPE.decode(body))).marks) this.#marks.add(mark);
+    this.#marked = this.superseded.length;
+    return this.#marks;
+  }
 
   load(key: string): StoredGroup | undefined {
     const entry = this.groups.get(key);
@@ -48,6 +80,7 @@ export class ModelStore {
         ...entry,
         records: [...entry.records, record],
         nextPosition: record.position + record.count,
+        vector: withRecords(entry.vector, [record]),
       });
     }
     for (const snapshot of snapshots) {
@@ -56,7 +89,8 @@ export class ModelStore {
       if (snapshot.journalPosition > nextPosition)
         throw new TypeError(`a snapshot of ${row.key} is beyond its journal`);
       const tail = all.filter(({ position }) => position >= snapshot.journalPosition);
-      this.groups.set(row.key, { row: rowOf(snapshot), snapshot, records: tail, nextPosition });
+      const vector = withRecords(snapshot.vector, tail);
+      this.groups.set(row.key, { row: rowOf(snapshot), snapshot, records: tail, nextPosition, vector });
     }
     for (const meta of deletions) this.#begin(meta);
   }
@@ -64,10 +98,18 @@ export class ModelStore {
   #begin(meta: GroupMeta): Entry {
     const known = this.groups.get(encodeGroupId(meta.id));
     if (known !== undefined && known.row.epoch >= meta.epoch) return known;
-    const entry = { row: rowOf(meta), snapshot: undefined, records: [], nextPosition: 0 };
+    const entry = { row: rowOf(meta), snapshot: undefined, records: [], nextPosition: 0, vector: new VersionVector() };
     this.groups.set(entry.row.key, entry);
     return entry;
   }
+}
+
+function withRecords(before: VersionVector, records: readonly JournalRecord[]): VersionVector {
+  const vector = before.clone();
+  for (const { actor, firstSeq, lastSeq } of records.flatMap(({ bytes }) => decodeRuns(bytes))) {
+    if (firstSeq <= vector.get(actor) + 1 && lastSeq > vector.get(actor)) vector.set(actor, lastSeq);
+  }
+  return vector;
 }
 
 function rowOf({ id, type, epoch, vector, frontier, time, digest }: GroupMeta): CatalogueRow {

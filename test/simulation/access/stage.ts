@@ -1,12 +1,10 @@
 // What all parts of an access world share: time, chance, groups, limits, and the first violation.
-import { type AnyCrdtType, gSet } from "@coppice/crdt";
 import { DEFAULT_LIMITS, type Limits } from "@coppice/replication";
 import { encodeGroupId } from "@coppice/storage";
+import { LoopGuard } from "../loop-guard.ts";
 import { Random } from "../random.ts";
 import { Timeline } from "../timeline.ts";
 
-/** Each write adds an element of its own, so a value shows which writes it holds. */
-export const TYPE: AnyCrdtType = gSet<string>();
 /** Some tokens have a rule for all below this. */
 export const RULED: readonly string[] = ["docs", "ruled"];
 export const KEYS: readonly string[] = [[...RULED, "a"], ["docs", "b"], "c"].map(encodeGroupId);
@@ -26,6 +24,7 @@ export class Stage {
   readonly log: ((who: string, what: string) => void) | undefined;
   /** Microtasks: they run before time goes on. */
   readonly soon: (() => void)[] = [];
+  readonly guard: LoopGuard = new LoopGuard();
   violation: Violation | undefined;
   isCalm = false;
   /** Each seed has some kinds of faults and lacks others, which reaches more states than all of them always. */
@@ -39,6 +38,7 @@ export class Stage {
       tailBytesMax: this.random.pick([1, 100_000]),
       clientEventsPerSecondMax: this.random.pick([5, 1000]),
       clientQueueBytesMax: this.random.pick([600, 100_000]),
+      clientMessageBytesMax: this.random.pick([2000, 100_000]),
       clientSelectionsMax: 8,
     };
   }
@@ -65,7 +65,10 @@ export class Stage {
   run(ms: number): void {
     const until = this.timeline.now + ms;
     do {
-      for (let next = this.soon.shift(); next !== undefined; next = this.soon.shift()) next();
+      for (let next = this.soon.shift(); next !== undefined; next = this.soon.shift()) {
+        this.guard.step(this.timeline.now);
+        next();
+      }
     } while (this.violation === undefined && this.timeline.step(until));
   }
 }

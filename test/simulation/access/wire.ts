@@ -1,4 +1,4 @@
-// A link of an access world: frames in order, late, lost, or held up.
+// A link of an access world: frames in order, late, lost, held up, or through a narrow uplink.
 import type { Link } from "@coppice/replication";
 import { type Message, decodeMessage, unpackFrame } from "@coppice/replication/testing";
 import type { Stage } from "./stage.ts";
@@ -11,34 +11,61 @@ export interface Port {
   drained(link: WireEnd): void;
 }
 
-export function messagesOf(frame: Uint8Array): Message[] {
-  return unpackFrame(frame).flatMap((bytes) => decodeMessage(bytes) ?? []);
+/** A process at one end of a link. */
+export interface Party {
+  readonly name: string;
+  readonly incarnation: string;
+  readonly port: Port;
+}
+
+/** `send` returns false while more than `windowBytes` are under way. */
+export interface Uplink {
+  readonly bytesPerMs: number;
+  readonly windowBytes: number;
+}
+
+/** As in the WebSocket channel, a link ends when its sender goes on for so many windows after `send` returned false. */
+const WINDOWS_BEYOND_MAX = 3;
+
+/** Several oracles read each frame. */
+const decoded = new WeakMap<Uint8Array, readonly Message[]>();
+
+export function messagesOf(frame: Uint8Array): readonly Message[] {
+  const messages = decoded.get(frame) ?? unpackFrame(frame).flatMap((bytes) => decodeMessage(bytes) ?? []);
+  decoded.set(frame, messages);
+  return messages;
 }
 
 /** One side's view of a link. */
 export class WireEnd implements Link {
   readonly peer: string;
-  readonly incarnation: string = "0000000000000000";
+  readonly incarnation: string;
   readonly addresses: readonly string[] = [];
   isUp = true;
   readonly #stage: Stage;
   readonly #port: Port;
   #other: WireEnd = this;
   #arrivesAt = 0;
+  #uplink: Uplink | undefined;
+  #bytesUnderWay = 0;
+  /** What was sent since `send` returned false; undefined while the window has room. */
+  #bytesBeyond: number | undefined;
 
-  private constructor(stage: Stage, port: Port, peer: string) {
+  private constructor(stage: Stage, { port }: Party, peer: Party) {
     this.#stage = stage;
     this.#port = port;
-    this.peer = peer;
+    this.peer = peer.name;
+    this.incarnation = peer.incarnation;
   }
 
-  /** Links two ports; returns the end of the first. */
-  static lay(stage: Stage, name: string, port: Port, otherName: string, otherPort: Port): WireEnd {
-    const [end, other] = [new WireEnd(stage, port, otherName), new WireEnd(stage, otherPort, name)];
+  /** Links two parties; returns the end of the first, to which `uplink` applies. */
+  static lay(stage: Stage, first: Party, second: Party, uplink?: Uplink): WireEnd {
+    const [end, other] = [new WireEnd(stage, first, second), new WireEnd(stage, second, first)];
     [end.#other, other.#other] = [other, end];
-    stage.log?.(name, `links to ${otherName}`);
-    otherPort.linkUp(other);
-    port.linkUp(end);
+    end.#uplink = uplink;
+    stage.log?.(first.name, `links to ${second.name}`);
+    second.port.linkUp(other);
+    first.port.linkUp(end);
     return end;
   }
 
@@ -48,11 +75,29 @@ export class WireEnd implements Link {
     const other = this.#other;
     stage.log?.(other.peer, `to ${this.peer}: ${describe(frame)}`);
     if (stage.fault("lost frame", 0.04)) return true;
-    this.#arrivesAt = Math.max(this.#arrivesAt + 0.01, timeline.now + random.between(1, 25));
+    const uplink = this.#uplink;
+    const transferMs = uplink === undefined ? 0.01 : frame.length / uplink.bytesPerMs;
+    this.#arrivesAt = Math.max(this.#arrivesAt, timeline.now + random.between(1, 25)) + transferMs;
     timeline.schedule(this.#arrivesAt - timeline.now, () => this.isUp && other.#port.frame(other, frame));
+    if (uplink !== undefined) return this.#fillWindow(uplink, frame.length);
     if (!stage.fault("full link", 0.05)) return true;
     timeline.schedule(random.between(10, 400), () => this.isUp && this.#port.drained(this));
     return false;
+  }
+
+  #fillWindow({ windowBytes }: Uplink, bytes: number): boolean {
+    const { timeline } = this.#stage;
+    this.#bytesUnderWay += bytes;
+    if (this.#bytesBeyond !== undefined) this.#bytesBeyond += bytes;
+    else if (this.#bytesUnderWay >= windowBytes) this.#bytesBeyond = 0;
+    if ((this.#bytesBeyond ?? 0) > WINDOWS_BEYOND_MAX * windowBytes) timeline.schedule(0, () => this.cut());
+    timeline.schedule(this.#arrivesAt - timeline.now, () => {
+      this.#bytesUnderWay -= bytes;
+      if (!this.isUp || this.#bytesBeyond === undefined || this.#bytesUnderWay >= windowBytes) return;
+      this.#bytesBeyond = undefined;
+      this.#port.drained(this);
+    });
+    return this.#bytesBeyond === undefined;
   }
 
   cut(): void {

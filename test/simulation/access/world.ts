@@ -1,21 +1,29 @@
 // An access world: two members, two honest clients and a hostile one, under faults and then in calm.
+import { isDeepStrictEqual } from "node:util";
 import { Accounts } from "./accounts.ts";
-import { Device, contentOf } from "./device.ts";
+import { findMisplaced } from "./delivery.ts";
+import { Device } from "./device.ts";
+import type { Host } from "./host.ts";
 import { Intruder } from "./intruder.ts";
-import { Ledger, Member, USERS } from "./member.ts";
+import { Ledger } from "./ledger.ts";
+import { Member } from "./member.ts";
+import { Outages } from "./outages.ts";
 import { HEARTBEAT_MS, KEYS, Stage, type Violation } from "./stage.ts";
-import { type Port, WireEnd } from "./wire.ts";
+import { type Party, type Port, type Uplink, WireEnd } from "./wire.ts";
 
 const ACTIONS = 45;
-const HEALING_MS_MAX = 60_000;
+const HEALING_MS_MAX = 120_000;
+/** Hosts dial at this interval while a long time passes. */
+const REDIAL_MS = 1000;
 
 export interface AccessOutcome {
   readonly violation: Violation | undefined;
   readonly faults: ReadonlyMap<string, number>;
   readonly healingMs: number;
-  /** Events of clients that members took, and states that clients moved aside. */
+  /** Events of clients that members took, writes that clients rebased, and the exception of each that they set aside. */
   readonly taken: number;
-  readonly movedAside: number;
+  readonly rebased: number;
+  readonly exceptions: readonly string[];
 }
 
 export class AccessWorld {
@@ -27,6 +35,7 @@ export class AccessWorld {
   readonly #intruder: Intruder;
   /** By who dials. */
   readonly #links = new Map<string, WireEnd>();
+  readonly #outages: Outages;
 
   constructor(seed: number, print?: (line: string) => void) {
     const stage = (this.#stage = new Stage(seed, print));
@@ -34,6 +43,7 @@ export class AccessWorld {
     this.#members = [new Member(stage, "m0", ...shared), new Member(stage, "m1", ...shared)];
     this.#devices = ["ann", "bob"].map((name) => new Device(stage, name, ...shared));
     this.#intruder = new Intruder(stage, ...shared);
+    this.#outages = new Outages(stage, this.#members, this.#links);
   }
 
   run(): AccessOutcome {
@@ -44,30 +54,50 @@ export class AccessWorld {
       for (let left = ACTIONS; left > 0 && stage.violation === undefined; left--) {
         this.#act();
         stage.run(stage.random.pick([0, 5, 20, 100]));
+        // Actions are spread over an outage, so that some of them come after its timeouts.
+        if (stage.random.chance(0.15)) this.#wait(this.#outages.remainingMs * stage.random.float());
         this.#relink(0.2);
       }
+      this.#wait(this.#outages.remainingMs);
       healingMs = this.#heal();
+      this.#judge();
     } catch (error) {
       stage.violate("exception", error instanceof Error ? String(error.stack) : String(error));
     }
-    const taken = [...this.#ledger.events.values()].reduce((sum, seq) => sum + seq, 0);
-    const movedAside = this.#devices.reduce((sum, { host }) => sum + host.store.superseded.length, 0);
-    return { violation: stage.violation, faults: stage.faults, healingMs, taken, movedAside };
+    const taken = [...this.#ledger.taken.values()].reduce((sum, seq) => sum + seq, 0);
+    const rebased = this.#ledger.writes.filter(({ events }) => events.length > 1).length;
+    const exceptions = this.#devices.flatMap(({ fates }) => fates.exceptions());
+    return { violation: stage.violation, faults: stage.faults, healingMs, taken, rebased, exceptions };
+  }
+
+  #wait(ms: number): void {
+    for (let left = ms; left > 0 && this.#stage.violation === undefined; left -= REDIAL_MS) {
+      this.#stage.run(Math.min(left, REDIAL_MS));
+      this.#relink(0.8);
+    }
   }
 
   #relink(probability: number): void {
     const stage = this.#stage;
-    const link = (name: string, port: Port, otherName: string, other: Port): void => {
-      if (this.#links.get(name)?.isUp === true || !stage.random.chance(probability)) return;
-      this.#links.set(name, WireEnd.lay(stage, name, port, otherName, other));
+    const { random } = stage;
+    const party = ({ name, incarnation }: Host, port: Port): Party => ({ name, incarnation, port });
+    const dials = (name: string): boolean =>
+      this.#links.get(name)?.isUp !== true && this.#outages.mayDial(name) && random.chance(probability);
+    const dial = (client: Party, uplink?: Uplink): void => {
+      const { host, door } = random.pick(this.#members);
+      this.#links.set(client.name, WireEnd.lay(stage, client, party(host, door), uplink));
     };
-    const dial = (name: string, port: Port): void => {
-      const member = stage.random.pick(this.#members);
-      link(name, port, member.host.name, member.door);
-    };
-    link("m0", this.#members[0].host.core, "m1", this.#members[1].host.core);
-    for (const { host } of this.#devices) dial(host.name, host.core);
-    if (!stage.isCalm) dial("mal", this.#intruder);
+    const [{ host: first }, { host: second }] = this.#members;
+    if (dials("m0")) this.#links.set("m0", WireEnd.lay(stage, party(first, first.core), party(second, second.core)));
+    for (const { host, port } of this.#devices) {
+      if (!dials(host.name)) continue;
+      const isNarrow = stage.fault("narrow uplink", 0.3);
+      dial(
+        party(host, port),
+        isNarrow ? { bytesPerMs: random.pick([3, 20]), windowBytes: random.pick([300, 2000]) } : undefined,
+      );
+    }
+    if (!stage.isCalm && dials("mal")) dial({ name: "mal", incarnation: "0000000000000000", port: this.#intruder });
     stage.run(0);
   }
 
@@ -75,7 +105,7 @@ export class AccessWorld {
     const stage = this.#stage;
     const { random } = stage;
     const [key, device, member] = [random.pick(KEYS), random.pick(this.#devices), random.pick(this.#members)];
-    if (this.#changeRights(key, member) || this.#breakSomething(device, member)) return;
+    if (this.#changeRights(key, member) || this.#outages.strike(device, member)) return;
     if (stage.fault("hostile message", 0.2)) this.#intruder.act(key, member.host.core);
     else if (stage.fault("deletion", 0.04)) random.pick([device, member]).delete(key);
     else if (stage.fault("closing", 0.1)) device.close(key);
@@ -87,26 +117,12 @@ export class AccessWorld {
 
   #changeRights(key: string, { host }: Member): boolean {
     const stage = this.#stage;
-    const user = stage.random.pick(USERS);
+    const user = stage.random.pick([...this.#devices.map(({ login }) => login.user), "mal"]);
     if (stage.fault("changed level", 0.15)) this.#accounts.redraw(user, key);
     else if (stage.fault("revoked credential", 0.02)) this.#accounts.revoke(user);
     else return false;
     if (!stage.fault("forgotten recheck", 0.2))
       host.core.members?.rechecks.send(stage.random.pick([user, ""]), stage.random.pick([key, ""]));
-    return true;
-  }
-
-  #breakSomething(device: Device, member: Member): boolean {
-    const stage = this.#stage;
-    if (stage.fault("lost link", 0.05)) this.#links.get(stage.random.pick(["m0", ...USERS]))?.cut();
-    else if (stage.fault("crash of a client", 0.03)) {
-      this.#links.get(device.host.name)?.cut();
-      device.crash(stage.fault("cleared storage", 0.3));
-    } else if (stage.fault("crash of a member", 0.015)) {
-      this.#links.get("m0")?.cut();
-      stage.log?.(member.host.name, "starts again");
-      member.crash();
-    } else return false;
     return true;
   }
 
@@ -116,6 +132,7 @@ export class AccessWorld {
     stage.isCalm = true;
     stage.log?.("world", "is calm");
     this.#links.get("mal")?.cut();
+    for (const member of this.#members) member.registerType();
     let [ms, wasSettled] = [0, false];
     for (; stage.violation === undefined; ms += 2 * HEARTBEAT_MS) {
       this.#relink(1);
@@ -129,9 +146,18 @@ export class AccessWorld {
   }
 
   #unsettled(): readonly [string, string] | undefined {
-    const [first, second] = [this.#members[0].host.core, this.#members[1].host.core];
-    const differing = KEYS.find((key) => contentOf(first, key) !== contentOf(second, key));
+    const [{ host: first }, { host: second }] = this.#members;
+    const differing = KEYS.find((key) => !isDeepStrictEqual(first.stateOf(key), second.stateOf(key)));
     if (differing !== undefined) return ["convergence", `the members differ in ${differing}`];
     return this.#devices.map((device) => device.unsettled(first)).find((found) => found !== undefined);
+  }
+
+  #judge(): void {
+    const [{ host }] = this.#members;
+    for (const key of KEYS) {
+      const content = host.contentOf(key);
+      const problem = content && findMisplaced(this.#ledger, key, host.core.groups.get(key)?.epoch ?? 1, content);
+      if (problem !== undefined) this.#stage.violate("delivery", `in ${key}, ${problem}`);
+    }
   }
 }

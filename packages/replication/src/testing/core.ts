@@ -4,7 +4,7 @@ export type { OwnLevel } from "../core/access/own-levels.ts";
 export { nodeBytes } from "../core/node-name.ts";
 export { Core } from "./joined-core.ts";
 export type { CoreEffects, CoreOptions } from "../core/core-options.ts";
-export { formatDigest } from "../core/group/digest.ts";
+export { addDigest, equalDigest, formatDigest } from "../core/group/digest.ts";
 export type { Group, GroupPhase } from "../core/directory/group.ts";
 export { GroupHost, type HostEnvironment } from "../replica/group-host.ts";
 export { packFrames, Reassembly, unpackFrame } from "../core/wire/frames.ts";

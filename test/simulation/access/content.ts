@@ -1,0 +1,126 @@
+// What the groups of an access world hold: one type in whose value a lost, doubled or misplaced write shows.
+import {
+  type AnyCrdtType,
+  type MutatorOf,
+  type ValueOf,
+  list,
+  lwwMap,
+  lwwRegister,
+  orLog,
+  orMap,
+  orSet,
+  pnCounter,
+  rowMap,
+  struct,
+} from "@coppice/crdt";
+import type { Random } from "../random.ts";
+
+const CONTENT = struct({
+  marks: orSet<string>(),
+  counters: orMap(pnCounter),
+  log: orLog<string>(),
+  list: list<string>(),
+  keys: lwwMap<string>(),
+  rows: rowMap({ tally: pnCounter }),
+  padding: lwwRegister<string>(),
+});
+export const TYPE: AnyCrdtType = CONTENT;
+
+export interface Content {
+  readonly marks: readonly string[];
+  readonly counters: Readonly<Record<string, number>>;
+  readonly log: readonly string[];
+  readonly list: readonly string[];
+  readonly keys: Readonly<Record<string, string>>;
+  readonly rows: Readonly<Record<string, { readonly tally: number }>>;
+}
+
+const KINDS = ["mark", "increment", "append", "insert", "set", "set", "delete", "row", "tally"] as const;
+export const KEY_NAMES: readonly string[] = ["x", "y"];
+/** Each increment has its own digit of a counter in base 4, so a doubled one shows as a 2. */
+const DIGITS = 24;
+
+/** One write. It also adds its mark to a set, which identifies it in a value and in the bytes of an event. */
+export interface Operation {
+  readonly id: string;
+  readonly kind: (typeof KINDS)[number];
+  /** The counter, key or row that it changes. */
+  readonly target: string;
+  readonly amount: number;
+  /** Bytes that only make the event larger. */
+  readonly padding: number;
+}
+
+export function markOf(id: string): string {
+  return `<${id}>`;
+}
+
+/** The ids of the writes in the delta of an event. */
+export function idsIn(delta: Uint8Array): string[] {
+  const text = Buffer.from(delta.buffer, delta.byteOffset, delta.length).toString("latin1");
+  return text.match(/(?<=<)\w+-\d+(?=>)/g) ?? [];
+}
+
+/** `earlier`: all operations of the world so far. `rows`: the rows that the writer sees. */
+export function drawOperation(
+  random: Random,
+  author: string,
+  earlier: readonly Operation[],
+  rows: readonly string[],
+  padding: number,
+): Operation {
+  const number = earlier.length;
+  const operation = { id: `${author}-${number}`, kind: random.pick(KINDS), target: "", amount: 0, padding };
+  switch (operation.kind) {
+    case "increment":
+      return { ...operation, target: `c${Math.floor(number / DIGITS)}`, amount: 4 ** (number % DIGITS) };
+    case "set":
+    case "delete":
+      return { ...operation, target: random.pick(KEY_NAMES) };
+    case "tally": {
+      const target = rows.length === 0 ? undefined : random.pick(rows);
+      const digit = earlier.filter((other) => other.target === target).length;
+      if (target === undefined || digit >= DIGITS) return { ...operation, kind: "row" };
+      return { ...operation, target, amount: 4 ** digit };
+    }
+    default:
+      return operation;
+  }
+}
+
+export function perform(mutator: unknown, { id, kind, target, amount, padding }: Operation): void {
+  const content = mutator as MutatorOf<typeof CONTENT>;
+  content.marks.add(markOf(id));
+  if (padding > 0) content.padding.set("-".repeat(padding));
+  if (kind === "increment") content.counters.at(target).increment(amount);
+  else if (kind === "append") content.log.append(id);
+  else if (kind === "insert") content.list.push(id);
+  else if (kind === "set") content.keys.set(target, id);
+  else if (kind === "delete") content.keys.delete(target);
+  else if (kind === "row") content.rows.set(id, { title: id });
+  else if (kind === "tally") content.rows.at(target).tally.increment(amount);
+}
+
+/** A value of `TYPE` without its padding. */
+export function contentIn(value: unknown): Content {
+  const { padding: _, ...content } = value as ValueOf<typeof CONTENT>;
+  return content;
+}
+
+/** How many times a value holds a write. A key shows only its last write, so the mark stands for the others. */
+export function timesIn(content: Content, { id, kind, target, amount }: Operation): number {
+  switch (kind) {
+    case "increment":
+      return Math.floor((content.counters[target] ?? 0) / amount) % 4;
+    case "tally":
+      return Math.floor((content.rows[target]?.tally ?? 0) / amount) % 4;
+    case "append":
+      return content.log.filter((entry) => entry === id).length;
+    case "insert":
+      return content.list.filter((element) => element === id).length;
+    case "row":
+      return Number(id in content.rows);
+    default:
+      return Number(content.marks.includes(markOf(id)));
+  }
+}

@@ -1,0 +1,58 @@
+// The oracle of delivery, applied to the members' final value: no write twice, in another epoch, or out of order.
+import { type Content, KEY_NAMES, markOf, timesIn } from "./content.ts";
+import type { Ledger, Write } from "./ledger.ts";
+
+/** A client ignores a difference of five seconds to its server's clock. */
+const CLEARLY_LATER_MS = 6000;
+
+/** What is wrong with the final content of a group. `Fates` judges the writes that are missing from it. */
+export function findMisplaced(ledger: Ledger, key: string, epoch: number, content: Content): string | undefined {
+  const present = ledger.writes.filter((write) => write.key === key && timesIn(content, write) > 0);
+  for (const write of present) {
+    const times = timesIn(content, write);
+    if (times > 1) return `${write.kind} ${write.id} counts ${times} times`;
+    if (write.epoch !== epoch) return `${write.id} of epoch ${write.epoch} is in epoch ${epoch}`;
+  }
+  const problems = [
+    findReordered(present, content.log, "log"),
+    findReordered(present, content.list, "list"),
+    ...KEY_NAMES.map((name) =>
+      findWrongWinner(
+        present.filter(({ target }) => target === name),
+        content.keys[name],
+      ),
+    ),
+  ];
+  return problems.find((problem) => problem !== undefined);
+}
+
+/** Each writer adds at the end, so an entry stands behind those of the same writer that it saw. */
+function findReordered(writes: readonly Write[], order: readonly string[], field: "log" | "list"): string | undefined {
+  for (const { id, author, seen } of writes) {
+    const at = order.indexOf(id);
+    const overtaken = seen[field].find((other) => at >= 0 && other.startsWith(author) && order.indexOf(other) > at);
+    if (overtaken !== undefined) return `${id} stands before ${overtaken} in the ${field}`;
+  }
+  return undefined;
+}
+
+function mayHaveSeen(later: Write, earlier: Write): boolean {
+  const isOfBatch = later.seen === earlier.seen && later.past.total() > earlier.past.total();
+  return isOfBatch || later.seen.marks.includes(markOf(earlier.id));
+}
+
+/** `writes`: the assignments and deletions of one key that the members have, in the order in which they were made. */
+function findWrongWinner(writes: readonly Write[], value: string | undefined): string | undefined {
+  const live = writes.filter((write) => write.kind === "set" && !writes.some((other) => mayHaveSeen(other, write)));
+  const winner = writes.find(({ id }) => id === value);
+  if (winner === undefined) return live[0] && `${live[0].id} is removed by a write that did not see it`;
+  const isRebased = winner.events.length > 1;
+  const successor = writes.find(({ seen, target }) => seen.keys[target] === winner.id);
+  // A deletion removes only the events that it saw, and another writer may have seen just one of the two.
+  const isOutOfReach = isRebased && successor?.kind === "delete" && successor.author !== winner.author;
+  if (successor !== undefined && !isOutOfReach) return `${winner.id} outlives ${successor.id}, which replaced it`;
+  // A write whose own clock was behind loses for that reason.
+  const later = live.find(({ trueMs, stampMs }) => Math.min(trueMs, stampMs) > winner.trueMs + CLEARLY_LATER_MS);
+  if (!isRebased || later === undefined) return undefined;
+  return `the rebased ${winner.id} beats ${later.id}, which was ${later.trueMs - winner.trueMs} ms later`;
+}

@@ -1,0 +1,198 @@
+// The oracle of delivery, applied to one client: a committed write reaches the members, unless a listed exception applies.
+import { type Message, Run, RunWalk } from "@coppice/replication/testing";
+import type { Accounts } from "./accounts.ts";
+import type { Claim } from "./confirmation.ts";
+import { type Content, TYPE, contentIn, idsIn, markOf, timesIn } from "./content.ts";
+import type { Host } from "./host.ts";
+import type { Ledger, Write } from "./ledger.ts";
+import type { Stage } from "./stage.ts";
+import type { WireEnd } from "./wire.ts";
+
+/** What has happened to a write. */
+interface Fate {
+  readonly write: Write;
+  /** The client did not know the server's size limit when it made the write. */
+  readonly isBlind: boolean;
+  isCommitted: boolean;
+  /** A confirmation has reached the client. */
+  isConfirmed: boolean;
+  /** The application has made the client forget the group since. */
+  isForgotten: boolean;
+  /** The pairs of client process and server process between which it was sent. */
+  readonly routes: Set<string>;
+  /** A notice has named its group while the client held it, and the exception that applied then. */
+  isTold: boolean;
+  exception: string | undefined;
+  /** It has left the client's state, so later notices are not about it. */
+  isAside: boolean;
+}
+
+/** The group as the members have it in the end. */
+export interface Outcome {
+  readonly epoch: number;
+  readonly content: Content | undefined;
+}
+
+export class Fates {
+  readonly #stage: Stage;
+  readonly #accounts: Accounts;
+  readonly #ledger: Ledger;
+  readonly #host: Host;
+  readonly #fates = new Map<string, Fate>();
+  /** Groups that a notice has named in this tick. */
+  readonly #told = new Set<string>();
+  #server: WireEnd | undefined;
+
+  constructor(stage: Stage, accounts: Accounts, ledger: Ledger, host: Host) {
+    this.#stage = stage;
+    this.#accounts = accounts;
+    this.#ledger = ledger;
+    this.#host = host;
+  }
+
+  #of(key: string): Fate[] {
+    return [...this.#fates.values()].filter(({ write }) => write.key === key);
+  }
+
+  wrote(write: Write, isBlind: boolean): void {
+    const flags = { isCommitted: false, isConfirmed: false, isForgotten: false, isTold: false, isAside: false };
+    const fate: Fate = { write, isBlind, routes: new Set(), exception: undefined, ...flags };
+    this.#fates.set(write.id, fate);
+    const { pipeline } = this.#host.core;
+    pipeline.whenCommitted(
+      pipeline.ticket(false),
+      () => (fate.isCommitted = true),
+      () => {},
+    );
+  }
+
+  linked(server: WireEnd): void {
+    this.#server = server;
+  }
+
+  #route(): string {
+    return `${this.#host.incarnation} ${this.#server?.incarnation}`;
+  }
+
+  /** Returns the writes in a message of the client, and notes the events that a rebase has made of them. */
+  sent(message: Message): Write[] {
+    if (message.kind !== "events") return [];
+    const run = Run.decode(message.run);
+    const writes: Write[] = [];
+    for (const walk = new RunWalk(run, 0, run.count); walk.next();) {
+      const { actor, seq } = walk;
+      for (const id of idsIn(walk.bytes.subarray(walk.start, walk.end))) {
+        const write = this.#ledger.writes.find((each) => each.id === id);
+        if (write === undefined) continue;
+        if (!write.events.some((event) => event.actor === actor && event.seq === seq))
+          write.events.push({ actor, seq });
+        this.#fates.get(id)?.routes.add(this.#route());
+        writes.push(write);
+      }
+    }
+    return writes;
+  }
+
+  /** The server has told the client that it has these events. */
+  confirmed({ key, epoch, vector }: Claim): void {
+    for (const fate of this.#of(key)) {
+      fate.isConfirmed ||=
+        fate.write.epoch === epoch && fate.write.events.some(({ actor, seq }) => vector.get(actor) >= seq);
+    }
+  }
+
+  /** The client has raised WRITE_REFUSED or MOVED_ASIDE. */
+  told(key: string): void {
+    this.#told.add(key);
+    for (const fate of this.#of(key)) {
+      if (!fate.isAside) [fate.isTold, fate.exception] = [true, this.#exception(fate)];
+    }
+  }
+
+  endTick(): void {
+    for (const key of this.#told) {
+      const value = this.#host.core.groups.get(key)?.server?.value(TYPE);
+      const marks = value === undefined ? [] : contentIn(value).marks;
+      for (const fate of this.#of(key)) fate.isAside = !marks.includes(markOf(fate.write.id));
+    }
+    this.#told.clear();
+  }
+
+  /** The application has deleted the group, and with it the writes. */
+  deleted(key: string): void {
+    for (const { write, isAside } of this.#of(key)) if (!isAside) this.#fates.delete(write.id);
+  }
+
+  forgot(key: string): void {
+    for (const fate of this.#of(key)) fate.isForgotten = true;
+  }
+
+  crashed(isCleared: boolean): void {
+    for (const [id, fate] of this.#fates) {
+      if (isCleared || !fate.isCommitted) this.#fates.delete(id);
+      // The commit that set it aside may be lost.
+      else if (!this.#host.core.pipeline.isIdle) fate.isAside = false;
+    }
+  }
+
+  /** Whether the group holds unconfirmed writes of another user than `user`, which wait for their own. */
+  waitsForOtherUser(key: string, user: string): boolean {
+    return this.#of(key).some((fate) => this.#waits(fate, user));
+  }
+
+  #waits({ write, isAside }: Fate, user: string): boolean {
+    const { core } = this.#host;
+    const group = core.groups.get(write.key);
+    return write.user !== user && !isAside && group?.epoch === write.epoch && core.hasUnsent(group);
+  }
+
+  /** The exception that permits the client to set a write aside now. */
+  #exception(fate: Fate): string | undefined {
+    const { write } = fate;
+    const { key, epoch, user } = write;
+    const ledger = this.#ledger;
+    const stores = [...ledger.stores.values()];
+    if (user !== undefined && this.#accounts.wasBelowWrite(user, key, write.trueMs)) return "level";
+    if ((ledger.epochs.get(key) ?? 1) > epoch || stores.some((store) => store.epochOf(key) < epoch)) return "epoch";
+    if (fate.isBlind && write.padding > this.#stage.limits.clientMessageBytesMax) return "size";
+    const isOfNextUser = (other: Write): boolean =>
+      other.author === write.author && other.key === key && other.user !== user && other.trueMs >= write.trueMs;
+    if (ledger.writes.some(isOfNextUser)) return "user";
+    const stored = ledger.stores.get(this.#server?.peer ?? "")?.vectorOf(key, epoch);
+    const isOnServer = ({ events }: Write): boolean =>
+      events.some(({ actor, seq }) => (stored?.get(actor) ?? 0) >= seq);
+    if (fate.isConfirmed && !isOnServer(write)) return "restore";
+    const row = write.kind === "tally" ? ledger.writes.find(({ id }) => id === write.target) : undefined;
+    if (row !== undefined && !isOnServer(row)) return "row";
+    const isCounted = write.kind === "increment" || write.kind === "tally" || write.kind === "append";
+    const needsRebase =
+      stored?.includes(write.past) !== true || write.stampMs > write.trueMs + this.#stage.limits.clockSkewMaxMs;
+    return isCounted && needsRebase && [...fate.routes].some((route) => route !== this.#route()) ? "doubt" : undefined;
+  }
+
+  /** The first write that the members lack without an exception. `isCompared`: the client compares the group. */
+  findMissing(key: string, { epoch, content }: Outcome, user: string, isCompared: boolean): string | undefined {
+    for (const fate of this.#of(key)) {
+      const { write } = fate;
+      if (!fate.isCommitted || (content !== undefined && timesIn(content, write) > 0)) continue;
+      const wasStored = write.events.some((event) => this.#ledger.wasStored(key, write.epoch, event));
+      if (wasStored && (epoch !== write.epoch || (this.#ledger.epochs.get(key) ?? 1) > write.epoch)) continue;
+      if (wasStored && fate.isConfirmed && (fate.isForgotten || !isCompared)) continue;
+      if (this.#waits(fate, user)) continue;
+      const what = `${write.kind} ${write.id} in ${key}`;
+      if (!this.#isSuperseded(write)) return `${what} is neither with the members nor in a superseded state`;
+      if (!fate.isTold) return `${what} was set aside without a notice`;
+      if (fate.exception === undefined) return `${what} was set aside, and no exception applies`;
+    }
+    return undefined;
+  }
+
+  #isSuperseded({ id }: Write): boolean {
+    return this.#host.store.supersededMarks().has(markOf(id));
+  }
+
+  /** The exceptions under which writes were set aside. */
+  exceptions(): string[] {
+    return [...this.#fates.values()].flatMap(({ isAside, exception }) => (isAside ? (exception ?? []) : []));
+  }
+}

@@ -1,0 +1,49 @@
+// The file in which a client keeps its outbox record. A write is atomic; it can be slow, fail, or be cut by a crash.
+import type { Stage } from "./stage.ts";
+
+export class OutboxFile {
+  /** Whether the process has heard the server's size limit, or has read a record that was saved after that. */
+  knowsLimit = false;
+  readonly #stage: Stage;
+  #saved: { readonly json: string; readonly knowsLimit: boolean } | undefined;
+  /** The writes under way, the oldest first. */
+  #writes: (() => void)[] = [];
+  #doneAt = 0;
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+  }
+
+  /** The part of a client's environment that concerns the file. */
+  open(): object {
+    return {
+      ...(this.#saved !== undefined && { outbox: JSON.parse(this.#saved.json) as unknown }),
+      saveOutbox: (record: unknown, done: (isSaved: boolean) => void) => this.#save(JSON.stringify(record), done),
+    };
+  }
+
+  #save(json: string, done: (isSaved: boolean) => void): void {
+    const stage = this.#stage;
+    const { timeline, random } = stage;
+    const saved = { json, knowsLimit: this.knowsLimit };
+    const write = (): void => void (this.#saved = saved);
+    this.#writes.push(write);
+    this.#doneAt =
+      Math.max(this.#doneAt, timeline.now) + random.between(0.1, stage.fault("slow outbox", 0.2) ? 200 : 4);
+    timeline.schedule(this.#doneAt - timeline.now, () => {
+      if (this.#writes[0] !== write) return;
+      this.#writes.shift();
+      const hasFailed = stage.fault("failed outbox", 0.1);
+      if (!hasFailed || random.chance(0.5)) write();
+      stage.log?.("outbox", `${hasFailed ? "fails to save" : "has saved"} ${json}`);
+      done(!hasFailed);
+    });
+  }
+
+  crash(isCleared: boolean): void {
+    if (this.#stage.random.chance(0.5)) this.#writes[0]?.();
+    this.#writes = [];
+    if (isCleared) this.#saved = undefined;
+    this.knowsLimit = this.#saved?.knowsLimit === true;
+  }
+}
