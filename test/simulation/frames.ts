@@ -1,5 +1,7 @@
+import { type Actor, VersionVector } from "@coppice/crdt";
 import { type Message, Run, decodeMessage, unpackFrame } from "@coppice/replication/testing";
-import { type Holdings, missing } from "./oracles/guarantees.ts";
+import type { SummedState } from "./equal-sums.ts";
+import { missing } from "./oracles/guarantees.ts";
 import type { Machine } from "./machine.ts";
 import type { SimProcess } from "./process.ts";
 
@@ -57,34 +59,58 @@ function describe(message: Message): string {
 export function checkFrame(process: SimProcess, machine: Machine, frame: Uint8Array): string | undefined {
   for (const message of messages(frame)) {
     if (message.kind === "events" && process.setup.publishesAtOnce) continue;
-    const problem = checkMessage(message, process.published, machine);
+    const problem = checkMessage(message, process, machine);
     if (problem !== undefined) return `${describe(message)}: not committed here: ${problem}`;
   }
   return undefined;
 }
 
-function checkMessage(message: Message, published: Holdings, machine: Machine): string | undefined {
-  if (message.kind === "ack") {
-    return message.durable && !machine.isRotten ? checkDurable(message, machine) : undefined;
+/** Events of a failed commit may be relayed. Whatever a peer could take as confirmation must be stored. */
+function checkMessage(message: Message, process: SimProcess, machine: Machine): string | undefined {
+  const unstored = (key: string, epoch: number, vector: VersionVector): string | undefined => {
+    const held = process.stored.get(key);
+    // A tombstone's vector says what was known of the epoch before it.
+    return vector.size === 0 || epoch % 2 === 0 ? undefined : missing({ epoch, vector }, held?.epoch, held?.vector);
+  };
+  switch (message.kind) {
+    case "ack":
+      if (message.durable && !machine.isRotten) return checkDurable(message, machine);
+      return unstored(message.key, message.epoch, new VersionVector([[message.actor, message.seq]]));
+    case "point":
+      return unstored(message.key, message.epoch, message.vector);
+    case "vector":
+    case "state":
+      return unstored(message.group.key, message.group.epoch, message.vector);
+    case "sums":
+      return message.isReply ? checkEqualSums(message, process) : undefined;
+    case "events": {
+      const { key, epoch } = message.group;
+      const held = process.published.get(key);
+      const { actor, lastSeq } = Run.decode(message.run);
+      // Of a former epoch, whose events are forgotten here: it waited in its queue while the group started anew.
+      if (held !== undefined && held.epoch > epoch) return undefined;
+      return held?.epoch !== epoch || held.vector.get(actor) < lastSeq ? `${actor}:${lastSeq}` : undefined;
+    }
+    default:
+      return undefined;
   }
-  if (message.kind === "point") {
-    if (message.vector.size === 0) return undefined;
-    const held = published.get(message.key);
-    return missing(message, held?.epoch, held?.vector);
-  }
-  if (message.kind !== "events" && message.kind !== "vector" && message.kind !== "state") return undefined;
-  const { key, epoch } = message.group;
-  const held = published.get(key);
-  if (message.kind === "events") {
-    const { actor, lastSeq } = Run.decode(message.run);
-    // Of a former epoch, whose events are forgotten here: it waited in its queue while the group started anew.
-    if (held !== undefined && held.epoch > epoch) return undefined;
-    if (held?.epoch !== epoch || held.vector.get(actor) < lastSeq) return `${actor}:${lastSeq}`;
-    return undefined;
-  }
-  // A tombstone's vector says what was known of the epoch before it.
-  if (message.vector.size === 0 || epoch % 2 === 0) return undefined;
-  return missing({ epoch, vector: message.vector }, held?.epoch, held?.vector);
+}
+
+function checkEqualSums({ sums }: Extract<Message, { kind: "sums" }>, process: SimProcess): string | undefined {
+  const { states, published, stored, core } = process;
+  const refusedIn = ({ key, epoch, vector }: SummedState): string | undefined => {
+    const [tried, held] = [published.get(key), stored.get(key)];
+    if (tried?.epoch !== epoch || (held?.epoch ?? 0) > epoch) return undefined;
+    const storedSeq = (actor: Actor): number => (held?.epoch === epoch ? held.vector.get(actor) : 0);
+    const refused = [...vector].find(([actor, seq]) => Math.min(seq, tried.vector.get(actor)) > storedSeq(actor));
+    return refused && `${refused.join(":")} of ${key}, whose commit has failed`;
+  };
+  if (sums.length === 0 || !states.some((state) => refusedIn(state) !== undefined)) return undefined;
+  states.observe(core?.groups.views() ?? []);
+  return sums
+    .flatMap(({ digest }) => states.summedIn(digest))
+    .map(refusedIn)
+    .find((found) => found !== undefined);
 }
 
 function checkDurable(ack: Extract<Message, { seq: number }>, machine: Machine): string | undefined {

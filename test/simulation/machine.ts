@@ -38,8 +38,9 @@ export class Machine {
   lacks: readonly string[];
   /** Keys of the groups that programs have opened here. */
   readonly opened: Set<string> = new Set();
-  /** All that was ever applied here, and all that was ever on its stable storage. */
+  /** All that was ever applied here, on its disk, and on its stable storage. */
   readonly applied: Holdings = new Map();
+  readonly stored: Holdings = new Map();
   readonly synced: Holdings = new Map();
   readonly #images: Image[] = [];
 

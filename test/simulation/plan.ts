@@ -109,6 +109,10 @@ export interface PlanOptions {
     | undefined;
   /** Whether machines lack the code of types. */
   readonly hasOpaque?: boolean | undefined;
+  /** Whether a machine lacks the type of a group with a long journal. Drawn by default. */
+  readonly hasLongJournal?: boolean | undefined;
+  /** Whether a power cut follows soon after each clean restart. Drawn by default. */
+  readonly cutsAfterRestart?: boolean | undefined;
   /** Whether a machine replicates only what is open. Drawn by default. */
   readonly selects?: boolean | undefined;
   /** Most runs are small, for many of those find more than few large ones. Drawn by default. */
@@ -157,8 +161,40 @@ const SMALL_PART = 0.3;
 const SMALL_NODES_MAX = 3;
 const SMALL_GROUPS_MAX = 2;
 
+/** The shares of runs with two situations that independent draws would hardly ever produce. */
+const LONG_JOURNAL_SHARE = 0.02;
+const CUTS_AFTER_RESTART_SHARE = 0.2;
+
+export const LONG_JOURNAL_NAME = "long-journal";
+
 /** Draws a run: each seed gets its own size, setup, and subset of faults (swarm testing). */
 export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
+  const random = new Random(seed, "rare situations");
+  const [drawsJournal, drawsCuts] = [random.chance(LONG_JOURNAL_SHARE), random.chance(CUTS_AFTER_RESTART_SHARE)];
+  let plan = drawBasicPlan(seed, options);
+  if (options.hasLongJournal ?? (drawsJournal && options.hasOpaque !== false)) plan = withLongJournal(plan);
+  const mayCut = (options.kinds ?? FAULT_KINDS).includes("power-cut-scattered");
+  return (options.cutsAfterRestart ?? (drawsCuts && mayCut)) ? withCutsAfterRestarts(plan, random) : plan;
+}
+
+/** The first machine lacks the type, which is that of the subject `register`. */
+function withLongJournal(plan: Plan): Plan {
+  const machines = plan.machines.map((machine, index) => (index === 0 ? { ...machine, lacks: ["register"] } : machine));
+  return { ...plan, machines, groups: [LONG_JOURNAL_NAME, ...plan.groups.slice(1)] };
+}
+
+/** The first writes after a clean stop remove its mark, and only a power cut before the next sync can undo that. */
+function withCutsAfterRestarts(plan: Plan, random: Random): Plan {
+  const faults = plan.faults.flatMap((fault): Fault[] => {
+    if (fault.kind !== "restart") return [fault];
+    const restart = { ...fault, forMs: Math.min(fault.forMs, 50) };
+    const atMs = fault.atMs + restart.forMs + random.between(50, 400);
+    return atMs < plan.chaosMs ? [restart, { ...restart, kind: "power-cut-scattered", atMs, amount: 0.5 }] : [fault];
+  });
+  return { ...plan, faults: faults.sort((x, y) => x.atMs - y.atMs) };
+}
+
+function drawBasicPlan(seed: number, options: PlanOptions): Plan {
   const random = new Random(seed, "plan");
   const nodes = options.nodes ?? 2 + random.int(4);
   const modes: readonly Durability[] = random.chance(0.4)

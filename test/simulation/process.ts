@@ -12,6 +12,8 @@ import {
   createGroupStore,
   encodeGroupId,
 } from "@coppice/storage";
+import { RecentStates } from "./equal-sums.ts";
+import { LoopGuard } from "./loop-guard.ts";
 import { type Holding, type Holdings, hold } from "./oracles/guarantees.ts";
 import type { Random } from "./random.ts";
 import { SlowBackend } from "./slow-backend.ts";
@@ -67,6 +69,7 @@ export interface ProcessEvents {
   changed(process: SimProcess, group: Group): void;
   /** A commit that had failed was found on the disk. */
   found(process: SimProcess, group: string, holding: Holding): void;
+  stored(group: string, holding: Holding): void;
   committed(process: SimProcess, holdings: Holdings, isSynced: boolean): void;
   notice(process: SimProcess, code: string, message: string): void;
 }
@@ -87,8 +90,12 @@ export class SimProcess {
   #isDead = false;
   #isClosing = false;
   #paused: (() => void)[] | undefined;
-  /** What may leave this node: what its disk holds, or refused to take. */
+  /** The events that it may relay: what its disk holds, or refused to take. */
   readonly published: Holdings = new Map();
+  /** What it may confirm: what its disk is known to hold. */
+  readonly stored: Holdings = new Map();
+  readonly states: RecentStates = new RecentStates();
+  readonly #guard = new LoopGuard();
   /** The groups that its program has open. */
   readonly open: Set<Group> = new Set();
   readonly #opening = new Set<string>();
@@ -133,6 +140,12 @@ export class SimProcess {
 
   now(): number {
     return WORLD_EPOCH_MS + Math.floor(this.#events.now() + this.setup.skewMs());
+  }
+
+  holdStored(key: string, epoch: number, vector: VersionVector): void {
+    hold(this.published, key, epoch, vector);
+    hold(this.stored, key, epoch, vector);
+    this.#events.stored(key, { epoch, vector });
   }
 
   /** Every input passes here: a dead process gets none, a stopped one gets them later. */
@@ -267,7 +280,7 @@ export class SimProcess {
       types: setup.types,
       domains: undefined,
       selections: setup.selections,
-      durability: () => setup.durability,
+      durability: () => this.#durability(),
       publishesAtOnce: () => setup.publishesAtOnce,
       limits: setup.limits,
       syncIntervalMs: 500,
@@ -277,6 +290,12 @@ export class SimProcess {
     });
     this.#watchAssembly(core);
     return core;
+  }
+
+  /** The commit pipeline asks this for each group that it handles, so its loops pass here. */
+  #durability(): Durability {
+    this.#guard.step(this.#events.now());
+    return this.setup.durability;
   }
 
   /** The vectors of the groups when a commit was assembled; one with a large snapshot reaches the storage later. */
@@ -310,7 +329,7 @@ export class SimProcess {
     for await (const rows of this.#store.listGroups({ deleted: true, journalled: true })) {
       for (const row of rows) {
         const key = encodeGroupId(row.id);
-        hold(this.published, key, row.epoch, row.vector);
+        this.holdStored(key, row.epoch, row.vector);
         core.addStored(row, row.isJournalled === true);
       }
     }
@@ -339,6 +358,7 @@ export class SimProcess {
       const doubtful = this.#doubtful.get(group.key);
       this.#doubtful.delete(group.key);
       if (doubtful !== undefined && stored?.row.epoch === doubtful.epoch && stored.nextPosition >= doubtful.end) {
+        this.holdStored(group.key, doubtful.epoch, doubtful.vector);
         this.#events.found(this, group.key, doubtful);
       }
       done(stored);
@@ -360,19 +380,17 @@ export class SimProcess {
     for (const { id, epoch, vector } of commit.snapshots ?? []) hold(holdings, encodeGroupId(id), epoch, vector);
     for (const { id, epoch } of commit.deletions ?? []) hold(holdings, encodeGroupId(id), epoch, new VersionVector());
     this.#events.trace(this, `commits ${describeCommit(commit)}${sync ? ", synced" : ""}`);
-    const publish = (): void => {
-      for (const [key, { epoch, vector }] of holdings) hold(this.published, key, epoch, vector);
-    };
+    this.states.observe(core.active);
     this.#store
       .commit(commit, { sync })
       .then(
         () => {
-          publish();
+          for (const [key, { epoch, vector }] of holdings) this.holdStored(key, epoch, vector);
           this.#events.committed(this, holdings, sync);
           core.committed();
         },
         (error: unknown) => {
-          publish();
+          for (const [key, { epoch, vector }] of holdings) hold(this.published, key, epoch, vector);
           this.#events.trace(this, `commit failed: ${String(error)}`);
           for (const { id, position, count } of commit.records ?? []) {
             const key = encodeGroupId(id);

@@ -149,9 +149,10 @@ export class Workload {
     this.#world.timeline.schedule(ACK_TIMEOUT_MS, () => process.input(() => handle.cancel()));
   }
 
-  /** Whether a machine has, or once had, an event; with `durable`, on its stable storage. */
+  /** Whether a machine has, or once had, an event: in its journal if it keeps one; with `durable`, on its stable storage. */
   #has(machine: Machine, event: HistoryEvent, durable: boolean): boolean {
     if (durable) return isHeld(machine.synced, event);
+    if (machine.plan.durability !== "snapshot") return isHeld(machine.stored, event);
     const group = machine.process?.core?.groups.get(event.group);
     if (group !== undefined) hold(machine.applied, event.group, group.epoch, group.vector);
     return isHeld(machine.applied, event);

@@ -10,10 +10,11 @@ import { checkFinally, heal } from "./oracles/healing.ts";
 import { History } from "./subjects/history.ts";
 import { EVERYTHING, Machine } from "./machine.ts";
 import { Oracles } from "./oracles/oracles.ts";
-import type { FaultKind, Plan } from "./plan.ts";
+import { type FaultKind, LONG_JOURNAL_NAME, type Plan } from "./plan.ts";
 import { type ProcessEvents, SimProcess, stack } from "./process.ts";
 import { Random } from "./random.ts";
 import { DOCUMENTS } from "./subjects/documents.ts";
+import { LONG_JOURNAL } from "./subjects/long-journal.ts";
 import { Sessions } from "./oracles/sessions.ts";
 import { SUBJECTS, type Subject } from "./subjects/subjects.ts";
 import { Timeline } from "./timeline.ts";
@@ -104,7 +105,7 @@ export class World {
     });
     this.groups = plan.groups.map((name, index) => {
       const id: GroupId = ["world", `${name}-${index}`];
-      const subject = SUBJECTS.get(name) ?? DOCUMENTS.get(name);
+      const subject = name === LONG_JOURNAL_NAME ? LONG_JOURNAL : (SUBJECTS.get(name) ?? DOCUMENTS.get(name));
       if (subject === undefined) throw new TypeError(`no subject ${name}`);
       return { name: `${name}-${index}`, id, key: encodeGroupId(id), subject };
     });
@@ -365,6 +366,7 @@ export class World {
       found: (process, group, { epoch, vector }) => {
         if (machine.process === process && !machine.isRotten) hold(machine.guarantees.written, group, epoch, vector);
       },
+      stored: (group, { epoch, vector }) => hold(machine.stored, group, epoch, vector),
       committed: (process, holdings, isSynced) => this.#oracles.committed(machine, process, holdings, isSynced),
       notice: (process, code, message) => this.#oracles.noticed(process, code, message),
     };

@@ -39,7 +39,11 @@ export class Oracles {
     if (server === undefined) return;
     this.#world.note(process.name, `has loaded ${group.key}: ${group.vector.total()} events`);
     if (this.#world.plan.watches) group.watchers = 1;
-    hold(process.published, group.key, group.epoch, group.vector);
+    process.holdStored(group.key, group.epoch, group.vector);
+    // Acknowledgements and session tokens name the last own event by this number.
+    const { issued } = server;
+    if (issued !== undefined && issued.seq !== group.vector.get(issued.actor))
+      this.#world.violate("dots", `${process.name} loaded ${group.key} and takes ${issued.seq} for its last event`);
     const holding = machine.guarantees.written.get(group.key);
     const lost = holding === undefined ? undefined : missing(holding, group.epoch, group.vector);
     if (lost !== undefined) this.#world.violate("durability", `${process.name} loaded ${group.key} without ${lost}`);
