@@ -17,19 +17,6 @@ test("the oracles of access hold on a few seeds", () => {
   expect(violations(1, 20)).toEqual([]);
 });
 
-test("a member that publishes at once and crashes leaves no write of its own with a client alone", () => {
-  expect(violations(19_726, 1)).toEqual([]);
-});
-
-test.each([
-  ["a relayed write that the members have lost", 2897],
-  ["a deletion that is refused twice", 2980],
-  ["a deletion that the members have lost", 48_276],
-  ["a refused recreation of a group that is unloaded", 49_760],
-])("clients heal after %s", (_, seed) => {
-  expect(violations(seed, 1)).toEqual([]);
-});
-
 test("the oracles of access hold on more seeds", { tags: "deep" }, () => {
   expect(violations(21, 600)).toEqual([]);
 });

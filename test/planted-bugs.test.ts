@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
@@ -23,5 +23,15 @@ describe("planted bugs", () => {
     const planted = node("test/dist/planted-bugs/main.js", "--only", "the clock may stand still", "--seeds", "5");
     expect(planted).toContain("1 of 1 planted bugs noticed");
     expect(node("test/dist/simulation/main.js", "--seeds", "5")).toContain("5 of 5 seeds, 0 violations");
+  });
+
+  // The limit leaves room for a search, which is needed when the recorded seeds are out of date.
+  test("the simulation notices all of them", { tags: "deep", timeout: 1_800_000 }, async () => {
+    const report = await new Promise<string>((resolve) => {
+      execFile(process.execPath, ["test/dist/planted-bugs/main.js"], { cwd: root }, (_, out, errors) =>
+        resolve(out + errors),
+      );
+    });
+    expect(report).toContain(`${PLANTED_BUGS.length} of ${PLANTED_BUGS.length} planted bugs noticed`);
   });
 });

@@ -15,6 +15,8 @@ export interface PlantedBug {
   readonly also?: PlantedBug;
   /** Runs in which it shows sooner than in any. */
   readonly options?: PlanOptions;
+  /** The oracle that must notice it; by default any. */
+  readonly oracle?: string;
   /** Whether the access worlds are to notice it. */
   readonly isOfAccess?: boolean;
 }
@@ -87,6 +89,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "group/incarnation",
     "this.#seq = seq;\n            this.#publishedSeq",
     "this.#seq = 0;\n            this.#publishedSeq",
+    { size: "large", fixed: { idleGraceMs: 10, watches: false } },
   ),
   // Digests and anti-entropy
   core(
@@ -313,7 +316,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       "guarded.removes ? { ...options, sync: true } : options",
       "options",
     ),
-    options: { kinds: ["restart", "power-cut-scattered"] },
+    options: { kinds: ["restart"], cutsAfterRestart: true, size: "large", hasDocuments: false },
   },
   storage(
     "a stop is marked clean where a journal goes on",

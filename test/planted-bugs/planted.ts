@@ -4,18 +4,21 @@ import type { PlantedBug } from "./bugs.ts";
 
 /** What it takes to notice a fault. */
 export interface Catch {
-  readonly seeds: number;
+  /** The seed that noticed it, or the last one tried. */
+  readonly seed: number;
   readonly oracle: string | undefined;
   readonly message: string;
 }
 
-interface Task {
+export interface Task {
   readonly bug: PlantedBug;
+  /** Tried before the search. */
+  readonly firstSeed: number | undefined;
   readonly seedsMax: number;
 }
 
-process.once("message", ({ bug, seedsMax }: Task) => {
-  run(bug, seedsMax).then(
+process.once("message", (task: Task) => {
+  run(task).then(
     (caught) => process.send?.(caught, () => process.exit(0)),
     (error: unknown) => {
       console.error(error);
@@ -24,17 +27,28 @@ process.once("message", ({ bug, seedsMax }: Task) => {
   );
 });
 
-async function run(bug: PlantedBug, seedsMax: number): Promise<Catch> {
+async function run({ bug, firstSeed, seedsMax }: Task): Promise<Catch> {
   register("./loader.js", import.meta.url, { data: bug });
   // Only now, so that every module passes through the hook.
+  const runSeed = await (bug.isOfAccess === true ? accessWorlds() : memberWorlds(bug));
+  const search = Array.from({ length: seedsMax }, (_, index) => index + 1);
+  for (const seed of new Set([firstSeed ?? 1, ...search])) {
+    const violation = await runSeed(seed);
+    if (violation === undefined || !(bug.oracle === undefined || bug.oracle === violation.oracle)) continue;
+    return { seed, oracle: violation.oracle, message: violation.message.split("\n")[0] ?? "" };
+  }
+  return { seed: seedsMax, oracle: undefined, message: "" };
+}
+
+type RunSeed = (seed: number) => Promise<{ readonly oracle: string; readonly message: string } | undefined>;
+
+async function accessWorlds(): Promise<RunSeed> {
+  const { AccessWorld } = await import("../simulation/access/world.ts");
+  return (seed) => Promise.resolve(new AccessWorld(seed).run().violation);
+}
+
+async function memberWorlds({ options }: PlantedBug): Promise<RunSeed> {
   const { drawPlan } = await import("../simulation/plan.ts");
   const { World } = await import("../simulation/world.ts");
-  const { AccessWorld } = await import("../simulation/access/world.ts");
-  for (let seed = 1; seed <= seedsMax; seed++) {
-    const { violation } =
-      bug.isOfAccess === true ? new AccessWorld(seed).run() : await new World(drawPlan(seed, bug.options)).run();
-    if (violation === undefined) continue;
-    return { seeds: seed, oracle: violation.oracle, message: violation.message.split("\n")[0] ?? "" };
-  }
-  return { seeds: seedsMax, oracle: undefined, message: "" };
+  return async (seed) => (await new World(drawPlan(seed, options)).run()).violation;
 }
