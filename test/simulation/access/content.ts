@@ -1,4 +1,4 @@
-// What the groups of an access world hold: one type in whose value a lost, doubled or misplaced write shows.
+// What the groups of an access world hold: types in whose value a lost, doubled or misplaced write shows.
 import {
   type AnyCrdtType,
   type MutatorOf,
@@ -14,6 +14,7 @@ import {
   struct,
 } from "@coppice/crdt";
 import type { Random } from "../random.ts";
+import { DOCUMENT, pushMark, pushedMarks } from "./document.ts";
 
 const CONTENT = struct({
   marks: orSet<string>(),
@@ -25,6 +26,7 @@ const CONTENT = struct({
   padding: lwwRegister<string>(),
 });
 export const TYPE: AnyCrdtType = CONTENT;
+export const TYPES: readonly AnyCrdtType[] = [TYPE, DOCUMENT];
 
 export interface Content {
   readonly marks: readonly string[];
@@ -64,6 +66,7 @@ export function idsIn(delta: Uint8Array): string[] {
 /** `earlier`: all operations of the world so far. `rows`: the rows that the writer sees. */
 export function drawOperation(
   random: Random,
+  type: AnyCrdtType,
   author: string,
   earlier: readonly Operation[],
   rows: readonly string[],
@@ -71,6 +74,7 @@ export function drawOperation(
 ): Operation {
   const number = earlier.length;
   const operation = { id: `${author}-${number}`, kind: random.pick(KINDS), target: "", amount: 0, padding };
+  if (type === DOCUMENT) return { ...operation, kind: "insert" };
   switch (operation.kind) {
     case "increment":
       return { ...operation, target: `c${Math.floor(number / DIGITS)}`, amount: 4 ** (number % DIGITS) };
@@ -88,7 +92,9 @@ export function drawOperation(
   }
 }
 
-export function perform(mutator: unknown, { id, kind, target, amount, padding }: Operation): void {
+export function perform(type: AnyCrdtType, mutator: unknown, operation: Operation, random: Random): void {
+  const { id, kind, target, amount, padding } = operation;
+  if (type === DOCUMENT) return pushMark(mutator, markOf(id), padding, random);
   const content = mutator as MutatorOf<typeof CONTENT>;
   content.marks.add(markOf(id));
   if (padding > 0) content.padding.set("-".repeat(padding));
@@ -101,8 +107,11 @@ export function perform(mutator: unknown, { id, kind, target, amount, padding }:
   else if (kind === "tally") content.rows.at(target).tally.increment(amount);
 }
 
-/** A value of `TYPE` without its padding. */
+/** A value of either type, without its padding. */
 export function contentIn(value: unknown): Content {
+  const marks = pushedMarks(value);
+  if (marks !== undefined)
+    return { marks, list: marks.map((mark) => mark.slice(1, -1)), counters: {}, log: [], keys: {}, rows: {} };
   const { padding: _, ...content } = value as ValueOf<typeof CONTENT>;
   return content;
 }

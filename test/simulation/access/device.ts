@@ -5,7 +5,6 @@ import type { Group, Message, OwnLevel } from "@coppice/replication/testing";
 import { decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { type Accounts, ruleOf } from "./accounts.ts";
 import { SaveState, claimOf } from "./confirmation.ts";
-import { TYPE } from "./content.ts";
 import { Fates } from "./fates.ts";
 import { Host } from "./host.ts";
 import type { Ledger, Write } from "./ledger.ts";
@@ -118,7 +117,7 @@ export class Device {
     this.#everSelected.add(key);
     const finish = this.host.whileAlive(() => {
       if (this.#may(key, core.groups.get(key)?.phase === "deleted" ? "delete" : "read")) {
-        const group = core.open(decodeGroupKey(key), TYPE, true);
+        const group = core.open(decodeGroupKey(key), this.#stage.typeOf(key), true);
         this.#stage.log?.(this.host.name, `opens ${key} in epoch ${group.epoch}`);
         if (!this.#open.has(key)) group.handles++;
         this.#open.set(key, group);
@@ -129,7 +128,7 @@ export class Device {
     if (core.groups.has(key) || core.peers.size === 0) return finish();
     this.#stage.timeline.schedule(
       300,
-      core.probe(key, TYPE.name, () => void this.#stage.soon.push(finish)),
+      core.probe(key, this.#stage.typeOf(key).name, () => void this.#stage.soon.push(finish)),
     );
   }
 

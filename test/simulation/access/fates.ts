@@ -2,7 +2,7 @@
 import { type Message, Run, RunWalk } from "@coppice/replication/testing";
 import type { Accounts } from "./accounts.ts";
 import type { Claim } from "./confirmation.ts";
-import { type Content, TYPE, contentIn, idsIn, markOf, timesIn } from "./content.ts";
+import { type Content, contentIn, idsIn, markOf, timesIn } from "./content.ts";
 import type { Host } from "./host.ts";
 import type { Ledger, Write } from "./ledger.ts";
 import type { Stage } from "./stage.ts";
@@ -111,7 +111,7 @@ export class Fates {
 
   endTick(): void {
     for (const key of this.#told) {
-      const value = this.#host.core.groups.get(key)?.server?.value(TYPE);
+      const value = this.#host.core.groups.get(key)?.server?.value(this.#stage.typeOf(key));
       const marks = value === undefined ? [] : contentIn(value).marks;
       for (const fate of this.#of(key)) fate.isAside = !marks.includes(markOf(fate.write.id));
     }

@@ -2,7 +2,7 @@
 import { createActor, unixMs } from "@coppice/crdt";
 import { Core, type CoreEffects, type CoreOptions, type Group, nodeBytes } from "@coppice/replication/testing";
 import type { GroupCommit } from "@coppice/storage";
-import { type Content, TYPE, contentIn, drawOperation, perform } from "./content.ts";
+import { type Content, TYPES, contentIn, drawOperation, perform } from "./content.ts";
 import type { Ledger, Write } from "./ledger.ts";
 import { ModelStore } from "./model-store.ts";
 import { HEARTBEAT_MS, type Stage } from "./stage.ts";
@@ -69,7 +69,7 @@ export class Host {
       actor: (fresh) => (fresh ? createActor(this.#node, random.bytes(8)) : actor),
       rosters: new Map(),
       checkMembership: nothing,
-      types: [TYPE],
+      types: TYPES,
       domains: undefined,
       durability: () => {
         this.#stage.guard.step(this.#stage.timeline.now);
@@ -148,11 +148,12 @@ export class Host {
   ): void {
     if (server === undefined || this.core.pipeline.failure !== undefined) return;
     const stage = this.#stage;
-    const seen = contentIn(server.value(TYPE));
+    const type = stage.typeOf(key);
+    const seen = contentIn(server.value(type));
     for (const padding of paddings) {
-      const operation = drawOperation(stage.random, this.name, ledger.writes, Object.keys(seen.rows), padding);
+      const operation = drawOperation(stage.random, type, this.name, ledger.writes, Object.keys(seen.rows), padding);
       const past = server.vector.clone();
-      server.mutate(TYPE, (mutator) => perform(mutator, operation));
+      server.mutate(type, (mutator) => perform(type, mutator, operation, stage.random));
       const times = { trueMs: stage.now(), stampMs: unixMs(server.meta().time) };
       const events = server.issued === undefined ? [] : [server.issued];
       const write = { ...operation, ...times, author: this.name, user: undefined, key, epoch, past, seen, events };
@@ -171,7 +172,7 @@ export class Host {
     if (group === undefined || (group.isEmpty && !group.hasJournalTail)) return undefined;
     this.core.load(group, nothing);
     group.watchers = 1;
-    const value = group.server?.value(TYPE);
+    const value = group.server?.value(this.#stage.typeOf(key));
     return value === undefined ? undefined : contentIn(value);
   }
 

@@ -11,7 +11,7 @@ import {
   packFrames,
 } from "@coppice/replication/testing";
 import type { Accounts } from "./accounts.ts";
-import { TYPE, perform } from "./content.ts";
+import { perform } from "./content.ts";
 import type { Ledger } from "./ledger.ts";
 import { KEYS, type Stage } from "./stage.ts";
 import { type Port, type WireEnd, messagesOf } from "./wire.ts";
@@ -68,7 +68,7 @@ export class Intruder implements Port {
   act(key: string, member: Core): void {
     const { random } = this.#stage;
     const { epoch = 1, hash = 0 } = member.groups.get(key) ?? {};
-    const group = { key, type: TYPE.name, epoch };
+    const group = { key, type: this.#stage.typeOf(key).name, epoch };
     const vector = new VersionVector();
     const said = { key, origin: random.pick(["mal", "mal", "ann/00000000"]), clock: 1 };
     const ask = { kind: "vector", group, intent: "ask", vector } as const;
@@ -77,7 +77,7 @@ export class Intruder implements Port {
       group: ref,
       repaired: true,
       wants: "durable",
-      run: this.#event(actor, aheadMs).run,
+      run: this.#event(key, actor, aheadMs).run,
     });
     const attempts: (() => Message | Message[])[] = [
       () => events(this.#actor(OWN)),
@@ -93,7 +93,7 @@ export class Intruder implements Port {
           frontier: [actor],
           time: 1,
           whole: true,
-          body: this.#event(actor, 0).body,
+          body: this.#event(key, actor, 0).body,
         };
       },
       () => ({ ...ask, group: { ...group, epoch: random.pick([0, epoch, epoch, epoch + 1, SEQ_MAX]) } }),
@@ -136,22 +136,28 @@ export class Intruder implements Port {
   }
 
   /** The first event of an actor, as a run and as a state. */
-  #event(actor: Actor, aheadMs: number): { run: Uint8Array; body: Uint8Array } {
+  #event(key: string, actor: Actor, aheadMs: number): { run: Uint8Array; body: Uint8Array } {
+    const type = this.#stage.typeOf(key);
     const builder = new RunBuilder();
     const transaction = new GroupTransaction(builder);
-    const state: unknown = TYPE.create();
+    const state: unknown = type.create();
     transaction.time = hybridTime(this.#stage.now() + aheadMs);
     transaction.start(actor, 1, undefined);
-    perform(TYPE.mutator(state, transaction), {
-      id: `mal-${++this.#count}`,
-      kind: "mark",
-      target: "",
-      amount: 0,
-      padding: 0,
-    });
+    perform(
+      type,
+      type.mutator(state, transaction),
+      {
+        id: `mal-${++this.#count}`,
+        kind: "mark",
+        target: "",
+        amount: 0,
+        padding: 0,
+      },
+      this.#stage.random,
+    );
     transaction.commit();
     builder.add(transaction, []);
-    return { run: builder.take().bytes, body: TYPE.encode(state) };
+    return { run: builder.take().bytes, body: type.encode(state) };
   }
 }
 

@@ -58,7 +58,9 @@ export class Login {
     if (message.kind === "credential" && !message.isReply)
       this.#presented = { serial: message.serial, user: message.credentials[0]?.split("-")[0] ?? "" };
     const login = this.#presented?.user;
-    const foreign = writes.find(({ user }) => user !== undefined && login !== undefined && user !== login);
+    const foreign = writes.find(
+      ({ author, user }) => author === this.#client && user !== undefined && login !== undefined && user !== login,
+    );
     if (foreign !== undefined)
       this.#stage.violate("integrity", `${foreign.id} of ${foreign.user} is sent under the login of ${login}`);
   }

@@ -5,7 +5,7 @@ import { decodeGroupKey } from "@coppice/storage";
 import { RecentStates } from "../equal-sums.ts";
 import { type Accounts, Answers } from "./accounts.ts";
 import { findUnstored } from "./confirmation.ts";
-import { TYPE } from "./content.ts";
+import { TYPES } from "./content.ts";
 import { Host } from "./host.ts";
 import { CLIENTS, type Ledger, clientOf } from "./ledger.ts";
 import { usersOf } from "./login.ts";
@@ -142,14 +142,14 @@ export class Member {
 
   registerType(): void {
     this.#lacksType = false;
-    this.host.core.register(TYPE);
+    for (const type of TYPES) this.host.core.register(type);
   }
 
   write(key: string): void {
     if (this.#lacksType) return;
     const { core } = this.host;
     const paddings = this.#stage.fault("long journal", 0.08) ? LONG_JOURNAL : [0];
-    const group = core.open(decodeGroupKey(key), TYPE, true);
+    const group = core.open(decodeGroupKey(key), this.#stage.typeOf(key), true);
     this.#ledger.epochs.set(key, Math.max(group.epoch, this.#ledger.epochs.get(key) ?? 1));
     core.load(group, () => this.host.write(group, this.#ledger, paddings, () => this.#expectNoAck(group)));
   }

@@ -10,7 +10,7 @@ import {
   type StoredGroup,
   encodeGroupId,
 } from "@coppice/storage";
-import { TYPE, contentIn } from "./content.ts";
+import { TYPES, contentIn } from "./content.ts";
 
 interface Entry {
   readonly row: CatalogueRow;
@@ -46,8 +46,11 @@ export class ModelStore {
 
   /** The marks of the writes in all superseded states. */
   supersededMarks(): ReadonlySet<string> {
-    for (const { body } of this.superseded.slice(this.#marked))
-      for (const mark of contentIn(TYPE.value(TYPE.decode(body))).marks) this.#marks.add(mark);
+    for (const { type: name, body } of this.superseded.slice(this.#marked)) {
+      const type = TYPES.find((each) => each.name === name);
+      for (const mark of type === undefined ? [] : contentIn(type.value(type.decode(body))).marks)
+        this.#marks.add(mark);
+    }
     this.#marked = this.superseded.length;
     return this.#marks;
   }

@@ -75,7 +75,8 @@ export class Outages {
       member.host.failsUntil = stage.timeline.now + forMs;
       if (random.chance(0.7)) stage.timeline.schedule(forMs, () => this.#replace(member));
     } else if (stage.fault("restore", 0.012)) {
-      for (const each of random.chance(0.5) ? this.#members : [member]) this.#replace(each, true);
+      const restored = random.chance(0.5) ? this.#members : [member];
+      for (const each of restored) this.#replace(each, true);
     } else return false;
     return true;
   }

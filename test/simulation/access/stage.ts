@@ -1,9 +1,12 @@
 // What all parts of an access world share: time, chance, groups, limits, and the first violation.
+import type { AnyCrdtType } from "@coppice/crdt";
 import { DEFAULT_LIMITS, type Limits } from "@coppice/replication";
 import { encodeGroupId } from "@coppice/storage";
 import { LoopGuard } from "../loop-guard.ts";
 import { Random } from "../random.ts";
 import { Timeline } from "../timeline.ts";
+import { TYPE } from "./content.ts";
+import { DOCUMENT } from "./document.ts";
 
 /** Some tokens have a rule for all below this. */
 export const RULED: readonly string[] = ["docs", "ruled"];
@@ -29,10 +32,13 @@ export class Stage {
   isCalm = false;
   /** Each seed has some kinds of faults and lacks others, which reaches more states than all of them always. */
   readonly #enabled = new Map<string, boolean>();
+  readonly #documentKey: string | undefined;
 
   constructor(seed: number, print?: (line: string) => void) {
     this.random = new Random(seed, "access");
     this.log = print && ((who, what) => print(`${this.timeline.now.toFixed(1).padStart(8)}  ${who}  ${what}`));
+    const documents = new Random(seed, "documents");
+    this.#documentKey = documents.chance(0.15) ? documents.pick(KEYS) : undefined;
     this.limits = {
       ...DEFAULT_LIMITS,
       tailBytesMax: this.random.pick([1, 100_000]),
@@ -41,6 +47,10 @@ export class Stage {
       clientMessageBytesMax: this.random.pick([2000, 100_000]),
       clientSelectionsMax: 8,
     };
+  }
+
+  typeOf(key: string): AnyCrdtType {
+    return key === this.#documentKey ? DOCUMENT : TYPE;
   }
 
   /** The true wall clock. */
