@@ -12,7 +12,7 @@ import { Login } from "./login.ts";
 import { ModelStore } from "./model-store.ts";
 import { OutboxFile } from "./outbox-file.ts";
 import { KEYS, type Stage } from "./stage.ts";
-import { type Port, type WireEnd, messagesOf } from "./wire.ts";
+import type { Port, WireEnd } from "./wire.ts";
 
 /** Ahead and behind: slightly, within `clockSkewMaxMs`, and beyond it. */
 const SKEWS_MS: readonly number[] = [0, -20_000, 20_000, -1.8e6, 1.8e6, -1e7, 1e7, 1e7];
@@ -45,7 +45,7 @@ export class Device {
       this.host.core.linkDown(link);
     },
     frame: (link, bytes) => {
-      for (const message of messagesOf(bytes)) this.#received(message);
+      for (const message of link.incoming.read(bytes)) this.#received(message);
       this.host.core.frame(link, bytes);
     },
     drained: (link) => this.host.core.drained(link),
@@ -71,7 +71,8 @@ export class Device {
       check: () => this.#check(),
       effects: {
         send: (link, frame) => {
-          for (const message of messagesOf(frame)) this.login.sent(message, this.fates.sent(message));
+          for (const message of (link as WireEnd).outgoing.read(frame))
+            this.login.sent(message, this.fates.sent(message));
           return (link as WireEnd).send(frame);
         },
         notice: (code, message, about) => {
@@ -103,7 +104,7 @@ export class Device {
   changeUser(restarts: boolean): void {
     if (!this.login.change()) return;
     if (restarts) this.crash(false);
-    else this.host.core.serverLink?.credentials.renew();
+    else this.host.core.serverLink?.renewCredential();
   }
 
   #may(key: string, needed: Level): boolean {

@@ -70,7 +70,7 @@ export class Member {
       stored: () => ledger.committed(this.host.store),
       check: () => this.#check(),
       effects: {
-        send: (link, frame) => this.#send(link as WireEnd, frame),
+        send: (link, frame) => this.#send(link as WireEnd, frame, false),
         discovered: () => stage.violate("integrity", `${name} dials an address that a client gave`),
         rechecked: (user) => user === "forged" && stage.violate("integrity", `${name} takes a client's recheck`),
         notice: (code, message, about) => {
@@ -86,9 +86,11 @@ export class Member {
     this.#clients = this.#serve();
   }
 
-  #send(link: WireEnd, frame: Uint8Array): boolean {
+  #send(link: WireEnd, frame: Uint8Array, isToClient: boolean): boolean {
     const { core, name } = this.host;
-    for (const message of messagesOf(frame)) {
+    for (const message of link.outgoing.read(frame)) {
+      if (isToClient && !this.#mayHear(link.peer, message))
+        this.#stage.violate("secrecy", `${name} sends ${link.peer} ${JSON.stringify(message)}`);
       if (message.kind === "sums") this.#states.observe(core.groups.views());
       const unstored = findUnstored(this.#ledger, link.peer, message, this.#states);
       if (unstored !== undefined)
@@ -110,13 +112,7 @@ export class Member {
           identify: (peer, token, give) =>
             this.#accounts.identify(this.#links.get(peer)?.answers ?? new Answers(), token, host.whileAlive(give)),
           decide: (user, groups, give) => this.#accounts.decide(user, groups, host.whileAlive(give)),
-          send: (link, frame) => {
-            for (const message of messagesOf(frame)) {
-              if (!this.#mayHear(link.peer, message))
-                this.#stage.violate("secrecy", `${host.name} sends ${link.peer} ${JSON.stringify(message)}`);
-            }
-            return this.#send(link as WireEnd, frame);
-          },
+          send: (link, frame) => this.#send(link as WireEnd, frame, true),
           pause: () => {},
           resume: () => {},
           drop: (peer) => void this.#stage.timeline.schedule(0, () => this.#links.get(peer)?.link.cut()),

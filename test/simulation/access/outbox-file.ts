@@ -1,5 +1,8 @@
 // The file in which a client keeps its outbox record. A write is atomic; it can be slow, fail, or be cut by a crash.
+import type { CoreOptions } from "@coppice/replication/testing";
 import type { Stage } from "./stage.ts";
+
+type Environment = NonNullable<CoreOptions["client"]>;
 
 export class OutboxFile {
   /** Whether the process has heard the server's size limit, or has read a record that was saved after that. */
@@ -15,10 +18,10 @@ export class OutboxFile {
   }
 
   /** The part of a client's environment that concerns the file. */
-  open(): object {
+  open(): Pick<Environment, "outbox" | "saveOutbox"> {
     return {
-      ...(this.#saved !== undefined && { outbox: JSON.parse(this.#saved.json) as unknown }),
-      saveOutbox: (record: unknown, done: (isSaved: boolean) => void) => this.#save(JSON.stringify(record), done),
+      ...(this.#saved !== undefined && { outbox: JSON.parse(this.#saved.json) as NonNullable<Environment["outbox"]> }),
+      saveOutbox: (record, done) => this.#save(JSON.stringify(record), done),
     };
   }
 

@@ -1,6 +1,6 @@
 // A link of an access world: frames in order, late, lost, held up, or through a narrow uplink.
 import type { Link } from "@coppice/replication";
-import { type Message, decodeMessage, unpackFrame } from "@coppice/replication/testing";
+import { type Message, Reassembly, decodeMessage, unpackFrame } from "@coppice/replication/testing";
 import type { Stage } from "./stage.ts";
 
 /** Who gets the events of a link. */
@@ -30,10 +30,24 @@ const WINDOWS_BEYOND_MAX = 3;
 /** Several oracles read each frame. */
 const decoded = new WeakMap<Uint8Array, readonly Message[]>();
 
+/** Fragments stay as they are. */
 export function messagesOf(frame: Uint8Array): readonly Message[] {
   const messages = decoded.get(frame) ?? unpackFrame(frame).flatMap((bytes) => decodeMessage(bytes) ?? []);
   decoded.set(frame, messages);
   return messages;
+}
+
+/** Reads the frames of one direction of a link. A fragmented message appears with its last fragment. */
+class FrameReader {
+  readonly #reassembly = new Reassembly(2 ** 24);
+
+  read(frame: Uint8Array): Message[] {
+    return messagesOf(frame).flatMap((message) => {
+      if (message.kind !== "fragment") return message;
+      const whole = this.#reassembly.add(message);
+      return (whole && decodeMessage(whole)) ?? [];
+    });
+  }
 }
 
 /** One side's view of a link. */
@@ -41,6 +55,9 @@ export class WireEnd implements Link {
   readonly peer: string;
   readonly incarnation: string;
   readonly addresses: readonly string[] = [];
+  /** For the oracles; each frame is to be read once. */
+  readonly outgoing: FrameReader = new FrameReader();
+  readonly incoming: FrameReader = new FrameReader();
   isUp = true;
   readonly #stage: Stage;
   readonly #port: Port;
