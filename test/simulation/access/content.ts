@@ -10,11 +10,11 @@ import {
   orMap,
   orSet,
   pnCounter,
-  rowMap,
   struct,
 } from "@coppice/crdt";
 import type { Random } from "../random.ts";
 import { DOCUMENT, pushMark, pushedMarks } from "./document.ts";
+import { TABLE, changeTable, tableContent } from "./table.ts";
 
 const CONTENT = struct({
   marks: orSet<string>(),
@@ -22,11 +22,10 @@ const CONTENT = struct({
   log: orLog<string>(),
   list: list<string>(),
   keys: lwwMap<string>(),
-  rows: rowMap({ tally: pnCounter }),
   padding: lwwRegister<string>(),
 });
 export const TYPE: AnyCrdtType = CONTENT;
-export const TYPES: readonly AnyCrdtType[] = [TYPE, DOCUMENT];
+export const TYPES: readonly AnyCrdtType[] = [TYPE, TABLE, DOCUMENT];
 
 export interface Content {
   readonly marks: readonly string[];
@@ -37,7 +36,8 @@ export interface Content {
   readonly rows: Readonly<Record<string, { readonly tally: number }>>;
 }
 
-const KINDS = ["mark", "increment", "append", "insert", "set", "set", "delete", "row", "tally"] as const;
+const KINDS = ["mark", "increment", "append", "insert", "set", "set", "delete"] as const;
+const TABLE_KINDS = ["row", "row", "tally", "tally", "set", "set", "delete"] as const;
 export const KEY_NAMES: readonly string[] = ["x", "y"];
 /** Each increment has its own digit of a counter in base 4, so a doubled one shows as a 2. */
 const DIGITS = 24;
@@ -45,7 +45,7 @@ const DIGITS = 24;
 /** One write. It also adds its mark to a set, which identifies it in a value and in the bytes of an event. */
 export interface Operation {
   readonly id: string;
-  readonly kind: (typeof KINDS)[number];
+  readonly kind: (typeof KINDS | typeof TABLE_KINDS)[number];
   /** The counter, key or row that it changes. */
   readonly target: string;
   readonly amount: number;
@@ -73,7 +73,8 @@ export function drawOperation(
   padding: number,
 ): Operation {
   const number = earlier.length;
-  const operation = { id: `${author}-${number}`, kind: random.pick(KINDS), target: "", amount: 0, padding };
+  const kind = random.pick<Operation["kind"]>(type === TABLE ? TABLE_KINDS : KINDS);
+  const operation = { id: `${author}-${number}`, kind, target: "", amount: 0, padding };
   if (type === DOCUMENT) return { ...operation, kind: "insert" };
   switch (operation.kind) {
     case "increment":
@@ -95,6 +96,7 @@ export function drawOperation(
 export function perform(type: AnyCrdtType, mutator: unknown, operation: Operation, random: Random): void {
   const { id, kind, target, amount, padding } = operation;
   if (type === DOCUMENT) return pushMark(mutator, markOf(id), padding, random);
+  if (type === TABLE) return changeTable(mutator, markOf(id), operation);
   const content = mutator as MutatorOf<typeof CONTENT>;
   content.marks.add(markOf(id));
   if (padding > 0) content.padding.set("-".repeat(padding));
@@ -103,17 +105,16 @@ export function perform(type: AnyCrdtType, mutator: unknown, operation: Operatio
   else if (kind === "insert") content.list.push(id);
   else if (kind === "set") content.keys.set(target, id);
   else if (kind === "delete") content.keys.delete(target);
-  else if (kind === "row") content.rows.set(id, { title: id });
-  else if (kind === "tally") content.rows.at(target).tally.increment(amount);
 }
 
-/** A value of either type, without its padding. */
-export function contentIn(value: unknown): Content {
-  const marks = pushedMarks(value);
+/** A value of one of the types, without its padding. */
+export function contentIn(type: AnyCrdtType, value: unknown): Content {
+  if (type === TABLE) return tableContent(value);
+  const marks = type === DOCUMENT ? pushedMarks(value) : undefined;
   if (marks !== undefined)
     return { marks, list: marks.map((mark) => mark.slice(1, -1)), counters: {}, log: [], keys: {}, rows: {} };
   const { padding: _, ...content } = value as ValueOf<typeof CONTENT>;
-  return content;
+  return { ...content, rows: {} };
 }
 
 /** How many times a value holds a write. A key shows only its last write, so the mark stands for the others. */

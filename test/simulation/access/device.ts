@@ -1,6 +1,6 @@
 // An honest client of an access world: what its application does, under the oracles of selection, delivery and confirmation.
 import { isDeepStrictEqual } from "node:util";
-import { type Level, allows } from "@coppice/replication";
+import { DEFAULT_LIMITS, type Level, allows } from "@coppice/replication";
 import type { Group, Message, OwnLevel } from "@coppice/replication/testing";
 import { decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { type Accounts, ruleOf } from "./accounts.ts";
@@ -59,6 +59,8 @@ export class Device {
     this.#outbox = new OutboxFile(stage);
     this.host = new Host(stage, name, {
       options: () => ({
+        // Only the server knows its limit.
+        limits: { ...stage.limits, clientMessageBytesMax: DEFAULT_LIMITS.clientMessageBytesMax },
         selections: this.#isPinned ? [PIN] : [],
         client: {
           levels: this.#levels,

@@ -15,10 +15,13 @@ export function pushMark(mutator: unknown, mark: string, padding: number, random
     seededIds.set(doc, doc.clientID);
   }
   doc.getArray<string>("pushed").push([mark]);
-  if (padding > 0) doc.getMap("padding").set("", "-".repeat(padding));
+  if (padding === 0) return;
+  // Yjs cannot roll back, so an update above the size limit must be divisible, as text is.
+  const text = doc.getText("padding");
+  text.delete(0, text.length);
+  text.insert(0, "-".repeat(padding));
 }
 
-/** Undefined for a value of another type. */
-export function pushedMarks(value: unknown): readonly string[] | undefined {
-  return (value as { readonly pushed?: readonly string[] }).pushed;
+export function pushedMarks(value: unknown): readonly string[] {
+  return (value as { readonly pushed: readonly string[] }).pushed;
 }

@@ -112,7 +112,7 @@ export class Fates {
   endTick(): void {
     for (const key of this.#told) {
       const value = this.#host.core.groups.get(key)?.server?.value(this.#stage.typeOf(key));
-      const marks = value === undefined ? [] : contentIn(value).marks;
+      const marks = value === undefined ? [] : contentIn(this.#stage.typeOf(key), value).marks;
       for (const fate of this.#of(key)) fate.isAside = !marks.includes(markOf(fate.write.id));
     }
     this.#told.clear();

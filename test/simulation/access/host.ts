@@ -149,7 +149,7 @@ export class Host {
     if (server === undefined || this.core.pipeline.failure !== undefined) return;
     const stage = this.#stage;
     const type = stage.typeOf(key);
-    const seen = contentIn(server.value(type));
+    const seen = contentIn(type, server.value(type));
     for (const padding of paddings) {
       const operation = drawOperation(stage.random, type, this.name, ledger.writes, Object.keys(seen.rows), padding);
       const past = server.vector.clone();
@@ -173,7 +173,7 @@ export class Host {
     this.core.load(group, nothing);
     group.watchers = 1;
     const value = group.server?.value(this.#stage.typeOf(key));
-    return value === undefined ? undefined : contentIn(value);
+    return value === undefined ? undefined : contentIn(this.#stage.typeOf(key), value);
   }
 
   /** The digest and content of a group, for comparison; the same for all groups that hold nothing. */

@@ -48,7 +48,7 @@ export class ModelStore {
   supersededMarks(): ReadonlySet<string> {
     for (const { type: name, body } of this.superseded.slice(this.#marked)) {
       const type = TYPES.find((each) => each.name === name);
-      for (const mark of type === undefined ? [] : contentIn(type.value(type.decode(body))).marks)
+      for (const mark of type === undefined ? [] : contentIn(type, type.value(type.decode(body))).marks)
         this.#marks.add(mark);
     }
     this.#marked = this.superseded.length;

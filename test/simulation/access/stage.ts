@@ -7,6 +7,7 @@ import { Random } from "../random.ts";
 import { Timeline } from "../timeline.ts";
 import { TYPE } from "./content.ts";
 import { DOCUMENT } from "./document.ts";
+import { TABLE } from "./table.ts";
 
 /** Some tokens have a rule for all below this. */
 export const RULED: readonly string[] = ["docs", "ruled"];
@@ -32,13 +33,15 @@ export class Stage {
   isCalm = false;
   /** Each seed has some kinds of faults and lacks others, which reaches more states than all of them always. */
   readonly #enabled = new Map<string, boolean>();
+  readonly #tableKey: string;
   readonly #documentKey: string | undefined;
 
   constructor(seed: number, print?: (line: string) => void) {
     this.random = new Random(seed, "access");
     this.log = print && ((who, what) => print(`${this.timeline.now.toFixed(1).padStart(8)}  ${who}  ${what}`));
-    const documents = new Random(seed, "documents");
-    this.#documentKey = documents.chance(0.15) ? documents.pick(KEYS) : undefined;
+    const types = new Random(seed, "types");
+    this.#tableKey = types.pick(KEYS);
+    this.#documentKey = types.chance(0.15) ? types.pick(KEYS) : undefined;
     this.limits = {
       ...DEFAULT_LIMITS,
       tailBytesMax: this.random.pick([1, 100_000]),
@@ -50,7 +53,8 @@ export class Stage {
   }
 
   typeOf(key: string): AnyCrdtType {
-    return key === this.#documentKey ? DOCUMENT : TYPE;
+    if (key === this.#documentKey) return DOCUMENT;
+    return key === this.#tableKey ? TABLE : TYPE;
   }
 
   /** The true wall clock. */

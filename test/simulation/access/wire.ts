@@ -1,4 +1,5 @@
 // A link of an access world: frames in order, late, lost, held up, or through a narrow uplink.
+import { VersionVector } from "@coppice/crdt";
 import type { Link } from "@coppice/replication";
 import { type Message, Reassembly, decodeMessage, unpackFrame } from "@coppice/replication/testing";
 import type { Stage } from "./stage.ts";
@@ -128,6 +129,9 @@ export class WireEnd implements Link {
 }
 
 function describe(frame: Uint8Array): string {
-  const plain = (_: string, value: unknown): unknown => (value instanceof Uint8Array ? value.length : value);
+  const plain = (_: string, value: unknown): unknown => {
+    if (value instanceof VersionVector) return [...value].map((entry) => entry.join(":"));
+    return value instanceof Uint8Array ? value.length : value;
+  };
   return JSON.stringify(messagesOf(frame), plain).replaceAll('"', "");
 }
