@@ -27,6 +27,9 @@ const passed = (kind: string, handler: string): PlantedBug =>
     `case "${kind}": return this.#environment.${handler}; case "sums":`,
   );
 
+const noticedBy = (oracle: string, bugs: readonly PlantedBug[]): PlantedBug[] =>
+  bugs.map((each) => ({ ...each, oracle }));
+
 export const ACCESS_BUGS: readonly PlantedBug[] = [
   // The rows of the gate
   ...["events", "vector", "check", "point", "remind", "presence", "broadcast"].map(unchecked),
@@ -60,8 +63,63 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     "this.unacknowledged.acknowledge(this.vector); this.#past.join(",
   ),
   bug("a snapshot drops own events", "lifecycle/commit-pipeline", "[...server.unacknowledged.runs]", "[]"),
-  bug("refused writes are not kept", "access/own-writes", "movesAside: events > 0 || isAhead", "movesAside: false"),
+  bug(
+    "refused writes are not kept",
+    "access/own-writes",
+    "{ state, rebase, movesAside,",
+    "{ state, rebase, movesAside: false,",
+  ),
   bug("refused writes are not told", "access/own-writes", "if (!isRefused)", "if (true)"),
+  ...noticedBy("delivery", [
+    bug(
+      "a batch above the size limit is not divided",
+      "access/uploads",
+      "Math.min(RUN_BYTES_MAX, bytesMax)",
+      "Infinity",
+    ),
+    bug(
+      "the times of a fast clock are not corrected",
+      "access/own-writes",
+      "shift: this.#link.clock.shiftFor(",
+      "unused: this.#link.clock.shiftFor(",
+    ),
+    bug(
+      "writes that follow lost events are set aside",
+      "group/rebase",
+      "if (rebaser === undefined ||",
+      "if (this.shift === undefined || rebaser === undefined ||",
+    ),
+    bug(
+      "an increment that a member may hold is rebased",
+      "group/rebase",
+      "this.#request.isUnsent(event) ||",
+      "true ||",
+    ),
+  ]),
+  ...noticedBy("confirmation", [
+    bug("a failed commit is acknowledged", "lifecycle/commit-pipeline", "part.afterwards.length = 0;", ";"),
+    bug(
+      "a member answers while its storage fails",
+      "lifecycle/commit-pipeline",
+      "this.withholds(group) ? undefined : prepare()()",
+      "prepare()()",
+    ),
+    bug(
+      "sums count events that are not stored",
+      "lifecycle/commit-pipeline",
+      "this.#environment.conceal(group, true);",
+      ";",
+    ),
+    bug("a write that the server has lost counts as saved", "core", ".isLacking(group)", ".isLacking(group) === 0"),
+  ]),
+  ...noticedBy("exception", [
+    bug(
+      "a long journal of an unknown type is snapshotted without end",
+      "lifecycle/commit-pipeline",
+      "isLong && snapshot === undefined && !server.hasUnknownType",
+      "isLong && snapshot === undefined",
+    ),
+  ]),
   // Selections and bounds
   bug("a selection outlives its link", "access/client-protocol", "this.#core.peers.deselect(client);", ""),
   bug("a tombstone is in a section", "directory/group-directory", " || rows.has(row, DELETED)", ""),

@@ -189,6 +189,9 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     hasOpaque: true,
     kinds: ["write-error", "full-disk", "kill"],
   }),
+  core("what a failed commit held is confirmed", "lifecycle/commit-pipeline", "part.afterwards.length = 0;", ";", {
+    kinds: ["write-error", "full-disk"],
+  }),
   core("a joined state is not stored", "group/replication-server", "this.snapshotRequired = true;", ";"),
   core(
     "a group is unloaded before it is stored",

@@ -74,7 +74,7 @@ export class Fates {
     return `${this.#host.incarnation} ${this.#server?.incarnation}`;
   }
 
-  /** Returns the writes in a message of the client, and notes the events that a rebase has made of them. */
+  /** Returns the unconfirmed writes in a message of the client, and notes the events that a rebase has made of them. */
   sent(message: Message): Write[] {
     if (message.kind !== "events") return [];
     const run = Run.decode(message.run);
@@ -86,8 +86,9 @@ export class Fates {
         if (write === undefined) continue;
         if (!write.events.some((event) => event.actor === actor && event.seq === seq))
           write.events.push({ actor, seq });
-        this.#fates.get(id)?.routes.add(this.#route());
-        writes.push(write);
+        const fate = this.#fates.get(id);
+        fate?.routes.add(this.#route());
+        if (fate?.isConfirmed === false) writes.push(write);
       }
     }
     return writes;

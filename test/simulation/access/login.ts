@@ -53,14 +53,12 @@ export class Login {
     stage.timeline.schedule(stage.fault("late credential", 0.3) ? stage.random.int(600) : 1, () => give(credentials));
   }
 
-  /** `writes`: those that the message holds. */
+  /** `writes`: the unconfirmed ones that the message holds. */
   sent(message: Message, writes: readonly Write[]): void {
     if (message.kind === "credential" && !message.isReply)
       this.#presented = { serial: message.serial, user: message.credentials[0]?.split("-")[0] ?? "" };
     const login = this.#presented?.user;
-    const foreign = writes.find(
-      ({ author, user }) => author === this.#client && user !== undefined && login !== undefined && user !== login,
-    );
+    const foreign = writes.find(({ user }) => user !== undefined && login !== undefined && user !== login);
     if (foreign !== undefined)
       this.#stage.violate("integrity", `${foreign.id} of ${foreign.user} is sent under the login of ${login}`);
   }
