@@ -220,7 +220,7 @@ export class Device {
     this.#stage.log?.(this.host.name, "starts again");
     this.fates.crashed(isCleared);
     this.#outbox.crash(isCleared);
-    if (isCleared) this.login.clear();
+    if (this.#outbox.open().outbox?.user === undefined) this.login.reset();
     // The levels are written apart from the groups, so they may be older.
     if (this.#stage.random.chance(0.7)) this.#levels = new Map(this.host.core.levels.entries);
     if (isCleared) [this.host.store, this.#levels, this.#isPinned] = [new ModelStore(), new Map(), false];

@@ -3,8 +3,10 @@ import { type Message, Run, RunWalk } from "@coppice/replication/testing";
 import type { Accounts } from "./accounts.ts";
 import type { Claim } from "./confirmation.ts";
 import { type Content, contentIn, idsIn, markOf, timesIn } from "./content.ts";
+import { DOCUMENT } from "./document.ts";
 import type { Host } from "./host.ts";
 import type { Ledger, Write } from "./ledger.ts";
+import { usersOf } from "./login.ts";
 import type { Stage } from "./stage.ts";
 import type { WireEnd } from "./wire.ts";
 
@@ -153,7 +155,8 @@ export class Fates {
     const { key, epoch, user } = write;
     const ledger = this.#ledger;
     const stores = [...ledger.stores.values()];
-    if (user !== undefined && this.#accounts.wasBelowWrite(user, key, write.trueMs)) return "level";
+    const users = user === undefined ? usersOf(write.author) : [user];
+    if (users.some((each) => this.#accounts.wasBelowWrite(each, key, write.trueMs))) return "level";
     if ((ledger.epochs.get(key) ?? 1) > epoch || stores.some((store) => store.epochOf(key) < epoch)) return "epoch";
     if (fate.isBlind && write.padding > this.#stage.limits.clientMessageBytesMax) return "size";
     const isOfNextUser = (other: Write): boolean =>
@@ -165,6 +168,13 @@ export class Fates {
     if (fate.isConfirmed && !isOnServer(write)) return "restore";
     const row = write.kind === "tally" ? ledger.writes.find(({ id }) => id === write.target) : undefined;
     if (row !== undefined && !isOnServer(row)) return "row";
+    // An edit of a Yjs document builds on the earlier ones, and another user's edits must not be sent with it.
+    const isForeignBase = (other: Write): boolean =>
+      other.author === write.author &&
+      other.user !== user &&
+      write.seen.marks.includes(markOf(other.id)) &&
+      !isOnServer(other);
+    if (this.#stage.typeOf(key) === DOCUMENT && ledger.writes.some(isForeignBase)) return "base";
     const isCounted = write.kind === "increment" || write.kind === "tally" || write.kind === "append";
     const needsRebase =
       stored?.includes(write.past) !== true || write.stampMs > write.trueMs + this.#stage.limits.clockSkewMaxMs;

@@ -18,6 +18,8 @@ export class Login {
   readonly #client: string;
   readonly #accounts: Accounts;
   readonly #ledger: Ledger;
+  /** The writes that were made before the first login. */
+  readonly #adopted: Write[] = [];
   /** The credential that the client has sent last. */
   #presented: { readonly serial: number; readonly user: string } | undefined;
 
@@ -43,8 +45,10 @@ export class Login {
     return true;
   }
 
-  clear(): void {
+  /** The process has ended before its store named a user, so the next login is the first one again. */
+  reset(): void {
     this.accepted = undefined;
+    for (const write of this.#adopted.splice(0)) write.user = undefined;
   }
 
   fetch(give: (credentials: readonly string[] | undefined) => void): void {
@@ -68,6 +72,10 @@ export class Login {
     if (message.serial !== this.#presented?.serial) return;
     this.accepted = this.#presented.user;
     // What was written before the first login belongs to the first user.
-    for (const write of this.#ledger.writes) if (write.author === this.#client) write.user ??= this.accepted;
+    for (const write of this.#ledger.writes) {
+      if (write.author !== this.#client || write.user !== undefined) continue;
+      write.user = this.accepted;
+      this.#adopted.push(write);
+    }
   }
 }
