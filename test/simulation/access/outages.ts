@@ -6,7 +6,7 @@ import { HEARTBEAT_MS, type Stage } from "./stage.ts";
 import type { WireEnd } from "./wire.ts";
 
 /** Longer than the 60 sync intervals for which a client waits for events that its server lacks. */
-const LONG_PARTITION_MS = 75 * 2 * HEARTBEAT_MS;
+export const LONG_PARTITION_MS: number = 75 * 2 * HEARTBEAT_MS;
 /** The longer time lets another writer's write be clearly later. */
 const OFFLINE_MS: readonly number[] = [500, 500, 12_000];
 

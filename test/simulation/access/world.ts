@@ -1,5 +1,6 @@
 // An access world: two members, two honest clients and a hostile one, under faults and then in calm.
 import { isDeepStrictEqual } from "node:util";
+import { Random } from "../random.ts";
 import { Accounts } from "./accounts.ts";
 import { findMisplaced } from "./delivery.ts";
 import { Device } from "./device.ts";
@@ -7,7 +8,7 @@ import type { Host } from "./host.ts";
 import { Intruder } from "./intruder.ts";
 import { Ledger } from "./ledger.ts";
 import { Member } from "./member.ts";
-import { Outages } from "./outages.ts";
+import { LONG_PARTITION_MS, Outages } from "./outages.ts";
 import { HEARTBEAT_MS, KEYS, Stage, type Violation } from "./stage.ts";
 import { type Party, type Port, type Uplink, WireEnd } from "./wire.ts";
 
@@ -26,6 +27,10 @@ export interface AccessOutcome {
   readonly exceptions: readonly string[];
 }
 
+function party({ name, incarnation }: Host, port: Port): Party {
+  return { name, incarnation, port };
+}
+
 export class AccessWorld {
   readonly #stage: Stage;
   readonly #accounts: Accounts;
@@ -36,6 +41,7 @@ export class AccessWorld {
   /** By who dials. */
   readonly #links = new Map<string, WireEnd>();
   readonly #outages: Outages;
+  readonly #strandsWrites: boolean;
 
   constructor(seed: number, print?: (line: string) => void) {
     const stage = (this.#stage = new Stage(seed, print));
@@ -44,12 +50,14 @@ export class AccessWorld {
     this.#devices = ["ann", "bob"].map((name) => new Device(stage, name, ...shared));
     this.#intruder = new Intruder(stage, ...shared);
     this.#outages = new Outages(stage, this.#members, this.#links);
+    this.#strandsWrites = new Random(seed, "stranded writes").chance(0.05);
   }
 
   run(): AccessOutcome {
     const stage = this.#stage;
     let healingMs = 0;
     try {
+      if (this.#strandsWrites) this.#strandWrites();
       this.#relink(0.8);
       for (let left = ACTIONS; left > 0 && stage.violation === undefined; left--) {
         this.#act();
@@ -70,6 +78,33 @@ export class AccessWorld {
     return { violation: stage.violation, faults: stage.faults, healingMs, taken, rebased, exceptions };
   }
 
+  /**
+   * One member stores writes whose acknowledgement is lost, and the client rebases them on the other member before the two
+   * meet. Only this sequence can make a write count twice, and independent faults hardly ever produce it.
+   */
+  #strandWrites(): void {
+    const stage = this.#stage;
+    const [key, device] = [stage.random.pick(KEYS), stage.random.pick(this.#devices)];
+    const [holder, other] = this.#members;
+    const linkTo = ({ host, door }: Member): WireEnd =>
+      WireEnd.lay(stage, party(device.host, device.port), party(host, door));
+    stage.isCalm = true;
+    const link = linkTo(holder);
+    holder.write(key);
+    device.open(key);
+    stage.run(3 * HEARTBEAT_MS);
+    for (let left = 4; left > 0; left--) device.write(key);
+    const isStored = (): boolean =>
+      this.#ledger.writes.every(({ epoch, events }) =>
+        events.every((event) => this.#ledger.isStored(key, epoch, event)),
+      );
+    for (let left = 200; left > 0 && !isStored(); left--) stage.run(0.5);
+    link.cut();
+    this.#links.set(device.host.name, linkTo(other));
+    stage.run(LONG_PARTITION_MS);
+    stage.isCalm = false;
+  }
+
   #wait(ms: number): void {
     for (let left = ms; left > 0 && this.#stage.violation === undefined; left -= REDIAL_MS) {
       this.#stage.run(Math.min(left, REDIAL_MS));
@@ -80,7 +115,6 @@ export class AccessWorld {
   #relink(probability: number): void {
     const stage = this.#stage;
     const { random } = stage;
-    const party = ({ name, incarnation }: Host, port: Port): Party => ({ name, incarnation, port });
     const dials = (name: string): boolean =>
       this.#links.get(name)?.isUp !== true && this.#outages.mayDial(name) && random.chance(probability);
     const dial = (client: Party, uplink?: Uplink): void => {
