@@ -51,9 +51,15 @@ export class ClientWrites {
     }
     const isDeletion = !isAlive && group?.epoch === ref.epoch - 1;
     if (!isDeletion && !this.#mayCreate(client)) return false;
+    // An epoch without events is not stored, so the deletion before it must be: the answer confirms that deletion.
+    const skipsDeletion = isAlive && (group?.epoch ?? 0) < ref.epoch - 1;
+    if (skipsDeletion && !this.#enter(group, { ...ref, epoch: ref.epoch - 1 })) return false;
+    return this.#enter(this.#core.groups.get(ref.key), ref, message.kind === "vector" ? message.vector : undefined);
+  }
+
+  #enter(group: Group | undefined, ref: GroupRef, claimed?: VersionVector): boolean {
     if (group === undefined) return this.#core.add(decodeGroupKey(ref.key), ref) !== undefined;
-    const known = message.kind === "vector" ? commonPart(message.vector, group.vector) : undefined;
-    return this.#core.enterEpoch(group, ref, known);
+    return this.#core.enterEpoch(group, ref, claimed && commonPart(claimed, group.vector));
   }
 
   /** `known`: the group, loaded or deleted, in the epoch of the message or a later one. */

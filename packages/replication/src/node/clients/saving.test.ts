@@ -58,28 +58,54 @@ async function add(node: BaseNode, amount: number): Promise<void> {
 }
 
 describe("a server whose storage fails", () => {
-  test.each(["write", "deletion"])("confirms no %s, which reaches its replacement", async (what) => {
-    await using site = new Site();
+  /** The device acts while the storage fails. Returns the server that takes over. */
+  async function replacementAfter(site: Site, act: (device: BaseNode) => Promise<unknown>) {
     const first = await site.serve();
     const device = await site.device();
     await device.connect(DOOR);
-    const counter = await device.open(ID, gCounter);
-    await counter.mutate((value) => value.increment(1), TAKEN);
+    await (await device.open(ID, gCounter)).mutate((value) => value.increment(1), TAKEN);
     site.serverDisk.faults.fail = (operation) => (operation === "write" ? new StorageError("FULL", "full") : undefined);
-    if (what === "deletion") await device.delete(ID);
-    else {
-      const write = counter.mutate((value) => value.increment(10), { ...TAKEN, timeoutMs: 500 });
-      await expect(write).rejects.toMatchObject({ code: "TIMEOUT" });
-    }
+    await act(device);
     await expect.poll(() => site.codes()).toContain("STORAGE_FAILED");
     expect(stateOf(device)()).toMatchObject({ status: "saved here", hasUnsent: true });
     await first.close().catch(() => {});
     site.serverDisk = site.serverDisk.afterPowerCut().clone();
     const next = await site.serve();
     await expect.poll(stateOf(device)).toEqual(SAVED);
-    if (what === "deletion") expect(next.group(ID)?.epoch).toBe(2);
-    else expect((await next.open(ID, gCounter)).value()).toBe(11);
+    return next;
+  }
+
+  test("confirms no write, which reaches its replacement", async () => {
+    await using site = new Site();
+    const next = await replacementAfter(site, async (device) => {
+      const counter = await device.open(ID, gCounter);
+      const write = counter.mutate((value) => value.increment(10), { ...TAKEN, timeoutMs: 500 });
+      await expect(write).rejects.toMatchObject({ code: "TIMEOUT" });
+    });
+    expect((await next.open(ID, gCounter)).value()).toBe(11);
   });
+
+  test("confirms no deletion, which reaches its replacement", async () => {
+    await using site = new Site();
+    const next = await replacementAfter(site, (device) => device.delete(ID));
+    expect(next.group(ID)?.epoch).toBe(2);
+  });
+});
+
+test("a server stores the deletion of a group that the client has opened again and left empty", async () => {
+  await using site = new Site();
+  const first = await site.serve();
+  const device = await site.device();
+  await device.connect(DOOR);
+  await (await device.open(ID, gCounter)).mutate((value) => value.increment(1), TAKEN);
+  await first.close();
+  await device.delete(ID);
+  await device.open(ID, gCounter, { recreate: true });
+  const second = await site.serve();
+  await expect.poll(stateOf(device)).toEqual(SAVED);
+  await device.close();
+  await second.close();
+  expect((await site.serve()).group(ID)?.epoch).toBeGreaterThan(1);
 });
 
 describe("large writes", () => {
