@@ -147,6 +147,11 @@ export class OwnWrites {
     );
   }
 
+  /** While a login is under way, the level may be that of a user who is not known yet. */
+  #isDecided({ key }: Group): boolean {
+    return this.#link.answering(key) !== undefined;
+  }
+
   #isForeignDeletion(group: Group): boolean {
     return this.epochs.owes(group) && this.authors.isForeign(group);
   }
@@ -175,7 +180,8 @@ export class OwnWrites {
       if (this.waitsForAuthor(group))
         this.#reportWaiting(group, "another user wrote them; use a storage for each user");
       if (isReadable) this.#environment.antiEntropy.ask(server, group);
-    } else if (!isReadable) this.#replace(group, nothing.group, undefined, undefined);
+    } else if (!this.#isDecided(group)) return;
+    else if (!isReadable) this.#replace(group, nothing.group, undefined, undefined);
     else if (plan !== undefined && plan.fence?.server !== server) {
       askForTime(server);
       const id = this.#environment.catchUp.nextQuestion();
@@ -248,7 +254,7 @@ export class OwnWrites {
     }
     if (this.#needsState(group)) {
       const isWhole = answer.kind === "state" ? answer.whole : vector.size === 0 || ref.epoch % 2 === 0;
-      return isWhole && this.#settle(server, group, answer);
+      return isWhole && this.#isDecided(group) && this.#settle(server, group, answer);
     }
     if (answer.kind === "vector" && isSameGroup(group, ref) && !group.hasJournalTail)
       this.uploads.answered(group, vector, this.#compare(server, group, vector));
