@@ -23,7 +23,7 @@ interface Transaction {
 interface Database {
   onversionchange: () => void;
   createObjectStore(name: string): unknown;
-  transaction(name: string, mode: Mode): Transaction;
+  transaction(name: string, mode: "readonly" | "readwrite", options?: { durability: "strict" }): Transaction;
   close(): void;
 }
 interface OpenRequest extends Request<Database> {
@@ -33,7 +33,8 @@ interface OpenRequest extends Request<Database> {
   onsuccess: () => void;
   onerror: () => void;
 }
-type Mode = "readonly" | "readwrite";
+/** A `strict` transaction writes, and completes only when the browser has synced it to the disk. */
+type Mode = "readonly" | "readwrite" | "strict";
 declare const indexedDB: { open(name: string, version: number): OpenRequest };
 
 export function isQuotaError(error: unknown): boolean {
@@ -96,7 +97,10 @@ export class IndexedDbConnection {
   #transact<Requests>(mode: Mode, request: (store: ObjectStore) => Requests): Promise<Requests> {
     return new Promise((resolve, reject) => {
       if (this.#database === undefined) throw new Error("the database is not open");
-      const transaction = this.#database.transaction(this.#location, mode);
+      const transaction =
+        mode === "strict"
+          ? this.#database.transaction(this.#location, "readwrite", { durability: "strict" })
+          : this.#database.transaction(this.#location, mode);
       transaction.onabort = () => reject(transaction.error ?? new Error("the transaction was aborted"));
       try {
         const requests = request(transaction.objectStore(this.#location));

@@ -137,7 +137,8 @@ class IndexedDbBackend extends StorageBackend {
   }
 
   protected override async doWriteSecret(name: string, value: Uint8Array): Promise<void> {
-    await this.doWrite([{ op: "put", key: SECRET_SPACE + name, value }]);
+    // A client's record of what it has sent must survive a power cut, or it could send an increment twice.
+    await this.#connection.run("strict", (store) => apply(store, { op: "put", key: SECRET_SPACE + name, value }));
   }
 
   protected override explain(cause: unknown): StorageError | undefined {
