@@ -48,8 +48,8 @@ function findWrongWinner(writes: readonly Write[], value: string | undefined): s
   if (winner === undefined) return live[0] && `${live[0].id} is removed by a write that did not see it`;
   const isRebased = winner.events.length > 1;
   const successor = writes.find(({ seen, target }) => seen.keys[target] === winner.id);
-  // A deletion removes only the events that it saw, and another writer may have seen just one of the two.
-  const isOutOfReach = isRebased && successor?.kind === "delete" && successor.author !== winner.author;
+  // A deletion removes only the events that it saw. Of a write that was sent in two forms, that may be just one.
+  const isOutOfReach = isRebased && successor?.kind === "delete";
   if (successor !== undefined && !isOutOfReach) return `${winner.id} outlives ${successor.id}, which replaced it`;
   // A write whose own clock was behind loses for that reason.
   const later = live.find(({ trueMs, stampMs }) => Math.min(trueMs, stampMs) > winner.trueMs + CLEARLY_LATER_MS);
