@@ -12,7 +12,6 @@
  *
  * The level is checked before the group is looked up, so the answer does not show whether it exists.
  */
-import { VersionVector } from "@coppice/crdt";
 import { decodeGroupKey } from "@coppice/storage";
 import { type Group, refOf } from "../directory/group.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
@@ -52,7 +51,7 @@ export interface ClientGateEnvironment extends SyncParts {
 /** A waiting request keeps its version vector: beyond so many requests, only those with a short one may wait. */
 const REQUESTS_MAX = 256;
 const SHORT_VECTOR_MAX = 8;
-/** Hashing or encoding this many bytes of a state counts as one message. */
+/** Hashing this many bytes of a state counts as one message. */
 const BYTES_PER_MESSAGE = 1024;
 /** So does comparing this many groups. */
 const GROUPS_PER_MESSAGE = 16;
@@ -165,14 +164,10 @@ export class ClientGate {
 
   /** The whole state in one message, for a client that replaces its own. */
   #sendState(client: Client, group: Group, request: Vector): void {
-    this.#core.respond(group, () => {
-      // Without room, or beyond its rate, the client asks again.
-      if (!client.hasRoom || !client.work.take(group.bytes / BYTES_PER_MESSAGE, this.#core.now())) return () => {};
-      const state = group.server?.stateFor(new VersionVector());
-      if (state === undefined) return () => this.#environment.antiEntropy.tellUnknown(client, request);
-      const message = encodeMessage({ kind: "state", group: refOf(group), ...state });
-      return () => client.answer(message, group.key);
-    });
+    const { antiEntropy, responder } = this.#environment;
+    const hasState = group.server?.hasUnknownType !== true || group.server.snapshot() !== undefined;
+    if (hasState) responder.answerWithState(client, group);
+    else antiEntropy.tellUnknown(client, request);
   }
 }
 

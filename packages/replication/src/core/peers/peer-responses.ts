@@ -5,6 +5,8 @@ import type { Group } from "../directory/group.ts";
 export interface WaitingRequest {
   readonly epoch: number;
   readonly vector: VersionVector;
+  /** Only the whole state answers it, not the events that make up that state. */
+  readonly needsState?: boolean | undefined;
 }
 
 /** The requests of one peer that are not answered yet. */
@@ -21,9 +23,13 @@ export class PeerResponses {
   coming: (WaitingRequest & { readonly key: string }) | undefined;
 
   /** Lets a request wait. A large state takes longer than a peer waits, and is not to be sent for each repetition. */
-  wait(key: string, { epoch, vector }: WaitingRequest): void {
-    const coming = this.coming?.key === key && this.coming.epoch === epoch ? this.coming.vector.clone() : undefined;
-    coming?.merge(vector);
-    this.waiting.set(key, { epoch, vector: coming ?? vector });
+  wait(key: string, request: WaitingRequest): void {
+    const { epoch, vector } = request;
+    const coming = this.coming?.key === key && this.coming.epoch === epoch ? this.coming : undefined;
+    if (this.waiting.get(key)?.needsState === true && this.waiting.get(key)?.epoch === epoch) return;
+    if (request.needsState === true && coming?.needsState !== true) return void this.waiting.set(key, request);
+    const known = coming?.vector.clone();
+    known?.merge(vector);
+    this.waiting.set(key, { epoch, vector: known ?? vector });
   }
 }

@@ -9,6 +9,7 @@ import { type Group, refOf } from "../directory/group.ts";
 import { encodeMessage, encodeStateHead } from "../wire/message-codec.ts";
 import type { DomainSum, Sums, Vector, Want, More } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
+import type { WaitingRequest } from "../peers/peer-responses.ts";
 import { SKETCH_CELLS_MAX } from "../wire/sketch.ts";
 import type { Section } from "../directory/section.ts";
 import type { ReplicationServer } from "../group/replication-server.ts";
@@ -46,7 +47,7 @@ export class Responder {
     this.#antiEntropy = antiEntropy;
     this.#acknowledgements = acknowledgements;
     this.#responses = new Responses(core, {
-      send: (peer, group, vector) => this.#bring(peer, group, vector),
+      send: (peer, group, request) => this.#bring(peer, group, request),
       end: (peer, group) => antiEntropy.tell(peer, group, "answer"),
     });
   }
@@ -151,11 +152,16 @@ export class Responder {
     else this.#responses.add(peer, group, vector);
   }
 
-  /** Sends what a peer at `vector` lacks, and then the own version vector, which completes the response. */
-  #bring(peer: Peer, group: Group, vector: VersionVector): void {
-    if (this.#sendLarge(peer, group, vector)) return;
+  /** Answers a client that replaces its state, and so cannot use events. */
+  answerWithState(client: Peer, group: Group): void {
+    if (!this.#core.storage.withholds(group)) this.#responses.add(client, group, new VersionVector(), true);
+  }
+
+  /** Sends what a peer lacks, and then the own version vector, which completes the response. */
+  #bring(peer: Peer, group: Group, request: WaitingRequest): void {
+    if (this.#sendLarge(peer, group, request)) return;
     this.#core.respond(group, () => {
-      const messages = this.#missing(group, vector);
+      const messages = this.#missing(group, request);
       return () => {
         for (const message of messages) {
           peer.answer(message, group.key);
@@ -167,10 +173,10 @@ export class Responder {
   }
 
   /** What a replica at `vector` lacks, as messages: events, or the state. */
-  #missing(group: Group, vector: VersionVector): Uint8Array[] {
+  #missing(group: Group, { vector, needsState }: WaitingRequest): Uint8Array[] {
     const server = group.server;
     if (server === undefined) return [];
-    const runs = server.runsSince(vector);
+    const runs = needsState === true ? undefined : server.runsSince(vector);
     if (runs !== undefined) {
       return runs.map((run) => encodeEvents(group, run, true, this.#acknowledgements.wanted(group, run)));
     }
@@ -185,16 +191,17 @@ export class Responder {
   }
 
   /** Answers the request of a peer at `vector`; false when that needs no large state. */
-  #sendLarge(peer: Peer, group: Group, vector: VersionVector): boolean {
+  #sendLarge(peer: Peer, group: Group, request: WaitingRequest): boolean {
+    const { vector, needsState } = request;
     const { server, key, epoch } = group;
-    if (server?.isLarge !== true || server.runsSince(vector) !== undefined) return false;
+    if (server?.isLarge !== true || (needsState !== true && server.runsSince(vector) !== undefined)) return false;
     peer.responses.isEncoding = true;
-    peer.responses.coming = { key, epoch, vector: server.vector.clone() };
-    this.#core.steps.add(this.#encode(peer, group, server, vector));
+    peer.responses.coming = { key, epoch, vector: server.vector.clone(), needsState };
+    this.#core.steps.add(this.#encode(peer, group, server, request));
     return true;
   }
 
-  *#encode(peer: Peer, group: Group, server: ReplicationServer, theirs: VersionVector): Steps {
+  *#encode(peer: Peer, group: Group, server: ReplicationServer, { vector: theirs, needsState }: WaitingRequest): Steps {
     const { responses } = peer;
     // Its link was lost while this waited.
     if (!responses.isEncoding) return;
@@ -204,7 +211,7 @@ export class Responder {
     responses.isEncoding = false;
     if (group.epoch === state.epoch && group.vector.includes(state.vector)) {
       this.#core.respond(group, () => () => {
-        responses.coming = { key: group.key, epoch: state.epoch, vector: state.vector };
+        responses.coming = { key: group.key, epoch: state.epoch, vector: state.vector, needsState };
         peer.answer(message, group.key);
         this.#core.watch.sent(group, message.length);
       });

@@ -15,8 +15,8 @@ const WAITING_MAX = 8192;
 
 /** How requests are answered. */
 interface ResponsesEnvironment {
-  /** Sends what a peer at `vector` lacks of a loaded group, then completes the response. */
-  send(peer: Peer, group: Group, vector: VersionVector): void;
+  /** Sends what a peer lacks of a loaded group, then completes the response. */
+  send(peer: Peer, group: Group, request: WaitingRequest): void;
   /** The group is in another epoch than the request: only sends the own version vector. */
   end(peer: Peer, group: Group): void;
 }
@@ -36,11 +36,11 @@ export class Responses {
   }
 
   /** Answers a request as soon as there is room. */
-  add(peer: Peer, group: Group, vector: VersionVector): void {
+  add(peer: Peer, group: Group, vector: VersionVector, needsState = false): void {
     const { waiting, urgent } = peer.responses;
     if (waiting.has(group.key)) urgent.add(group.key);
     else if (waiting.size >= WAITING_MAX) return;
-    peer.responses.wait(group.key, { epoch: group.epoch, vector });
+    peer.responses.wait(group.key, { epoch: group.epoch, vector, needsState });
     this.resume(peer);
   }
 
@@ -85,7 +85,7 @@ export class Responses {
     this.#core.load(group, () => {
       reading.delete(group);
       if (group.epoch !== request.epoch) this.#environment.end(peer, group);
-      else if (peer.hasRoom) this.#environment.send(peer, group, request.vector);
+      else if (peer.hasRoom) this.#environment.send(peer, group, request);
       else {
         // Groups that were read at the same time have filled the queue. It goes first, before it is unloaded again.
         peer.responses.wait(group.key, request);

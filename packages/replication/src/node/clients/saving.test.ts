@@ -162,6 +162,18 @@ describe("a wrong clock", () => {
     expect((await server.open(ID, notes)).value()).toEqual({ earlier: "device", later: "server" });
   });
 
+  test("is corrected in many large groups without a retry for each", async () => {
+    await using site = new Site();
+    const server = await site.serve();
+    const ids = Array.from({ length: 100 }, (_, n) => ["notes", `n${n}`]);
+    for (const id of ids) await set(server, "large", "x".repeat(20_000), id);
+    const device = await site.device({ ...ahead(2 * HOUR), heartbeatMs: 1000, syncIntervalMs: 5000 });
+    for (const id of ids) await set(device, "offline", "device", id);
+    await device.connect(DOOR);
+    await expect.poll(stateOf(device)).toEqual(SAVED);
+    for (const id of ids) expect((await server.open(id, notes)).value()).toHaveProperty("offline", "device");
+  });
+
   test("that jumps on a working link loses no entry and no acknowledgement", async () => {
     await using site = new Site();
     const server = await site.serve();
