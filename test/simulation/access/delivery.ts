@@ -48,9 +48,14 @@ function findWrongWinner(writes: readonly Write[], value: string | undefined): s
   if (winner === undefined) return live[0] && `${live[0].id} is removed by a write that did not see it`;
   const isRebased = winner.events.length > 1;
   const successor = writes.find(({ seen, target }) => seen.keys[target] === winner.id);
-  // A deletion removes only the events that it saw. Of a write that was sent in two forms, that may be just one.
-  const isOutOfReach = isRebased && successor?.kind === "delete";
-  if (successor !== undefined && !isOutOfReach) return `${winner.id} outlives ${successor.id}, which replaced it`;
+  // A deletion removes only the events that it saw. It may have seen one of two copies, or been rebased on a state without it.
+  const wasUnseen = ({ base }: Write): boolean =>
+    base !== undefined && winner.events.every(({ actor, seq }) => base.get(actor) < seq);
+  const isDeleted = writes.some(
+    (write) => write.kind === "delete" && (write === successor || mayHaveSeen(write, winner)),
+  );
+  if (successor !== undefined && !(isDeleted && (isRebased || wasUnseen(successor))))
+    return `${winner.id} outlives ${successor.id}, which replaced it`;
   // A write whose own clock was behind loses for that reason.
   const later = live.find(({ trueMs, stampMs }) => Math.min(trueMs, stampMs) > winner.trueMs + CLEARLY_LATER_MS);
   if (!isRebased || later === undefined) return undefined;

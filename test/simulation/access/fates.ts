@@ -61,11 +61,12 @@ export class Fates {
     const fate: Fate = { write, isBlind, routes: new Set(), exception: undefined, ...flags };
     this.#fates.set(write.id, fate);
     const { pipeline } = this.#host.core;
-    pipeline.whenCommitted(
-      pipeline.ticket(false),
-      () => (fate.isCommitted = true),
-      () => {},
-    );
+    // The commit that ends a failure also stores the writes of the failed ones.
+    const awaitCommit = (): void => {
+      if (!pipeline.hasEnded)
+        pipeline.whenCommitted(pipeline.ticket(false), () => (fate.isCommitted = true), awaitCommit);
+    };
+    awaitCommit();
   }
 
   linked(server: WireEnd): void {
@@ -86,8 +87,13 @@ export class Fates {
       for (const id of idsIn(walk.bytes.subarray(walk.start, walk.end))) {
         const write = this.#ledger.writes.find((each) => each.id === id);
         if (write === undefined) continue;
-        if (!write.events.some((event) => event.actor === actor && event.seq === seq))
+        if (!write.events.some((event) => event.actor === actor && event.seq === seq)) {
           write.events.push({ actor, seq });
+          write.base = this.#ledger.stores
+            .get(this.#server?.peer ?? "")
+            ?.vectorOf(write.key, write.epoch)
+            .clone();
+        }
         const fate = this.#fates.get(id);
         fate?.routes.add(this.#route());
         if (fate?.isConfirmed === false) writes.push(write);
@@ -168,13 +174,13 @@ export class Fates {
     if (fate.isConfirmed && !isOnServer(write)) return "restore";
     const row = write.kind === "tally" ? ledger.writes.find(({ id }) => id === write.target) : undefined;
     if (row !== undefined && !isOnServer(row)) return "row";
-    // An edit of a Yjs document builds on the earlier ones, and another user's edits must not be sent with it.
-    const isForeignBase = (other: Write): boolean =>
+    // An edit of a Yjs document builds on the earlier ones, which may be another user's or too large to send.
+    const isUnsendableBase = (other: Write): boolean =>
       other.author === write.author &&
-      other.user !== user &&
-      write.seen.marks.includes(markOf(other.id)) &&
+      (other.user !== user || other.padding > this.#stage.limits.clientMessageBytesMax) &&
+      (write.seen.marks.includes(markOf(other.id)) || other.seen === write.seen) &&
       !isOnServer(other);
-    if (this.#stage.typeOf(key) === DOCUMENT && ledger.writes.some(isForeignBase)) return "base";
+    if (this.#stage.typeOf(key) === DOCUMENT && ledger.writes.some(isUnsendableBase)) return "base";
     const isCounted = write.kind === "increment" || write.kind === "tally" || write.kind === "append";
     const needsRebase =
       stored?.includes(write.past) !== true || write.stampMs > write.trueMs + this.#stage.limits.clockSkewMaxMs;
@@ -187,7 +193,9 @@ export class Fates {
       const { write } = fate;
       if (!fate.isCommitted || (content !== undefined && timesIn(content, write) > 0)) continue;
       const wasStored = write.events.some((event) => this.#ledger.wasStored(key, write.epoch, event));
-      if (wasStored && (epoch !== write.epoch || (this.#ledger.epochs.get(key) ?? 1) > write.epoch)) continue;
+      // A write that has reached a member ends with its epoch, even if the deletion overtakes its commit.
+      const wasTaken = wasStored || write.events.some((event) => this.#ledger.wasTaken(key, write.epoch, event));
+      if (wasTaken && (epoch !== write.epoch || (this.#ledger.epochs.get(key) ?? 1) > write.epoch)) continue;
       if (wasStored && fate.isConfirmed && (fate.isForgotten || !isCompared)) continue;
       if (this.#waits(fate, user)) continue;
       const what = `${write.kind} ${write.id} in ${key}`;

@@ -31,6 +31,8 @@ export interface Write extends Operation {
   readonly seen: Content;
   /** The original event, then those that a rebase has made of it. */
   readonly events: EventId[];
+  /** What its server had stored when a rebased copy was first sent. */
+  base?: VersionVector | undefined;
 }
 
 export class Ledger {
@@ -67,6 +69,11 @@ export class Ledger {
 
   wasStored(key: string, epoch: number, { actor, seq }: EventId): boolean {
     return (this.#everStored.get(key + epoch + actor) ?? 0) >= seq;
+  }
+
+  /** Whether a member has applied an event, stored or not. */
+  wasTaken(key: string, epoch: number, { actor, seq }: EventId): boolean {
+    return (this.taken.get(key + epoch + actor) ?? 0) >= seq;
   }
 
   highestStoredEpoch(key: string): number {

@@ -237,13 +237,16 @@ export class Member {
       const { clientSelectionsMax, clientQueueBytesMax } = this.#stage.limits;
       const isWithin =
         waiting.length <= 256 && selections.size <= clientSelectionsMax && levels.size <= selections.size;
-      // A response that was begun is queued whole.
+      // A response that was begun is queued whole, and so are a few that have waited for the same commit.
       const excess = queueBytes - 2 * clientQueueBytesMax - 8192;
       if (
         !isWithin ||
-        (excess > 0 && excess > this.#ledger.writes.reduce((sum, { padding }) => sum + padding + 100, 0))
+        (excess > 0 && excess > 3 * this.#ledger.writes.reduce((sum, { padding }) => sum + padding + 100, 0))
       )
-        this.#stage.violate("bounds", `${this.host.name} holds too much for ${id}`);
+        this.#stage.violate(
+          "bounds",
+          `${this.host.name} holds too much for ${id}: ${waiting.length} messages, ${levels.size} levels, ${queueBytes} bytes`,
+        );
     }
   }
 
