@@ -1,5 +1,4 @@
 // The layout: the list beside the note that the address names.
-import type { Notice } from "coppice";
 import { useRow } from "coppice/react";
 import { type ReactNode, useSyncExternalStore } from "react";
 import { NoteList } from "./note-list.tsx";
@@ -13,11 +12,11 @@ function onHashChange(fn: () => void) {
   return () => removeEventListener("hashchange", fn);
 }
 
-export function App({ workspace, notices }: { workspace: Workspace; notices: readonly Notice[] }) {
+export function App({ workspace }: { workspace: Workspace }) {
   const path = useSyncExternalStore(onHashChange, () => location.hash.slice(1, 100));
   return (
     <div className={path === "" ? "app" : "app has-note"}>
-      <Banners workspace={workspace} notices={notices} />
+      <Banners workspace={workspace} />
       <NoteList workspace={workspace} current={path} />
       <main>
         {path === "" ? (

@@ -1,10 +1,9 @@
-// Tells the user what is saved where, and what went wrong.
-import type { BaseNode, Notice, SupersededContent } from "coppice";
+// Shows what is saved where, and what went wrong.
+import type { BaseNode } from "coppice";
 import { useLogin, useSaveState } from "coppice/react";
-import { useEffect, useState } from "react";
-import { text } from "../model.ts";
-import { summarize } from "./library.ts";
+import { useEffect } from "react";
 import { signOut } from "./session.ts";
+import { SetAside } from "./set-aside.tsx";
 import type { Workspace } from "./workspace.ts";
 
 export function SaveStatus({ node }: { node: BaseNode }) {
@@ -21,18 +20,10 @@ export function SaveStatus({ node }: { node: BaseNode }) {
   );
 }
 
-export function Banners({ workspace, notices }: { workspace: Workspace; notices: readonly Notice[] }) {
+export function Banners({ workspace }: { workspace: Workspace }) {
   const { node } = workspace;
   const { status } = useSaveState(node);
   const login = useLogin(node);
-  const [refused, setRefused] = useState<readonly SupersededContent[]>([]);
-  const look = async () => {
-    const states = await Promise.all(
-      (await node.superseded()).map(({ id, epoch, serial }) => node.readSuperseded(id, epoch, serial)),
-    );
-    setRefused(states.flatMap((state) => (state?.type === text.name ? [state] : [])));
-  };
-  useEffect(() => void look().catch(console.warn), [notices]);
   return (
     <div className="banners">
       {status === "not saved" && (
@@ -49,37 +40,7 @@ export function Banners({ workspace, notices }: { workspace: Workspace; notices:
           <button onClick={() => void signOut()}>Sign in</button>
         </div>
       )}
-      {refused.map((state) => (
-        <Refused
-          key={`${String(state.id)} ${state.epoch} ${state.serial}`}
-          workspace={workspace}
-          state={state}
-          onDone={look}
-        />
-      ))}
-    </div>
-  );
-}
-
-/** A note as it was here when the server refused changes to it. */
-function Refused({
-  workspace,
-  state,
-  onDone,
-}: {
-  workspace: Workspace;
-  state: SupersededContent;
-  onDone: () => Promise<void>;
-}) {
-  const [doc] = useState(() => text.view(text.decode(state.body)).doc);
-  const discard = () => workspace.node.removeSuperseded(state.id, state.epoch, state.serial).then(onDone);
-  return (
-    <div role="alert" className="banner">
-      <span>
-        Your last changes to “{summarize(doc).title.slice(0, 60)}” were not accepted: you can no longer edit it.
-      </span>
-      <button onClick={() => void workspace.create(doc).then(discard)}>Keep as my note</button>
-      <button onClick={() => void discard()}>Discard</button>
+      <SetAside workspace={workspace} />
     </div>
   );
 }

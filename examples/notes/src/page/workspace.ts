@@ -1,5 +1,5 @@
 // The node of the page, and everything that one user has open on it.
-import { type Notice, createClient } from "coppice";
+import { createClient } from "coppice";
 import { openTable, transact } from "coppice/collections";
 import { levelStorage } from "coppice/level";
 import { sharedTabs } from "coppice/tabs";
@@ -11,14 +11,13 @@ import type { Session } from "./session.ts";
 
 export type Workspace = Awaited<ReturnType<typeof openWorkspace>>;
 
-export async function openWorkspace({ name, token }: Session, onNotice: (notice: Notice) => void) {
+export async function openWorkspace({ name, token }: Session) {
   const node = await createClient({
     types,
     policies,
     storage: levelStorage(`notes-${name}`),
     tabs: sharedTabs({ transport: () => webSocketTransport(["/v1/link"]) }),
     credential: token,
-    onNotice,
   });
   const [own, given, received, team] = await Promise.all([
     openTable(node, notes, { partition: name }),

@@ -1,0 +1,59 @@
+// Offers to recover the changes that the server did not get.
+import type { SupersededContent } from "coppice";
+import { useSaveState } from "coppice/react";
+import { type ReactNode, useEffect, useState } from "react";
+import { text } from "../model.ts";
+import { summarize } from "./library.ts";
+import type { Workspace } from "./workspace.ts";
+
+interface Offer {
+  readonly workspace: Workspace;
+  readonly state: SupersededContent;
+  readonly discard: () => Promise<unknown>;
+}
+
+export function SetAside({ workspace }: { workspace: Workspace }): ReactNode {
+  const { node } = workspace;
+  const { setAside } = useSaveState(node);
+  const [states, setStates] = useState<readonly SupersededContent[]>([]);
+  const read = async (): Promise<void> => {
+    const listed = await node.superseded();
+    const found = await Promise.all(listed.map(({ id, epoch, serial }) => node.readSuperseded(id, epoch, serial)));
+    setStates(found.filter((state) => state !== undefined));
+  };
+  useEffect(() => void read().catch(console.warn), [setAside]);
+  return states.map((state) => {
+    const { id, epoch, serial } = state;
+    const Banner = state.type === text.name ? Note : Rows;
+    const discard = (): Promise<void> => node.removeSuperseded(id, epoch, serial).then(read);
+    return <Banner key={`${String(id)} ${epoch} ${serial}`} workspace={workspace} state={state} discard={discard} />;
+  });
+}
+
+function Note({ workspace, state, discard }: Offer): ReactNode {
+  const [doc] = useState(() => text.view(text.decode(state.body)).doc);
+  return (
+    <div role="alert" className="banner">
+      <span>
+        Your last changes to “{summarize(doc).title.slice(0, 60)}” were not accepted: the note was deleted, or you may
+        no longer edit it.
+      </span>
+      <button onClick={() => void workspace.create(doc).then(discard)}>Keep as my note</button>
+      <button onClick={() => void discard()}>Discard</button>
+    </div>
+  );
+}
+
+/** Rows are not written back unseen: an old row of `shares` would grant access again. */
+function Rows({ state, discard }: Offer): ReactNode {
+  const href = `data:application/json,${encodeURIComponent(JSON.stringify(state.value, undefined, 2))}`;
+  return (
+    <div role="alert" className="banner">
+      <span>The server lacks some changes to your lists of notes and shares.</span>
+      <a href={href} download="lists.json">
+        Download this device’s copy
+      </a>
+      <button onClick={() => void discard()}>Discard</button>
+    </div>
+  );
+}
