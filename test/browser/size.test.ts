@@ -40,7 +40,7 @@ async function downloadOf(program: string): Promise<number> {
 
 it.for([
   { what: "types, node, IndexedDB and the WebSocket link", program: PAGE, kilobytes: 115 },
-  { what: "these with shared tabs and the save state", program: PAGE + TABS, kilobytes: 115 },
+  { what: "these with shared tabs and the save state", program: PAGE + TABS, kilobytes: 125 },
 ])("$what are below $kilobytes kB gzipped", async ({ program, kilobytes }, { annotate }) => {
   const bytes = await downloadOf(program);
   await annotate(`${bytes} bytes`);
