@@ -83,7 +83,7 @@ export const DEFAULT_LIMITS: Limits = {
   clientsUnidentifiedMax: 1000,
 };
 
-/** The largest message for a peer that tells no limit, as release `fcc2c98`: its default, or what was set for all nodes. */
+/** The largest message for a peer that sends no limit, such as release `fcc2c98`: its default, or what was set for all nodes. */
 export function assumedMessageBytesMax({ messageBytesMax }: Limits): number {
   return messageBytesMax === DEFAULT_LIMITS.messageBytesMax ? 64 * 1024 * 1024 : messageBytesMax;
 }

@@ -18,6 +18,7 @@ import {
   type Vector,
 } from "../wire/messages.ts";
 import { Authors } from "./authors.ts";
+import { confirmedVector, takeBackOwnRuns } from "./confirmed-runs.ts";
 import { LostEvents } from "./lost-events.ts";
 import type { Outbox } from "./outbox.ts";
 import { OwnEpochs } from "./own-epochs.ts";
@@ -277,8 +278,8 @@ export class OwnWrites {
 
   /** Call before a state is joined, which ends the recent runs. */
   #takeBack(group: Group, theirs: VersionVector): void {
-    if (this.#mayWrite(group))
-      for (const run of group.server?.takeBackOwnRuns(theirs) ?? []) this.#sent.wereHeld(group, run);
+    if (group.server !== undefined && this.#mayWrite(group))
+      for (const run of takeBackOwnRuns(group.server, theirs)) this.#sent.wereHeld(group, run);
   }
 
   /** An answer stands in for an acknowledgement that was lost, which a reader could not ask for again. */
@@ -289,7 +290,7 @@ export class OwnWrites {
 
   /** Returns whether the server has everything but the unconfirmed writes. Without `theirs`, it lacks the epoch. */
   #compare(server: Peer, group: Group, theirs: VersionVector | undefined): boolean {
-    const ours = group.server?.confirmedVector() ?? group.vector.clone();
+    const ours = group.server === undefined ? group.vector.clone() : confirmedVector(group.server);
     const answers = this.#lost.compare(
       server,
       group,

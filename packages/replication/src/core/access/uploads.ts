@@ -9,6 +9,7 @@ import type { Peer } from "../peers/peer.ts";
 import { encodeEvents } from "../sync/acknowledgements.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import type { Authors } from "./authors.ts";
+import { confirmedVector } from "./confirmed-runs.ts";
 import type { SentEvents } from "./sent-events.ts";
 import type { ServerClock } from "./server-clock.ts";
 
@@ -128,7 +129,7 @@ export class Uploads {
     const [engine, server] = [group.server, this.#environment.recipient(group)];
     if (engine === undefined || server === undefined || engine.unacknowledged.isEmpty) return true;
     if (!hasRoom(server)) return false;
-    const isFirst = (): boolean => group.epoch === 1 && new VersionVector().includes(engine.confirmedVector());
+    const isFirst = (): boolean => group.epoch === 1 && new VersionVector().includes(confirmedVector(engine));
     const upload = this.#of(group) ?? (isFirst() ? this.#begin(group) : undefined);
     if (upload === undefined) {
       if (!server.requests.asked.has(group.key)) antiEntropy.ask(server, group);

@@ -21,7 +21,7 @@ import type { Limits } from "../limits.ts";
 import { OwnEvents, callSynchronous, type WriterEnvironment } from "./own-events.ts";
 import { NOTHING_PENDING, type PendingBuffer, keepWaiting } from "./pending.ts";
 import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
-import { type RunEvent, bytesInRun, eventsOf, prefixOf } from "../events/run-parts.ts";
+import { type RunEvent, bytesInRun, eventsOf } from "../events/run-parts.ts";
 import { Rebase, type RebaseRequest } from "./rebase.ts";
 import { RecentRuns } from "./recent-runs.ts";
 import type { Renames } from "./renames.ts";
@@ -312,31 +312,9 @@ export class ReplicationServer {
     return this.#environment.sentBytesMax() - this.messageHeadBytes - bytesInRun(0, dependencies);
   }
 
-  /** The version vector without the own runs that are not acknowledged. */
-  confirmedVector(): VersionVector {
-    const runs = this.ownRuns();
-    const vector = this.vector.clone();
-    for (const { actor, firstSeq } of runs.toReversed()) vector.set(actor, firstSeq - 1);
-    return vector;
-  }
-
   /** The own runs among the recent ones, acknowledged or not. */
   recentOwnRuns(): Run[] {
     return this.#recent.filter(({ actor }) => this.incarnation.isOwn(actor));
-  }
-
-  /** A server has confirmed own runs and lost them: those that are still in memory count as unacknowledged again. */
-  takeBackOwnRuns(theirs: VersionVector): readonly Run[] {
-    const confirmed = this.confirmedVector();
-    if (theirs.includes(confirmed)) return [];
-    const isLost = ({ actor, firstSeq, lastSeq }: Run): boolean =>
-      !theirs.covers(actor, lastSeq) && confirmed.covers(actor, firstSeq);
-    // Of a divided run, only the first parts may have been confirmed.
-    const runs = this.recentOwnRuns()
-      .filter(isLost)
-      .flatMap((run) => prefixOf(run, confirmed.get(run.actor)) ?? []);
-    this.unacknowledged.putBack(runs);
-    return runs;
   }
 
   /** The own runs that are not acknowledged, those of this tick included. */
