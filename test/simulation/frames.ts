@@ -87,7 +87,7 @@ function checkMessage(message: Message, process: SimProcess, machine: Machine): 
       const { key, epoch } = message.group;
       const held = process.published.get(key);
       const { actor, lastSeq } = Run.decode(message.run);
-      // Of a former epoch, whose events are forgotten here: it waited in its queue while the group started anew.
+      // Of a former epoch, whose events are forgotten here: it waited in its queue while the group was recreated.
       if (held !== undefined && held.epoch > epoch) return undefined;
       return held?.epoch !== epoch || held.vector.get(actor) < lastSeq ? `${actor}:${lastSeq}` : undefined;
     }

@@ -40,6 +40,16 @@ const RARE: readonly Message[] = [
   { kind: "selections", sum: undefined, list: 7 },
   { kind: "levels", levels: ["write", undefined] },
   { kind: "access", level: "write", selection: "sa!" },
+  { kind: "users", users: ["a", "b"] },
+  {
+    kind: "refusal",
+    key: "sa!",
+    epoch: 1,
+    actor: createActor(new Uint8Array(8), new Uint8Array(8)),
+    seq: 1,
+    cause: "clock",
+    reason: "ahead",
+  },
   { kind: "conflict", group: { key: "sa!", type: "ormap", epoch: 1 } },
   sketchOf([1, 2 ** 31]),
 ];
