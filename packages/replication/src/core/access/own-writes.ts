@@ -230,7 +230,9 @@ export class OwnWrites {
       this.uploads.checkClock(group, true);
       return void this.#reportWaiting(group, "the server has refused them; its log has the reason");
     }
-    if (this.epochs.owes(group) && !hasRuns) return this.#plan(server, group, { isEpochRefused: true });
+    // With the right to create the group again, the cause is a server that lacks its type, which may pass.
+    const mayPass = group.phase !== "deleted" && this.#environment.levels.get(group.key) === "delete";
+    if (this.epochs.owes(group) && !hasRuns && !mayPass) return this.#plan(server, group, { isEpochRefused: true });
     // This node is in a later epoch. The server will catch up, unless that was lost.
     if (group.epoch > 1) this.#compare(server, group, undefined);
   }
