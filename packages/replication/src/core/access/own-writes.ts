@@ -1,9 +1,9 @@
 // Decides what happens to a client's unconfirmed writes: they are sent, wait, are rebased, or are set aside.
-import { type Dot, VersionVector } from "@coppice/crdt";
+import { type Actor, type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../directory/group.ts";
 import type { Run } from "../events/run.ts";
-import type { Rebase } from "../group/rebase.ts";
+import { type Rebase, hasRebased } from "../group/rebase.ts";
 import type { GroupTable } from "../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -48,7 +48,7 @@ interface Plan {
   /** A `point` question of this number or a higher one follows everything that was sent. */
   readonly question: number;
   /** Its answer. A state that includes this vector shows which events that server has dropped. */
-  fence?: { readonly server: Peer; readonly vector: VersionVector };
+  fence?: { readonly server: Peer; readonly epoch: number; readonly vector: VersionVector };
   refusal?: Refusal;
   /** The server has refused this client's deletion. */
   isEpochRefused?: boolean;
@@ -202,10 +202,10 @@ export class OwnWrites {
     else if (known === undefined) request();
   }
 
-  onPoint(server: Peer, group: Group, { id, vector }: PointMessage): void {
+  onPoint(server: Peer, group: Group, { id, epoch, vector }: PointMessage): void {
     const plan = this.#plans.get(group.key);
     if (plan === undefined || id < plan.question || plan.fence?.server === server) return;
-    plan.fence = { server, vector };
+    plan.fence = { server, epoch, vector };
     this.advance(server, group);
   }
 
@@ -259,8 +259,9 @@ export class OwnWrites {
       const isWhole = answer.kind === "state" ? answer.whole : vector.size === 0 || ref.epoch % 2 === 0;
       return isWhole && this.#isDecided(group) && this.#settle(server, group, answer);
     }
-    if (answer.kind === "vector" && isSameGroup(group, ref) && !group.hasJournalTail)
-      this.uploads.answered(group, vector, this.#compare(server, group, vector));
+    if (answer.kind !== "vector" || !isSameGroup(group, ref) || group.hasJournalTail) return false;
+    if (rebasedActors(group, vector).size > 0) this.#plan(server, group);
+    this.uploads.answered(group, vector, this.#compare(server, group, vector));
     return false;
   }
 
@@ -329,7 +330,8 @@ export class OwnWrites {
       // A reader's altered copy.
       if (!isSame || !vector.includes(group.vector)) return false;
     } else if (!isRefused && plan !== undefined) {
-      if (plan.fence?.server !== server || !vector.includes(plan.fence.vector)) return false;
+      const { fence } = plan;
+      if (fence?.server !== server || (ref.epoch <= fence.epoch && !vector.includes(fence.vector))) return false;
       const isEarlier = !isSame && ref.epoch < group.epoch;
       const isBehind = isEarlier ? plan.isEpochRefused !== true : isSame && !this.#compare(server, group, vector);
       if (isSame) rebase = this.#rebase(server, group, state, plan);
@@ -352,6 +354,7 @@ export class OwnWrites {
     const toleranceMs = refusal?.cause === "clock" ? 0 : this.#core.limits.clockSkewMaxMs;
     const isInvalid = ({ actor, seq }: Dot): boolean =>
       refusal?.cause === "invalid" && refusal.actor === actor && refusal.seq === seq;
+    const rebasedBefore = rebasedActors(group, base?.vector ?? new VersionVector());
     return engine.rebase({
       base,
       runs,
@@ -359,7 +362,10 @@ export class OwnWrites {
       shift: this.#link.clock.shiftFor(runs, toleranceMs, base?.time ?? 0),
       isUnsent: (event) => this.#sent.isUnsent(group, event, server.link),
       isExcluded: (event) =>
-        isInvalid(event) || this.authors.isForeign(group, event) || !engine.fits(event, server.sentBytesMax),
+        isInvalid(event) ||
+        rebasedBefore.has(event.actor) ||
+        this.authors.isForeign(group, event) ||
+        !engine.fits(event, server.sentBytesMax),
     });
   }
 
@@ -395,8 +401,10 @@ export class OwnWrites {
     if (!isRefused) return;
     const what =
       events > 0 ? `${events} of this client's writes; the state with them is in node.superseded()` : "its deletion";
-    const message = `group ${formatGroupId(id)}, at level "${level}": the server has not accepted ${what}`;
-    this.#core.notice("WRITE_REFUSED", reason === undefined ? message : `${message} (${reason})`, { group: id });
+    const cause =
+      reason ?? (rebase === undefined ? `the level is "${level}"` : "they cannot be sent or rebased safely");
+    const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${cause})`;
+    this.#core.notice("WRITE_REFUSED", message, { group: id });
   }
 
   /** The groups with notes in the outbox. */
@@ -416,6 +424,13 @@ export class OwnWrites {
 /** Whether the server's group is this one, or it has none and would create this one. */
 function isSameGroup(group: Group, { epoch, type }: GroupRef): boolean {
   return epoch === 0 ? group.epoch === 1 : epoch === group.epoch && type === group.typeName;
+}
+
+/** The actors of unconfirmed writes that a copy of this store has rebased already. A document's changes apply once anyway. */
+function rebasedActors({ server }: Group, theirs: VersionVector): Set<Actor> {
+  if (server === undefined || server.isDocument) return new Set();
+  const actors = new Set(server.ownRuns().map(({ actor }) => actor));
+  return new Set([...actors].filter((actor) => hasRebased(theirs, actor)));
 }
 
 /** Every server answers such a hello with a heartbeat. */

@@ -129,7 +129,11 @@ export class Uploads {
     const [engine, server] = [group.server, this.#environment.recipient(group)];
     if (engine === undefined || server === undefined || engine.unacknowledged.isEmpty) return true;
     if (!hasRoom(server)) return false;
-    const isFirst = (): boolean => group.epoch === 1 && new VersionVector().includes(confirmedVector(engine));
+    // Runs of an earlier process wait for an answer: a copy of this store may have rebased them.
+    const isFirst = (): boolean =>
+      group.epoch === 1 &&
+      engine.unacknowledged.runs[0]?.actor === engine.issued?.actor &&
+      new VersionVector().includes(confirmedVector(engine));
     const upload = this.#of(group) ?? (isFirst() ? this.#begin(group) : undefined);
     if (upload === undefined) {
       if (!server.requests.asked.has(group.key)) antiEntropy.ask(server, group);

@@ -8,6 +8,8 @@ import {
   type Rebaser,
   type TimeShift,
   VersionVector,
+  actorNode,
+  parseActor,
   rebaserOf,
 } from "@coppice/crdt";
 import { GroupTransaction } from "../events/group-transaction.ts";
@@ -194,7 +196,7 @@ export class Rebase {
   }
 
   #begin(origin: Actor | undefined, time: HybridTime): GroupTransaction {
-    const writer = this.#writers.get(origin) ?? { actor: this.#source.newActor(), time: 0 };
+    const writer = this.#writers.get(origin) ?? { actor: successorActor(this.#source.newActor(), origin), time: 0 };
     this.#writers.set(origin, writer);
     const transaction = this.#transaction;
     transaction.time = writer.time = Math.max(time, writer.time + 1);
@@ -209,6 +211,24 @@ export class Rebase {
     this.#collector.add({ actor, seq, time, delta: delta.peek(), dependencies: this.#past.extend(actor, seq) });
     return { actor, seq };
   }
+}
+
+/** Half of the new actor's random bytes repeat the end of the original actor; see {@link hasRebased}. */
+function successorActor(fresh: Actor, origin: Actor | undefined): Actor {
+  return origin === undefined ? fresh : parseActor(successorPrefix(origin) + fresh.slice(24));
+}
+
+function successorPrefix(origin: Actor): string {
+  return actorNode(origin) + origin.slice(24);
+}
+
+/**
+ * Whether a state holds rebased events of an actor. A store that still has the originals is a copy from before that rebase,
+ * such as a restored backup of the device.
+ */
+export function hasRebased(vector: VersionVector, origin: Actor): boolean {
+  const prefix = successorPrefix(origin);
+  return [...vector].some(([actor]) => actor.startsWith(prefix));
 }
 
 function isSame(one: Dot, other: Dot | undefined): boolean {

@@ -22,7 +22,7 @@ const types = [notes, gCounter, log, text];
 /** One server and one device, each with a disk that outlives its process. Ann and Bob may do everything. */
 class Site extends Application {
   serverDisk = new SimulatedDisk();
-  readonly deviceDisk = new SimulatedDisk();
+  deviceDisk = new SimulatedDisk();
 
   async serve(options: NodeOptions = {}) {
     for (const id of ["ann", "bob"]) this.users.set(id, { id, rules: { delete: [["notes"]] } });
@@ -172,6 +172,24 @@ describe("a wrong clock", () => {
     await device.connect(DOOR);
     await expect.poll(stateOf(device)).toEqual(SAVED);
     for (const id of ids) expect((await server.open(id, notes)).value()).toHaveProperty("offline", "device");
+  });
+
+  test.each([0, 24 * HOUR])("counts an increment once if the device is restored %i ms after its rebase", async (ms) => {
+    await using site = new Site();
+    await site.serve();
+    await add(await site.device(ahead(2 * HOUR)), 1);
+    await site.stop("device");
+    const backup = site.deviceDisk.clone();
+    const device = await site.device(ahead(2 * HOUR));
+    await device.connect(DOOR);
+    await expect.poll(stateOf(device)).toEqual(SAVED);
+    site.deviceDisk = backup;
+    await site.stop("device");
+    const server = await site.serve(ahead(ms));
+    const restored = await site.device(ahead(ms + 2 * HOUR));
+    await restored.connect(DOOR);
+    await expect.poll(stateOf(restored)).toEqual({ ...SAVED, setAside: 1 });
+    expect((await server.open(ID, gCounter)).value()).toBe(1);
   });
 
   test("that jumps on a working link loses no entry and no acknowledgement", async () => {
