@@ -1,6 +1,7 @@
 // A node without I/O: puts the rooms of this folder together.
 import { type Actor, type AnyCrdtType, actorNode } from "@coppice/crdt";
 import type { CatalogueRow, GroupId, StoredGroup } from "@coppice/storage";
+import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
 import type { AckHandle, PeerAckLevel } from "./sync/acknowledgements.ts";
 import type { ClientProtocol, ClientProtocolEnvironment } from "./access/client-protocol.ts";
@@ -208,9 +209,14 @@ export class Core {
       publishesAtOnce: (group) => options.publishesAtOnce?.(group.domain, group.key) === true,
       hasClients: (group) => this.#peers.audience(group).some(({ id }) => !this.#peers.members.has(id)),
       commit: (commit, sync) => {
-        if (this.serverLink === undefined) this.#effects.commit(commit, sync);
+        const outbox = this.serverLink?.outbox;
+        if (outbox === undefined) return this.#effects.commit(commit, sync);
         // What the outbox says about a write is stored before the write is.
-        else this.serverLink.outbox.whenSaved(() => this.#effects.commit(commit, sync));
+        outbox.whenSaved((isBlocked) => {
+          if (isBlocked)
+            this.committed(new ReplicationError("STORAGE_FAILED", "the user of the writes was not stored"));
+          else this.#effects.commit(commit, sync);
+        });
       },
       publish: (group, fresh) => {
         this.#sync.gossip.publish(group, fresh);

@@ -43,7 +43,7 @@ async function readMemory(storage: BaseGroupStorage, starts: number): Promise<Cl
 async function resumeClient({ core, setAside }: Driver, { outbox }: ClientMemory): Promise<void> {
   // The record must name this start, or the next one would not trust it.
   if (Object.keys(outbox?.groups ?? {}).length > 0) core.serverLink?.outbox.changed();
-  await Promise.all([setAside.load(), new Promise<void>((resolve) => core.serverLink?.outbox.whenSaved(resolve))]);
+  await Promise.all([setAside.load(), new Promise((resolve) => core.serverLink?.outbox.whenSaved(resolve))]);
 }
 
 async function startOn<Made extends BaseNode>(

@@ -40,7 +40,9 @@ export class Authors {
     if (hasChanged) for (const group of groups()) this.#label(group, former);
     if (first !== undefined && first !== former) {
       record.user = first;
-      this.#outbox.changed();
+      // After a crash, later writes would count as the former user's.
+      if (hasChanged) this.#outbox.changedVitally();
+      else this.#outbox.changed();
     }
     this.#users = users;
     this.#ofNextLogin = undefined;

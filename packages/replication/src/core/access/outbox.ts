@@ -44,6 +44,7 @@ export class Outbox {
   #version = 0;
   #triedVersion = 0;
   #savedVersion = 0;
+  #vitalVersion = 0;
   #isSaving = false;
   #waiting: { readonly version: number; readonly done: () => void }[] = [];
 
@@ -70,14 +71,21 @@ export class Outbox {
     return ++this.#version;
   }
 
+  /** Like `changed`, for a change without which no further write may be stored. */
+  changedVitally(): void {
+    this.#vitalVersion = this.changed();
+  }
+
   isSaved(version: number): boolean {
     return version <= this.#savedVersion || this.#environment.saveOutbox === undefined;
   }
 
-  /** Calls back once the changes so far are saved, or that has failed. */
-  whenSaved(done: () => void): void {
-    if (this.#version === this.#triedVersion || this.#environment.saveOutbox === undefined) return done();
-    this.#waiting.push({ version: this.#version, done });
+  /** Calls back once the changes so far are saved, or that has failed. `isBlocked`: it has failed for a vital change. */
+  whenSaved(done: (isBlocked: boolean) => void): void {
+    const vital = this.#vitalVersion;
+    if (this.#version === this.#triedVersion && !this.isSaved(vital)) this.changed();
+    if (this.#version === this.#triedVersion || this.#environment.saveOutbox === undefined) return done(false);
+    this.#waiting.push({ version: this.#version, done: () => done(!this.isSaved(vital)) });
     this.flush();
   }
 

@@ -119,7 +119,7 @@ export class ClientRole implements ClientRoleEnvironment {
   /** Writes the small files that have changed. A failure is a notice. */
   async save(): Promise<void> {
     await this.saveLevels();
-    await new Promise<void>((resolve) => this.#driver.core.serverLink?.outbox.whenSaved(resolve));
+    await new Promise<void>((resolve) => this.#driver.core.serverLink?.outbox.whenSaved(() => resolve()));
   }
 
   /** Whether {@link require} has anything to wait for or to refuse. */
