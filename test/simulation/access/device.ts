@@ -85,7 +85,7 @@ export class Device {
         },
       },
     });
-    this.fates = new Fates(stage, accounts, ledger, this.host);
+    this.fates = new Fates(stage, accounts, ledger, this.host, this.login);
     this.#saveState = new SaveState(stage, ledger, this.host);
     if (stage.fault("wrong clock", 0.4)) this.setClock();
   }

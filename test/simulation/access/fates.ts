@@ -6,7 +6,7 @@ import { type Content, contentIn, idsIn, markOf, timesIn } from "./content.ts";
 import { DOCUMENT } from "./document.ts";
 import type { Host } from "./host.ts";
 import type { Ledger, Write } from "./ledger.ts";
-import { usersOf } from "./login.ts";
+import { type Login, usersOf } from "./login.ts";
 import type { Stage } from "./stage.ts";
 import type { WireEnd } from "./wire.ts";
 
@@ -40,16 +40,18 @@ export class Fates {
   readonly #accounts: Accounts;
   readonly #ledger: Ledger;
   readonly #host: Host;
+  readonly #login: Login;
   readonly #fates = new Map<string, Fate>();
   /** Groups that a notice has named in this tick. */
   readonly #told = new Set<string>();
   #server: WireEnd | undefined;
 
-  constructor(stage: Stage, accounts: Accounts, ledger: Ledger, host: Host) {
+  constructor(stage: Stage, accounts: Accounts, ledger: Ledger, host: Host, login: Login) {
     this.#stage = stage;
     this.#accounts = accounts;
     this.#ledger = ledger;
     this.#host = host;
+    this.#login = login;
   }
 
   #of(key: string): Fate[] {
@@ -165,12 +167,15 @@ export class Fates {
     if (users.some((each) => this.#accounts.wasBelowWrite(each, key, write.trueMs))) return "level";
     if ((ledger.epochs.get(key) ?? 1) > epoch || stores.some((store) => store.epochOf(key) < epoch)) return "epoch";
     if (fate.isBlind && write.padding > this.#stage.limits.clientMessageBytesMax) return "size";
-    const isOfNextUser = (other: Write): boolean =>
-      other.author === write.author && other.key === key && other.user !== user && other.trueMs >= write.trueMs;
-    if (ledger.writes.some(isOfNextUser)) return "user";
     const stored = ledger.stores.get(this.#server?.peer ?? "")?.vectorOf(key, epoch);
     const isOnServer = ({ events }: Write): boolean =>
       events.some(({ actor, seq }) => (stored?.get(actor) ?? 0) >= seq);
+    const isOfNextUser = (other: Write): boolean =>
+      other.author === write.author &&
+      other.key === key &&
+      other.user !== user &&
+      (other.trueMs >= write.trueMs || (other.user === this.#login.accepted && !isOnServer(other)));
+    if (ledger.writes.some(isOfNextUser)) return "user";
     if (fate.isConfirmed && !isOnServer(write)) return "restore";
     const row = write.kind === "tally" ? ledger.writes.find(({ id }) => id === write.target) : undefined;
     if (row !== undefined && !isOnServer(row)) return "row";
