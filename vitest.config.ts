@@ -18,6 +18,7 @@ const ISOLATED = [
   "packages/replication/src/tabs/tabs.test.ts",
   "packages/replication/src/node/misuse.test.ts",
   "packages/replication/src/libp2p/certificate.test.ts",
+  "packages/replication/src/libp2p/dialler.test.ts",
   "packages/storage/src/backends/level/indexed-db.test.ts",
   "packages/storage/src/backends/registry/registry.test.ts",
   "packages/storage/src/backends/sqlite/sqlite.test.ts",
