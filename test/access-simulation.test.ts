@@ -14,9 +14,9 @@ test("a seed names a whole access world", () => {
 });
 
 test("the oracles of access hold on a few seeds", () => {
-  expect(violations(1, 20)).toEqual([]);
+  expect(violations(1, 10)).toEqual([]);
 });
 
 test("the oracles of access hold on more seeds", { tags: "deep" }, () => {
-  expect(violations(21, 600)).toEqual([]);
+  expect(violations(11, 600)).toEqual([]);
 });

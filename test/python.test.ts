@@ -17,7 +17,7 @@ function hasPython(): boolean {
   }
 }
 
-test.runIf(hasPython())("the Python example counts, follows and changes", async () => {
+test.runIf(hasPython())("the Python example counts, follows and changes", { tags: "deep" }, async () => {
   const data = await temporaryDirectory();
   await Daemon.start(data, "--views", join(example, "views.mjs"));
   const { stdout } = await run("python3", [join(example, "main.py"), data], { timeout: 60_000 });

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 
 const main = fileURLToPath(new URL("dist/soak/main.js", import.meta.url));
 
-it("links that break in every way leave equal nodes and no handles behind", async () => {
+it("links that break in every way leave equal nodes and no handles behind", { tags: "deep" }, async () => {
   // Too short to judge the heap, which the soak itself does over thousands.
   const { stdout } = await promisify(execFile)(process.execPath, [
     "--expose-gc",

@@ -72,43 +72,47 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
   "a lost table": () => undefined,
 };
 
-const SEEDS = process.env["COPPICE_TEST_DEPTH"] === "quick" ? 1 : 2;
+const SEEDS = 2;
 
 describe("a damaged table", () => {
-  it.each(Object.keys(DAMAGES))("%s: all groups are there after the repair, or named", async (name) => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      const draw = drawn(seed * 7919);
-      const copy = join(directory, `copy-${copies++}`);
-      await cp(whole, copy, { recursive: true });
-      for (let hit = 0; hit < seed; hit++) {
-        const all = await tables(copy);
-        const path = join(copy, "db", all[draw(all.length)] ?? "");
-        const damaged = DAMAGES[name]?.(new Uint8Array(await readFile(path)), draw);
-        if (damaged === undefined) await unlink(path);
-        else await writeFile(path, damaged);
+  it.each(Object.keys(DAMAGES))(
+    "%s: all groups are there after the repair, or named",
+    { tags: "deep" },
+    async (name) => {
+      for (let seed = 1; seed <= SEEDS; seed++) {
+        const draw = drawn(seed * 7919);
+        const copy = join(directory, `copy-${copies++}`);
+        await cp(whole, copy, { recursive: true });
+        for (let hit = 0; hit < seed; hit++) {
+          const all = await tables(copy);
+          const path = join(copy, "db", all[draw(all.length)] ?? "");
+          const damaged = DAMAGES[name]?.(new Uint8Array(await readFile(path)), draw);
+          if (damaged === undefined) await unlink(path);
+          else await writeFile(path, damaged);
+        }
+        const backend = levelStorage(copy);
+        // LevelDB itself tells of a table that is missing, when it opens.
+        const look = backend.checkEngine().then(() => backend.open());
+        await expect(look).rejects.toMatchObject({ code: "CORRUPT" });
+        expect(await backend.repairEngine()).toBe(true);
+        await backend.open();
+        const { after, degraded } = await repairStorage(backend);
+        expect(after.findings.filter(({ kind }) => kind !== "quarantined")).toEqual([]);
+        await backend.close();
+        const { store } = await openStore(levelStorage(copy));
+        const rows = await collect(store.listGroups({ deleted: true }));
+        expect(rows.map(({ id }) => id)).toEqual(ids);
+        const unnamed: string[] = [];
+        for (const [index, id] of ids.entries()) {
+          const group = await store.load(id);
+          const isWhole = index % 10 === 9 ? group === undefined : group?.snapshot?.body[0] === 103;
+          if (!isWhole && !degraded.includes(id)) unnamed.push(id);
+        }
+        expect(unnamed).toEqual([]);
+        await store.close();
       }
-      const backend = levelStorage(copy);
-      // LevelDB itself tells of a table that is missing, when it opens.
-      const look = backend.checkEngine().then(() => backend.open());
-      await expect(look).rejects.toMatchObject({ code: "CORRUPT" });
-      expect(await backend.repairEngine()).toBe(true);
-      await backend.open();
-      const { after, degraded } = await repairStorage(backend);
-      expect(after.findings.filter(({ kind }) => kind !== "quarantined")).toEqual([]);
-      await backend.close();
-      const { store } = await openStore(levelStorage(copy));
-      const rows = await collect(store.listGroups({ deleted: true }));
-      expect(rows.map(({ id }) => id)).toEqual(ids);
-      const unnamed: string[] = [];
-      for (const [index, id] of ids.entries()) {
-        const group = await store.load(id);
-        const isWhole = index % 10 === 9 ? group === undefined : group?.snapshot?.body[0] === 103;
-        if (!isWhole && !degraded.includes(id)) unnamed.push(id);
-      }
-      expect(unnamed).toEqual([]);
-      await store.close();
-    }
-  });
+    },
+  );
 
   it("stays in doubt until a repair is through, also for another process", async () => {
     const copy = join(directory, "interrupted");
