@@ -47,7 +47,7 @@ export interface ProcessSetup {
   /** Whether it loads all that is stored once it has booted. */
   readonly recovers: boolean;
   /** What it replicates beside what is open; undefined for all. */
-  selections(): readonly string[] | undefined;
+  readonly selections: readonly string[] | undefined;
   skewMs(): number;
   /** How long the next storage operation takes. */
   diskDelayMs(): number;
@@ -279,7 +279,7 @@ export class SimProcess {
       actor: (fresh) => (fresh ? createActor(this.#nodeBytes, setup.random.bytes(8)) : this.#actor),
       types: setup.types,
       domains: undefined,
-      selections: setup.selections(),
+      selections: setup.selections,
       durability: () => this.#durability(),
       publishesAtOnce: () => setup.publishesAtOnce,
       limits: setup.limits,

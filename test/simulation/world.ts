@@ -287,7 +287,7 @@ export class World {
         },
         idleGraceMs: this.plan.idleGraceMs,
         recovers: this.plan.recovers,
-        selections: () => (machine.plan.selects === true ? (this.isHealing ? [EVERYTHING] : []) : undefined),
+        selections: machine.plan.selects === true ? (this.isHealing ? [EVERYTHING] : []) : undefined,
         snapshotIntervalMs: machine.plan.snapshotIntervalMs,
         skewMs: () => machine.skewMs + (machine.plan.clockRate - 1) * this.timeline.now,
         diskDelayMs: () => {

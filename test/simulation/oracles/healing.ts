@@ -22,8 +22,6 @@ export async function heal(world: World): Promise<number> {
     machine.disk.faults.bytesMax = Number.POSITIVE_INFINITY;
     machine.diskSlowness = 1;
     machine.process?.resume();
-    // What it holds and nobody has open would not take part.
-    if (machine.plan.selects === true) machine.process?.core?.selection.pin(EVERYTHING);
     // A group that could not be read takes no part until the next start.
     if ([...(machine.process?.core?.groups.values() ?? [])].some(({ phase }) => phase === "failed")) {
       world.kill(machine, false);
@@ -36,8 +34,14 @@ export async function heal(world: World): Promise<number> {
     const names = present.map(({ name }) => name);
     for (const { process } of present) process?.dial(names);
   }
-  const isConverged = await world.until(() => difference(world) === undefined, HEALING_MS_MAX);
-  if (!isConverged) world.violate("convergence", `still after ${HEALING_MS_MAX} ms: ${difference(world)}`);
+  // Where a state is encoded a few bytes in each millisecond, it needs seconds for every hop.
+  const healingMsMax = world.plan.limits?.stepBytesMax === undefined ? HEALING_MS_MAX : 3 * HEALING_MS_MAX;
+  const isConverged = await world.until(() => {
+    // What a selecting machine holds and nobody has open would not take part. It may still have been booting.
+    for (const { plan, process } of world.machines) if (plan.selects === true) process?.core?.selection.pin(EVERYTHING);
+    return difference(world) === undefined;
+  }, healingMsMax);
+  if (!isConverged) world.violate("convergence", `still after ${healingMsMax} ms: ${difference(world)}`);
   return world.timeline.now - healedAt;
 }
 
@@ -55,7 +59,8 @@ function difference(world: World): string | undefined {
       if (group?.hasJournalTail === true || group?.phase === "loading") return `${machine.name} is loading ${name}`;
       const isBlank = group === undefined || (group.epoch === 1 && group.vector.size === 0);
       // Whoever holds single groups is not told of those that are gone.
-      if (isBlank && machine.plan.selects === true && isDeleted(alive, key)) continue;
+      const isGone = isBlank || group.phase === "deleted";
+      if (isGone && machine.plan.selects === true && isDeleted(alive, key)) continue;
       const content = isBlank ? "nothing" : `epoch ${group.epoch}, digest ${formatDigest(group.digest())}`;
       const other = seen.get(key);
       if (other === undefined) seen.set(key, { name: machine.name, content });

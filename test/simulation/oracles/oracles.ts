@@ -71,7 +71,9 @@ export class Oracles {
     // Only unsynced writes that were torn out of their order leave a hole.
     const isRotten = this.#world.faultCounts.has("rot");
     if (!isRotten) isNeverExpected.push("INCARNATION_REUSED");
-    if (!this.#world.faultCounts.has("power-cut-scattered") && !isRotten) isNeverExpected.push("STORAGE_DAMAGED");
+    // A failed sync of an older log also lets newer writes survive without it.
+    const isScattered = this.#world.faultCounts.has("power-cut-scattered") || this.#world.faultCounts.has("sync-error");
+    if (!isScattered && !isRotten) isNeverExpected.push("STORAGE_DAMAGED");
     if (!this.#world.faultCounts.has("read-error") && !isRotten) isNeverExpected.push("GROUP_DEGRADED");
     if (isNeverExpected.includes(code)) this.#world.violate("notice", `${process.name}: ${code} ${message}`);
   }
