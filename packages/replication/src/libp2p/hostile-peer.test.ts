@@ -51,10 +51,11 @@ describe("a peer that breaks the format", () => {
     ["data before the decision", (stream) => stream.send(hello, { type: FrameType.data, body: new Uint8Array(1) })],
     ["HTTP", (stream) => stream.sendBytes(...Buffer.from("GET / HTTP/1.1\r\n\r\n"))],
   ])("gets no link with %s", async (name, attack) => {
-    const victim = await lab.start();
-    let intruder = await lab.intruder();
+    let [victim, intruder] = [await lab.start(), await lab.intruder()];
     // Only the deciding side sends data right after the other's hello, so this one must not be it.
-    while (name === "data before the decision" && intruder.id > victim.id) intruder = await lab.intruder();
+    // Both are drawn again: below a very low id, finding another can take minutes.
+    while (name === "data before the decision" && intruder.id > victim.id)
+      [victim, intruder] = [await lab.start(), await lab.intruder()];
     const stream = await intruder.dial(victim);
     attack(stream);
     await victim.until("notice", () => noticed(victim, "MALFORMED_FRAME") !== undefined);
