@@ -60,7 +60,7 @@ function difference(world: World): string | undefined {
       const isBlank = group === undefined || (group.epoch === 1 && group.vector.size === 0);
       // Whoever holds single groups is not told of those that are gone.
       const isGone = isBlank || group.phase === "deleted";
-      if (isGone && machine.plan.selects === true && isDeleted(alive, key)) continue;
+      if (isGone && machine.plan.selects === true && isDeleted(alive, key, group?.epoch ?? 0)) continue;
       const content = isBlank ? "nothing" : `epoch ${group.epoch}, digest ${formatDigest(group.digest())}`;
       const other = seen.get(key);
       if (other === undefined) seen.set(key, { name: machine.name, content });
@@ -72,8 +72,11 @@ function difference(world: World): string | undefined {
   return undefined;
 }
 
-function isDeleted(machines: readonly Machine[], key: string): boolean {
-  return machines.some(({ process }) => process?.core?.groups.get(key)?.phase === "deleted");
+function isDeleted(machines: readonly Machine[], key: string, afterEpoch: number): boolean {
+  return machines.some(({ process }) => {
+    const group = process?.core?.groups.get(key);
+    return group?.phase === "deleted" && group.epoch > afterEpoch;
+  });
 }
 
 /** What the equal machines hold is what their history says, and each disk alone holds what it promised. */
