@@ -105,7 +105,7 @@ export class OwnSelection {
     for (const group of active) {
       const { hash } = group;
       if (hash < from || hash > to || except.has(hash) || !covers(group)) continue;
-      // A client is the only one to have its events as such, so it waits until it is told of each group.
+      // A client is the only one to have its events as such, so it waits for the answer about each group.
       if (this.#client !== undefined) this.#client.equal(group);
       // The sum does not hold a write that still waits for its commit.
       else if (group.server?.incarnation.hasUnpublished !== true) this.heard(peer, group, group.vector);

@@ -91,7 +91,7 @@ describe("a damaged table", () => {
           else await writeFile(path, damaged);
         }
         const backend = levelStorage(copy);
-        // LevelDB itself tells of a table that is missing, when it opens.
+        // LevelDB itself reports a missing table when it opens.
         const look = backend.checkEngine().then(() => backend.open());
         await expect(look).rejects.toMatchObject({ code: "CORRUPT" });
         expect(await backend.repairEngine()).toBe(true);
