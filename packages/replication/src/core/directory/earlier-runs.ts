@@ -9,18 +9,12 @@ import type { ReplicationServer } from "../group/replication-server.ts";
 export function earlierRuns(server: ReplicationServer, now: number): EarlierEvents | undefined {
   // The store keeps them only for a snapshot that lies apart, and most snapshots are much smaller than that.
   if (server.hasUnknownType || server.stateBytes <= 512) return undefined;
-  const runs = server.recent.filter(() => true);
   let room = server.stateBytes * JOURNAL_SHARE;
-  const start =
-    1 +
-    runs.findLastIndex((run) => {
-      room -= run.bytes.length;
-      return room < 0 || now - unixMs(run.timeOf(0)) >= JOURNAL_AGE_MS_MAX;
-    });
-  if (start === runs.length) return undefined;
-  const vector = server.recent.floor.clone();
-  for (const { actor, lastSeq } of runs.slice(0, start)) if (!vector.covers(actor, lastSeq)) vector.set(actor, lastSeq);
-  return { vector, bytes: encodeRuns(runs.slice(start)) };
+  const { floor, runs } = server.recent.newest((run) => {
+    room -= run.bytes.length;
+    return room >= 0 && now - unixMs(run.timeOf(0)) < JOURNAL_AGE_MS_MAX;
+  });
+  return runs.length === 0 ? undefined : { vector: floor, bytes: encodeRuns(runs) };
 }
 
 /** Puts the stored runs before those of the journal, unless some of the latter were dropped already. */

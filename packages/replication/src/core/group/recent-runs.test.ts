@@ -18,6 +18,20 @@ describe("the tail of a group", () => {
     expect(tail.bytes).toBe(0);
   });
 
+  it("returns its newest runs with the version vector before them, and tests no older run", () => {
+    const other = createActor(new Uint8Array(8), new Uint8Array(8).fill(9));
+    const tail = new RecentRuns(new VersionVector([[other, 4]]));
+    const runs = [increments(actor, 1, 2), increments(other, 5, 1), increments(actor, 3, 300), increments(other, 6, 1)];
+    for (const run of [...runs, increments(actor, 303, 1)]) tail.add(run);
+    let tested = 0;
+    const newest = tail.newest(() => ++tested <= 2);
+    expect(tested).toBe(3);
+    expect(newest.runs).toEqual([runs[3], increments(actor, 303, 1)]);
+    expect([newest.floor.get(actor), newest.floor.get(other)]).toEqual([302, 5]);
+    expect([tail.floor.get(actor), tail.floor.get(other)]).toEqual([0, 4]);
+    expect(tail.newest(() => true).floor).toEqual(tail.floor);
+  });
+
   it("gives back runs as they were, small and large, and knows them again", () => {
     const tail = new RecentRuns(new VersionVector());
     const runs = [increments(actor, 1, 1), increments(actor, 2, 300), increments(actor, 302, 2)];

@@ -77,6 +77,23 @@ export class RecentRuns {
     return this.#runs.filter((kept) => test(lastOf(kept))).map(unpack);
   }
 
+  /** The newest runs that all pass a test, and the version vector before them. Older runs are not decoded. */
+  newest(test: (run: Run) => boolean): { readonly floor: VersionVector; readonly runs: Run[] } {
+    const runs: Run[] = [];
+    let at = this.#runs.length - 1;
+    for (; at >= 0; at--) {
+      const run = unpack(this.#runs[at] as KeptRun);
+      if (!test(run)) break;
+      runs.push(run);
+    }
+    const floor = this.#floor.clone();
+    for (; at >= 0; at--) {
+      const { actor, seq } = lastOf(this.#runs[at] as KeptRun);
+      if (!floor.covers(actor, seq)) floor.set(actor, seq);
+    }
+    return { floor, runs: runs.toReversed() };
+  }
+
   /**
    * Whether a run with the same events and other content is kept here. Relays forward runs unchanged, so this means
    * that two processes write under one actor. Only the newest runs are compared.
