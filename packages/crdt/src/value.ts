@@ -96,7 +96,7 @@ function within(error: unknown, step: string): Error {
 export function writeValue(writer: Writer, value: unknown): void {
   const start = writer.length;
   try {
-    writeNested(writer, value, 0);
+    writeNested(writer, value, 0, false);
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     const { message, path, cause } = error;
@@ -104,6 +104,11 @@ export function writeValue(writer: Writer, value: unknown): void {
     throw new TypeError(path === "" ? message : `${message} (at ${path})`, options);
   }
   checkSize(writer.length - start);
+}
+
+/** Writes a frozen value that was written or read before. Its objects are not checked again, which speeds up snapshots. */
+export function writeValidValue(writer: Writer, value: Value | undefined): void {
+  writeNested(writer, value, 0, true);
 }
 
 function writeText(writer: Writer, text: string): void {
@@ -121,7 +126,7 @@ function checkSize(bytes: number): void {
   if (bytes > VALUE_BYTES_MAX) throw new CrdtError("LIMIT_EXCEEDED", `a value has more than ${VALUE_BYTES_MAX} bytes`);
 }
 
-function writeNested(writer: Writer, value: unknown, depth: number): void {
+function writeNested(writer: Writer, value: unknown, depth: number, isValid: boolean): void {
   switch (typeof value) {
     case "string":
       writeText(writer, value);
@@ -136,7 +141,7 @@ function writeNested(writer: Writer, value: unknown, depth: number): void {
       writeBigint(writer, value);
       return;
     case "object":
-      writeObject(writer, value, depth);
+      writeObject(writer, value, depth, isValid);
       return;
     default:
       throw new Refusal(`${typeof value} cannot be stored`);
@@ -172,7 +177,7 @@ function writeBigint(writer: Writer, value: bigint): void {
   }
 }
 
-function writeObject(writer: Writer, value: object | null, depth: number): void {
+function writeObject(writer: Writer, value: object | null, depth: number, isValid: boolean): void {
   if (value === null) {
     writer.byte(NULL);
     return;
@@ -193,27 +198,24 @@ function writeObject(writer: Writer, value: object | null, depth: number): void 
   if (depth === VALUE_DEPTH_MAX) {
     throw new CrdtError("LIMIT_EXCEEDED", `a value has more than ${VALUE_DEPTH_MAX} levels, or contains itself`);
   }
-  if (Array.isArray(value)) writeArray(writer, value, depth);
-  else writeRecord(writer, value as Readonly<Record<string, unknown>>, depth);
+  if (Array.isArray(value)) writeArray(writer, value, depth, isValid);
+  else writeRecord(writer, value as Readonly<Record<string, unknown>>, depth, isValid);
 }
 
-function writeArray(writer: Writer, items: readonly unknown[], depth: number): void {
+function writeArray(writer: Writer, items: readonly unknown[], depth: number, isValid: boolean): void {
   checkSize(items.length);
   writer.byte(ARRAY);
   writer.uint(items.length);
   let at = 0;
   try {
-    for (; at < items.length; at++) writeNested(writer, items[at], depth + 1);
+    for (; at < items.length; at++) writeNested(writer, items[at], depth + 1, isValid);
   } catch (error) {
     throw within(error, `[${at}]`);
   }
 }
 
-function writeRecord(writer: Writer, record: Readonly<Record<string, unknown>>, depth: number): void {
-  if (!isPlainObject(record)) {
-    throw new Refusal(`an instance of ${nameOf(Object.getPrototypeOf(record))} cannot be stored`);
-  }
-  if (Object.getOwnPropertySymbols(record).length > 0) throw new Refusal("a symbol as a key cannot be stored");
+function writeRecord(writer: Writer, record: Readonly<Record<string, unknown>>, depth: number, isValid: boolean): void {
+  if (!isValid) checkRecord(record);
   const keys = Object.keys(record);
   writer.byte(OBJECT);
   writer.uint(keys.length);
@@ -221,12 +223,26 @@ function writeRecord(writer: Writer, record: Readonly<Record<string, unknown>>, 
   try {
     for (; at < keys.length; at++) {
       const key = keys[at] as string;
-      if (!key.isWellFormed()) throw new Refusal("a key with a lone surrogate cannot be stored");
-      writer.string(key);
-      writeNested(writer, record[key], depth + 1);
+      writeKey(writer, key);
+      writeNested(writer, record[key], depth + 1, isValid);
     }
   } catch (error) {
     throw within(error, `.${keys[at]}`);
+  }
+}
+
+function checkRecord(record: object): void {
+  if (!isPlainObject(record)) {
+    throw new Refusal(`an instance of ${nameOf(Object.getPrototypeOf(record))} cannot be stored`);
+  }
+  if (Object.getOwnPropertySymbols(record).length > 0) throw new Refusal("a symbol as a key cannot be stored");
+}
+
+function writeKey(writer: Writer, key: string): void {
+  try {
+    writer.string(key);
+  } catch (cause) {
+    throw new Refusal("a key with a lone surrogate cannot be stored", { cause });
   }
 }
 

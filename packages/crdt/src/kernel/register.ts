@@ -1,6 +1,6 @@
 import { Reader, type Writer } from "../codec.ts";
 import type { Transaction } from "../type.ts";
-import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX, type Value, readValue, writeValue } from "../value.ts";
+import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX, type Value, readValue, writeValidValue, writeValue } from "../value.ts";
 import { type Cursor, noteChange } from "./cursor.ts";
 import {
   type ActorTable,
@@ -41,7 +41,7 @@ function isMutable(value: object): boolean {
 /** Writes a kept value. */
 export function writeStored(writer: Writer, stored: Stored): void {
   if (stored instanceof Sealed) writer.raw(stored.bytes);
-  else writeValue(writer, stored);
+  else writeValidValue(writer, stored);
 }
 
 /** Writes a value given by a user, and returns what to keep of it: never the user's own object. */
