@@ -230,7 +230,7 @@ export function writeRow<Result>(
     stamp(author, open.mutator);
     isNeedless = change(open.mutator) === false;
     row = group.show(open.mutator, key);
-    open.checkRow(key, group.table.rows.get(key), row);
+    if (open.isPrechecked) open.checkRow(key, group.table.rows.get(key), row);
   } catch (error) {
     open.rollback();
     throw error;
