@@ -268,10 +268,10 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
 
   /**
    * Resolves once this replica has everything that one peer had in a comparison, or if no peer is connected, or once
-   * closing the replica has ended the group's replication. If a
-   * connection breaks during a download, it waits up to 15 seconds for the next one; `status.isCompared` shows whether
-   * the comparison took place. On a client, it rejects with `NOT_REPLICATED` if no server replicates the group. Like
-   * `open`, it rejects with `NO_KEY` if the keys decrypt none of the content.
+   * closing the replica has ended the group's replication. If a connection breaks during a download, it waits up to 15
+   * seconds for the next one; `status.isCompared` shows whether the comparison took place. On a client, it rejects with
+   * `NOT_REPLICATED` if no server replicates the group. Like `open`, it rejects with `NO_KEY` if the keys decrypt none of
+   * the content.
    */
   async synced(options?: SignalOptions): Promise<void> {
     this.#host.server();
