@@ -93,8 +93,10 @@ function* csvLines(
   { columns, delimiter = name.toLowerCase().endsWith(".tsv") ? "\t" : ",", decimal = ".", nullValue = "" }: AnyOptions,
 ): Generator<string, undefined> {
   const fields: readonly string[] = columns ?? [...new Set([...keyFields, ...rows.flatMap(Object.keys)])];
+  // A single column does not show its delimiter, so an import may assume any of the usual ones.
+  const marks = fields.length > 1 ? delimiter : `${delimiter},;\t|`;
   const write = (text: string, isForced = false): string =>
-    isForced || needsQuotes(text, delimiter) ? `"${text.replaceAll('"', '""')}"` : text;
+    isForced || needsQuotes(text, marks) ? `"${text.replaceAll('"', '""')}"` : text;
   const cellOf = (value: unknown, field: string): string => {
     if (value === undefined || value === null) return value === null ? nullValue : "";
     const text = textOf(value, decimal, delimiter);
