@@ -2,7 +2,7 @@
 import { isEqualValue, parseExactJson, valueFromJson } from "@coppice/crdt";
 import { type DateStyle, readDate, readEpoch } from "./cell-date.ts";
 import { type Decimal, readNumber } from "./cell-number.ts";
-import type { Convention } from "./convention.ts";
+import { type Convention, Unclear } from "./convention.ts";
 
 /** What is known about the cells of a file. */
 export interface FileStyle extends DateStyle {
@@ -35,7 +35,9 @@ const readBit: Reading = (cell) =>
 
 const readBigint: Reading = (cell) => {
   if (typeof cell === "number") return Number.isSafeInteger(cell) ? BigInt(cell) : undefined;
-  return typeof cell === "string" && /^\s*[+-]?\d{1,10000}\s*$/.test(cell) ? BigInt(cell) : undefined;
+  // A data frame writes 1.0 in a column of integers that has gaps.
+  const digits = typeof cell === "string" ? /^\s*([+-]?\d{1,10000})(?:(?<!\d{16})\.0)?\s*$/.exec(cell)?.[1] : undefined;
+  return digits === undefined ? undefined : BigInt(digits);
 };
 
 function readJson(text: string): unknown {
@@ -89,6 +91,29 @@ function readNumberArray(text: string): unknown {
 const asNumber = ofText((text, field, style) => readNumber(text, field, style.decimals, style.presumedDecimal));
 const asDate = ofText(readDate);
 
+/** An array of PostgreSQL whose elements all have one reading. */
+const arrayOf = (read: Reading): Reading =>
+  ofText((text, field, style) => {
+    const items = readArray(text)?.map((item) => (item === null ? null : read(item, field, style)));
+    if (items === undefined || items.includes(undefined)) return undefined;
+    const unclear = items.find((item) => item instanceof Unclear);
+    if (unclear === undefined) return items;
+    return new Unclear(
+      items.map((item) => (item instanceof Unclear ? item.example : item)),
+      unclear.reason,
+    );
+  });
+
+/** The reading of a cell that has the type of `like`; for any other type, the first reading that is a simple value. */
+export function readAs(like: unknown, cell: unknown, field: string, style: FileStyle): unknown {
+  const read = (reading: Reading): unknown => reading(cell, field, style);
+  if (typeof like === "number") return read(asNumber);
+  if (typeof like === "bigint") return read(readBigint);
+  if (typeof like === "boolean") return read(readBoolean) ?? read(readBit);
+  if (like instanceof Date) return read(asDate) ?? readEpoch(cell, style);
+  return read(asNumber) ?? read(readBoolean) ?? read(asDate);
+}
+
 /** Whether a value that a schema made of a cell is what the cell says. */
 export function isReadingOf(value: unknown, cell: string, field: string, style: FileStyle): boolean {
   if (typeof value === "number") return Object.is(asNumber(cell, field, style), value);
@@ -109,6 +134,8 @@ export const FILLED: readonly Reading[] = [
   ofText(readHex),
   ofText(readArray),
   ofText(readNumberArray),
+  arrayOf(readBoolean),
+  arrayOf(asDate),
   (cell, _field, style) => readEpoch(cell, style),
   ofText((text) => (text.trim() === "" ? ABSENT : undefined)),
 ];

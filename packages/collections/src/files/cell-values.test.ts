@@ -21,6 +21,7 @@ async function read(
 
 const column = (...cells: string[]): string => `id;v\n${cells.map((cell, index) => `${index};${cell}\n`).join("")}`;
 const ten = new Date("2026-01-31T10:00:00Z");
+const tokyo = '"{""2026-01-31 19:00:00""}"';
 const euros = z.preprocess((text) => (typeof text === "string" ? Number.parseFloat(text) * 100 : text), z.number());
 
 describe("cells", () => {
@@ -47,6 +48,33 @@ describe("cells", () => {
     ["seconds since 1970", z.date(), [String(ten.getTime() / 1000)], [ten], { epoch: "seconds" }],
     ["PostgreSQL's arrays", z.array(z.string()), ['"{a,""b,\\""c""}"', "{}"], [["a", 'b,"c'], []]],
     ["PostgreSQL's numeric arrays", z.array(z.number().nullable()), ["{1,2.5,NULL}"], [[1, 2.5, null]]],
+    ["PostgreSQL's boolean arrays", z.array(z.boolean().nullable()), ["{t,f,NULL}"], [[true, false, null]]],
+    ["PostgreSQL's arrays of times", z.array(z.date()), [tokyo], [[ten]], { timeZone: "Asia/Tokyo" }],
+    ["integers of a data frame", z.bigint(), ["1.0", "9007199254740993"], [1n, 9007199254740993n]],
+    ["coerced seconds", z.coerce.date(), ["1769853600", "0"], [ten, new Date(0)], { epoch: "seconds" }],
+    [
+      "coerced seconds with a bound",
+      z.coerce.date().min(new Date("2000-01-01")),
+      ["1769853600"],
+      [ten],
+      { epoch: "seconds" },
+    ],
+    ["coerced milliseconds", z.coerce.date(), ["1769853600000"], [ten]],
+    ["a schema's own epoch", z.number().transform((ms) => new Date(ms)), ["5"], [new Date(5)]],
+    [
+      "coerced booleans in a list",
+      z.array(z.coerce.boolean()),
+      ["{t,f}", "[1,0]"],
+      [
+        [true, false],
+        [true, false],
+      ],
+    ],
+    ["coerced times in a list", z.array(z.coerce.date()), [tokyo], [[ten]], { timeZone: "Asia/Tokyo" }],
+    ["fallbacks in a list", z.array(z.number().catch(0)), ["{5,x,NULL,0}"], [[5, 0, 0, 0]]],
+    ["fallbacks of another type in a list", z.array(z.number().nullable().catch(null)), ["{5,x}"], [[5, null]]],
+    ["a schema's own parser in a list", z.array(euros), ["{12}"], [[1200]]],
+    ["a schema's own null in a list", z.array(z.number().nullable().transform(Number)), ["[null]"], [[0]]],
     ["PostgreSQL's bytea", z.instanceof(Uint8Array), ["\\x01ff"], [Uint8Array.of(1, 255)]],
   ])("are read: %s", async (_name, schema, cells, values, options) => {
     expect(await read(column(...cells), schema, options)).toEqual(values);
@@ -67,6 +95,18 @@ describe("cells", () => {
     [z.date(), ["2026-10-25 02:30"], "occurs twice", { timeZone: "Europe/Berlin" }],
     [z.date(), ["2026-03-29 02:30"], "is skipped", { timeZone: "Europe/Berlin" }],
     [z.date(), ["1769853600"], "option epoch"],
+    [z.coerce.date(), ["1769853600"], "option epoch"],
+    [z.coerce.date(), ["20260131"], "option epoch"],
+    [z.coerce.date(), ["1769853600000000"], "option epoch"],
+    [z.array(z.date()), [tokyo], "option timeZone"],
+    [z.array(z.coerce.date()), [tokyo], "option timeZone"],
+    [z.array(z.coerce.date()), ["[1769853600]"], "has 1769853600 at .0, which is a number"],
+    [z.array(z.coerce.boolean()), ["{t,maybe}"], 'has "maybe" at .1, which is not a boolean'],
+    [z.array(z.coerce.number()), ["{1,NULL}"], "has null at .1, which is not a number"],
+    [z.array(z.coerce.number()), ["{9007199254740993}"], "is not a number"],
+    [z.array(z.coerce.number().max(100)), ["{1.200}"], "only if it is misread", { decimal: "," }],
+    [z.coerce.date().max(new Date("2000-01-01")), ["1769853600"], "only if it is misread", { epoch: "seconds" }],
+    [z.bigint(), ["9007199254740992.0"], "expected bigint"],
     [z.date(), ["2026-01-31"], "timeZone must be", { timeZone: "Mars" }],
     [z.string(), ["a"], "delimiter must be", { delimiter: "" }],
   ])("are not guessed: %#", async (schema, cells, message, options) => {
@@ -95,8 +135,29 @@ describe("cells", () => {
     [z.number().optional(), null, undefined],
     [z.coerce.date().optional(), null, undefined],
     [z.string().optional(), "", ""],
+    [z.coerce.date(), ten.getTime() / 1000, ten],
+    [z.array(z.coerce.date()), [ten, ten.toUTCString()], [ten, ten]],
+    [
+      z.looseObject({ at: z.coerce.date(), is: z.coerce.boolean() }),
+      { at: "01/02/2026", is: "false", more: "f" },
+      { at: new Date("2026-02-01"), is: false, more: "f" },
+    ],
+    [z.object({ own: z.stringbool(), is: z.coerce.boolean() }), { own: "on", is: "no" }, { own: true, is: false }],
   ])("are read from JSON Lines of other programs: %#", async (schema, v, value) => {
-    expect(await read(JSON.stringify({ id: "a", v }), schema, { format: "jsonl" })).toEqual([value]);
+    expect(
+      await read(JSON.stringify({ id: "a", v }), schema, { format: "jsonl", epoch: "seconds", dateOrder: "dmy" }),
+    ).toEqual([value]);
+  });
+
+  it("with a long list of coerced values are validated as often as those with a short one", async () => {
+    const validations = async (length: number): Promise<number> => {
+      let count = 0;
+      const list = z.preprocess((value) => (count++, value), z.array(z.coerce.boolean()));
+      const cell = `{${Array.from({ length }, () => "f").join()}}`;
+      expect(await read(column(cell), list)).toEqual([Array.from({ length }, () => false)]);
+      return count;
+    };
+    expect(await validations(2000)).toBe(await validations(2));
   });
 
   it("are read behind a first column without a name", async () => {
@@ -137,9 +198,15 @@ describe("lines", () => {
     ["a renamed optional column", "id,name,price,remark\na,X,2,kept\n", "aOld,bOld,cOld"],
     ["a mistyped cell", "id,name,price\na,X,2\nb,X,n/a\n", "aX,bOld"],
     ["a line without its key", "id,name,price\na,X,2\n,X,2\n", "aX,bOld,cOld"],
+    ["a line that ends before a stored value", "id,name,price,note\na,X,2,\nb,X,2\n", "aX,bOld,cOld"],
+    ["lines that end in another way", "id,name,price,note\na,X,2,\nb,X,2,x\rc\r\n", "aX,bOld,cOld"],
     ["a broken line", 'id,name,price\na,X,2\n"b,X,2\n', "aX,bOld,cOld"],
   ])("that are bad do not delete their rows: %s", async (_name, text, names) => {
     expect(await importOver(text, true)).toMatchObject({ bad: 1, names });
+  });
+
+  it("that end early are stored if no value is lost", async () => {
+    expect(await importOver("id,name,price,note\nd,X,2\n", true)).toMatchObject({ bad: 0, names: "dX" });
   });
 
   it("with stray quotation marks do not affect the others", async () => {

@@ -2,8 +2,10 @@
  * Converts the cells of a file to the values of a schema. Standard Schema does not reveal types, so the readings of a cell
  * are offered to the schema until it accepts one. A cell stays a string if the schema accepts that: `007` is not 7.
  */
-import { type StandardIssue, isEqualValue } from "@coppice/crdt";
+import { CrdtError, type StandardIssue, isEqualValue } from "@coppice/crdt";
 import type { TableDefinition } from "../table/definition.ts";
+import { validateChange } from "../table/foreign-values.ts";
+import { without } from "../table/read-row.ts";
 import { orderShown } from "./cell-date.ts";
 import { decimalShown } from "./cell-number.ts";
 import {
@@ -18,6 +20,7 @@ import {
   type Reading,
   isReadingOf,
 } from "./cell-readings.ts";
+import { NONSENSE, coerced, isSpelledOut, kindOf, withoutCoercion } from "./coerced-values.ts";
 import { type Convention, Unclear } from "./convention.ts";
 import { type FileLine, isShortened } from "./file-line.ts";
 
@@ -49,9 +52,6 @@ interface Cell {
   refusal: string | undefined;
 }
 
-/** No schema parses this string, so its result is the schema's fallback. */
-const NONSENSE = "\0?";
-
 /** A line whose cells were converted. */
 export interface LineValues {
   /** The row to write. */
@@ -62,7 +62,7 @@ export interface LineValues {
   readonly borrowed: readonly string[];
 }
 
-/** The existing row that a line with only some of the fields refers to. */
+/** The existing row that a line refers to. */
 type FindRow = (given: Row) => Row | undefined;
 
 /** Reads the lines of one file. */
@@ -70,14 +70,16 @@ export class CellValues {
   readonly #definition: TableDefinition;
   readonly #style: FileStyle;
   readonly #empty: readonly Reading[] | undefined;
-  readonly #findRow: FindRow | undefined;
+  readonly #findRow: FindRow;
   /** The reading that each field needed last, as most rows are alike. */
   readonly #last = new Map<readonly Reading[], Map<string, number>>();
   /** Columns whose cells resemble numbers or dates, but are something else. */
   readonly #unrelated = new Set<string>();
+  /** The stored row of the present line, if it has values that the schema refuses. The line may keep those. */
+  #foreign: Row | undefined;
 
   /** @param empty whether an empty string is an empty cell, as in CSV, and whether that may be a null */
-  constructor(definition: TableDefinition, style: FileStyle, empty: "string" | "null" | "absent", findRow?: FindRow) {
+  constructor(definition: TableDefinition, style: FileStyle, empty: "string" | "null" | "absent", findRow: FindRow) {
     this.#findRow = findRow;
     this.#definition = definition;
     this.#style = style;
@@ -142,11 +144,25 @@ export class CellValues {
 
   #read(line: ReadLine): LineValues & { readonly cells: readonly Cell[] } {
     const given: Record<string, unknown> = { ...line.row };
+    this.#foreign = undefined;
+    try {
+      return this.#convert(line, given);
+    } catch (error) {
+      const held = error instanceof CellError ? this.#findRow(given) : undefined;
+      const plain = held && without(held, this.#definition.fieldNames);
+      if (plain === undefined || this.#validate(plain).issues === undefined) throw error;
+      this.#foreign = plain;
+      return this.#convert(line, { ...line.row });
+    }
+  }
+
+  /** Converts the cells of `given` in place. */
+  #convert(line: ReadLine, given: Record<string, unknown>): LineValues & { readonly cells: readonly Cell[] } {
     for (const field of this.#definition.fieldNames) delete given[field];
     const cells = Object.keys(given).map((field) => this.#cellOf(line, field, given));
     const borrowed: string[] = [];
     let output = this.#accepted(given, cells, borrowed);
-    for (const cell of cells) output = this.#corrected(given, cell, output);
+    for (const cell of cells) output = this.#uncoerced(given, cell, this.#corrected(given, cell, output));
     for (const field of borrowed) delete given[field];
     return { given, output, borrowed, cells };
   }
@@ -180,9 +196,17 @@ export class CellValues {
 
   #validate(given: Row): { readonly value?: Row; readonly issues?: readonly StandardIssue[] | undefined } {
     const result = this.#definition.schema["~standard"].validate(given);
-    if (!(result instanceof Promise)) return result as { readonly value?: Row };
-    result.catch(() => undefined);
-    throw new TypeError("the schema of a table must validate synchronously");
+    if (result instanceof Promise) {
+      result.catch(() => undefined);
+      throw new TypeError("the schema of a table must validate synchronously");
+    }
+    if (result.issues === undefined || this.#foreign === undefined) return result as { readonly value?: Row };
+    try {
+      return { value: validateChange(this.#definition.schema, given, () => this.#foreign) as Row };
+    } catch (error) {
+      if (error instanceof CrdtError) return { issues: error.cause as readonly StandardIssue[] };
+      throw error;
+    }
   }
 
   /** Changes the readings of refused cells until the schema accepts the row, and returns its output. */
@@ -205,15 +229,18 @@ export class CellValues {
           refused.set(cell, "a value is required");
         }
       }
-      if (refused.size > 0) for (const [cell, message] of refused) this.#advance(given, cell, message);
+      // The key comes first, so that the stored row can be found if another cell fails.
+      const keys = [...refused].filter(([{ field }]) => this.#definition.keyFields.includes(field));
+      if (refused.size > 0)
+        for (const [cell, message] of keys.length > 0 ? keys : refused) this.#advance(given, cell, message);
       else if (lacking === undefined) return output;
       else this.#borrow(given, lacking, borrowed);
     }
   }
 
-  /** Takes required fields that have no column from the existing row. Throws the schema's message where it cannot. */
+  /** Takes required fields that have no column in CSV from the existing row. Throws the schema's message where it cannot. */
   #borrow(given: Record<string, unknown>, lacking: ReadonlyMap<string, string>, borrowed: string[]): void {
-    const held = this.#findRow?.(given);
+    const held = this.#empty === undefined ? undefined : this.#findRow(given);
     for (const [field, message] of lacking) {
       if (held?.[field] === undefined || borrowed.includes(field)) throw new CellError(message, field);
       given[field] = held[field];
@@ -269,7 +296,8 @@ export class CellValues {
       .filter(({ value }) => value !== undefined && value !== ABSENT);
     if (others.length === 0 && typeof result === "string") return output;
     const isFallback = isEqualValue(resultOf(NONSENSE), result);
-    const isCoerced = !isFallback && isEqualValue(resultOf(coerced(content, result)), result);
+    const isCoerced =
+      !isFallback && typeof result !== "boolean" && isEqualValue(resultOf(coerced(content, result)), result);
     if (!isFallback && !isCoerced) return output;
     const tried = others.map(({ reading, value }) => {
       const offered = value instanceof Unclear ? value.example : value;
@@ -286,27 +314,26 @@ export class CellValues {
       throw cellError(cell, ` is not a ${kindOf(result).toLowerCase()}${remedyFor(content, kindOf(result))}`);
     return output;
   }
+
+  /** As `#corrected`, for a number, and for the values within a list or an object. */
+  #uncoerced(given: Record<string, unknown>, cell: Cell, output: Row): Row {
+    const { field } = cell;
+    const value = given[field];
+    if (value === output[field] || value === null || typeof value === "string" || cell.unclear !== undefined)
+      return output;
+    if (!Object.hasOwn(output, field)) return output;
+    const outputFor = (other: unknown): unknown => this.#validate({ ...given, [field]: other }).value?.[field];
+    const corrected = withoutCoercion(value, output[field], { field, style: this.#style, outputFor });
+    if (corrected === value) return output;
+    put(given, cell, corrected);
+    return this.#validate(given).value ?? output;
+  }
 }
 
 function put(given: Record<string, unknown>, cell: Cell, value: unknown): void {
   cell.unclear = value instanceof Unclear ? value : undefined;
   if (value === ABSENT) delete given[cell.field];
   else given[cell.field] = value instanceof Unclear ? value.example : value;
-}
-
-/** What JavaScript makes of a string where a value like `result` is wanted. */
-function coerced(text: string, result: unknown): unknown {
-  if (typeof result === "number") return Number(text);
-  return result instanceof Date ? new Date(text) : NONSENSE;
-}
-
-/** Whether a date has a year and the name of a month, which leaves no doubt about the day. */
-function isSpelledOut(text: string): boolean {
-  return /\d{4}/.test(text) && /\b(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i.test(text);
-}
-
-function kindOf(value: unknown): string {
-  return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
 
 function cellError({ field, content, readings }: Cell, reason: string): CellError {

@@ -16,6 +16,21 @@ export interface Cells {
   readonly trouble?: string;
 }
 
+/** A file that is no CSV, or has not the columns that it needs. */
+export class CsvTrouble extends Error {
+  readonly line: number | undefined;
+
+  constructor(message: string, line?: number) {
+    super(message);
+    this.line = line;
+  }
+}
+
+/** Whether any cell of a row has content. */
+export function isFilled({ cells }: Cells): boolean {
+  return cells.some((cell) => cell.trim() !== "");
+}
+
 const WINDOW_MIN = 1 << 6;
 const WINDOW_MAX = 1 << 14;
 

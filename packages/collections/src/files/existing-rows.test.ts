@@ -57,6 +57,33 @@ describe.each([false, true])("with replace: %s", (replace) => {
     expect(table.get(1)?.plan).toBe("free");
   });
 
+  it.each([
+    ["without its column", "csv", "count,id\n2,1\n", 0],
+    ["in its column", "csv", "state,count,id\narchived,2,1\n", 0],
+    ["in JSON Lines", "jsonl", '{"id":1,"count":2,"state":"archived"}', 0],
+    ["but not in another row", "csv", "state,count,id\narchived,2,1\narchived,2,2\n", 1],
+    ["but not beside another invalid cell", "csv", "id,count\n1,2\n1,many\n", 1],
+    ["but not if the line has another one", "csv", "id,count,state\n1,2,archived\n1,3,lost\n", 1],
+  ] as const)("a stored value of a newer version is accepted %s", async (_name, format, text, bad) => {
+    await using node = await createNode({});
+    const open = (states: [string, ...string[]]) =>
+      openTable(
+        node,
+        defineTable({
+          name: "tasks",
+          key: "id",
+          schema: z.object({ state: z.enum(states), count: z.int(), id: z.int() }),
+        }),
+      );
+    const [older, newer] = [await open(["open"]), await open(["open", "archived"])];
+    newer.put({ id: 1, count: 1, state: "archived" });
+    expect(await importRows(older, new Blob([text]), { format, replace, onBad: () => {} })).toMatchObject({
+      rows: 1,
+      bad,
+    });
+    expect([...newer.rows()]).toEqual([{ id: 1, count: 2, state: "archived" }]);
+  });
+
   it("a line that the table refuses is reported with its number", async () => {
     const { bad, load, emails } = await start();
     const text = "id,email,cents,visits\n4,b,1,\n2,b,1,\n5,e,1,\n6,e,1,\n7,g,1,0.5\n";

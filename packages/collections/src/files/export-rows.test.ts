@@ -106,6 +106,22 @@ async function checkRoundTrip(numRuns: number): Promise<void> {
 it("export, then import, is the identity for every option", () => checkRoundTrip(25));
 it("export, then import, is the identity for many tables", { tags: "deep" }, () => checkRoundTrip(600));
 
+it.each([
+  ["a single column", {}, Array.from({ length: 30 }, (_, at) => ({ id: at < 29 ? `k${at}` : "z,b;c|d" }))],
+  ["a name that begins with a space", { " x": z.string() }, [{ id: "a", " x": "v" }]],
+])("export, then import, is the identity for %s", async (name, shape, rows) => {
+  using table = await openTable(
+    node,
+    defineTable({ name: `t${name.length}`, key: "id", schema: z.object({ id: z.string(), ...shape }) }),
+  );
+  await table.putAll(rows);
+  const [path, exported] = [join(folder, "odd.tsv"), [...table.rows()]];
+  await exportRows(table, path);
+  table.deleteAll({});
+  await importRows(table, path);
+  expect([...table.rows()]).toEqual(exported);
+});
+
 it("keeps texts from being formulas, and numbers numbers", async () => {
   using table = await openTable(
     node,

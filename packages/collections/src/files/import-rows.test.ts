@@ -77,6 +77,11 @@ describe("a table of rows", () => {
     expect(await read(content)).toEqual(ROWS);
   });
 
+  it("finds its header below a line as wide, and above a row that names the key", async () => {
+    expect(await read("Exported,by,Ann\nid,name,price\n1,Nut,2\n")).toMatchObject([{ id: "1" }]);
+    expect(await read("ID,Name,Price\nid,Indonesia,2\n")).toEqual([{ id: "id", name: "Indonesia", price: 2 }]);
+  });
+
   it("keeps a quoted CRLF only if its lines end in LF", async () => {
     expect(await read('id,name,price\n1,"x\r\ny",2\n')).toMatchObject([{ name: "x\r\ny" }]);
     expect(await read('id,name,price\r\n1,"x\r\ny",2\r\n')).toMatchObject([{ name: "x\ny" }]);
@@ -145,6 +150,13 @@ describe("what cannot be read is told by file and line", () => {
 
   it.each([
     ["a header without the key", "No,name\n1,Nut\n", 'shop.csv, line 1: no header has a column "id", but "No", "name"'],
+    [
+      "a row that names the key",
+      "code,name\nde,Germany\nID,Indonesia\nit,Italy\n",
+      'no header has a column "id", but "code"',
+    ],
+    ["a first row that names the key", "code;name\nid;Indonesia\n", 'no header has a column "id", but "code"'],
+    ["a single column that names the key", "code\nde\nid\nit\n", 'no header has a column "id", but "code"'],
     ["no header at all", "\n", "shop.csv: is empty"],
     ["a workbook", "PK\u0003\u0004…", "shop.csv: is a workbook"],
     ["two columns of one name", "id,id\n1,2\n", 'shop.csv, line 1: two columns are named "id"'],

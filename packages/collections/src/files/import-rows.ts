@@ -13,12 +13,13 @@ import { transactEach } from "../table/transaction.ts";
 import type { Decimal } from "./cell-number.ts";
 import type { FileStyle } from "./cell-readings.ts";
 import { CellError, CellValues, type LineValues, type ReadLine } from "./cell-values.ts";
+import { CsvTrouble } from "./csv-cells.ts";
 import type { FileLine } from "./file-line.ts";
 import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, formatOf } from "./format.ts";
 import { mergedCells } from "./merged-cells.ts";
 import { type OpenedFile, invalidFile } from "./opened-file.ts";
-import { CsvTrouble, readCsv } from "./read-csv.ts";
+import { readCsv } from "./read-csv.ts";
 import { readJsonl } from "./read-jsonl.ts";
 import { SparedRows } from "./spared-rows.ts";
 import { type FileSource, openSource, readText } from "./text-source.ts";
@@ -239,7 +240,7 @@ class Import {
     const { format, nullValue = "", onProgress, signal } = this.#options;
     const isCsv = formatOf(this.#file.name, format) === "csv";
     const empty = nullValue === "" ? "null" : "absent";
-    const findRow = isCsv ? (given: AnyRow) => this.#held(knownPart(this.#definition.schema, given)) : undefined;
+    const findRow = (given: AnyRow): AnyRow | undefined => this.#held(knownPart(this.#definition.schema, given));
     const values = new CellValues(this.#definition, this.#style, isCsv ? empty : "string", findRow);
     for await (const found of inBatches(this.#lines(isCsv))) {
       const lines = found.flatMap((line) => this.#mapped(line));
@@ -292,6 +293,7 @@ class Import {
       const { given, output } = read;
       const key = rowKeyText(this.#definition, output);
       this.#checkColumns(found.row, read);
+      if (found.missing !== undefined) this.#checkShortLine(found.missing, read);
       const part = isCsv ? { keyed: output, fields: Object.keys(found.row) } : undefined;
       if (this.#definition.fieldNames.length === 0) return { line, row: given, key, part };
       const onIgnored = (field: string): void => void this.#ignored.add(field);
@@ -313,6 +315,18 @@ class Import {
       ofRow(error);
       return undefined;
     }
+  }
+
+  /** Throws `CellError` if a cell that the line lacks would remove a stored value: the line may be broken, not empty. */
+  #checkShortLine(missing: readonly string[], { given, output }: LineValues): void {
+    const held = this.#held(output);
+    const isLost = (field: string): boolean =>
+      given[field] === undefined && held?.[field] !== undefined && !isEqualValue(held[field], output[field]);
+    const lost = missing.find((field) => !this.#definition.fieldNames.includes(field) && isLost(field));
+    if (lost === undefined) return;
+    throw new CellError(
+      `has too few cells, and none for the stored field ${lost}: add the cell, empty to remove the value`,
+    );
   }
 
   /** Throws `CellError` if a column seems to be renamed: the schema drops it, and a stored field has no column. */

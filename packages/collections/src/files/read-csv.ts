@@ -3,25 +3,20 @@
  * the header.
  */
 import { unescapeCell } from "./cell-escape.ts";
-import { CellReader, type Cells, type Parser } from "./csv-cells.ts";
+import { CellReader, type Cells, CsvTrouble, type Parser, isFilled } from "./csv-cells.ts";
+import { HEAD_ROWS, type HeaderNames, columnsOf, describeHeader, findHeader } from "./csv-header.ts";
 import type { FileLine } from "./file-line.ts";
 import { LineEnds } from "./line-ends.ts";
 
 /** What is read before it is decided how a file is written. */
 const SAMPLE_CHARS = 1 << 16;
-/** Where the header is looked for. */
-const HEAD_ROWS = 20;
 /** The lines from which the delimiter is inferred. */
 const SNIFFED_LINES = 200;
 /** Of two that do as well, the first. Some people put a space behind each, or behind most. */
 const DELIMITERS = [",", ", ", ";", "; ", "\t", "|"];
 
-export interface CsvOptions {
+export interface CsvOptions extends HeaderNames {
   readonly delimiter: string | undefined;
-  /** Columns that the header must have; undefined where any will do. */
-  readonly wanted: readonly string[] | undefined;
-  /** Fields that a column may name in another letter case. */
-  readonly fields: readonly string[];
   /** The cell that means null. */
   readonly nullValue: string | undefined;
   /** Called before the first row, with the number of rows above the header. */
@@ -52,16 +47,6 @@ export async function* readCsv(
   return undefined;
 }
 
-/** A file that is no CSV, or has not the columns that it needs. */
-export class CsvTrouble extends Error {
-  readonly line: number | undefined;
-
-  constructor(message: string, line?: number) {
-    super(message);
-    this.line = line;
-  }
-}
-
 class CsvReader {
   readonly #lineEnds: LineEnds;
   readonly #cells: CellReader;
@@ -78,7 +63,7 @@ class CsvReader {
     this.#options = options;
     this.#lineEnds = new LineEnds(sample);
     const text = new LineEnds(sample).normalise(sample, true);
-    this.#delimiter = options.delimiter ?? TOLD.exec(text)?.[1] ?? findDelimiter(parser, text, options.wanted);
+    this.#delimiter = options.delimiter ?? TOLD.exec(text)?.[1] ?? findDelimiter(parser, text, options);
     this.#cells = new CellReader(parser, this.#delimiter);
   }
 
@@ -102,7 +87,7 @@ class CsvReader {
   /** Returns the index of the first row after the header. */
   #readHeader(rows: readonly Cells[]): number {
     const { wanted, fields, onHeader } = this.#options;
-    const header = findHeader(rows, wanted);
+    const header = findHeader(rows, this.#options);
     if (header === undefined) throw describeHeader(rows, wanted ?? []);
     const columns = columnsOf(header, fields);
     if (wanted?.every((name) => columns.includes(name)) === false) throw describeHeader([header], wanted);
@@ -134,8 +119,15 @@ class CsvReader {
     };
   }
 
-  #troubleOf({ cells, source = "" }: Cells): string | undefined {
+  #troubleOf(row: Cells): string | undefined {
+    const { cells, source = "" } = row;
     const columns = this.#columns;
+    if (
+      source.includes("\r") &&
+      this.#cells.quotedCells(row).some((isQuoted, at) => !isQuoted && cells[at]?.includes("\r"))
+    ) {
+      return "has a carriage return, which may end a line: save the file with one kind of line end, or quote the cell";
+    }
     if (cells.length < columns.length && !source.endsWith("\n")) {
       return `has ${cells.length} of ${columns.length} cells and no line end: the file seems to be truncated`;
     }
@@ -152,17 +144,13 @@ class CsvReader {
 /** How a file tells Excel what parts its cells. */
 const TOLD = /^"?sep=(.)"?\n/i;
 
-function isFilled({ cells }: Cells): boolean {
-  return cells.some((cell) => cell.trim() !== "");
-}
-
 /** The delimiter by which the header has the columns that are wanted, or else most of the first rows are as wide as it is. */
-function findDelimiter(parser: Parser, sample: string, wanted: readonly string[] | undefined): string {
+function findDelimiter(parser: Parser, sample: string, known: HeaderNames): string {
   const head = sample.replace(/^\n+/, "").split("\n", SNIFFED_LINES).join("\n");
   const found = DELIMITERS.map((delimiter) => {
     const rows = new CellReader(parser, delimiter).read(head, true).filter(isFilled).slice(0, HEAD_ROWS);
-    const header = wanted && findHeader(rows, wanted);
-    const names = (header ?? findHeader(rows, undefined))?.cells ?? [];
+    const header = known.wanted && findHeader(rows, known);
+    const names = (header ?? findHeader(rows, { ...known, wanted: undefined }))?.cells ?? [];
     const isPadded = names.length > 1 && names.slice(1).every((name) => name.startsWith(" "));
     const width = names.length;
     const even = rows.filter(({ cells }) => cells.length === width).length;
@@ -173,41 +161,4 @@ function findDelimiter(parser: Parser, sample: string, wanted: readonly string[]
   });
   // The first of those that are equal.
   return found.reduce((best, next) => (next.score > best.score ? next : best)).delimiter;
-}
-
-function findHeader(rows: readonly Cells[], wanted: readonly string[] | undefined): Cells | undefined {
-  const first = rows.slice(0, HEAD_ROWS);
-  if (wanted !== undefined) {
-    const find = (matches: typeof isAlike): Cells | undefined =>
-      first.find(({ cells }) => wanted.every((name) => cells.some((cell) => matches(cell.trim(), name))));
-    return find(Object.is) ?? find(isAlike);
-  }
-  // A title fills one cell. So does the header of a data frame with one column, but that is the second of two.
-  const isHeader = ({ cells }: Cells): boolean =>
-    cells.filter((cell) => cell.trim() !== "").length > 1 || (cells.length === 2 && cells[0] === "");
-  return first.find(isHeader) ?? first[0];
-}
-
-function describeHeader(rows: readonly Cells[], wanted: readonly string[]): CsvTrouble {
-  const first = rows.find(isFilled);
-  if (first === undefined) return new CsvTrouble("holds no rows");
-  const names = first.cells.slice(0, HEAD_ROWS).map((cell) => JSON.stringify(cell.trim()));
-  const missing = wanted.map((name) => JSON.stringify(name)).join(" and ");
-  const remedy = "name it in the header, map the columns with the option row, or set the option delimiter";
-  return new CsvTrouble(`no header has a column ${missing}, but ${names.join(", ")}: ${remedy}`, first.line);
-}
-
-function isAlike(left: string, right: string): boolean {
-  return left.toLowerCase() === right.toLowerCase();
-}
-
-function columnsOf({ cells, line }: Cells, fields: readonly string[]): readonly string[] {
-  const names = cells.map((cell) => unescapeCell(cell.trim()));
-  const unnamed = fields.filter((field) => !names.includes(field));
-  const columns = names.map((name) =>
-    fields.includes(name) ? name : (unnamed.find((field) => isAlike(field, name)) ?? name),
-  );
-  const twice = columns.find((name, index) => name !== "" && columns.indexOf(name) !== index);
-  if (twice !== undefined) throw new CsvTrouble(`two columns are named ${JSON.stringify(twice)}`, line);
-  return columns;
 }

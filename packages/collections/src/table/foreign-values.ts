@@ -113,7 +113,8 @@ function fieldByField(schema: StandardSchema, row: AnyRow): AnyRow {
   return { ...(isLoose && row), ...Object.fromEntries(outputs.filter(([, value]) => value !== undefined)) };
 }
 
-function valueAt(root: unknown, path: Path): unknown {
+/** The part of a value at a path; undefined if it has none. */
+export function valueAt(root: unknown, path: Path): unknown {
   let value = root;
   for (const step of path) {
     if (typeof value !== "object" || value === null || !Object.hasOwn(value, step)) return undefined;
@@ -123,7 +124,7 @@ function valueAt(root: unknown, path: Path): unknown {
 }
 
 /** Sets a part of a copy in place; `undefined` removes it. */
-function setAt(root: object, path: Path, value: unknown): void {
+export function setAt(root: object, path: Path, value: unknown): void {
   const [parent, key = ""] = [valueAt(root, path.slice(0, -1)), path.at(-1)];
   if (!isRecord(parent) && !Array.isArray(parent)) return;
   if (value === undefined) Reflect.deleteProperty(parent, key);

@@ -1,0 +1,79 @@
+// Finds the header of a CSV file, which may have text above it, and the names of its columns.
+import { unescapeCell } from "./cell-escape.ts";
+import { type Cells, CsvTrouble, isFilled } from "./csv-cells.ts";
+import { countLines } from "./text-source.ts";
+
+/** Where the header is looked for. */
+export const HEAD_ROWS = 20;
+
+/** The names that a header is recognized by. */
+export interface HeaderNames {
+  /** Columns that the header must have; undefined where any will do. */
+  readonly wanted: readonly string[] | undefined;
+  /** Fields that a column may name in another letter case. */
+  readonly fields: readonly string[];
+}
+
+export function findHeader(rows: readonly Cells[], { wanted, fields }: HeaderNames): Cells | undefined {
+  const first = rows.slice(0, HEAD_ROWS);
+  if (wanted !== undefined) {
+    const others = fields.filter((field) => !wanted.includes(field));
+    const find = (matches: typeof isAlike): Cells | undefined =>
+      first.find(
+        ({ cells }, index) =>
+          wanted.every((name) => cells.some((cell) => cell === name || matches(cell.trim(), name))) &&
+          (namesField(cells, others) || !continuesTable(first, index)),
+      );
+    return find(Object.is) ?? find(isAlike);
+  }
+  // A title fills one cell. So does the header of a data frame with one column, but that is the second of two.
+  const isHeader = ({ cells }: Cells): boolean => widthOf(cells) > 1 || (cells.length === 2 && cells[0] === "");
+  return first.find(isHeader) ?? first[0];
+}
+
+function widthOf(cells: readonly string[]): number {
+  return cells.filter((cell) => cell.trim() !== "").length;
+}
+
+function namesField(cells: readonly string[], fields: readonly string[]): boolean {
+  return cells.some((cell) => fields.some((field) => isAlike(cell.trim(), field)));
+}
+
+/** Whether a row seems to be data, as `ID,Indonesia` is below `code,name`: no empty line separates it from one as wide. */
+function continuesTable(rows: readonly Cells[], index: number): boolean {
+  let { line } = rows[index] as Cells;
+  const width = widthOf((rows[index] as Cells).cells);
+  for (let at = index - 1; at >= 0; at--) {
+    const { cells, source = "\n", line: first } = rows[at] as Cells;
+    if (first + countLines(source, 0, source.length) < line) return false;
+    // A title is as wide as a single column.
+    if (widthOf(cells) >= width && (width > 1 || at < index - 1)) return true;
+    line = first;
+  }
+  return false;
+}
+
+export function describeHeader(rows: readonly Cells[], wanted: readonly string[]): CsvTrouble {
+  const first = rows.find(isFilled);
+  if (first === undefined) return new CsvTrouble("holds no rows");
+  const names = first.cells.slice(0, HEAD_ROWS).map((cell) => JSON.stringify(cell.trim()));
+  const missing = wanted.map((name) => JSON.stringify(name)).join(" and ");
+  const remedy =
+    "name it in the header, remove the lines above the header, map the columns with the option row, or set the option delimiter";
+  return new CsvTrouble(`no header has a column ${missing}, but ${names.join(", ")}: ${remedy}`, first.line);
+}
+
+function isAlike(left: string, right: string): boolean {
+  return left.toLowerCase() === right.toLowerCase();
+}
+
+export function columnsOf({ cells, line }: Cells, fields: readonly string[]): readonly string[] {
+  const names = cells.map((cell) => unescapeCell(fields.includes(cell) ? cell : cell.trim()));
+  const unnamed = fields.filter((field) => !names.includes(field));
+  const columns = names.map((name) =>
+    fields.includes(name) ? name : (unnamed.find((field) => isAlike(field, name)) ?? name),
+  );
+  const twice = columns.find((name, index) => name !== "" && columns.indexOf(name) !== index);
+  if (twice !== undefined) throw new CsvTrouble(`two columns are named ${JSON.stringify(twice)}`, line);
+  return columns;
+}
