@@ -27,8 +27,12 @@ export function checkPut({ schema, fieldNames }: TableDefinition, input: AnyRow)
   return plainRow(validate(schema, without(input, fieldNames))) as StoredRow;
 }
 
-/** The write that makes a row equal to `input` in all that this version knows. Throws `INVALID_VALUE`, `INVALID_KEY`. */
-export function planPut(definition: TableDefinition, input: AnyRow, find: FindStored): RowWrite {
+/**
+ * The write that makes a row equal to `input` in all that this version knows. Throws `INVALID_VALUE`, `INVALID_KEY`.
+ *
+ * @param migrates whether an unchanged row stores its defaults and the results of `read`
+ */
+export function planPut(definition: TableDefinition, input: AnyRow, find: FindStored, migrates = true): RowWrite {
   if (typeof input !== "object" || input === null) throw new TypeError(`a row must be an object, not ${String(input)}`);
   const { schema, fieldNames, read } = definition;
   const given = without(input, fieldNames);
@@ -41,7 +45,9 @@ export function planPut(definition: TableDefinition, input: AnyRow, find: FindSt
   const stored = output === given && read === undefined ? undefined : find(checked);
   if (stored === undefined) return { row: checked, filled: undefined, merged };
   const held = shownOf(definition, stored);
-  return throughRead(definition, stored, held, reconcile(schema, { held, given, checked }, merged), true);
+  const write = reconcile(schema, { held, given, checked }, merged);
+  if (migrates || changedFields(held, write).length > 0) return throughRead(definition, stored, held, write, true);
+  return { row: without(stored, fieldNames), filled: undefined, merged };
 }
 
 /** Describes an input that has only some fields of its row, as a line of CSV does. */
@@ -52,17 +58,20 @@ export interface RowPart {
   readonly fields: readonly string[];
 }
 
-/** As {@link planPut}; an existing row keeps the fields that `part` does not name. */
+/**
+ * As {@link planPut}, for imports and `replaceAll`. An existing row keeps the fields that `part` does not name. An
+ * unchanged row is not migrated, because that would hide a concurrent edit by an older version.
+ */
 export function planPart(
   definition: TableDefinition,
   input: AnyRow,
   part: RowPart | undefined,
   find: FindStored,
 ): RowWrite {
-  if (part === undefined) return planPut(definition, input, find);
+  if (part === undefined) return planPut(definition, input, find, false);
   const stored = find(part.keyed);
   const whole = stored === undefined ? input : { ...without(shownOf(definition, stored), part.fields), ...input };
-  return planPut(definition, whole, () => stored);
+  return planPut(definition, whole, () => stored, false);
 }
 
 /** The write that changes some fields of a stored row: `undefined` removes one. Throws `INVALID_VALUE`. */
@@ -141,6 +150,11 @@ function reconcile(schema: StandardSchema, change: Change, merged: AnyRow | unde
   return { row, filled, merged };
 }
 
+/** The fields that the caller has changed. */
+function changedFields(shown: AnyRow, { row, filled }: RowWrite): string[] {
+  return differingFields(shown, row).filter((field) => filled?.includes(field) !== true);
+}
+
 /** Translates a write to the row that `read` shows into a write to the stored row. */
 function throughRead(
   definition: TableDefinition,
@@ -150,7 +164,7 @@ function throughRead(
   isPut: boolean,
 ): RowWrite {
   if (definition.read === undefined) return write;
-  const changed = differingFields(shown, write.row).filter((field) => write.filled?.includes(field) !== true);
+  const changed = changedFields(shown, write);
   // Putting a row back unchanged is how a program stores its migration.
   const row = storedFor(definition, { stored, shown, wanted: write.row }, isPut && changed.length === 0);
   const filled = differingFields(without(stored, definition.fieldNames), row);

@@ -15,8 +15,8 @@ import { type Query, type Reducer, ReducedQuery, RowsQuery } from "./query.ts";
 import type { Range } from "../order/range.ts";
 import { type Leniency, Replacement } from "./replacement.ts";
 import { checkSameKey, keyText, rowKeyText } from "../order/row-key.ts";
-import type { TableStore } from "./store.ts";
-import { checkUnique, storeRow } from "./store-row.ts";
+import { type TableStore, hasCode } from "./store.ts";
+import { checkUnique, isNeedless, storeRow } from "./store-row.ts";
 import type { RowSource, WriteAllOptions } from "./table.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
@@ -294,18 +294,29 @@ export class OpenTable {
     });
   }
 
-  /** A `put` for the rows of one source, where the last row with a key also determines its initial merged values. */
-  bulkPut(): (input: AnyRow, part?: RowPart) => unknown {
+  /**
+   * A `put` for the rows of one source, where the last row with a key also determines its initial merged values.
+   *
+   * @param migrates whether an unchanged row stores its migration and the schema version, as with `put`
+   */
+  bulkPut(migrates = false): (input: AnyRow, part?: RowPart) => unknown {
     const { definition, findStored } = this.#store;
+    const writeBulk = migrates ? writeUnlessReadOnly : writeIfChanged;
+    const plan = (input: AnyRow, part: RowPart | undefined): RowWrite =>
+      migrates ? planPut(definition, input, findStored) : planPart(definition, input, part, findStored);
     if (definition.fieldNames.length === 0) {
-      return (input, part) => this.write(planPart(definition, input, part, findStored));
+      return (input, part) => {
+        const write = plan(input, part);
+        const text = rowKeyText(definition, write.row);
+        return writeBulk(this.#author, this.#store.groupOfRow(text, write.row), text, write);
+      };
     }
     const created = new Map<string, AnyRow>();
     // Moved into the map only when a row exists already, so that loading new rows does not pay for the map.
     const recent: [string, AnyRow][] = [];
     return (input, part) => {
       const store = this.#store;
-      const write = planPart(definition, input, part, findStored);
+      const write = plan(input, part);
       const text = rowKeyText(definition, write.row);
       const held = store.rows.rows.get(text);
       if (held !== undefined) for (const [key, row] of recent.splice(0)) created.set(key, row);
@@ -315,20 +326,20 @@ export class OpenTable {
         held !== undefined &&
         first !== undefined &&
         isEqualValue(mergedOf(definition, first), mergedOf(definition, held));
-      const { result } = writeOne(
+      const { result } = writeBulk(
         this.#author,
         store.groupOfRow(text, write.row),
         text,
         restarts ? { ...write, restarts } : write,
       );
-      if (held === undefined || restarts) recent.push([text, result]);
+      if (result !== undefined && (held === undefined || restarts)) recent.push([text, result]);
     };
   }
 
   async putAll(source: RowSource<AnyRow>, options: WriteAllOptions = {}): Promise<number> {
     warnOfNames("putAll", options, ["onProgress", "signal"]);
     const { onProgress, signal } = options;
-    const put = this.bulkPut();
+    const put = this.bulkPut(true);
     let rows = 0;
     let turn: AnyRow[] = [];
     // Each turn makes an event in every partition: with few rows in each, the events cost more than the rows.
@@ -412,6 +423,24 @@ export class OpenTable {
 
 function writeOne(author: Author, group: TableGroup, text: string, write: RowWrite): TableWrite<AnyRow> {
   return writeRow(author, group, text, true, (mutator) => storeRow(group, mutator, text, write, true), theRow);
+}
+
+/** The result is undefined if the row was skipped. */
+type BulkWrite = TableWrite<AnyRow | undefined>;
+
+/** Opens no write for an unchanged row, because that needs the permission and leaves a version stamp. */
+function writeIfChanged(author: Author, group: TableGroup, text: string, write: RowWrite): BulkWrite {
+  return isNeedless(group, text, write) ? nothingWritten(group.node, undefined) : writeOne(author, group, text, write);
+}
+
+/** Skips an unchanged row of a read-only group. It compares only after a refusal, so that new rows cost no lookup. */
+function writeUnlessReadOnly(author: Author, group: TableGroup, text: string, write: RowWrite): BulkWrite {
+  try {
+    return writeOne(author, group, text, write);
+  } catch (error) {
+    if (hasCode(error, "FORBIDDEN") && isNeedless(group, text, write)) return nothingWritten(group.node, undefined);
+    throw error;
+  }
 }
 
 /** A row that was written is there. */

@@ -4,10 +4,10 @@ import { copyOf } from "../copy-of.ts";
 import { rowKeyText } from "../order/row-key.ts";
 import { type RowPart, type RowWrite, planPart } from "./checked-row.ts";
 import type { TableStore } from "./store.ts";
-import { checkUnique, rowAfter, storeRow } from "./store-row.ts";
+import { checkUnique, isNeedless, rowAfter, storeRow } from "./store-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
-import { type Author, type TableWrite, transact, writeRows } from "./transaction.ts";
+import { type Author, type TableWrite, nothingWritten, transact, writeRows } from "./transaction.ts";
 import { uniqueRefusals } from "./unique-refusals.ts";
 
 interface WantedRow {
@@ -55,7 +55,10 @@ export class Replacement {
     const { rows: table, definition } = store;
     const planned = this.#plan();
     if (this.#leniency !== undefined && definition.unique.size > 0) this.#refuseDuplicates(planned);
+    // Opening a write needs the permission and leaves a version stamp, even if no row of the group differs.
+    for (const [key, { group, write }] of planned) if (isNeedless(group, key, write)) planned.delete(key);
     return transact(() => {
+      if (planned.size < this.#wanted.size) void nothingWritten(store.node, undefined);
       const former = new Map<string, AnyRow | undefined>();
       for (const [group, rows] of byGroup(planned, ([, row]) => row.group)) {
         writeRows(author, group, (mutator, wrote) => {

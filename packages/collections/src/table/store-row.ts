@@ -14,7 +14,7 @@ import { CollectionError } from "../error.ts";
 import { keyOf } from "../order/row-key.ts";
 import type { RowWrite } from "./checked-row.ts";
 import type { TableDefinition } from "./definition.ts";
-import { readOrStored } from "./read-row.ts";
+import { readOrStored, without } from "./read-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { TableRows } from "./table-rows.ts";
@@ -49,6 +49,17 @@ export function storeRow(
   const fields = mutator.at(key);
   for (const [field, value] of initial) fromJSON(definition.fields[field] as AnyNestableType, fields[field], value);
   return differs;
+}
+
+/**
+ * Whether {@link storeRow} would change nothing; if so, it raises the same notice. It only reads, so it also works in a
+ * group that this node may not write to.
+ */
+export function isNeedless(group: TableGroup, key: string, { row, merged, restarts }: RowWrite): boolean {
+  const stored = restarts === true ? undefined : group.stored(key);
+  if (stored === undefined || !isEqualValue(without(stored, group.table.definition.fieldNames), row)) return false;
+  if (merged !== undefined) initialValues(group, stored, merged);
+  return true;
 }
 
 /** The row that a program will read after a write to the row `held`. */

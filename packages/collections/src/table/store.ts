@@ -339,7 +339,8 @@ export class TableStore implements Loading {
   }
 }
 
-function hasCode(error: unknown, code: ReplicationErrorCode): boolean {
+/** Whether an error is a `ReplicationError` with this code. */
+export function hasCode(error: unknown, code: ReplicationErrorCode): boolean {
   return error instanceof ReplicationError && error.code === code;
 }
 
