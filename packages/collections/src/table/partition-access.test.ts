@@ -1,7 +1,7 @@
 // Clients whose permissions differ from partition to partition.
 import { type Level, createMemoryNetwork, createNode, saveState } from "@coppice/replication";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { defineTable, openTable, unchecked } from "../index.ts";
+import { defineTable, openTable, transact, unchecked } from "../index.ts";
 
 const schema = unchecked<{ board: string; id: number }>();
 const cards = defineTable({ name: "cards", key: ["board", "id"], partitionBy: "board", schema });
@@ -147,3 +147,44 @@ it("the save state of a table covers its partitions and nothing else", async () 
   home.put({ board: "home", id: 2 });
   await expect.poll(unsent, soon).toEqual([true, true]);
 });
+
+/** A client with the recipe of docs/reference/tables.md, for a partition whose level it does not know. */
+async function startMove(level: Level) {
+  const { network, server, client } = await start({ home: "write", fresh: level });
+  const [table, there] = [await openTable(client, cards), await openTable(server, cards)];
+  await table.synced();
+  const move = async (options: { timeoutMs?: number } = {}): Promise<void> => {
+    const row = table.getOrThrow(["home", 1]);
+    await transact(() => table.put({ ...row, board: "fresh" }), { ack: { replicas: 1 }, ...options });
+    await table.delete(["home", 1]);
+  };
+  const saved = () => expect.poll(() => saveState(table).getSnapshot().status, soon).toBe("saved on the server");
+  const places = (): string[][] => [table, there].map((each) => ["home", "fresh"].filter((at) => each.has([at, 1])));
+  return { network, table, move, saved, places };
+}
+
+it("a row moves to another partition once the server has confirmed its copy", async () => {
+  const { move, saved, places } = await startMove("write");
+  await move();
+  await saved();
+  await expect.poll(places, soon).toEqual([["fresh"], ["fresh"]]);
+});
+
+it.for(["none", "read"] as const)("a row stays if its copy is refused at the level %s", async (level) => {
+  const { move, saved, places } = await startMove(level);
+  await expect(move()).rejects.toMatchObject({ code: "FORBIDDEN" });
+  await saved();
+  expect(places()).toEqual([["home"], ["home"]]);
+});
+
+it.for(["write", "read", "none"] as const)(
+  "after a timeout, a saved table has the copy only if it was accepted: %s",
+  async (level) => {
+    const { network, table, move, saved } = await startMove(level);
+    network.partition("client", "server");
+    await expect(move({ timeoutMs: 1 })).rejects.toMatchObject({ code: "TIMEOUT" });
+    network.heal();
+    await saved();
+    expect([table.has(["home", 1]), table.has(["fresh", 1])]).toEqual([true, level === "write"]);
+  },
+);
