@@ -142,7 +142,7 @@ describe.each(Object.entries(PATHS))("%s", (name, path) => {
   it("never replaces an enum value that the schema does not know", options, async () => {
     const { table, stored } = await start();
     stored.put({ ...ann, state: "blocked" });
-    // A constructor and the lines of a file are validated without the stored row.
+    // A constructor validates without the stored row.
     const isRefused = name === "save of a new object";
     const outcome = await write(table, { ...table.get("ann"), email: " b " }).then(() => "stored", String);
     expect(outcome).toContain(isRefused ? "state" : "stored");
