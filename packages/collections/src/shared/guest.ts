@@ -7,6 +7,8 @@ import { LinkLost, type RowOperation, type RowService } from "./row-service.ts";
 interface Waiting {
   readonly resolve: (values: readonly Value[]) => void;
   readonly reject: (error: unknown) => void;
+  /** Whether the owner is known not to carry it out. Such calls fail together, so that they are repeated in order. */
+  isRefused: boolean;
 }
 
 /** The rows that another process of the machine has open. */
@@ -47,12 +49,13 @@ export class Guest implements RowService {
   }
 
   call(table: string, operation: RowOperation, args: readonly Value[]): Promise<readonly Value[]> {
-    if (this.#socket.destroyed || this.#socket.writableEnded) return Promise.reject(new LinkLost(false));
+    const isRefused = this.#socket.destroyed || this.#socket.writableEnded;
+    if (isRefused && this.#waiting.size === 0) return Promise.reject(new LinkLost(false));
     const id = ++this.#lastId;
-    this.#requests.send([id, table, operation, ...args]);
+    if (!isRefused) this.#requests.send([id, table, operation, ...args]);
     return new Promise((resolve, reject) => {
       if (this.#waiting.size === 0) this.#socket.ref();
-      this.#waiting.set(id, { resolve, reject });
+      this.#waiting.set(id, { resolve, reject, isRefused });
     });
   }
 
@@ -62,14 +65,18 @@ export class Guest implements RowService {
       return;
     }
     const waiting = this.#waiting.get(id as number);
+    if (result === "closing") {
+      if (waiting !== undefined) waiting.isRefused = true;
+      return;
+    }
     this.#waiting.delete(id as number);
     if (this.#waiting.size === 0) this.#socket.unref();
     if (result === "ok") waiting?.resolve(values);
-    else waiting?.reject(result === "closing" ? new LinkLost(false) : errorOf(values));
+    else waiting?.reject(errorOf(values));
   }
 
   #lost(): void {
-    for (const { reject } of this.#waiting.values()) reject(new LinkLost(!this.#isClosing));
+    for (const { reject, isRefused } of this.#waiting.values()) reject(new LinkLost(!isRefused && !this.#isClosing));
     this.#waiting.clear();
   }
 
