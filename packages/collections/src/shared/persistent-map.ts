@@ -7,6 +7,9 @@ import { type OptionNames, checkNames } from "@coppice/storage/basics";
 import type { StorageTarget } from "@coppice/storage/registry";
 import { copyOf } from "../copy-of.ts";
 import { CollectionError } from "../error.ts";
+import { boundsOf, isWithin } from "../order/range.ts";
+import { lastText } from "../order/ordered-text.ts";
+import { CallOrder } from "./call-order.ts";
 import type { MapEntry } from "./map-table.ts";
 import { mapName } from "./map-table.ts";
 import { scanRows } from "./scan.ts";
@@ -50,12 +53,14 @@ const CLEARED_AT_ONCE = 256;
 /** An asynchronous, stored map from strings to values; the result of {@link openMap}. */
 export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: string, value: Value]> {
   readonly #rows: SharedRows;
+  readonly #order: CallOrder;
   readonly #table: string;
   readonly #takesAll: boolean;
 
   /** Used by {@link openMap}. */
   constructor(rows: SharedRows, name: string, takesAll: boolean) {
     this.#rows = rows;
+    this.#order = new CallOrder(rows);
     this.#table = mapName(name);
     this.#takesAll = takesAll;
   }
@@ -71,7 +76,7 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
   }
 
   async #entry(key: string): Promise<MapEntry | undefined> {
-    const [row] = await this.#rows.call(this.#table, "get", [checkKey(key)]);
+    const [row] = await this.#order.send(checkKey(key), () => this.#rows.call(this.#table, "get", [key]));
     return row as unknown as MapEntry | undefined;
   }
 
@@ -82,18 +87,20 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
 
   /** Resolves once the value is in the journal. Rejects with `TypeError` for a value that cannot be stored. */
   async set(key: string, value: Value): Promise<void> {
-    await this.#rows.call(this.#table, "put", [{ key: checkKey(key), value: copyOf(this.#check(value)) }]);
+    const entry = { key: checkKey(key), value: copyOf(this.#check(value)) };
+    await this.#order.replace(key, () => this.#rows.call(this.#table, "put", [entry]));
   }
 
   /** Deletes a key, and resolves to whether it existed. */
   async delete(key: string): Promise<boolean> {
-    const [wasThere] = await this.#rows.call(this.#table, "delete", [checkKey(key)]);
+    const [wasThere] = await this.#order.replace(checkKey(key), () => this.#rows.call(this.#table, "delete", [key]));
     return wasThere === true;
   }
 
   /**
    * Sets a key to the result of `fn`, or deletes it for `undefined`, and resolves to that result. If another process
-   * has changed the value meanwhile, `fn` is called again.
+   * has changed the value meanwhile, `fn` is called again. While `fn` waits for I/O or a timer, later calls proceed; if one
+   * of them sets or deletes the key, the result of `fn` is not stored.
    *
    * Rejects with `OUTCOME_UNKNOWN` if the process that owns the storage exited before it responded.
    */
@@ -101,14 +108,16 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
     key: string,
     fn: (value: Value | undefined) => Result | Promise<Result>,
   ): Promise<Result> {
-    for (;;) {
-      const before = await this.#entry(key);
-      const value = await fn(copyOf(before?.value));
-      const after = value === undefined ? null : { key, value: this.#check(value) };
-      const change = [key, (before ?? null) as StoredRow | null, after] as const;
-      const [isDone] = await this.#rows.call(this.#table, "swap", change);
-      if (isDone === true) return value;
-    }
+    return await this.#order.update<Value, Result, Result>(checkKey(key), {
+      read: async () => (await this.#rows.call(this.#table, "get", [key]))[0] ?? null,
+      change: (before) => fn(copyOf((before as unknown as MapEntry | null)?.value)),
+      write: async (before, result, replaced) => {
+        const after = result === undefined ? null : { key, value: this.#check(result) };
+        if (replaced === "all") return { result };
+        const [isDone] = await this.#rows.call(this.#table, "swap", [key, before, after]);
+        return isDone === true ? { result } : undefined;
+      },
+    });
   }
 
   /**
@@ -116,7 +125,7 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
    * consistent.
    */
   async *entries(range: EntryRange = {}): AsyncGenerator<[key: string, value: Value], undefined, undefined> {
-    for await (const row of scanRows(this.#rows, this.#table, range)) {
+    for await (const row of this.#scan(range)) {
       const { key, value } = row as unknown as MapEntry;
       yield [key, copyOf(value)];
     }
@@ -125,8 +134,12 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
 
   /** The keys of a range, in order. */
   async *keys(range: EntryRange = {}): AsyncGenerator<string, undefined, undefined> {
-    for await (const row of scanRows(this.#rows, this.#table, range)) yield (row as unknown as MapEntry).key;
+    for await (const row of this.#scan(range)) yield (row as unknown as MapEntry).key;
     return undefined;
+  }
+
+  #scan(range: EntryRange): AsyncGenerator<StoredRow, void, undefined> {
+    return this.#order.scan(scanRows(this.#rows, this.#table, range));
   }
 
   /** The values of a range, in the order of their keys. */
@@ -139,33 +152,46 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
     return this.entries();
   }
 
-  /** Deletes all entries, or those of a range. It is not atomic: a key that is set meanwhile may stay. */
+  /** Deletes all entries, or those of a range. It is not atomic: a key that another process sets meanwhile may stay. */
   async clear(range: EntryRange = {}): Promise<void> {
     checkNames("clear", range, RANGE_OPTIONS);
     for (const [name, bound] of Object.entries(range)) {
       if (bound !== undefined || name === "reverse") continue;
       throw new CollectionError("INVALID_RANGE", `${name} is undefined; leave it out to delete without that limit`);
     }
+    const fixed = { ...range };
+    await this.#order.holdAll(() => this.#clear(fixed));
+  }
+
+  /** Resolves to a test for the keys that were cleared, including those that had no value. */
+  async #clear(range: EntryRange): Promise<(key: string) => boolean> {
     const batch: string[] = [];
-    const flush = (): Promise<unknown> => Promise.all(batch.splice(0).map((key) => this.delete(key)));
-    for await (const key of this.keys(range)) if (batch.push(key) === CLEARED_AT_ONCE) await flush();
+    const limited = new Set<string>();
+    const flush = (): Promise<unknown> =>
+      Promise.all(batch.splice(0).map((key) => this.#rows.call(this.#table, "delete", [key])));
+    for await (const row of scanRows(this.#rows, this.#table, range)) {
+      const { key } = row as unknown as MapEntry;
+      if (range.limit !== undefined) limited.add(key);
+      if (batch.push(key) === CLEARED_AT_ONCE) await flush();
+    }
     await flush();
+    return (key) => (limited.size === range.limit ? limited.has(key) : isWithin(lastText(key), boundsOf(range, 1)));
   }
 
   /** Resolves to the number of entries. */
   async size(): Promise<number> {
-    const [size] = await this.#rows.call(this.#table, "size", []);
+    const [size] = await this.#order.afterEarlier(() => this.#rows.call(this.#table, "size", []));
     return Number(size);
   }
 
   /** Resolves once all writes are on stable storage, and so survive a power cut. */
   async sync(): Promise<void> {
-    await this.#rows.call(this.#table, "sync", []);
+    await this.#order.sync(this.#table);
   }
 
   /** Waits for pending operations and closes the map; idempotent. Later calls reject with `CLOSED`. */
   async close(): Promise<void> {
-    await this.#rows.close();
+    await this.#order.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

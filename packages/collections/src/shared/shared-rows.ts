@@ -21,14 +21,24 @@ interface Place {
   readonly sharing: Sharing | undefined;
 }
 
+/** The calls that were made between two calls of `answered`. */
+interface Batch {
+  unanswered: number;
+  onAnswered?: () => void;
+}
+
+export function closedError(): CollectionError {
+  return new CollectionError("CLOSED", "this map or model is closed");
+}
+
 /** The rows of one storage, whichever process of this machine has it open at the time. */
 export class SharedRows {
   readonly #target: string | StorageTarget;
   readonly #node: BaseNode | undefined;
   #place: Promise<Place> | undefined;
   #closing: Promise<void> | undefined;
-  #calls = 0;
-  #onIdle: (() => void) | undefined;
+  #batch: Batch = { unanswered: 0 };
+  #answered: Promise<void> = Promise.resolve();
 
   /** @param target a storage by its URI, directory or options, or a node that runs already */
   constructor(target: string | StorageTarget | BaseNode) {
@@ -83,13 +93,22 @@ export class SharedRows {
 
   /** Carries out an operation, wherever the rows are. Rejects with `CLOSED`, `OUTCOME_UNKNOWN`, and as the operation does. */
   async call(table: string, operation: RowOperation, args: readonly Value[]): Promise<readonly Value[]> {
-    if (this.#closing !== undefined) throw new CollectionError("CLOSED", "this map or model is closed");
-    this.#calls++;
+    if (this.#closing !== undefined) throw closedError();
+    const batch = this.#batch;
+    batch.unanswered++;
     try {
       return await this.#send(table, operation, args);
     } finally {
-      if (--this.#calls === 0) this.#onIdle?.();
+      if (--batch.unanswered === 0) batch.onAnswered?.();
     }
+  }
+
+  /** Resolves once the calls made so far have ended, however many follow. */
+  answered(): Promise<void> {
+    const [batch, earlier] = [this.#batch, this.#answered];
+    if (batch.unanswered === 0) return earlier;
+    this.#batch = { unanswered: 0 };
+    return (this.#answered = new Promise((resolve) => (batch.onAnswered = () => resolve(earlier))));
   }
 
   async #send(table: string, operation: RowOperation, args: readonly Value[]): Promise<readonly Value[]> {
@@ -115,7 +134,7 @@ export class SharedRows {
   }
 
   async #close(): Promise<void> {
-    if (this.#calls > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve));
+    await this.answered();
     const place = await this.#place?.catch(() => undefined);
     if (place === undefined) return;
     const { service, sharing } = place;
