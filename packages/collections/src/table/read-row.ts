@@ -32,7 +32,7 @@ export function differingFields(a: AnyRow, b: AnyRow): string[] {
 
 /** A row without some fields; the same object if it has none of them. */
 export function without(row: AnyRow, fields: readonly string[]): AnyRow {
-  if (fields.length === 0 || fields.every((name) => !Object.hasOwn(row, name))) return row;
+  if (fields.every((name) => !Object.hasOwn(row, name))) return row;
   return Object.fromEntries(Object.entries(row).filter(([field]) => !fields.includes(field)));
 }
 
