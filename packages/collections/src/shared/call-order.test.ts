@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNode } from "@coppice/replication";
+import fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { defineTable, model, openMap, openTable } from "../index.ts";
@@ -45,23 +46,61 @@ describe.for(["owner", "guest"])("calls on a map that are not awaited, as the %s
     expect(await Promise.all([map.update("a", async () => 5), add(), map.get("a")])).toEqual([5, 6, 6]);
   });
 
-  it("are not undone by an asynchronous update", async () => {
+  it("have the results of the same calls in sequence", async () => {
     const { map } = await start();
-    const keys = ["set", "deleted", "in/range", "refused", "untouched"];
-    const updates = keys.map((key) =>
-      map.update(
-        key,
-        after(() => later, 1),
-      ),
-    );
-    const later: Promise<unknown> = Promise.allSettled([
+    const plain = new Map<string, number>();
+    const add = (value: unknown): number => Number(value ?? 0) + 1;
+    const added = (key: string): unknown => plain.set(key, add(plain.get(key))).get(key);
+    const calls: ((key: string, value: number) => readonly [Promise<unknown>, unknown])[] = [
+      (key) => [map.get(key), plain.get(key)],
+      (key, value) => [map.set(key, value), void plain.set(key, value)],
+      (key) => [map.delete(key), plain.delete(key)],
+      (key) => [map.update(key, add), added(key)],
+      (key) => [map.update(key, async (value) => add(value)), added(key)],
+      (key) => [map.clear({ prefix: key }), void plain.delete(key)],
+      () => [map.clear(), plain.clear()],
+    ];
+    const anyStep = fc.tuple(fc.constantFrom(...calls), fc.constantFrom("a", "b", "c"), fc.nat(99), fc.nat(5));
+    const property = fc.asyncProperty(fc.array(anyStep, { maxLength: 30, size: "max" }), async (steps) => {
+      const made = [];
+      for (const [call, key, value, pause] of steps) {
+        made.push(call(key, value));
+        if (pause === 0) await new Promise(setImmediate);
+      }
+      expect(await Promise.all(made.map(([result]) => result))).toEqual(made.map(([, expected]) => expected));
+      expect(new Map(await collect(map))).toEqual(plain);
+    });
+    await fc.assert(property, { seed: Number(process.env["SEED"] ?? 30), numRuns: 30, endOnFailure: true });
+  });
+
+  it("pass an update whose function waits, which then sees their result", async () => {
+    const { map } = await start();
+    await Promise.all(["set", "deleted", "in/range", "untouched"].map((key) => map.set(key, 10)));
+    const add = (key: string): Promise<number> => map.update(key, (value) => later.then(() => Number(value ?? 0) + 1));
+    const updates = ["set", "deleted", "in/range", "untouched"].map(add);
+    const later: Promise<unknown> = Promise.all([
       map.set("set", 2),
       map.delete("deleted"),
       map.clear({ prefix: "in/" }),
-      map.set("refused", (() => 1) as never),
     ]);
-    expect(await Promise.all(updates)).toEqual([1, 1, 1, 1, 1]);
-    expect(Object.fromEntries(await collect(map))).toEqual({ set: 2, refused: 1, untouched: 1 });
+    expect(await Promise.all(updates)).toEqual([3, 1, 1, 11]);
+    expect(Object.fromEntries(await collect(map))).toEqual({ set: 3, deleted: 1, "in/range": 1, untouched: 11 });
+  });
+
+  it("proceed after an update that fails", async () => {
+    const { map } = await start();
+    const fail = (): never => {
+      throw new Error("failed");
+    };
+    const updates = [fail, async () => fail(), () => map.size().then(fail)].map((fn) => map.update("a", fn));
+    const results = await Promise.allSettled([...updates, map.set("a", 1), map.get("a")]);
+    expect(results.map((result) => (result.status === "fulfilled" ? result.value : "failed"))).toEqual([
+      "failed",
+      "failed",
+      "failed",
+      undefined,
+      1,
+    ]);
   });
 
   it("may come from the function of an update and from a loop", async () => {
@@ -78,21 +117,19 @@ describe.for(["owner", "guest"])("calls on a map that are not awaited, as the %s
       "n",
       after(() => map.set("n", 7), 8),
     );
-    expect(await map.get("n")).toBe(7);
+    expect(await map.get("n")).toBe(8);
+    await expect(
+      map.update(
+        "n",
+        after(() => map.close(), 9),
+      ),
+    ).rejects.toMatchObject({ code: "CLOSED" });
   });
 
   it("end before close does", async () => {
     const { map, other } = await start();
     await map.set("old", 1);
-    const calls = [
-      map.clear(),
-      map.update("a", () => 1),
-      map.update(
-        "b",
-        after(() => map.get("a"), 2),
-      ),
-      map.size(),
-    ];
+    const calls = [map.clear(), map.update("a", () => 1), map.update("b", async () => 2), map.size()];
     const closing = map.close();
     await expect(map.get("a")).rejects.toMatchObject({ code: "CLOSED" });
     await Promise.all([...calls, closing]);
@@ -105,14 +142,7 @@ it("sync covers the earlier calls", async () => {
   await using map = await openMap(node);
   const ended: string[] = [];
   vi.spyOn(node, "sync").mockImplementation(async () => void ended.push("sync"));
-  const calls = [
-    map.clear(),
-    map.set("a", 1),
-    map.update(
-      "b",
-      after(() => map.get("a"), 2),
-    ),
-  ];
+  const calls = [map.clear(), map.set("a", 1), map.update("b", async () => 2)];
   await Promise.all([...calls.map((call) => call.then(() => ended.push("write"))), map.sync()]);
   expect(ended).toEqual(["write", "write", "write", "sync"]);
 });
@@ -154,32 +184,10 @@ describe("calls on a model that are not awaited", () => {
     expect(results).toMatchObject([{ a: 1 }, { a: 1 }, undefined, { a: 2 }, { a: 1 }, true, false]);
   });
 
-  it("are not undone by an asynchronous update", async () => {
-    await using _store = await Item.open("memory:");
-    const item = new Item({ id: "k" });
-    await item.save();
-    await Item.update(
-      "k",
-      after(() => Object.assign(item, { a: 2 }).save(), { a: 1, b: 1 }),
-    );
-    expect(await Item.load("k")).toMatchObject({ a: 2, b: 1 });
-    await Item.update(
-      "k",
-      after(() => Item.delete("k").then(() => new Item({ id: "k" }).save()), { a: 3 }),
-    );
-    expect(await Item.load("k")).toMatchObject({ a: 0, b: 0 });
-  });
-
   it("end before close does", async () => {
     await using node = await createNode({});
     const store = await Item.open(node);
-    const calls = [
-      new Item({ id: "k" }).save(),
-      Item.update(
-        "k",
-        after(() => Item.load("k"), { a: 1 }),
-      ),
-    ];
+    const calls = [new Item({ id: "k" }).save(), Item.update("k", async () => ({ a: 1 }))];
     await Promise.all([...calls, store.close()]);
     using table = await openTable(node, items);
     expect(table.get("k")?.a).toBe(1);

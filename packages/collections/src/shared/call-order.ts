@@ -2,26 +2,13 @@
 import { nextTurn } from "@coppice/storage/basics";
 import { type SharedRows, closedError } from "./shared-rows.ts";
 
-/** What a write replaces in a row: some fields, or all of it. */
-export type Replaced = readonly string[] | "all";
-
 /** The steps of an update, which are repeated until `write` succeeds. */
 export interface UpdateSteps<Before, Change, Result> {
   read(): Promise<Before>;
   /** The program's function. */
   change(before: Before): Change | Promise<Change>;
-  /**
-   * Resolves to undefined if the row is no longer `before`.
-   *
-   * @param replaced what later calls have written meanwhile, and must stay
-   */
-  write(before: Before, change: Change, replaced: Replaced): Promise<{ readonly result: Result } | undefined>;
-}
-
-interface Update {
-  replaced: Replaced;
-  hasCalledBack: boolean;
-  ended?: Promise<unknown>;
+  /** Resolves to undefined if the row is no longer `before`. */
+  write(before: Before, change: Change): Promise<{ readonly result: Result } | undefined>;
 }
 
 /** The calls that wait for one that takes several requests. They start synchronously, so that no new call passes them. */
@@ -33,23 +20,20 @@ type Waiting = (() => void)[];
  */
 export class CallOrder {
   readonly #rows: SharedRows;
-  /** Of each key, those who wait for the last call that holds it. */
+  /** For each key, the calls that wait for its last holder. */
   readonly #held = new Map<string, Waiting>();
   /** The same for all other keys. */
   #allHeld: Waiting | undefined;
-  readonly #updates = new Map<string, Set<Update>>();
   /** Calls that are under way without holding a key. */
   readonly #pending = new Set<Promise<unknown>>();
-  #callbacks = 0;
   #closing: Promise<void> | undefined;
 
   constructor(rows: SharedRows) {
     this.#rows = rows;
   }
 
-  /** The function of an update that `close` waits for may still make calls. */
   #checkOpen(): void {
-    if (this.#closing !== undefined && this.#callbacks === 0) throw closedError();
+    if (this.#closing !== undefined) throw closedError();
   }
 
   /** A call of one request. */
@@ -59,39 +43,21 @@ export class CallOrder {
     return waiting === undefined ? call() : new Promise((resolve) => waiting.push(() => resolve(call())));
   }
 
-  /** A call of one request that replaces or deletes a row. */
-  replace<Result>(key: string, call: () => Promise<Result>): Promise<Result> {
-    return this.#updates.has(key) ? this.hold(key, "all", call) : this.send(key, call);
-  }
-
   /** A write of several requests. */
-  async hold<Result>(key: string, replaced: Replaced, call: () => Promise<Result>): Promise<Result> {
-    this.#checkOpen();
-    const earlier = [...(this.#updates.get(key) ?? [])];
+  async hold<Result>(key: string, call: () => Promise<Result>): Promise<Result> {
     const release = await this.#acquire(key);
-    try {
-      const result = await call();
-      for (const update of earlier) {
-        update.replaced = replaced === "all" || update.replaced === "all" ? "all" : [...update.replaced, ...replaced];
-      }
-      return result;
-    } finally {
-      release();
-    }
+    return await call().finally(release);
   }
 
-  /** A write to any number of keys. It resolves to a test for the keys that it has replaced or deleted. */
-  async holdAll(call: () => Promise<(key: string) => boolean>): Promise<void> {
+  /** A write to any number of keys. */
+  async holdAll(call: () => Promise<void>): Promise<void> {
     this.#checkOpen();
-    const earlier = [...this.#updates].map(([key, updates]) => [key, [...updates]] as const);
     const ready = this.#earlierEnded();
     const waiting: Waiting = [];
     this.#held.clear();
     this.#allHeld = waiting;
     try {
-      await ready;
-      const covers = await call();
-      for (const [key, updates] of earlier) if (covers(key)) for (const update of updates) update.replaced = "all";
+      await ready.then(call);
     } finally {
       if (this.#allHeld === waiting) this.#allHeld = undefined;
       for (const start of waiting) start();
@@ -100,6 +66,7 @@ export class CallOrder {
 
   /** Resolves to the function that releases the key; further calls of that function do nothing. */
   #acquire(key: string): Promise<() => void> {
+    this.#checkOpen();
     const before = this.#held.get(key) ?? this.#allHeld;
     const waiting: Waiting = [];
     this.#held.set(key, waiting);
@@ -111,47 +78,17 @@ export class CallOrder {
   }
 
   async update<Before, Change, Result>(key: string, steps: UpdateSteps<Before, Change, Result>): Promise<Result> {
-    this.#checkOpen();
-    const update: Update = { replaced: [], hasCalledBack: false };
-    const updates = this.#updates.get(key) ?? new Set();
-    this.#updates.set(key, updates.add(update));
-    try {
-      return (await (update.ended = this.#track(this.#attempts(key, update, steps)))) as Result;
-    } finally {
-      updates.delete(update);
-      if (updates.size === 0) this.#updates.delete(key);
-    }
-  }
-
-  async #attempts<Before, Change, Result>(
-    key: string,
-    update: Update,
-    steps: UpdateSteps<Before, Change, Result>,
-  ): Promise<Result> {
     let release = await this.#acquire(key);
     try {
       for (;;) {
         const before = await steps.read();
-        let change: Change;
-        let [isRunning, isReleased] = [true, false];
-        update.hasCalledBack = true;
-        this.#callbacks++;
-        try {
-          const returned = steps.change(before);
-          if (typeof (returned as Partial<PromiseLike<Change>> | undefined)?.then === "function") {
-            void nextTurn().then(() => {
-              if (!isRunning) return;
-              isReleased = true;
-              release();
-            });
-          }
-          change = await returned;
-        } finally {
-          isRunning = false;
-          this.#callbacks--;
+        const returned = steps.change(before);
+        if (await outlastsTurn(returned)) {
+          release();
+          await returned;
+          release = await this.#acquire(key);
         }
-        if (isReleased) release = await this.#acquire(key);
-        const written = await steps.write(before, change, update.replaced);
+        const written = await steps.write(before, await returned);
         if (written !== undefined) return written.result;
       }
     } finally {
@@ -159,10 +96,14 @@ export class CallOrder {
     }
   }
 
-  /** A read of many keys. Later calls do not wait for it, so that their writes still share commits. */
+  /** A call about many keys that writes none. Later calls do not wait for it, so that their writes still share commits. */
   afterEarlier<Result>(call: () => Promise<Result>): Promise<Result> {
     this.#checkOpen();
-    return this.#track(this.#earlierEnded().then(call));
+    const result = this.#earlierEnded().then(call);
+    const end = (): boolean => this.#pending.delete(result);
+    this.#pending.add(result);
+    result.then(end, end);
+    return result;
   }
 
   /** Starts a scan after the earlier calls. It holds nothing, so the loop may write. */
@@ -173,30 +114,11 @@ export class CallOrder {
     yield* rows;
   }
 
-  async sync(table: string): Promise<void> {
-    this.#checkOpen();
-    // A function that has been called may be the caller, and would wait for itself.
-    const updates = [...this.#updates.values()].flatMap((ofKey) => [...ofKey].filter((one) => !one.hasCalledBack));
-    const earlier = Promise.allSettled([this.#earlierEnded(), ...updates.map(({ ended }) => ended)]);
-    await this.#track(earlier.then(() => this.#rows.call(table, "sync", [])));
-  }
-
   /** Idempotent. */
   close(): Promise<void> {
-    return (this.#closing ??= this.#close());
-  }
-
-  async #close(): Promise<void> {
-    while (this.#pending.size > 0) await Promise.allSettled(this.#pending);
-    await this.#earlierEnded();
-    await this.#rows.close();
-  }
-
-  #track<Result>(call: Promise<Result>): Promise<Result> {
-    const end = (): boolean => this.#pending.delete(call);
-    this.#pending.add(call);
-    call.then(end, end);
-    return call;
+    return (this.#closing ??= Promise.allSettled([...this.#pending, this.#earlierEnded()]).then(() =>
+      this.#rows.close(),
+    ));
   }
 
   /** Resolves once the calls made so far have ended, except for updates that wait for their function. */
@@ -205,4 +127,10 @@ export class CallOrder {
     if (held.length > 0) await Promise.all(held.map((waiting) => new Promise<void>((start) => waiting.push(start))));
     await this.#rows.answered();
   }
+}
+
+/** Whether a value is a promise that is still pending in the next turn of the event loop. Rejects as it does. */
+function outlastsTurn(value: unknown): boolean | Promise<boolean> {
+  if (typeof (value as Partial<PromiseLike<unknown>> | undefined)?.then !== "function") return false;
+  return Promise.race([Promise.resolve(value).then(() => false), nextTurn().then(() => true)]);
 }

@@ -7,21 +7,11 @@ import { differingFields, without } from "../table/read-row.ts";
 import type { AnyRow } from "../table/table-index.ts";
 import { copyOf } from "../copy-of.ts";
 import { CollectionError } from "../error.ts";
-import { CallOrder, type Replaced } from "./call-order.ts";
+import { CallOrder } from "./call-order.ts";
 import { modelName } from "./map-table.ts";
 import type { RowOperation, WriteTerms } from "./row-service.ts";
 import { scanRows } from "./scan.ts";
 import type { SharedRows } from "./shared-rows.ts";
-
-/** How to save an object. */
-export interface SavePlan {
-  /** The row as it was last seen, and the write for it. */
-  readonly expected: AnyRow | undefined;
-  readonly write: RowWrite;
-  /** The write for a row that has changed since. */
-  readonly replan: (stored: AnyRow | undefined) => RowWrite;
-  readonly replaced: Replaced;
-}
 
 export class ModelRows {
   readonly #definition: TableDefinition;
@@ -49,16 +39,21 @@ export class ModelRows {
     return row as AnyRow | undefined;
   }
 
-  /** Stores an object with the fields `given`, and resolves to the row as it is then. */
-  save(given: AnyRow, plan: SavePlan): Promise<AnyRow> {
+  /**
+   * Stores what `plan` returns for the stored row, and resolves to the row as it is then.
+   *
+   * @param given the object's fields
+   * @param expected the row as it was last seen; `plan` is called again if it has changed
+   */
+  save(given: AnyRow, expected: AnyRow | undefined, plan: (stored: AnyRow | undefined) => RowWrite): Promise<AnyRow> {
     const definition = this.#definition;
-    let { expected: stored, write } = plan;
+    let [stored, write] = [expected, plan(expected)];
     const initial = Object.entries(definition.fields)
       .filter(
         ([field, type]) => given[field] !== undefined && !isEqualValue(given[field], type.nesting.read(undefined)),
       )
       .map(([field]) => field);
-    return this.#order.hold(rowKeyText(definition, write.row), plan.replaced, async () => {
+    return this.#order.hold(rowKeyText(definition, write.row), async () => {
       for (;;) {
         const basis = stored && without(stored, definition.fieldNames);
         // An earlier release does not say whether it has created the row. Both requests are sent together.
@@ -69,7 +64,7 @@ export class ModelRows {
         if (isWritten === undefined) this.#checkStored(basis, write, row as AnyRow, found?.length === 0 ? initial : []);
         if (isWritten !== false) return row as AnyRow;
         stored = (row ?? undefined) as AnyRow | undefined;
-        write = plan.replan(stored);
+        write = plan(stored);
       }
     });
   }
@@ -84,10 +79,9 @@ export class ModelRows {
         throw new CollectionError("NOT_FOUND", `the model ${definition.name} has no object ${JSON.stringify(key)}`);
       },
       change: fn,
-      write: async (before, changes, replaced) => {
-        const write = planUpdate(definition, before, copyOf(replaced === "all" ? changes : without(changes, replaced)));
+      write: async (before, changes) => {
+        const write = planUpdate(definition, before, copyOf(changes));
         checkSameKey(definition, key, write.row);
-        if (replaced === "all") return { result: { ...write.row, ...mergedOf(definition, before) } };
         const result = await this.#swap(key, before, write);
         return result && { result };
       },
@@ -127,7 +121,7 @@ export class ModelRows {
 
   async delete(key: unknown): Promise<boolean> {
     const text = keyText(this.#definition, key);
-    return (await this.#order.replace(text, () => this.#call("delete", [key, this.#terms()])))[0] === true;
+    return (await this.#order.send(text, () => this.#call("delete", [key, this.#terms()])))[0] === true;
   }
 
   async *scan(range: object): AsyncGenerator<StoredRow, void, undefined> {
@@ -138,8 +132,8 @@ export class ModelRows {
     }
   }
 
-  sync(): Promise<void> {
-    return this.#order.sync(this.#name);
+  async sync(): Promise<void> {
+    await this.#order.afterEarlier(() => this.#call("sync", []));
   }
 
   close(): Promise<void> {

@@ -64,21 +64,16 @@ describe("a model", () => {
     expect([two.plan, two.nick, two.email]).toEqual(["pro", undefined, "ann@other.org"]);
   });
 
-  it("stores a deleted object again only with a change, or after its own delete", async () => {
-    await using _store = await User.open("memory:");
+  it("stores an object again that the storage lacks, also without a change", async () => {
+    const first = await User.open("memory:");
     const ann = new User({ id: "ann", email: "ann@example.org" });
+    await Promise.all([ann.save(), User.delete("ann")]);
     await ann.save();
-    const loaded = await User.load("ann");
-    await User.delete("ann");
-    await Promise.all([ann.save(), loaded?.save()]);
-    expect(await User.exists("ann")).toBe(false);
-    await Object.assign(ann, { nick: "a" }).save();
     expect(await User.load("ann")).toEqual(ann);
-    await Promise.all([ann.delete(), ann.save()]);
-    expect(await User.load("ann")).toEqual(ann);
-    await User.delete("ann");
+    await first.close();
+    await using _second = await User.open("memory:");
     await ann.save();
-    expect(await User.exists("ann")).toBe(false);
+    expect(await User.load("ann")).toEqual(ann);
   });
 
   it("loses no update", async () => {

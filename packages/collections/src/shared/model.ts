@@ -10,8 +10,8 @@ import { CollectionError } from "../error.ts";
 import type { Range } from "../order/range.ts";
 import { keyOf } from "../order/row-key.ts";
 import { modelName } from "./map-table.ts";
-import { ModelRows, type SavePlan } from "./model-rows.ts";
-import { differingFields, readOrStored, without } from "../table/read-row.ts";
+import { ModelRows } from "./model-rows.ts";
+import { differingFields, readOrStored } from "../table/read-row.ts";
 import { SharedRows } from "./shared-rows.ts";
 import type { RowUpdate } from "../table/table.ts";
 import type { AnyRow } from "../table/table-index.ts";
@@ -21,7 +21,7 @@ import { ObjectMemory } from "./object-memory.ts";
 export interface ModelObject {
   /**
    * Stores the object, and resolves once it is in the journal. For an object that was loaded or saved before, only the
-   * changed fields are written, so concurrent changes to other fields survive; without a change, nothing is written.
+   * changed fields are written, so concurrent changes to other fields survive. A deleted object is stored again whole.
    */
   save(): Promise<void>;
   /** Deletes the stored object with this key, and resolves to whether it existed. */
@@ -87,8 +87,6 @@ interface Known {
   readonly defaults?: AnyRow;
   /** The fields at the latest `save` that is still under way. */
   saving?: AnyRow | undefined;
-  /** Identifies the latest call of the object's `delete`, until a later `save` has stored it again. */
-  deletion?: symbol | undefined;
 }
 
 const knownOf = new ObjectMemory<Known>();
@@ -100,8 +98,6 @@ const storedRows = new WeakSet<object>();
 class ModelStorage {
   readonly #definition: TableDefinition;
   #rows: ModelRows | undefined;
-  /** While `close` waits for updates, their functions may still use the model. */
-  #closing: ModelRows | undefined;
 
   constructor(definition: TableDefinition) {
     this.#definition = definition;
@@ -117,12 +113,8 @@ class ModelStorage {
     const rows = new ModelRows(this.#definition, shared);
     this.#rows = rows;
     const close = async (): Promise<void> => {
-      if (this.#rows === rows) [this.#rows, this.#closing] = [undefined, rows];
-      try {
-        await rows.close();
-      } finally {
-        if (this.#closing === rows) this.#closing = undefined;
-      }
+      if (this.#rows === rows) this.#rows = undefined;
+      await rows.close();
     };
     try {
       await shared.open();
@@ -134,8 +126,7 @@ class ModelStorage {
   }
 
   get rows(): ModelRows {
-    const rows = this.#rows ?? this.#closing;
-    if (rows !== undefined) return rows;
+    if (this.#rows !== undefined) return this.#rows;
     throw new CollectionError("CLOSED", `the model ${this.#definition.name} is not open: await its open() first`);
   }
 }
@@ -155,46 +146,28 @@ function planNew(definition: TableDefinition, given: AnyRow, defaults: AnyRow, s
   return { ...write, filled: [...(write.filled ?? []), ...filled] };
 }
 
-/** Undefined if there is nothing to write. */
-function planSave(definition: TableDefinition, known: Known, given: AnyRow): SavePlan | undefined {
+function store(definition: TableDefinition, rows: ModelRows, known: Known, given: AnyRow): Promise<AnyRow> {
   const { row, saving = given, defaults = {} } = known;
-  if (row === undefined) return planAll((stored) => planNew(definition, given, defaults, stored));
+  if (row === undefined) return rows.save(given, undefined, (stored) => planNew(definition, given, defaults, stored));
   // An object under another key, or one that was deleted, is stored whole, with what this version does not know.
   const planWhole = (stored: AnyRow | undefined): RowWrite => planPut(definition, given, () => stored ?? row.stored);
-  if (!isEqualValue(keyOf(definition, given), keyOf(definition, row.shown))) return planAll(planWhole);
-  const sinceSaving = differingFields(saving, given);
-  const changed = [...differingFields(row.shown, given), ...sinceSaving];
+  if (!isEqualValue(keyOf(definition, given), keyOf(definition, row.shown)))
+    return rows.save(given, undefined, planWhole);
+  const changed = [...differingFields(row.shown, given), ...differingFields(saving, given)];
   const changes = Object.fromEntries(changed.map((field) => [field, given[field]]));
-  const replan = (stored: AnyRow | undefined): RowWrite =>
-    stored === undefined ? planWhole(undefined) : planUpdate(definition, stored, changes);
-  const write = replan(row.stored);
-  if (known.deletion === undefined && sinceSaving.length === 0 && !isEdit(definition, row.stored, write))
-    return undefined;
-  return { expected: row.stored, write, replan, replaced: changed };
-}
-
-function planAll(replan: SavePlan["replan"]): SavePlan {
-  return { expected: undefined, write: replan(undefined), replan, replaced: "all" };
-}
-
-/** Defaults are no edits, nor are properties of a subclass that the schema drops. */
-function isEdit({ fieldNames }: TableDefinition, stored: AnyRow, { row, filled, merged }: RowWrite): boolean {
-  const fields = differingFields(without(stored, fieldNames), row);
-  return merged !== undefined || fields.some((field) => filled?.includes(field) !== true);
+  return rows.save(given, row.stored, (stored) =>
+    stored === undefined ? planWhole(undefined) : planUpdate(definition, stored, changes),
+  );
 }
 
 async function save(definition: TableDefinition, rows: ModelRows, object: object): Promise<void> {
   const known = knownOf.get(object) ?? {};
-  const { deletion } = known;
   const given = copyOf(rowOf(object));
-  const plan = planSave(definition, known, given);
-  const storing = plan === undefined ? rows.get(keyOf(definition, given)) : rows.save(given, plan);
+  const storing = store(definition, rows, known, given);
   known.saving = given;
   const stored = await storing.finally(() => {
     if (known.saving === given) known.saving = undefined;
   });
-  if (stored === undefined) return;
-  if (known.deletion === deletion) known.deletion = undefined;
   const shown = readOrStored(definition, stored);
   // It takes on what others have changed, but not over what the program has changed while it was being saved.
   for (const field of Object.keys({ ...known.row?.shown, ...shown })) {
@@ -249,8 +222,6 @@ export function model<Input, Row, Key, Fields extends StructFields, IndexName ex
     }
 
     async delete(): Promise<boolean> {
-      const known = knownOf.get(this);
-      if (known !== undefined) known.deletion = Symbol();
       return await storage.rows.delete(keyOf(table, this as AnyRow));
     }
 

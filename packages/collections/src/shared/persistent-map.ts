@@ -7,8 +7,6 @@ import { type OptionNames, checkNames } from "@coppice/storage/basics";
 import type { StorageTarget } from "@coppice/storage/registry";
 import { copyOf } from "../copy-of.ts";
 import { CollectionError } from "../error.ts";
-import { boundsOf, isWithin } from "../order/range.ts";
-import { lastText } from "../order/ordered-text.ts";
 import { CallOrder } from "./call-order.ts";
 import type { MapEntry } from "./map-table.ts";
 import { mapName } from "./map-table.ts";
@@ -88,19 +86,18 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
   /** Resolves once the value is in the journal. Rejects with `TypeError` for a value that cannot be stored. */
   async set(key: string, value: Value): Promise<void> {
     const entry = { key: checkKey(key), value: copyOf(this.#check(value)) };
-    await this.#order.replace(key, () => this.#rows.call(this.#table, "put", [entry]));
+    await this.#order.send(key, () => this.#rows.call(this.#table, "put", [entry]));
   }
 
   /** Deletes a key, and resolves to whether it existed. */
   async delete(key: string): Promise<boolean> {
-    const [wasThere] = await this.#order.replace(checkKey(key), () => this.#rows.call(this.#table, "delete", [key]));
+    const [wasThere] = await this.#order.send(checkKey(key), () => this.#rows.call(this.#table, "delete", [key]));
     return wasThere === true;
   }
 
   /**
-   * Sets a key to the result of `fn`, or deletes it for `undefined`, and resolves to that result. If another process
-   * has changed the value meanwhile, `fn` is called again. While `fn` waits for I/O or a timer, later calls proceed; if one
-   * of them sets or deletes the key, the result of `fn` is not stored.
+   * Sets a key to the result of `fn`, or deletes it for `undefined`, and resolves to that result. If the value has changed
+   * meanwhile, `fn` is called again. While `fn` waits for I/O or a timer, later calls proceed.
    *
    * Rejects with `OUTCOME_UNKNOWN` if the process that owns the storage exited before it responded.
    */
@@ -111,9 +108,8 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
     return await this.#order.update<Value, Result, Result>(checkKey(key), {
       read: async () => (await this.#rows.call(this.#table, "get", [key]))[0] ?? null,
       change: (before) => fn(copyOf((before as unknown as MapEntry | null)?.value)),
-      write: async (before, result, replaced) => {
+      write: async (before, result) => {
         const after = result === undefined ? null : { key, value: this.#check(result) };
-        if (replaced === "all") return { result };
         const [isDone] = await this.#rows.call(this.#table, "swap", [key, before, after]);
         return isDone === true ? { result } : undefined;
       },
@@ -163,19 +159,13 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
     await this.#order.holdAll(() => this.#clear(fixed));
   }
 
-  /** Resolves to a test for the keys that were cleared, including those that had no value. */
-  async #clear(range: EntryRange): Promise<(key: string) => boolean> {
+  async #clear(range: EntryRange): Promise<void> {
     const batch: string[] = [];
-    const limited = new Set<string>();
     const flush = (): Promise<unknown> =>
       Promise.all(batch.splice(0).map((key) => this.#rows.call(this.#table, "delete", [key])));
-    for await (const row of scanRows(this.#rows, this.#table, range)) {
-      const { key } = row as unknown as MapEntry;
-      if (range.limit !== undefined) limited.add(key);
-      if (batch.push(key) === CLEARED_AT_ONCE) await flush();
-    }
+    for await (const row of scanRows(this.#rows, this.#table, range))
+      if (batch.push((row as unknown as MapEntry).key) === CLEARED_AT_ONCE) await flush();
     await flush();
-    return (key) => (limited.size === range.limit ? limited.has(key) : isWithin(lastText(key), boundsOf(range, 1)));
   }
 
   /** Resolves to the number of entries. */
@@ -186,7 +176,7 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
 
   /** Resolves once all writes are on stable storage, and so survive a power cut. */
   async sync(): Promise<void> {
-    await this.#order.sync(this.#table);
+    await this.#order.afterEarlier(() => this.#rows.call(this.#table, "sync", []));
   }
 
   /** Waits for pending operations and closes the map; idempotent. Later calls reject with `CLOSED`. */
