@@ -49,21 +49,24 @@ function readJson(text: string): unknown {
   }
 }
 
-/** `JSON.stringify` writes the dates within lists and objects as strings. */
-const readNestedDates: Reading = (cell, field, style) => {
-  let count = 0;
-  const revive = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(revive);
-    if (typeof value === "string" && /^\d{4}-\d\d-\d\dT/.test(value)) {
-      const date = readDate(value, field, style);
-      return date instanceof Date && ++count > 0 ? date : value;
-    }
-    if (typeof value !== "object" || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
-    return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, revive(item)]));
+/** JSON has the dates within lists and objects as strings; this reading converts those that match a pattern. */
+const nestedDates =
+  (pattern: RegExp): Reading =>
+  (cell, field, style) => {
+    let count = 0;
+    const revive = (value: unknown): unknown => {
+      if (Array.isArray(value)) return value.map(revive);
+      if (typeof value === "string" && pattern.test(value)) {
+        const date = readDate(value, field, style);
+        return date instanceof Date && ++count > 0 ? date : value;
+      }
+      if (typeof value !== "object" || value === null || Object.getPrototypeOf(value) !== Object.prototype)
+        return value;
+      return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, revive(item)]));
+    };
+    const revived = revive(typeof cell === "string" ? readJson(cell) : cell);
+    return count > 0 ? revived : undefined;
   };
-  const revived = revive(typeof cell === "string" ? readJson(cell) : cell);
-  return count > 0 ? revived : undefined;
-};
 
 /** PostgreSQL's `bytea`. */
 function readHex(text: string): Uint8Array | undefined {
@@ -130,7 +133,9 @@ export const FILLED: readonly Reading[] = [
   readBigint,
   readBit,
   ofText(readJson),
-  readNestedDates,
+  nestedDates(/^\d{4}-\d\d-\d\dT/),
+  // Later, because a schema may want days as strings beside its times.
+  nestedDates(/^\d{4}-\d\d-\d\d/),
   ofText(readHex),
   ofText(readArray),
   ofText(readNumberArray),

@@ -130,6 +130,8 @@ describe("cells", () => {
   it.each<[z.ZodType, unknown, unknown]>([
     [z.date(), ten, ten],
     [z.array(z.object({ at: z.date() })), [{ at: ten }], [{ at: ten }]],
+    [z.array(z.date()), ["2026-02-01", "2026-01-31 10:00:00+00"], [new Date("2026-02-01"), ten]],
+    [z.object({ day: z.string(), at: z.date() }), { day: "2026-02-01", at: ten }, { day: "2026-02-01", at: ten }],
     [z.string(), ten, ten.toISOString()],
     [z.boolean(), 0, false],
     [z.number().optional(), null, undefined],
