@@ -27,16 +27,23 @@ function push(run: Run, text: string, key: string): void {
 
 /** Merges two runs, and says now and then that others may have their turn. */
 function* merge(a: Run, b: Run): Generator<undefined, Run, undefined> {
-  const merged: Run = { texts: [], keys: [] };
-  let [left, right] = [0, 0];
+  // `concat` allocates the arrays once. Growing them with `push` takes as long as the merge itself.
+  const [texts, keys] = [a.texts.concat(b.texts), a.keys.concat(b.keys)];
+  let [left, right, length] = [0, 0, 0];
   for (let count = 1; left < a.texts.length || right < b.texts.length; count++) {
-    const [first, second] = [a.texts[left], b.texts[right]];
-    if (second === undefined || (first !== undefined && first <= second))
-      push(merged, first as string, a.keys[left++] as string);
-    else push(merged, second, b.keys[right++] as string);
+    const isLeft =
+      right === b.texts.length || (left < a.texts.length && (a.texts[left] as string) <= (b.texts[right] as string));
+    const run = isLeft ? a : b;
+    const at = isLeft ? left++ : right++;
+    const text = run.texts[at] as string;
+    if (length === 0 || texts[length - 1] !== text) {
+      texts[length] = text;
+      keys[length++] = run.keys[at] as string;
+    }
     if (count % MERGED_PER_TURN === 0) yield;
   }
-  return merged;
+  texts.length = keys.length = length;
+  return { texts, keys };
 }
 
 function* mergeAll(runs: readonly Run[]): Generator<undefined, Run, undefined> {
