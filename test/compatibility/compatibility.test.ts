@@ -7,14 +7,30 @@ import { expect, onTestFinished, test } from "vitest";
 
 const PROGRAM = join(import.meta.dirname, "run.mjs");
 
+/** Parts that the kit leaves out if it lacks a program or the data of a release, with what it prints for a missing program. */
+const OPTIONAL_PARTS = {
+  "0.2.0 devices": undefined,
+  "0.2.0 linked devices": undefined,
+  "0.2.0 in SQLite": "what SQLite stored",
+  "0.2.0 fleet": "what PostgreSQL stored",
+  "0.2.0 mixed fleet": "what PostgreSQL stored",
+  browser: "what a browser stored",
+};
+
 test("what released versions offered and stored goes on working", { tags: "deep", timeout: 900_000 }, async () => {
   const output = await new Promise<string>((resolve) => {
-    execFile(process.execPath, [PROGRAM], (_, stdout, stderr) => resolve(stdout + stderr));
+    execFile(process.execPath, [PROGRAM, "--times"], (_, stdout, stderr) => resolve(stdout + stderr));
   });
-  expect(output.split("\n").filter((line) => !/^(?:not checked:|building) /.test(line))).toEqual([
+  const lines = output.split("\n");
+  const partOf = (line: string) => /^(?!broke )(.+): \d+\.\d s$/.exec(line)?.[1];
+  expect(lines.filter((line) => partOf(line) === undefined && !/^(?:not checked:|building) /.test(line))).toEqual([
     expect.stringMatching(/^[1-9]\d{3,} held, 0 broke$/),
     "",
   ]);
+  const possible = Object.entries(OPTIONAL_PARTS)
+    .filter(([, lack]) => lack === undefined || !output.includes(`not checked: ${lack}`))
+    .map(([part]) => part);
+  expect(lines.map(partOf)).toEqual(expect.arrayContaining(possible));
 });
 
 test("a release that cannot be built fails the check", async () => {

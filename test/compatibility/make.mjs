@@ -2,12 +2,13 @@
  * Takes a built checkout for released: writes down its surface, and adds what it stores to `data/VERSION`. See README.md.
  */
 import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { parseArgs, promisify } from "node:util";
+import { hasChromium } from "./lib/chromium.mjs";
 import { startDaemon } from "./lib/daemon.mjs";
 import { openPlace } from "./lib/places.mjs";
 import { hasPostgres } from "./lib/postgres.mjs";
@@ -15,7 +16,7 @@ import { releases } from "./lib/released.mjs";
 import { readRoutes } from "./lib/routes.mjs";
 import { commandOf, createWorkspace, linksOf } from "./lib/workspace.mjs";
 import { deriveCommands } from "./make/commands.mjs";
-import { deriveExports } from "./make/exports.mjs";
+import { deriveExports, isInternalEntry } from "./make/exports.mjs";
 import { makeOperated } from "./make/operated.mjs";
 import { makeState } from "./make/state.mjs";
 
@@ -23,9 +24,11 @@ const { values } = parseArgs({
   options: { root: { type: "string" }, "newer-node": { type: "string" }, version: { type: "string" } },
 });
 const kit = fileURLToPath(new URL(".", import.meta.url));
-const root = resolve(values.root ?? join(kit, "../.."));
+// The compiler resolves links, and must see each declaration under one path.
+const root = realpathSync(values.root ?? join(kit, "../.."));
 const newerNode = values["newer-node"] ?? process.env.COPPICE_NEWER_NODE;
 if (!hasPostgres) throw new Error("PostgreSQL is not installed");
+if (!hasChromium) throw new Error("Chromium is not installed");
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 const version = values.version ?? manifest.version;
 const bin = commandOf(root);
@@ -40,7 +43,10 @@ const tool = (name) => join(work, "node_modules", name);
 const former = JSON.parse(readFileSync(join(kit, "surface/exports.json"), "utf8"));
 writeLines(
   join(kit, "surface/exports.json"),
-  { ...deriveExports(root, tool("typescript"), former.entries), packed: Object.keys(manifest.exports) },
+  {
+    ...deriveExports(root, tool("typescript"), former),
+    packed: [...new Set([...Object.keys(manifest.exports).filter((path) => !isInternalEntry(path)), ...former.packed])],
+  },
   2,
 );
 writeLines(join(kit, "surface/commands.json"), await deriveCommands(bin), 3);
@@ -60,8 +66,10 @@ const state = join(tmpdir(), `coppice-${version}`);
 const makers = {
   daemon: () => makeState(bin, state),
   operated: () => makeOperated(bin, state),
-  application: () =>
-    JSON.parse(execFileSync(process.execPath, [join(workspace, "make/application.mjs")], { cwd: state })),
+  application: () => makeWith("application"),
+  devices: () => makeWith("devices"),
+  fleet: () => makeWith("fleet", bin),
+  browser: () => makeWith("browser"),
 };
 for (const [name, make] of Object.entries(makers)) {
   rmSync(state, { recursive: true, force: true });
@@ -105,6 +113,11 @@ writeLines(join(folder, "expected.json"), expected, 5);
 const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" }).trim();
 writeLines(join(kit, "releases.json"), { ...releases, [version]: commit }, 1);
 rmSync(work, { recursive: true });
+
+/** Runs a program of `make` in the folder that is to be packed, and returns what it prints. */
+function makeWith(name, ...args) {
+  return JSON.parse(execFileSync(process.execPath, [join(workspace, `make/${name}.mjs`), ...args], { cwd: state }));
+}
 
 /** Fills a storage, and ends the process at once where it is to be killed. */
 async function fill(node, uri, mode) {

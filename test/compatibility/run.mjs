@@ -8,6 +8,7 @@ import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { hasChromium } from "./lib/chromium.mjs";
 import { hasPostgres } from "./lib/postgres.mjs";
 import { buildReleased, releases } from "./lib/released.mjs";
 import { commandOf, createWorkspace, linksOf } from "./lib/workspace.mjs";
@@ -86,6 +87,9 @@ const PROGRAMS = [
   ["storage", "own-backend", "own-transport"],
   ["types", "documents", "own-type", "cluster"],
   ["tables", "maps", "lists", "users", "hooks"],
+  ["validation", "sealed", "history", "sign-out", "files"],
+  ["pairing", "own-libp2p"],
+  ...(hasPostgres ? [["fleet"]] : []),
 ];
 const STRICT = { strict: true, skipLibCheck: false, target: "es2022" };
 const FOR_NODE = {
@@ -164,6 +168,10 @@ function storedBy(version) {
     checks.push(() => run(`${version} application`, ["data/application-stored.mjs", folder, scratch]));
   if (keeps(version, "operated"))
     checks.push(() => run(`${version} operated`, ["data/operated.mjs", folder, scratch, bin]));
+  if (keeps(version, "devices"))
+    checks.push(() => run(`${version} devices`, ["data/devices-stored.mjs", folder, scratch]));
+  if (hasPostgres && keeps(version, "fleet"))
+    checks.push(() => run(`${version} fleet`, ["data/fleet-stored.mjs", folder, scratch, bin]));
   return checks;
 }
 
@@ -172,26 +180,34 @@ async function besideReleased(version) {
   const built = await buildReleased(version);
   const released = createWorkspace(join(scratch, `released-${version}`), kit, linksOf(built));
   const both = [released, workspace, version, scratch];
-  return [
-    () => run(`${version} daemon`, ["data/daemons.mjs", join(kit, "data", version), scratch, bin, commandOf(built)]),
-    () => run(`${version} wire`, ["data/wire.mjs", ...both]),
-    ...(keeps(version, "application") ? [() => run(`${version} clients`, ["data/application-wire.mjs", ...both])] : []),
-  ];
+  const commands = [join(kit, "data", version), scratch, bin, commandOf(built)];
+  const parts = {
+    daemon: ["data/daemons.mjs", ...commands],
+    wire: ["data/wire.mjs", ...both],
+    clients: keeps(version, "application") && ["data/application-wire.mjs", ...both],
+    "linked devices": keeps(version, "devices") && ["data/devices-wire.mjs", ...both],
+    "mixed fleet": hasPostgres && keeps(version, "fleet") && ["data/fleet-mixed.mjs", ...commands],
+  };
+  return Object.entries(parts).flatMap(([name, args]) => (args ? [() => run(`${version} ${name}`, args)] : []));
 }
 
 const hasSqlite = process.getBuiltinModule?.("node:sqlite") !== undefined;
 const newerNode = values["newer-node"] ?? process.env.COPPICE_NEWER_NODE ?? (hasSqlite ? process.execPath : undefined);
 if (newerNode === undefined)
   console.log("not checked: what SQLite stored; name a Node.js of 22.13 or later with --newer-node");
-if (!hasPostgres) console.log("not checked: what PostgreSQL stored; install its server");
+if (!hasPostgres) console.log("not checked: what PostgreSQL stored, and fleets; install its server");
+if (!hasChromium) console.log("not checked: what a browser stored; install Chromium, or set CHROMIUM_PATH");
+
+const browserFolders = versions.filter((name) => keeps(name, "browser")).map((name) => join(kit, "data", name));
 
 /** What `--only` chooses from. A part runs, or gives others that do. */
 const PARTS = {
   beside: versions.map((version) => () => besideReleased(version)),
   programs: [checkPrograms],
-  server: ["server", "operations"].map((name) => () => run(name, [`surface/${name}.mjs`, bin, scratch])),
+  server: ["server", "operations", "deployment"].map((name) => () => run(name, [`surface/${name}.mjs`, bin, scratch])),
   stored: versions.flatMap(storedBy),
   pages: [() => compile("pages", FOR_PAGES, ["surface/page"])],
+  browser: hasChromium ? [() => run("browser", ["data/browser-stored.mjs", scratch, ...browserFolders])] : [],
 };
 const unknown = (name) => async () => tell(`broke --only ${name}: there are ${Object.keys(PARTS).join(", ")}`);
 const parts = (values.only ?? Object.keys(PARTS)).flatMap((name) => PARTS[name] ?? unknown(name));
