@@ -1,20 +1,23 @@
 import { type AddressInfo, type Server, type Socket, connect, createServer } from "node:net";
 
+/** A port, or a function that chooses one for each connection. Without a port, the connection is closed. */
+export type ProxyTarget = number | (() => number | undefined);
+
 /** A TCP port that leads to another, until the way is cut: then it is silent, as a dead cable is, or resets. */
 export class LoopbackProxy implements AsyncDisposable {
   readonly #server: Server;
-  readonly #target: number;
+  readonly #target: ProxyTarget;
   readonly #sockets = new Set<Socket>();
   #isCut = false;
 
-  private constructor(server: Server, target: number) {
+  private constructor(server: Server, target: ProxyTarget) {
     this.#server = server;
     this.#target = target;
     server.on("connection", (socket) => this.#accept(socket));
   }
 
   /** @param port where it listens, 0 for any @param target where it leads; both on the loopback interface */
-  static async open(port: number, target: number): Promise<LoopbackProxy> {
+  static async open(port: number, target: ProxyTarget): Promise<LoopbackProxy> {
     const server = createServer();
     const proxy = new LoopbackProxy(server, target);
     await new Promise<void>((resolve, reject) => {
@@ -29,7 +32,9 @@ export class LoopbackProxy implements AsyncDisposable {
   }
 
   #accept(incoming: Socket): void {
-    const outgoing = connect(this.#target, "127.0.0.1");
+    const port = typeof this.#target === "number" ? this.#target : this.#target();
+    if (port === undefined) return void incoming.destroy();
+    const outgoing = connect(port, "127.0.0.1");
     for (const [socket, other] of [
       [incoming, outgoing],
       [outgoing, incoming],

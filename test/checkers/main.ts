@@ -1,0 +1,15 @@
+// `npm run checker`: random writes through the public API under faults, judged by oracles that know no internals.
+import { runCommand } from "../harness/command.ts";
+import { UsageError } from "../harness/options.ts";
+import { runChecker } from "./checker.ts";
+
+const [name, ...args] = process.argv.slice(2);
+
+await runCommand(async (signal) => {
+  switch (name) {
+    case "members":
+      return await runChecker((await import("./members/round.ts")).members, args, signal);
+    default:
+      throw new UsageError("npm run checker -- members [--help] [options]");
+  }
+});

@@ -1,0 +1,168 @@
+import { join } from "node:path";
+import type { Report } from "../../harness/report.ts";
+import { EndedError } from "../../harness/subprocess.ts";
+import { until } from "../../harness/waiting.ts";
+import { LoopbackProxy } from "../../support/loopback-proxy.ts";
+import { unusedPort } from "../../support/reverse-proxy.ts";
+import { GROUPS, type Views } from "./groups.ts";
+import { History, type Write } from "./history.ts";
+import { Member } from "./member.ts";
+import { type Duty, type Finding, judgeGroup, ownWrites } from "./oracle.ts";
+import type { Order } from "./program.ts";
+
+export const SHAPES = ["mesh", "ring", "line"] as const;
+export type Shape = (typeof SHAPES)[number];
+
+const SNAPSHOT_INTERVALS_MS = [700, 3000, 60_000];
+const FINDINGS_PER_GROUP_MAX = 3;
+
+export interface ClusterEnvironment {
+  readonly folder: string;
+  readonly report: Report;
+  readonly plant: string | undefined;
+  /** How long members may take to converge. */
+  readonly patienceMs: number;
+}
+
+/** Members that are linked through proxies, and the history of what they were asked to do. */
+export class Cluster {
+  readonly members: Member[] = [];
+  readonly links: LoopbackProxy[] = [];
+  readonly history: History = new History();
+  readonly report: Report;
+  readonly #environment: ClusterEnvironment;
+  /** Members announce this address, which refuses everyone, so that no connection avoids the proxies. */
+  #deadEnd: LoopbackProxy | undefined;
+  #clockAheadMs = 0;
+  #highestClockMs = 0;
+
+  constructor(environment: ClusterEnvironment) {
+    this.#environment = environment;
+    this.report = environment.report;
+  }
+
+  /** The only member that loses data or has a wrong clock. So what any other has stored must survive. */
+  get unreliable(): Member {
+    return this.members[0] as Member;
+  }
+
+  get reliable(): readonly Member[] {
+    return this.members.slice(1);
+  }
+
+  /** Starts the members, and gives all of them the first state of every group. */
+  async open(size: number, shape: Shape): Promise<void> {
+    this.#deadEnd = await LoopbackProxy.open(0, () => undefined);
+    const ports = new Set<number>();
+    while (ports.size < size) ports.add(await unusedPort());
+    for (const port of ports) this.members.push(new Member(`m${this.members.length}`, port));
+    for (const [low, from] of this.members.entries()) {
+      for (const [high, to] of this.members.entries()) {
+        const closesRing = shape === "ring" && low === 0 && high === size - 1;
+        if (high > low && (shape === "mesh" || high === low + 1 || closesRing)) await this.#link(from, to);
+      }
+    }
+    for (const member of this.members) this.#start(member);
+    const { process } = this.reliable[0] as Member;
+    await process.call("fill");
+    for (const [group, { epoch, marks }] of Object.entries(await process.call("views"))) {
+      this.history.of(group).origins.push({ epoch, marks: new Set(Object.keys(marks)), sinceMs: 0 });
+    }
+    await this.converge();
+    for (const member of this.members) member.isReady = true;
+  }
+
+  async #link(from: Member, to: Member): Promise<void> {
+    const link = await LoopbackProxy.open(0, () => (from.isAlone || to.isAlone ? undefined : to.port));
+    from.peers.push(`/ip4/127.0.0.1/tcp/${link.port}`);
+    for (const { links } of [this, from, to]) links.push(link);
+  }
+
+  #start(member: Member): void {
+    const options = {
+      data: this.path(member.storage),
+      announce: `/ip4/127.0.0.1/tcp/${this.#deadEnd?.port}`,
+      snapshotIntervalMs: SNAPSHOT_INTERVALS_MS[this.members.indexOf(member) % SNAPSHOT_INTERVALS_MS.length] as number,
+      clockAheadMs: member === this.unreliable ? this.#clockAheadMs : 0,
+      plant: this.#environment.plant,
+    };
+    member.start(options, this.report);
+  }
+
+  path(name: string): string {
+    return join(this.#environment.folder, name);
+  }
+
+  /** Starts a stopped member, and checks what it has before it meets a peer. `inspect` sees that first. */
+  async restart(member: Member, inspect?: (views: Views) => void): Promise<void> {
+    await member.alone(async () => {
+      this.#start(member);
+      const views = await member.process.call("views");
+      inspect?.(views);
+      this.judge(`${member.storage} alone`, views, ownWrites(member.storage, Infinity));
+      this.report.count("checks", "members alone");
+    });
+    member.isReady = true;
+  }
+
+  /** Sets the clock of the unreliable member, during its turn. */
+  async setClock(aheadMs: number): Promise<void> {
+    this.#clockAheadMs = Math.max(this.#clockAheadMs, aheadMs);
+    await this.unreliable.process.call("setClock", aheadMs);
+    this.#readClocks();
+    this.#clockAheadMs = aheadMs;
+  }
+
+  #readClocks(): number {
+    return (this.#highestClockMs = Math.max(this.#highestClockMs, Date.now() + this.#clockAheadMs));
+  }
+
+  /** Asks a member for a write, and records what came of it. */
+  async write(member: Member, order: Order): Promise<Write> {
+    const write = this.history.begin(order, member.storage);
+    try {
+      const { epoch, removed, failure } = await member.process.call("write", order);
+      Object.assign(write, { epoch, removed, isAcknowledged: failure === undefined && order.ack !== "memory" });
+      this.report.count("writes", failure ?? "answered");
+    } catch (error) {
+      if (!(error instanceof EndedError)) throw error;
+      this.report.count("writes", "interrupted");
+    }
+    return Object.assign(write, { endedMs: Date.now(), stampedByMs: this.#readClocks() });
+  }
+
+  judge(reader: string, views: Views, duty: Duty): void {
+    for (const [group, view] of Object.entries(views)) {
+      this.reportFindings(`${reader}, ${group}`, judgeGroup(this.history.of(group), view, duty));
+    }
+  }
+
+  reportFindings(where: string, findings: readonly Finding[]): void {
+    const total = findings.length > FINDINGS_PER_GROUP_MAX ? ` (one of ${findings.length})` : "";
+    for (const [kind, details] of findings.slice(0, FINDINGS_PER_GROUP_MAX)) {
+      this.report.violation(kind, `${where}: ${details}${total}`);
+    }
+  }
+
+  /** Waits until all members show the same, and returns what each shows. It is a violation if they never do. */
+  async converge(): Promise<readonly Views[]> {
+    let all: Views[] = [];
+    const differing = (): string[] =>
+      GROUPS.filter((group) => new Set(all.map((views) => views[group]?.fingerprint)).size > 1);
+    const areEqual = async (): Promise<boolean> => {
+      all = await Promise.all(this.members.map(({ process }) => process.call("views")));
+      return differing().length === 0;
+    };
+    await until(areEqual, this.#environment.patienceMs, 1000);
+    for (const group of differing()) {
+      const states = all.map((views) => `epoch ${views[group]?.epoch} ${views[group]?.fingerprint.slice(0, 24)}`);
+      this.report.violation("DIVERGED", `${group}: ${states.join(", ")}`);
+    }
+    return all;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.members.map((member) => member.kill()));
+    await Promise.all([...this.links, this.#deadEnd].map(async (proxy) => await proxy?.close()));
+  }
+}

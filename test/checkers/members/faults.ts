@@ -1,0 +1,160 @@
+import { cpSync, renameSync, rmSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Random } from "../../simulation/random.ts";
+import type { Backups, RestoreOrder } from "./backups.ts";
+import type { Cluster } from "./cluster.ts";
+import { LARGE_GROUPS, SMALL_GROUPS } from "./groups.ts";
+import type { Member } from "./member.ts";
+import type { Workload } from "./workload.ts";
+
+export const FAULTS = [
+  "kill",
+  "close",
+  "pause",
+  "cut",
+  "isolate",
+  "rollback",
+  "clock",
+  "copy",
+  "restore",
+  "restore-at",
+  "restore-twice",
+] as const;
+
+export type Fault = (typeof FAULTS)[number];
+
+export interface FaultContext {
+  readonly cluster: Cluster;
+  readonly workload: Workload;
+  readonly backups: Backups;
+  readonly random: Random;
+}
+
+/** Makes a fault happen, and lasts until it is over. */
+export async function inject(fault: Fault, context: FaultContext): Promise<void> {
+  const { cluster, random } = context;
+  const member = random.pick(cluster.members);
+  const aWhile = (): Promise<void> => sleep(500 + random.int(9000));
+  switch (fault) {
+    case "kill":
+    case "close":
+      return await member.turns.take(async () => {
+        cluster.report.note(`${fault} ${member.storage}`);
+        await member[fault]();
+        await cluster.restart(member);
+      });
+    case "pause":
+      return await member.turns.take(async () => {
+        cluster.report.note(`pause ${member.storage}`);
+        member.process.signal("SIGSTOP");
+        await aWhile();
+        member.process.signal("SIGCONT");
+      });
+    case "cut": {
+      const link = random.pick(member.links);
+      link.cut();
+      await aWhile();
+      // What was held back either arrives late or never.
+      if (random.chance(0.7)) link.reset();
+      return link.heal();
+    }
+    case "isolate":
+      cluster.report.note(`isolate ${member.storage}`);
+      return await member.alone(aWhile);
+    case "rollback":
+      return await cluster.unreliable.turns.take(() => rollBack(context));
+    case "clock":
+      return await cluster.unreliable.turns.take(async () => {
+        await cluster.setClock(1000 + random.int(15_000));
+        await sleep(500 + random.int(2000));
+        await cluster.setClock(0);
+      });
+    case "copy":
+      return await useCopy(context);
+    case "restore":
+    case "restore-at":
+      return await restore(
+        context,
+        random.pick(cluster.reliable),
+        await chooseRestore(context, fault === "restore-at"),
+      );
+    case "restore-twice":
+      return await restoreTwice(context);
+  }
+}
+
+/** Copies a directory, lets its member work on, and then puts the copy in its place. */
+async function rollBack({ cluster, random }: FaultContext): Promise<void> {
+  const member = cluster.unreliable;
+  const [data, copy] = [cluster.path(member.storage), cluster.path("earlier")];
+  await member.kill();
+  cpSync(data, copy, { recursive: true });
+  const copied = cluster.history.writes.length;
+  await cluster.restart(member);
+  await sleep(500 + random.int(6000));
+  await member.kill();
+  cluster.report.note(`rolling ${member.storage} back`);
+  rmSync(data, { recursive: true });
+  renameSync(copy, data);
+  for (const write of cluster.history.writes.slice(copied))
+    if (write.storage === member.storage) write.isRolledBack = true;
+  await cluster.restart(member);
+}
+
+/** Stops a member, and starts it from its other directory. The first time, that is a new copy. */
+export async function switchDirectory(cluster: Cluster, member: Member, stop: "kill" | "close"): Promise<void> {
+  await member[stop]();
+  if (member.spare === undefined) {
+    member.spare = `${member.name}-copy`;
+    cpSync(cluster.path(member.storage), cluster.path(member.spare), { recursive: true });
+  }
+  [member.storage, member.spare] = [member.spare, member.storage];
+  cluster.report.note(`${member.storage} runs in place of ${member.spare}`);
+  await cluster.restart(member);
+}
+
+/**
+ * A directory counts, and goes offline with one more count that it has not sent. While its copy is connected under the
+ * same peer id, the counters are removed, which must not be collected as if that count could not come any more.
+ */
+async function useCopy({ cluster, workload, random }: FaultContext): Promise<void> {
+  const member = cluster.members.at(-1) as Member;
+  const stop = random.pick(["kill", "close"] as const);
+  await member.turns.take(async () => {
+    if (member.spare === undefined) await switchDirectory(cluster, member, stop);
+    await workload.add(member, "c/stock", { replicas: 1 });
+    await member.alone(async () => {
+      await workload.add(member, "c/stock", "log");
+      await switchDirectory(cluster, member, stop);
+    });
+  });
+  const other = random.pick(cluster.members.slice(0, -1));
+  await other.turns.take(() => workload.clearStock(other, "log"));
+}
+
+/** Takes a backup. It restores that or an earlier one, for one group or many. */
+async function chooseRestore({ cluster, backups, random }: FaultContext, hasTime: boolean): Promise<RestoreOrder> {
+  const newest = await backups.take(random.pick(cluster.reliable));
+  const backup = random.chance(0.7) ? newest : random.pick(backups.taken);
+  const prefix = random.pick([...LARGE_GROUPS, random.pick(SMALL_GROUPS), "c/small", "c"]);
+  await sleep(random.int(1500));
+  return { backup, prefix, atMs: hasTime ? backup.startedMs - random.int(2000) : undefined };
+}
+
+function restore({ backups, random }: FaultContext, member: Member, order: RestoreOrder): Promise<void> {
+  return backups.restore(member, order, random.pick(["kill", "close"] as const));
+}
+
+/** Restores the same groups on two members. The second is mostly cut off meanwhile, and then knows nothing of the first. */
+async function restoreTwice(context: FaultContext): Promise<void> {
+  const { cluster, random } = context;
+  const first = random.pick(cluster.reliable);
+  const second = random.pick(cluster.reliable.filter((member) => member !== first));
+  const order = await chooseRestore(context, random.chance(0.3));
+  const again = { ...(await chooseRestore(context, random.chance(0.3))), prefix: order.prefix };
+  const both = async (): Promise<void> => {
+    await restore(context, first, order);
+    await restore(context, second, again);
+  };
+  await (random.chance(0.7) ? second.alone(both) : both());
+}
