@@ -1,7 +1,7 @@
 // The part of this package that loads no store and no engine, for programs that must start quickly.
 export { StorageError } from "./error.ts";
 export { type GroupId, domainOf, formatGroupId, parseGroupId } from "./group-id.ts";
-export { type OptionNames, checkNames, warnOfNames } from "./option-names.ts";
+export { type OptionNames, checkNames, warnOfFewNames, warnOfNames } from "./option-names.ts";
 export { didYouMean } from "./suggest.ts";
 export { encodingOf } from "./text-encoding.ts";
 export { abortable, backoffMs, checkAborted, nextTurn, onAbort, whenAborted, withTimeout } from "./waiting.ts";

@@ -23,6 +23,7 @@ const COMMIT_PARTS = Object.keys({
   snapshots: true,
   ends: true,
   repaired: true,
+  synced: true,
   superseded: true,
   forgotten: true,
   deletions: true,

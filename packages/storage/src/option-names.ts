@@ -49,13 +49,25 @@ export function warnOfNames(owner: string, given: object | undefined, known: Nam
       names.find((each) => [each, `${each}s`].some((form) => form.toLowerCase() === name.toLowerCase())) ??
       closestName(name, names.filter(fits)) ??
       names.filter(fits).find((each) => guarded?.names[each]?.like?.test(name));
-    const hint = meant === undefined ? `there are ${names.join(", ")}` : `did you mean ${meant}?`;
-    const message = `${owner} has no option ${name}; ${hint}`;
+    const message = unknownName(owner, name, names, meant);
     const isGuarded = meant !== undefined && guarded?.names[meant] && Reflect.get(given, meant) === undefined;
     if (isGuarded && value) throw (guarded.error ?? typeError)(message);
     warnOnce(`${message} (the option is ignored)`);
   }
   warnOfSignal(owner, given, known);
+}
+
+/** The same for a few names that begin differently. It spares a page the code of `closestName`. */
+export function warnOfFewNames(owner: string, given: object, names: readonly string[]): void {
+  for (const name of Object.keys(given)) {
+    const meant = names.find((each) => each.startsWith(name.slice(0, 2).toLowerCase()));
+    if (name !== meant) warnOnce(`${unknownName(owner, name, names, meant)} (the option is ignored)`);
+  }
+}
+
+function unknownName(owner: string, name: string, names: readonly string[], meant: string | undefined): string {
+  const hint = meant === undefined ? `there are ${names.join(", ")}` : `did you mean ${meant}?`;
+  return `${owner} has no option ${name}; ${hint}`;
 }
 
 /** Released versions accepted these mistakes in calls that did not have to wait. */

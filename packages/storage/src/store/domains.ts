@@ -178,7 +178,7 @@ export class Domains implements GroupStorage {
         (part[name] ??= []).push(item);
       }
     }
-    for (const name of ["repaired", "forgotten"] as const) {
+    for (const name of ["repaired", "forgotten", "synced"] as const) {
       for (const id of commit[name] ?? []) {
         const part = partOf(id) as Record<string, GroupId[]>;
         (part[name] ??= []).push(id);

@@ -110,6 +110,8 @@ export interface GroupCommit {
   readonly ends?: readonly JournalEnd[];
   /** Groups that peers have brought up to date after damage: no longer `degraded`. */
   readonly repaired?: readonly GroupId[];
+  /** Groups whose earlier commits a commit with `sync` also puts on stable storage, whichever backend has them. */
+  readonly synced?: readonly GroupId[];
   /** States to move aside before their epoch is superseded; see {@link SupersededState}. */
   readonly superseded?: readonly (GroupSnapshot & Pick<SupersededState, "serial">)[];
   /** Groups to remove without a trace, before all else: a peer, or this same commit, may bring them again. */
