@@ -133,6 +133,8 @@ const WARNING: Calls = {
     yjsDoc({}, null as never),
     yjsDoc({}, "ab" as never),
   ],
+  "- ack of mutate": (odd) => void views.mutate(() => {}, { ack: plus(odd, { replicas: 1 }) }),
+  "- ack of transact": (odd) => void collections.transact(() => table.delete(0), { ack: plus(odd, { replicas: 1 }) }),
   "MemoryFaults createMemoryNetwork": (odd) => coppice.createMemoryNetwork({ faults: odd }),
   "MemoryFaults setFaults": (odd) => network.setFaults(odd),
   "- partition": (odd) => network.partition("a", "b", odd),

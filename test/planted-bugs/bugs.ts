@@ -217,20 +217,20 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   // Acknowledgements
   core(
     "a peer acknowledges what it has not applied",
-    "sync/acknowledgements",
+    "sync/confirmations",
     "if (group.vector.get(run.actor) < run.lastSeq)",
     "if (false)",
   ),
   core(
     "one answer is enough for any number of replicas",
     "sync/acknowledgements",
-    "if (waiting.answered.size < waiting.replicas)",
-    "if (waiting.answered.size < 1)",
+    ".size >= waiting.replicas)",
+    ".size >= 1)",
   ),
   core(
     "a durable answer does not wait for the sync",
-    "core",
-    "this.pipeline.whenCommitted(ticket, () => then(true), () => { });",
+    "sync/confirmations",
+    "storing.pipeline.whenCommitted(storing.ticketOf(group, true), () => then(true), () => { });",
     "then(true);",
   ),
   // Reads
@@ -257,14 +257,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   core(
     "an answer names one of several writers",
-    "sync/member-reads",
+    "sync/confirmations",
     "for (const actor of group.frontier)",
     "for (const actor of group.frontier.slice(0, 1))",
     READS,
   ),
   core(
     "a member answers before its journal is read",
-    "sync/member-reads",
+    "sync/confirmations",
     "if (group.hasJournalTail) {",
     "if (false) {",
     {

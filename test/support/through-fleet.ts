@@ -58,15 +58,15 @@ vi.mock("../../packages/replication/src/create-node.ts", async (importOriginal) 
     twins.set(node, twin);
     // The tests treat both as one node: they send a request without awaiting their own write, and look at `node` right after a
     // response. So the twin polls after the writes of `node`, and acknowledges its own once `node` has polled.
-    const { NodeInternals, internalsOf } = await import("@coppice/replication/internal");
+    const { NodeInternals } = await import("@coppice/replication/internal");
     const [poll, append, { fleet }] = [
       journal.poll.bind(journal),
       journal.append.bind(journal),
       new NodeInternals(node),
     ];
     journal.poll = (cursor) =>
-      internalsOf(node)
-        .settled()
+      node
+        .sync()
         .catch(() => {})
         .then(() => poll(cursor));
     journal.append = async (commit) => {

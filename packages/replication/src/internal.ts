@@ -10,7 +10,7 @@ import { Replica } from "./replica/replica.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";
-export { sharedPresence } from "./replica/open-write.ts";
+export { sharedPresence, unchangedWrite } from "./replica/open-write.ts";
 
 /** Throws `TypeError` for what is no node. The methods throw `CLOSED` unless they say otherwise. */
 export function internalsOf(node: BaseNode): Internals {
@@ -59,9 +59,9 @@ class Internals {
     if (!this.#role.isStopped) this.#role.driver.notice(code, message, group === undefined ? {} : { group });
   }
 
-  /** Resolves once all earlier writes are committed, or the node is closed. Rejects with `STORAGE_FAILED`. */
-  async settled(): Promise<void> {
-    if (!this.#role.isStopped) await this.#role.driver.settled();
+  /** Throws `STORAGE_FAILED` after a failed commit, until one succeeds. */
+  checkStorage(): void {
+    this.#role.driver.core.pipeline.check();
   }
 
   /** Calls `fn` when the node closes; returns how to stop. */

@@ -11,6 +11,7 @@ import { keyOf, keyText, rowKeyText } from "../order/row-key.ts";
 import { differingFields, without } from "../table/read-row.ts";
 import { type TableStore, nodeTables } from "../table/store.ts";
 import type { AnyRow } from "../table/table-index.ts";
+import { nothingWritten } from "../table/transaction.ts";
 import { tableCalled } from "./map-table.ts";
 import type { RowOperation, RowService, WriteTerms } from "./row-service.ts";
 import { Scans } from "./scan.ts";
@@ -147,7 +148,7 @@ export class LocalService implements RowService {
       case "size":
         return [(await table.whole()).table.size];
       case "sync":
-        await this.#node.sync();
+        await (first === true ? nothingWritten((await table.whole()).store.groups, undefined) : this.#node.sync());
         return [];
     }
   }

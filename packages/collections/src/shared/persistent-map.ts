@@ -166,6 +166,8 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
     for await (const row of scanRows(this.#rows, this.#table, range))
       if (batch.push((row as unknown as MapEntry).key) === CLEARED_AT_ONCE) await flush();
     await flush();
+    // The deletions of an earlier call, which the scan did not find, may not be in the journal yet.
+    await this.#rows.call(this.#table, "sync", [true]);
   }
 
   /** Resolves to the number of entries. */

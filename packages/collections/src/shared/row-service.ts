@@ -19,6 +19,8 @@ import type { AnyRow } from "../table/table-index.ts";
  * | `size`    |                          | how many rows there are                                                  |
  * | `sync`    |                          | nothing, once all that was written is on stable storage                  |
  *
+ * With the argument true, `sync` waits only until the table is in the journal. Released versions ignore that argument.
+ *
  * Models add arguments, which the release `d1668e8` neither sends nor reads. With them, rows are as they are
  * stored, before `read`:
  *

@@ -255,7 +255,7 @@ export class OpenTable {
     const text = keyText(store.definition, key);
     if (!store.rows.rows.has(text)) store.checkLoaded(text, key);
     const group = store.groupIfOpen(text, key);
-    if (group === undefined || !store.rows.rows.has(text)) return nothingWritten(store.node, false);
+    if (group === undefined || !store.rows.rows.has(text)) return nothingWritten(group ? [group] : [], false);
     return writeRow(
       author,
       group,
@@ -276,11 +276,11 @@ export class OpenTable {
       throw new CollectionError("INVALID_RANGE", `${name} is undefined; leave it out to delete all rows of the range`);
     }
     const found = [...store.rows.scan(store.select(range))];
-    if (found.length === 0) return nothingWritten(store.node, 0);
     const byGroup = new Map<TableGroup, string[]>();
     for (const { key, row } of found) addTo(byGroup, store.groupOfRow(key, row), key);
     const isAll = Object.keys(range).length === 0;
     return transact(() => {
+      void nothingWritten(store.groupsOf(range), undefined);
       for (const [group, keys] of byGroup) {
         writeRows(this.#author, group, (mutator, wrote) => {
           if (isAll) mutator.clear();
@@ -430,7 +430,7 @@ type BulkWrite = TableWrite<AnyRow | undefined>;
 
 /** Opens no write for an unchanged row, because that needs the permission and leaves a version stamp. */
 function writeIfChanged(author: Author, group: TableGroup, text: string, write: RowWrite): BulkWrite {
-  return isNeedless(group, text, write) ? nothingWritten(group.node, undefined) : writeOne(author, group, text, write);
+  return isNeedless(group, text, write) ? nothingWritten([group], undefined) : writeOne(author, group, text, write);
 }
 
 /** Skips an unchanged row of a read-only group. It compares only after a refusal, so that new rows cost no lookup. */
@@ -438,7 +438,7 @@ function writeUnlessReadOnly(author: Author, group: TableGroup, text: string, wr
   try {
     return writeOne(author, group, text, write);
   } catch (error) {
-    if (hasCode(error, "FORBIDDEN") && isNeedless(group, text, write)) return nothingWritten(group.node, undefined);
+    if (hasCode(error, "FORBIDDEN") && isNeedless(group, text, write)) return nothingWritten([group], undefined);
     throw error;
   }
 }

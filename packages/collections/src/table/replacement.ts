@@ -58,7 +58,8 @@ export class Replacement {
     // Opening a write needs the permission and leaves a version stamp, even if no row of the group differs.
     for (const [key, { group, write }] of planned) if (isNeedless(group, key, write)) planned.delete(key);
     return transact(() => {
-      if (planned.size < this.#wanted.size) void nothingWritten(store.node, undefined);
+      // It also relies on the absence of all other rows.
+      void nothingWritten(store.groups, undefined);
       const former = new Map<string, AnyRow | undefined>();
       for (const [group, rows] of byGroup(planned, ([, row]) => row.group)) {
         writeRows(author, group, (mutator, wrote) => {

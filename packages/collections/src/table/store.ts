@@ -276,9 +276,22 @@ export class TableStore implements Loading {
   /** What a range takes. Throws `INVALID_RANGE`, and `NOT_LOADED` where it names a partition that is not open. */
   select(range: Range<AnyRow>): Selection {
     const selection = this.rows.select(range);
-    if (this.isWhole || !this.definition.isPartitionedByKey || range.by !== undefined) return selection;
-    const named: unknown = Array.isArray(range.eq) ? range.eq[0] : range.eq;
-    return named === undefined || named === this.partition ? selection : this.#missing(named as Partition);
+    const named = this.isWhole ? undefined : this.#namedBy(range);
+    return named === undefined || named === this.partition ? selection : this.#missing(named);
+  }
+
+  /** The open groups that may have rows of a range. */
+  groupsOf(range: Range<AnyRow>): Iterable<TableGroup> {
+    const named = this.#namedBy(range);
+    if (named === undefined) return this.groups;
+    const group = this.#groups.get(named);
+    return group === undefined ? [] : [group];
+  }
+
+  /** The partition to which a range is confined. */
+  #namedBy({ by, eq }: Range<AnyRow>): Partition | undefined {
+    if (!this.definition.isPartitionedByKey || by !== undefined) return undefined;
+    return (Array.isArray(eq) ? eq[0] : eq) as Partition | undefined;
   }
 
   /** Resolves once all groups were compared with a peer, or there is none. Rejects with `CLOSED`, and on abort. */

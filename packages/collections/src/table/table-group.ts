@@ -14,7 +14,7 @@ import {
   type ReplicaOf,
   watchKeys,
 } from "@coppice/replication";
-import { internalsOf } from "@coppice/replication/internal";
+import { internalsOf, unchangedWrite } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import type { RowMap } from "@coppice/crdt";
 import { hasMutablePart } from "../copy-of.ts";
@@ -201,6 +201,11 @@ export class TableGroup {
   /** @param type whose mutators write, if not those of the table's type */
   begin(options: MutateOptions | undefined, type: AnyCrdtType | undefined): OpenWrite<GroupMutator> {
     return new OpenWrite(this.#replica, options, type);
+  }
+
+  /** Throws for bad options. The result makes the acknowledgement of a write that has changed nothing here. */
+  unchanged(options?: MutateOptions): () => Promise<unknown> | undefined {
+    return unchangedWrite(this.#replica, options);
   }
 
   close(): void {

@@ -6,7 +6,7 @@ import { keyOfText } from "../order/row-key.ts";
 import type { TableStore } from "./store.ts";
 import { checkUnique } from "./store-row.ts";
 import type { TableGroup } from "./table-group.ts";
-import { type Author, type TableWrite, openTransaction, transact, writeRows } from "./transaction.ts";
+import { type Author, type TableWrite, nothingWritten, openTransaction, transact, writeRows } from "./transaction.ts";
 
 /** What one `undo` or `redo` of a table changes. */
 export interface TableUndoStep<Key> extends Omit<UndoStep, "keys"> {
@@ -95,7 +95,7 @@ export class TableUndo implements TableUndoManager<unknown> {
       const step = this.#history[way]((group) => {
         writeRows(this.author, group, (_mutator, wrote) => void shows.set(group, wrote));
       });
-      if (step === undefined) return undefined;
+      if (step === undefined) return nothingWritten(store.groups, undefined);
       const former = step.keys.map((text) => table.intact(table.rows.get(text)));
       for (const text of step.keys) shows.get(store.groupIfOpen(text, keyOfText(definition, text)))?.(text);
       for (const [at, text] of step.keys.entries()) checkUnique(table, text, table.rows.get(text), former[at]);

@@ -1,7 +1,6 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { Acknowledged, type MutateOptions, type BaseNode, type OpenWrite } from "@coppice/replication";
 import { internalsOf } from "@coppice/replication/internal";
-import { abortable } from "@coppice/storage/basics";
 import type { TableDefinition } from "./definition.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
@@ -37,10 +36,12 @@ class TransactedWrite<Result> extends Acknowledged<Result> implements TableWrite
   }
 }
 
-/** A write that had nothing to write. The earlier one that made it needless may still be on its way to the journal. */
-export function nothingWritten<Result>(node: BaseNode, result: Result): TableWrite<Result> {
-  current?.reliesOn(node);
-  return new TransactedWrite(result, () => internalsOf(node).settled());
+/** A write that had nothing to write in some groups. The earlier one that made it needless may not be acknowledged yet. */
+export function nothingWritten<Result>(groups: Iterable<TableGroup>, result: Result): TableWrite<Result> {
+  const transaction = current ?? new Transaction(undefined);
+  for (const group of groups) transaction.reliesOn(group);
+  if (current === undefined) transaction.commit();
+  return new TransactedWrite(result, transaction.acknowledge);
 }
 
 /** Who writes. */
@@ -76,16 +77,21 @@ class Transaction {
   /** Of the group that was written to last. */
   #latest: OpenWrite<GroupMutator> | undefined;
   #node: BaseNode | undefined;
-  #reliesOn: BaseNode | undefined;
+  readonly #reliesOn = new Map<TableGroup, () => unknown>();
   /** Why it cannot be kept, though its callback may go on. */
   #failure: { readonly error: unknown } | undefined;
-  #acknowledged: readonly Promise<unknown>[] = [];
+  #acknowledged: readonly unknown[] = [];
 
   constructor(options: MutateOptions | undefined) {
     this.#options = options;
   }
 
-  readonly acknowledge = (): Promise<unknown> => Promise.all([...this.#acknowledged, this.#earlier()]);
+  readonly acknowledge = async (): Promise<void> => {
+    const [relied] = this.#reliesOn.keys();
+    // Without an event nothing has checked the storage, and after a failure its next commit may be far off.
+    if (relied !== undefined && this.#options?.ack !== "memory") internalsOf(relied.node).checkStorage();
+    await Promise.all(this.#acknowledged);
+  };
 
   /** Whether an event has become so large that further rows should go into another. */
   get isLarge(): boolean {
@@ -93,14 +99,8 @@ class Transaction {
   }
 
   /** Something was not written because it was so already. */
-  reliesOn(node: BaseNode): void {
-    this.#reliesOn = node;
-  }
-
-  async #earlier(): Promise<void> {
-    const { ack, signal } = this.#options ?? {};
-    if (this.#reliesOn === undefined || ack === "memory") return;
-    await abortable(ack === "sync" ? this.#reliesOn.sync() : internalsOf(this.#reliesOn).settled(), signal);
+  reliesOn(group: TableGroup): void {
+    if (!this.#reliesOn.has(group)) this.#reliesOn.set(group, group.unchanged(this.#options));
   }
 
   write<Result>(
@@ -120,7 +120,7 @@ class Transaction {
     try {
       stamp(author, mutator);
       const result = change(mutator, wrote);
-      if (group.table.version === version) this.reliesOn(group.node);
+      if (group.table.version === version) this.reliesOn(group);
       return new TransactedWrite(result, this.acknowledge);
     } catch (error) {
       // Part of several changes may be written, and can be taken back only with all the rest.
@@ -170,7 +170,8 @@ class Transaction {
       for (const [key, before] of new Map(keys.map((each, at) => [each, replaced[at]] as const).toReversed()))
         write.checkRow(key, before, table.rows.get(key));
     }
-    this.#acknowledged = [...this.#open.values()].map(({ write }) => write.commit(undefined));
+    const written = Array.from(this.#open.values(), ({ write }) => write.commit(undefined));
+    this.#acknowledged = [...written, ...Array.from(this.#reliesOn.values(), (acknowledge) => acknowledge())];
     this.#tell();
   }
 
@@ -195,7 +196,7 @@ export function openTransaction(): object | undefined {
   return current;
 }
 
-/** Changes one row of a group; returns false where it was so already. */
+/** Changes one row of a group. */
 type ChangeRow = (mutator: GroupMutator) => unknown;
 
 function stamp({ version }: Author, mutator: GroupMutator): void {
@@ -224,11 +225,10 @@ export function writeRow<Result>(
     });
   }
   let row: AnyRow | undefined;
-  let isNeedless: boolean;
   const open = group.begin(undefined, author.recording?.(group));
   try {
     stamp(author, open.mutator);
-    isNeedless = change(open.mutator) === false;
+    change(open.mutator);
     row = group.show(open.mutator, key);
     if (open.isPrechecked) open.checkRow(key, group.table.rows.get(key), row);
   } catch (error) {
@@ -238,7 +238,7 @@ export function writeRow<Result>(
   const write = open.commit(answer(row));
   group.moveOn(key, row);
   group.tell();
-  return isNeedless ? nothingWritten(group.node, write.result) : write;
+  return write;
 }
 
 /** Changes many rows of a group within a transaction; `change` tells `wrote` of each. */

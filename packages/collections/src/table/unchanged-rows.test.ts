@@ -1,9 +1,8 @@
 // Bulk writes of rows that the table has already.
 import { pnCounter } from "@coppice/crdt";
 import { createMemoryNetwork, createNode } from "@coppice/replication";
-import { internalsOf } from "@coppice/replication/internal";
 import { nextTurn } from "@coppice/storage/basics";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { defineTable, importRows, openTable, unchecked } from "../index.ts";
 
@@ -68,14 +67,6 @@ describe.for(WAYS)("%s of an unchanged row", ([, write]) => {
     await write(table, [{ id: "a", eur: 1, n: 5 }]);
     await nextTurn();
     expect([table.get("a"), notices]).toEqual([{ id: "a", eur: 1, n: 0 }, ["FIELD_IGNORED"]]);
-  });
-
-  it("depends on the commit of earlier writes", async () => {
-    const { node, table } = await beside({ schema: z.object({ id, eur: z.number() }) });
-    const internals = Object.getPrototypeOf(internalsOf(node)) as ReturnType<typeof internalsOf>;
-    using settled = vi.spyOn(internals, "settled");
-    settled.mockRejectedValueOnce(new Error("not committed"));
-    await expect(write(table, [...table.rows()])).rejects.toThrow("not committed");
   });
 });
 

@@ -100,8 +100,8 @@ export class Core {
     });
     const context = this.#context();
     this.#sync = createSyncParts(context, options, {
-      whenSynced: (group, then) => this.#whenSynced(group, then),
       responder: () => this.members?.responder,
+      confirmations: () => this.members?.confirmations,
       wake: () => this.#wake(),
     });
     this.presence = this.#sync.presence;
@@ -154,18 +154,12 @@ export class Core {
   }
 
   #memberEnvironment(core: CoreEnvironment): MemberProtocolEnvironment {
-    const { self, domains, rosters, heartbeatMs, fewLinks } = this.#options;
     return {
+      ...this.#options,
       ...this.#sync,
       core,
-      self,
-      domains,
-      rosters,
-      heartbeatMs,
-      fewLinks,
-      random: () => this.#options.random(),
+      storing: this,
       discovered: (addresses, teller) => this.#effects.discovered(addresses, teller),
-      collectsEagerly: this.#options.collectsEagerly,
       snapshot: (group) => this.requestSnapshot(group),
       checksums: (peer, message) => this.#effects.checksums?.(peer, message),
       rechecked: (user, prefix) => {
@@ -184,6 +178,7 @@ export class Core {
     return (this.#clients = create({
       ...this.#sync,
       responder: this.members.responder,
+      confirmations: this.members.confirmations,
       core: this.#context(),
       self,
       domains,
@@ -230,7 +225,8 @@ export class Core {
         });
       },
       publish: (group, fresh) => {
-        this.#sync.gossip.publish(group, fresh);
+        this.#sync.gossip.count(group, fresh);
+        this.members?.push(group, fresh);
         this.serverLink?.writes.uploads.published(group, fresh);
       },
       superseded: (state) => this.#effects.superseded?.(state),
@@ -485,15 +481,17 @@ export class Core {
     return this.#sync.acknowledgements.expect(group, { ...current, ...level }, done);
   }
 
-  #whenSynced(group: Group, then: (isDurable: boolean) => void): void {
-    if (this.durabilityOf(group) === "snapshot") return then(false);
-    const ticket = this.pipeline.ticket(true);
-    this.pipeline.whenCommitted(
-      ticket,
-      () => then(true),
-      () => {},
-    );
-    this.#wake();
+  /** Waits for peers to have any event and all before it; see `Acknowledgements.expectPast`. */
+  expectPast(group: Group, level: PeerAckLevel, done: (refusal?: Error) => void, event: Issued): AckHandle {
+    const isAtServer = this.serverLink?.writes.isAtServer(group, event);
+    return this.#sync.acknowledgements.expectPast(group, { ...event, ...level }, done, isAtServer);
+  }
+
+  /** See `CommitPipeline.ticketOf`. */
+  ticketOf(group: Group, sync: boolean): number {
+    const ticket = this.pipeline.ticketOf(group, sync);
+    if (ticket > 0) this.#wake();
+    return ticket;
   }
 
   #dirty(key: string): void {

@@ -2,29 +2,32 @@
 import { type AnyCrdtType, boundedCounter, cappedCounter } from "@coppice/crdt";
 import { withTimeout } from "@coppice/storage/basics";
 import type { Group } from "../core/directory/group.ts";
+import type { CommitPipeline } from "../core/lifecycle/commit-pipeline.ts";
 import { ReplicationError } from "../error.ts";
 import { checkNames, invalid } from "../option-checks.ts";
 import type { Role } from "../node/role.ts";
 import { GroupHost, type ReadBarrierOptions } from "../replica/group-host.ts";
 import type { PresenceEnvironment } from "../replica/presence.ts";
-import type { MutateOptions } from "../replica/write.ts";
+import type { Acknowledgement, MutateOptions } from "../replica/write.ts";
 import { WAIT_OPTIONS, checkTimeout } from "../waiting.ts";
 import type { FleetServer } from "./fleet-server.ts";
 
 export class FleetHost extends GroupHost {
   readonly #fleet: FleetServer;
-  readonly #key: string;
+  readonly #group: Group;
+  readonly #pipeline: CommitPipeline;
   readonly #isBounded: boolean;
 
   constructor(group: Group, type: AnyCrdtType, role: Role, fleet: FleetServer) {
     super(group, type, role.driver.core, role, role.driver.subscriptions);
     this.#fleet = fleet;
-    this.#key = group.key;
+    this.#group = group;
+    this.#pipeline = role.driver.core.pipeline;
     this.#isBounded = type.name === boundedCounter.name || type.name === cappedCounter.name;
   }
 
   override presence(): PresenceEnvironment {
-    this.#fleet.notes.ask(this.#key);
+    this.#fleet.notes.ask(this.#group.key);
     return super.presence();
   }
 
@@ -44,6 +47,21 @@ export class FleetHost extends GroupHost {
     throw new ReplicationError("ACK_UNAVAILABLE", message);
   }
 
+  /** The journal refuses the events of a group that another server has deleted, although the commit succeeds. */
+  protected override committed(_sync: boolean, signal: AbortSignal | undefined): Acknowledgement | undefined {
+    // Every commit of the database is on stable storage.
+    const commit = super.committed(false, signal);
+    const { server } = this.#group;
+    if (commit === undefined || server === undefined) return commit;
+    const events = server.latest;
+    const wait = async (): Promise<void> => {
+      await commit.wait();
+      const refusal = this.#pipeline.refusalOf?.(server, events);
+      if (refusal !== undefined) throw refusal;
+    };
+    return { wait };
+  }
+
   /** The journal has all that any server has acknowledged, so it satisfies every level. */
   override async readBarrier(options: ReadBarrierOptions): Promise<void> {
     checkNames("readBarrier", options, { from: true, ...WAIT_OPTIONS });
@@ -54,7 +72,7 @@ export class FleetHost extends GroupHost {
     this.server();
     const late = (): Error =>
       new ReplicationError("TIMEOUT", `the fleet's database did not respond within ${timeoutMs} ms`);
-    await withTimeout(timeoutMs, late, [signal], (bounded) => this.#fleet.lookUp(this.#key, false, bounded));
+    await withTimeout(timeoutMs, late, [signal], (bounded) => this.#fleet.lookUp(this.#group.key, false, bounded));
     this.server();
   }
 }

@@ -72,9 +72,9 @@ export class Intake {
 
   constructor(environment: FleetEnvironment) {
     this.#environment = environment;
-    environment.core.pipeline.refusalOf = (server, { actor, seq }: Issued) => {
+    environment.core.pipeline.refusalOf = (server, events: readonly Issued[]) => {
       const refused = this.#refused.get(server);
-      return refused !== undefined && refused.stored.get(actor) < seq ? refused.error : undefined;
+      return refused && events.some(({ actor, seq }) => refused.stored.get(actor) < seq) ? refused.error : undefined;
     };
   }
 

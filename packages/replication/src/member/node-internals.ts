@@ -142,7 +142,7 @@ export class NodeInternals {
       host.checkAck(options);
       if (options.ack !== "memory") await abortable(driver.settled(), options.signal);
       if (options.ack === "sync") await abortable(driver.storage.sync(), options.signal);
-      await host.acknowledgeAgain(event, options);
+      await host.replicated(event, options);
     } finally {
       host.release();
     }

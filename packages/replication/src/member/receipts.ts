@@ -79,7 +79,7 @@ export class Receipts {
     const body = encode({ answer, event: { ...issued, epoch: group.epoch } });
     const { pipeline } = this.#core;
     const ticket = pipeline.ticket(false);
-    const isRefused = (): boolean => pipeline.refusalOf?.(server, issued) !== undefined;
+    const isRefused = (): boolean => pipeline.refusalOf?.(server, [issued]) !== undefined;
     waiting.set(name, { id, name, body, ticket, isRefused });
     this.#waiting.set(group.key, waiting);
     const dropIfRefused = (): void => {

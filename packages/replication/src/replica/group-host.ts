@@ -1,7 +1,7 @@
 // What one open handle can do with its group, whatever the type.
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
-import { checkAborted } from "@coppice/storage/basics";
+import { checkAborted, warnOfFewNames } from "@coppice/storage/basics";
 import { bytesToHex, sha256 } from "../bytes.ts";
 import type { AckHandle, PeerAckLevel } from "../core/sync/acknowledgements.ts";
 import { ALL_ACTORS, type Point, isReached } from "../core/sync/catch-up.ts";
@@ -212,7 +212,10 @@ export class GroupHost {
     checkTimeout(options.timeoutMs);
     const level = options.ack;
     if (level === undefined || level === "memory") return;
-    if (typeof level === "object" && level !== null) return void this.#peerLevel(level);
+    if (typeof level === "object" && level !== null) {
+      warnOfFewNames("ack", level, ["replicas", "durable"]);
+      return void this.#peerLevel(level);
+    }
     if (level !== "log" && level !== "sync") {
       const message = `ack must be "memory", "log", "sync" or { replicas }, not ${JSON.stringify(level)}`;
       throw new ReplicationError("ACK_UNAVAILABLE", message);
@@ -235,49 +238,55 @@ export class GroupHost {
     }
   }
 
+  /** Call right after a write. One that has changed nothing relies on the events that have made the state, whoever wrote them. */
   acknowledge<Result>(
     server: ReplicationServer,
     result: Result,
     hasWritten: boolean,
     options: MutateOptions | undefined,
   ): Write<Result> {
+    // After an own event, that is the only one.
+    const events = server.latest;
     const level = options?.ack ?? this.#level;
-    const write = new Write(result, server, hasWritten, hasWritten ? this.#acknowledgement(level, options) : undefined);
+    let acknowledgement: Acknowledgement | undefined;
+    if (typeof level === "object") {
+      const reached = events.map((event) => this.replicated(event, { ...options, ack: level }, !hasWritten));
+      acknowledgement = new PeerAcknowledgement(Promise.all(reached));
+    } else if (level !== "memory") acknowledgement = this.committed(level === "sync", options?.signal);
+    const write = new Write(result, server, events, acknowledgement);
     if (server.isWatchedClosely) this.#core.tellWritten(this.#group);
     return write;
   }
 
-  /** Waits for the peers that `options` ask for to have an earlier own event. */
-  async acknowledgeAgain(event: Issued, options: MutateOptions): Promise<void> {
-    if (typeof options.ack === "object") await this.#acknowledgement(options.ack, options, event)?.wait();
+  /** The same without an event, also for a group that cannot be read or written. */
+  acknowledgeUnchanged(options: MutateOptions | undefined): Promise<unknown> | undefined {
+    const { server } = this.#group;
+    return server && this.acknowledge(server, undefined, false, options);
   }
 
-  #acknowledgement(level: AckLevel, options: MutateOptions | undefined, event?: Issued): Acknowledgement | undefined {
-    const { pipeline } = this.#core;
-    if (level === "memory") return undefined;
-    if (level === "log" || level === "sync") {
-      return new CommitAcknowledgement(
-        pipeline,
-        pipeline.ticket(level === "sync"),
-        options?.signal,
-        this.#group.server,
-      );
-    }
-    const peers = this.#peerLevel(level);
-    if (peers.replicas === 0) return undefined;
-    const limitMs = checkTimeout(options?.timeoutMs);
+  /** Waits for all that the group holds to be stored; undefined if it is. */
+  protected committed(sync: boolean, signal: AbortSignal | undefined): Acknowledgement | undefined {
+    const ticket = this.#core.ticketOf(this.#group, sync);
+    return ticket === 0 ? undefined : new CommitAcknowledgement(this.#core.pipeline, ticket, signal);
+  }
+
+  /** Waits for the peers that `options` ask for to have an own event, or with `isPast` any event and all before it. */
+  async replicated(event: Issued, { ack, timeoutMs, signal }: MutateOptions, isPast = false): Promise<void> {
+    if (typeof ack !== "object") return;
+    const peers = this.#peerLevel(ack);
+    if (peers.replicas === 0) return;
+    const limitMs = checkTimeout(timeoutMs);
     let handle: AckHandle | undefined;
-    const reached = this.#wait(
+    await this.#wait(
       limitMs,
-      options?.signal,
+      signal,
       (done) => {
-        const asked = this.#core.expectAcks(this.#group, peers, done, event);
+        const asked = this.#core[isPast ? "expectPast" : "expectAcks"](this.#group, peers, done, event);
         handle = asked;
         return () => asked.cancel();
       },
       () => timedOut(peers, limitMs, handle),
     );
-    return new PeerAcknowledgement(reached);
   }
 
   /** Which peers a level waits for. Throws `ACK_UNAVAILABLE`, or `NO_MEMBERSHIP` where it needs a roster. */

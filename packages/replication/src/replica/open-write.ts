@@ -30,6 +30,19 @@ export function sharedPresence(replica: Replica<unknown, unknown>, until: (stop:
 }
 
 /**
+ * For a write that found nothing to change and so opened no event: checks the options, and returns what makes its
+ * acknowledgement. It needs no permission. Throws `ACK_UNAVAILABLE`, `INVALID_OPTIONS` or `NO_MEMBERSHIP`.
+ */
+export function unchangedWrite(
+  replica: Replica<unknown, unknown>,
+  options?: MutateOptions,
+): () => Promise<unknown> | undefined {
+  const host = Replica.host(replica);
+  if (options !== undefined) host.checkAck(options);
+  return () => host.acknowledgeUnchanged(options);
+}
+
+/**
  * An event that stays open beyond one callback, so that those of several groups can be kept or taken back together; what is
  * committed in one turn goes into one commit of the storage. It must be ended before the code that runs gives way to any other.
  *

@@ -116,7 +116,7 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
   /**
    * Applies `fn` immediately as one atomic event, and replicates it in the background. An exception in `fn` rolls
    * everything back and is rethrown. `fn` must be synchronous (`TypeError`), and must not keep its mutator. Await the
-   * result for its acknowledgement.
+   * result for its acknowledgement. If `fn` changes nothing, that is the acknowledgement of the group's earlier writes.
    *
    * Throws, without writing anything, `CLOSED`, `GROUP_DELETED`, `STORAGE_FAILED`, `CLOCK_SKEW`, `NO_MEMBERSHIP` (this
    * node is not in the roster), `ACK_UNAVAILABLE`, or `FORBIDDEN` if {@link access} is too low.

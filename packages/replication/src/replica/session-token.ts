@@ -7,7 +7,7 @@
  * base64url of: `byte 1`, uint n, n * (string group key, uint epoch, vector), in any order. At most
  * {@link SESSION_TOKEN_BYTES_MAX} characters, so that it fits into an HTTP header.
  */
-import { type Actor, Reader, SEQ_MAX, VersionVector, Writer, fromBase64, toBase64 } from "@coppice/crdt";
+import { type Dot, Reader, SEQ_MAX, VersionVector, Writer, fromBase64, toBase64 } from "@coppice/crdt";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { ALL_ACTORS, type Point } from "../core/sync/catch-up.ts";
 import type { ReplicationServer } from "../core/group/replication-server.ts";
@@ -53,21 +53,15 @@ function encodeInOrder(points: readonly (readonly [string, Point])[]): string {
 }
 
 /**
- * The token of everything that a replica knows. Of a frontier that might not fit, it names the latest entries and the number
- * of events, and its reader also catches up with every linked peer.
+ * The token of some events and their past, by default of everything that a replica knows. Of a frontier that might not fit,
+ * it names the latest entries and the number of events, and its reader also catches up with every linked peer.
  */
-export function replicaToken(server: ReplicationServer): string {
+export function replicaToken(server: ReplicationServer, latest: readonly Dot[] = server.latest): string {
   const vector = new VersionVector();
-  const { frontier } = server;
-  const isLong = frontier.length > FRONTIER_MAX;
-  for (const actor of isLong ? frontier.slice(-NAMED_OF_LONG) : frontier) vector.set(actor, server.vector.get(actor));
+  const isLong = latest.length > FRONTIER_MAX;
+  for (const { actor, seq } of isLong ? latest.slice(-NAMED_OF_LONG) : latest) vector.set(actor, seq);
   if (isLong) vector.set(ALL_ACTORS, Math.min(SEQ_MAX, server.vector.total()));
   return encodeSessionToken(new Map([[server.key, { epoch: server.epoch, vector }]]));
-}
-
-/** The token of one event. */
-export function eventToken({ key, epoch }: ReplicationServer, actor: Actor, seq: number): string {
-  return encodeSessionToken(new Map([[key, { epoch, vector: new VersionVector([[actor, seq]]) }]]));
 }
 
 /** Throws `INVALID_TOKEN`. */

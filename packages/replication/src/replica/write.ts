@@ -1,4 +1,3 @@
-import type { Actor } from "@coppice/crdt";
 import { abortable } from "@coppice/storage/basics";
 import type { AckHandle } from "../core/sync/acknowledgements.ts";
 import type { CommitPipeline } from "../core/lifecycle/commit-pipeline.ts";
@@ -6,7 +5,7 @@ import type { Issued } from "../core/group/incarnation.ts";
 import type { ReplicationServer } from "../core/group/replication-server.ts";
 import { ReplicationError } from "../error.ts";
 import { Acknowledged } from "./acknowledged.ts";
-import { eventToken, replicaToken } from "./session-token.ts";
+import { replicaToken } from "./session-token.ts";
 
 /**
  * What a write waits for when it is awaited:
@@ -16,6 +15,8 @@ import { eventToken, replicaToken } from "./session-token.ts";
  * - `sync`: it is on this node's stable storage, and survives a power cut;
  * - `{ replicas }`: that many distinct peers that this node is linked to have applied it, with `durable` also synced it;
  *   under a roster also `"majority"` (of all members, this node included) and `"all"`.
+ *
+ * A write that changes nothing waits until all that its group holds has reached the level.
  */
 export type AckLevel =
   | "memory"
@@ -36,7 +37,7 @@ export interface MutateOptions {
 /** How a write reaches its acknowledgement. */
 export interface Acknowledgement {
   /** Settles when the level is reached or can no longer be. Called only when somebody waits. */
-  wait(): Promise<void>;
+  wait(): Promise<unknown>;
 }
 
 /**
@@ -45,20 +46,18 @@ export interface Acknowledgement {
  */
 export class Write<Result> extends Acknowledged<Result> {
   readonly #server: ReplicationServer;
-  readonly #actor: Actor | undefined;
-  readonly #seq: number;
+  readonly #events: readonly Issued[];
   readonly #acknowledgement: Acknowledgement | undefined;
 
   constructor(
     result: Result,
     server: ReplicationServer,
-    hasWritten: boolean,
+    events: readonly Issued[],
     acknowledgement: Acknowledgement | undefined,
   ) {
     super(result);
     this.#server = server;
-    this.#actor = hasWritten ? server.incarnation.issuer : undefined;
-    this.#seq = server.incarnation.seq;
+    this.#events = events;
     this.#acknowledgement = acknowledgement;
   }
 
@@ -67,15 +66,14 @@ export class Write<Result> extends Acknowledged<Result> {
    * awaiting the write, because no node can satisfy the token of a write that was lost in a crash.
    */
   get sessionToken(): string {
-    const isEvent = this.#actor !== undefined && this.#seq > 0;
-    return isEvent ? eventToken(this.#server, this.#actor, this.#seq) : replicaToken(this.#server);
+    return replicaToken(this.#server, this.#events);
   }
 
   override get [Symbol.toStringTag](): string {
     return "Write";
   }
 
-  protected override whenAcknowledged(): Promise<void> {
+  protected override whenAcknowledged(): Promise<unknown> {
     return this.#acknowledgement?.wait() ?? Promise.resolve();
   }
 }
@@ -85,13 +83,8 @@ export class CommitAcknowledgement implements Acknowledgement {
   readonly #pipeline: CommitPipeline;
   readonly #ticket: number;
   readonly #signal: AbortSignal | undefined;
-  readonly #server: ReplicationServer | undefined;
-  readonly #event: Issued | undefined;
 
-  /** Call right after the write to `server`. */
-  constructor(pipeline: CommitPipeline, ticket: number, signal: AbortSignal | undefined, server?: ReplicationServer) {
-    this.#server = server;
-    this.#event = pipeline.refusalOf && server?.issued;
+  constructor(pipeline: CommitPipeline, ticket: number, signal: AbortSignal | undefined) {
     this.#pipeline = pipeline;
     this.#ticket = ticket;
     this.#signal = signal;
@@ -99,12 +92,7 @@ export class CommitAcknowledgement implements Acknowledgement {
 
   wait(): Promise<void> {
     const committed = new Promise<void>((resolve, reject) => {
-      const settle = (): void => {
-        const refusal = this.#server && this.#event && this.#pipeline.refusalOf?.(this.#server, this.#event);
-        if (refusal === undefined) resolve();
-        else reject(refusal);
-      };
-      this.#pipeline.whenCommitted(this.#ticket, settle, (cause) => {
+      this.#pipeline.whenCommitted(this.#ticket, resolve, (cause) => {
         const message = "the write is applied and is sent to any peers, but this node could not store it";
         reject(new ReplicationError("APPLIED_NOT_DURABLE", message, { cause }));
       });
@@ -115,15 +103,15 @@ export class CommitAcknowledgement implements Acknowledgement {
 
 /** Waits until peers have answered for a write; they are asked from the moment it is made. */
 export class PeerAcknowledgement implements Acknowledgement {
-  readonly #reached: Promise<void>;
+  readonly #reached: Promise<unknown>;
 
-  constructor(reached: Promise<void>) {
+  constructor(reached: Promise<unknown>) {
     // A write that nobody awaits never rejects.
     reached.catch(() => {});
     this.#reached = reached;
   }
 
-  wait(): Promise<void> {
+  wait(): Promise<unknown> {
     return this.#reached;
   }
 }

@@ -121,8 +121,9 @@ export class HolderCalls {
       if (other !== this) other.subscriptions.get(key)?.broadcasts.push([message, origin]);
   }
 
-  acknowledge(signal: AbortSignal, key: string, event: Issued, options: MutateOptions): Promise<void> {
-    return this.#of(key).host.acknowledgeAgain(event, { ...options, signal });
+  /** Released holders ignore `isPast`, and wait for the event alone. */
+  acknowledge(signal: AbortSignal, key: string, event: Issued, options: MutateOptions, isPast: boolean): Promise<void> {
+    return this.#of(key).host.replicated(event, { ...options, signal }, isPast);
   }
 
   synced(signal: AbortSignal, key: string): Promise<void> {

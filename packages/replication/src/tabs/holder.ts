@@ -140,8 +140,11 @@ export class Holder {
     try {
       for (let round = this.#collect(); round.length > 0; round = this.#collect()) {
         await this.#driver.committed();
-        for (const [tab, news] of round)
-          tab.send({ ...news, replies: news.replies.map((reply) => this.#confirm(reply)) });
+        for (const [tab, news] of round) {
+          // A tab must not take the events of a failed commit for stored.
+          const status = this.#driver.core.pipeline.failure === undefined ? news.status : this.#status();
+          tab.send({ ...news, status, replies: news.replies.map((reply) => this.#confirm(reply)) });
+        }
       }
     } finally {
       this.#isTelling = false;

@@ -1,18 +1,20 @@
 // A handle of a group in a tab: reads and writes are local, and whatever needs peers is a call to the holder.
 import type { AnyCrdtType } from "@coppice/crdt";
-import type { ReplicationServer } from "../core/group/replication-server.ts";
+import { abortable } from "@coppice/storage/basics";
+import type { Issued } from "../core/group/incarnation.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
 import { type SignalOptions, checkSignal } from "../option-checks.ts";
 import { GroupHost, type HostEnvironment, type ReadBarrierOptions } from "../replica/group-host.ts";
 import type { PresenceEnvironment } from "../replica/presence.ts";
-import { type MutateOptions, PeerAcknowledgement, Write } from "../replica/write.ts";
+import type { Acknowledgement, MutateOptions } from "../replica/write.ts";
 import type { PeerId } from "../transport.ts";
 import type { WaitOptions } from "../waiting.ts";
 import type { GroupCopy } from "./group-copy.ts";
 import type { HolderLink } from "./holder-link.ts";
+import type { HolderStatus } from "./messages.ts";
 
-type TabHostEnvironment = Driver & { readonly link: HolderLink; releaseUnused(): void };
+type TabHostEnvironment = Driver & { readonly link: HolderLink; readonly holder: HolderStatus; releaseUnused(): void };
 
 export class TabHost extends GroupHost {
   readonly #copy: GroupCopy;
@@ -56,20 +58,22 @@ export class TabHost extends GroupHost {
     return this.#copy.broadcastWatchers.add(fn);
   }
 
-  override acknowledge<Result>(
-    server: ReplicationServer,
-    result: Result,
-    hasWritten: boolean,
-    options: MutateOptions | undefined,
-  ): Write<Result> {
-    const { issued } = server;
-    if (typeof options?.ack !== "object" || !hasWritten || issued === undefined)
-      return super.acknowledge(server, result, hasWritten, options);
-    const { signal, ...rest } = options;
-    const reached = this.#subscribed(this.#driver.link.call("acknowledge", [this.#key, issued, rest], signal));
-    const write = new Write(result, server, true, new PeerAcknowledgement(reached));
-    this.#driver.core.tellWritten(this.#copy.group);
-    return write;
+  protected override committed(sync: boolean, signal: AbortSignal | undefined): Acknowledgement | undefined {
+    const own = super.committed(sync, signal);
+    if (!this.#driver.holder.save.hasFailed) return own;
+    // The holder also passes on the events of a commit that has failed.
+    const wait = async (): Promise<unknown> => {
+      await own?.wait();
+      return await this.#driver.link.call("node", ["sync", undefined, {}], signal);
+    };
+    return { wait };
+  }
+
+  override replicated(event: Issued, { signal, ...options }: MutateOptions, isPast = false): Promise<void> {
+    const call = (): Promise<void> =>
+      this.#driver.link.call("acknowledge", [this.#key, event, options, isPast], signal);
+    // The holder takes an earlier event that it lacks for a refused one.
+    return this.#subscribed(isPast ? abortable(this.#driver.committed(), signal).then(call) : call());
   }
 
   override async synced(options: SignalOptions = {}): Promise<void> {

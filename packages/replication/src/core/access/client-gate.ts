@@ -17,6 +17,7 @@ import { ACTOR_BYTES } from "@coppice/crdt";
 import { decodeGroupKey } from "@coppice/storage";
 import { type Group, refOf } from "../directory/group.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
+import type { Confirmations } from "../sync/confirmations.ts";
 import type { Responder } from "../sync/responder.ts";
 import { expandVector } from "../sync/short-vectors.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
@@ -44,6 +45,7 @@ type GroupMessage = Events | Vector | Check | PointMessage | Ack | Presence | Br
 
 export interface ClientGateEnvironment extends SyncParts {
   readonly responder: Responder;
+  readonly confirmations: Confirmations;
   readonly writes: ClientWrites;
   readonly clientPresence: ClientPresence;
   /** Whether this node replicates the group of a key. */
@@ -160,12 +162,12 @@ export class ClientGate {
         client.work.charge((group?.bytes ?? 0) / BYTES_PER_MESSAGE);
         return this.#verification.onCheck(client, message);
       case "point":
-        return environment.reads.onPoint(client, message);
+        return environment.confirmations.onPoint(client, message);
       case "presence":
       case "broadcast":
         return environment.clientPresence.take(client, message);
       default:
-        return environment.acknowledgements.onReminder(client, message);
+        return environment.confirmations.onReminder(client, message);
     }
   }
 

@@ -8,6 +8,7 @@ import { Bucket } from "../peers/peer-meter.ts";
 import type { Rosters } from "../sync/closed-membership.ts";
 import { Downloads, type Hash } from "../sync/downloads.ts";
 import { checkProtocol } from "../sync/peer-protocol.ts";
+import type { Confirmations } from "../sync/confirmations.ts";
 import type { Responder } from "../sync/responder.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import { featureBits, sharedFeatures } from "../wire/features.ts";
@@ -38,6 +39,7 @@ export interface ClientEffects extends Pick<ClientEnvironment, "identify" | "dec
 /** What the protocol is given by the core. */
 export interface ClientProtocolEnvironment extends SyncParts {
   readonly responder: Responder;
+  readonly confirmations: Confirmations;
   readonly core: CoreEnvironment;
   readonly self: PeerId;
   readonly domains: readonly string[] | undefined;

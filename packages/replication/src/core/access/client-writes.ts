@@ -15,6 +15,7 @@ import { prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Bucket, PeerMeter } from "../peers/peer-meter.ts";
+import type { Confirmations } from "../sync/confirmations.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Events, GroupRef, Refusal, Vector } from "../wire/messages.ts";
@@ -36,6 +37,7 @@ const NO_EVENT: Dot = { actor: parseActor("0".repeat(32)), seq: 0 };
 type Objection = Pick<Refusal, "cause" | "reason" | "bytesMax">;
 
 export interface ClientWritesEnvironment extends SyncParts {
+  readonly confirmations: Confirmations;
   readonly guard: WriteGuard;
   mayWrite(): boolean;
   isKnownType(name: string): boolean;
@@ -172,7 +174,7 @@ export class ClientWrites {
     }
     this.#core.watch.received(group, run.bytes.length);
     if (group.server !== undefined && this.#environment.mayWrite()) shortenFrontier(group.server);
-    if (wants !== "nothing") this.#environment.acknowledgements.answer(client, group, run, wants === "durable");
+    if (wants !== "nothing") this.#environment.confirmations.answer(client, group, run, wants === "durable");
   }
 
   #refuseEvent(client: Client, ref: GroupRef, { actor, seq }: Dot, objection: Objection): void {

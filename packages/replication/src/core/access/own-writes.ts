@@ -1,5 +1,5 @@
 // Decides what happens to a client's unconfirmed writes: they are sent, wait, are rebased, or are set aside.
-import { type Actor, VersionVector } from "@coppice/crdt";
+import { type Actor, type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../directory/group.ts";
 import type { Run } from "../events/run.ts";
@@ -148,6 +148,11 @@ export class OwnWrites {
   /** Whether this client holds events that the server lacks and that are not among its unconfirmed writes. */
   isLacking(group: Group): boolean {
     return this.#lost.lackedMs(group) !== undefined;
+  }
+
+  /** Whether the server has an event that is here: it has sent it, or confirmed it. */
+  isAtServer(group: Group, { actor, seq }: Dot): boolean {
+    return !this.isLacking(group) && !group.server?.ownRuns().some((run) => run.actor === actor && run.firstSeq <= seq);
   }
 
   /** Whether something is to be done with a group. */
@@ -438,10 +443,15 @@ export class OwnWrites {
     const level = levels.get(key);
     const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
     const obstacle = isConflict ? `the group is of type ${ref.type} there` : `the level is "${level}"`;
+    const last = rebase?.runs.at(-1);
     acknowledgements.replace(
       group,
-      (event) =>
-        rebase === undefined ? (theirs.covers(event.actor, event.seq) ? event : "dropped") : rebase.outcomeOf(event),
+      (event, isPast) => {
+        if (rebase !== undefined && !isPast) return rebase.outcomeOf(event);
+        if (theirs.covers(event.actor, event.seq)) return event;
+        // It is not known which of the earlier writes has made the value that an unchanged write has found.
+        return !isPast || movesAside ? "dropped" : last && { actor: last.actor, seq: last.lastSeq };
+      },
       rebase && plan?.invalid,
     );
     this.#plans.delete(key);

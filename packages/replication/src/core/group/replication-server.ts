@@ -91,6 +91,9 @@ export class ReplicationServer {
   appliedBytes = 0;
   /** Events handed to the journal in this epoch. */
   position = 0;
+  /** The commit that holds the latest change, and whether it puts the group on stable storage; kept by the pipeline. */
+  ticket = 0;
+  isSynced = false;
   /** Rises with every change of the state. */
   version = 0;
   /** How many subscriptions want to hear of changes. */
@@ -169,6 +172,11 @@ export class ReplicationServer {
   /** The actors whose latest event no known event follows. */
   get frontier(): readonly Actor[] {
     return this.#past.frontier;
+  }
+
+  /** The events that no known event follows. Whoever has them has all. */
+  get latest(): Issued[] {
+    return this.frontier.map((actor) => ({ actor, seq: this.#past.known(actor) }));
   }
 
   /** Events that wait for others before them. */

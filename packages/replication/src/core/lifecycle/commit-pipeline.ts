@@ -97,6 +97,7 @@ interface Commit {
   readonly deletions: readonly GroupMeta[];
   readonly forgotten: readonly GroupId[];
   readonly repaired: readonly Group[];
+  readonly synced: readonly GroupId[];
   readonly superseded: readonly GroupSnapshot[];
   readonly afterwards: (() => void)[];
 }
@@ -151,6 +152,7 @@ export class CommitPipeline {
   readonly #repaired = new Set<Group>();
   #deletions: GroupMeta[] = [];
   #forgotten: GroupId[] = [];
+  #synced: GroupId[] = [];
   #superseded: GroupSnapshot[] = [];
   #afterDeletions: (() => void)[] = [];
   /** Large snapshots of the commit that is being assembled, whose bodies are still to be encoded. */
@@ -165,8 +167,8 @@ export class CommitPipeline {
   #hasEnded = false;
   /** Why the last commit failed; no own writes until one succeeds. */
   failure: unknown;
-  /** Set in a fleet. Once the commit of an own event is done: why the journal has refused the event, if it has. */
-  refusalOf: ((server: ReplicationServer, event: Issued) => Error | undefined) | undefined;
+  /** Set in a fleet. Once the commit of some events is done: why the journal has refused one of them, if it has. */
+  refusalOf: ((server: ReplicationServer, events: readonly Issued[]) => Error | undefined) | undefined;
   /** For a storage that other processes write too: returns the runs that it lacks. Only those are encoded for it. */
   unstoredRuns: ((group: Group, runs: Run[]) => Run[]) | undefined;
 
@@ -191,6 +193,18 @@ export class CommitPipeline {
   ticket(sync: boolean): number {
     if (sync) this.#wantsSync = true;
     return this.#lastTicket + 1;
+  }
+
+  /** The commit after which all that a group holds now is stored, or with `sync` on stable storage; 0 if it is already. */
+  ticketOf({ id, key, server }: Group, sync: boolean): number {
+    if (server === undefined) return 0;
+    // A group that was created again is empty only once its deletion is stored.
+    if (!server.isSynced && (sync || this.#deleting.has(key))) {
+      server.isSynced = true;
+      server.ticket = this.ticket(true);
+      this.#synced.push(id);
+    }
+    return server.ticket > this.#committedTicket ? server.ticket : 0;
   }
 
   /** Calls back once the commit of that number is done. */
@@ -234,6 +248,11 @@ export class CommitPipeline {
   }
 
   dirty(group: Group): void {
+    const { server } = group;
+    if (server !== undefined) {
+      server.ticket = this.#lastTicket + 1;
+      server.isSynced = false;
+    }
     this.#dirty.add(group);
     this.#published.delete(group);
     if (this.failure !== undefined) this.#unstored.add(group);
@@ -481,6 +500,8 @@ export class CommitPipeline {
     if (parts.size + this.#deletions.length + this.#repaired.size === 0 && !this.#wantsSync) {
       // What had failed was superseded meanwhile.
       this.#recovered();
+      // A group may have changed without anything to store, and a write may wait for that.
+      for (const { resolve } of this.#takeWaiters(++this.#lastTicket)) resolve();
       return this.#passBarriers(() => true);
     }
     const deletions = this.#deletions;
@@ -493,7 +514,10 @@ export class CommitPipeline {
     if (repaired.length > 0) this.#repaired.clear();
     const superseded = this.#superseded;
     this.#superseded = [];
-    this.#inFlight = { ticket: ++this.#lastTicket, parts, deletions, forgotten, repaired, superseded, afterwards };
+    const synced = this.#synced;
+    this.#synced = [];
+    const ticket = ++this.#lastTicket;
+    this.#inFlight = { ticket, parts, deletions, forgotten, repaired, synced, superseded, afterwards };
     const isSynced =
       this.#wantsSync || [...parts.keys()].some((group) => this.#environment.durabilityOf(group) === "sync");
     this.#wantsSync = false;
@@ -604,10 +628,11 @@ export class CommitPipeline {
         records.push(recordOf(group, snapshot.journalPosition, repeated));
       }
     }
-    const { deletions, superseded, forgotten } = commit;
+    const { deletions, superseded, forgotten, synced } = commit;
     const repaired = commit.repaired.map(({ id }) => id);
     const contents = { created, records, repaired, deletions, superseded };
     if (ends.length > 0) Object.assign(contents, { ends });
+    if (synced.length > 0) Object.assign(contents, { synced });
     return forgotten.length > 0 ? { ...contents, forgotten } : contents;
   }
 
@@ -619,9 +644,7 @@ export class CommitPipeline {
     if (failure === undefined) this.#succeeded(commit);
     else this.#failed(commit, failure);
     for (const part of commit.parts.values()) this.#finish(part);
-    this.#committedTicket = commit.ticket;
-    const waiters = this.#waiters.get(commit.ticket) ?? [];
-    this.#waiters.delete(commit.ticket);
+    const waiters = this.#takeWaiters(commit.ticket);
     if (failure !== undefined) {
       for (const { reject } of waiters) reject(failure);
       return this.#passBarriers(() => true);
@@ -630,6 +653,14 @@ export class CommitPipeline {
     for (const callback of commit.afterwards) callback();
     this.#passBarriers(({ ticket, due }) => ticket <= commit.ticket && due.size === 0);
     this.flush();
+  }
+
+  /** The commit of that number is over. */
+  #takeWaiters(ticket: number): Waiter[] {
+    this.#committedTicket = ticket;
+    const waiters = this.#waiters.get(ticket) ?? [];
+    this.#waiters.delete(ticket);
+    return waiters;
   }
 
   #recovered(): void {
@@ -692,6 +723,7 @@ export class CommitPipeline {
     this.#superseded.unshift(...commit.superseded);
     this.#deletions.unshift(...commit.deletions.filter(({ id }) => !this.#isForgotten(encodeGroupId(id))));
     this.#forgotten.unshift(...commit.forgotten);
+    this.#synced.unshift(...commit.synced);
     for (const group of commit.repaired) this.#repaired.add(group);
     this.#afterDeletions.unshift(...commit.afterwards);
   }

@@ -4,6 +4,7 @@ import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { type Group, refOf } from "../directory/group.ts";
+import type { ReplicationServer } from "../group/replication-server.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Ack, Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -24,6 +25,8 @@ interface Waiting extends PeerAckLevel {
   readonly epoch: number;
   actor: Actor;
   seq: number;
+  /** Whether it has changed nothing, and so depends on all events up to this one. */
+  readonly isPast?: boolean;
   readonly answered: Set<PeerId>;
   /** Of a durable level: who has it, and cannot promise stable storage. */
   readonly undurable: Set<PeerId>;
@@ -40,38 +43,62 @@ export interface AckHandle {
   cancel(): void;
 }
 
-/** How a node asks that what was just received be on stable storage before it answers. */
-export interface AcknowledgementsEnvironment {
-  /** Calls back once everything the group holds now is synced; false when its storage cannot promise that. */
-  whenSynced(group: Group, then: (isDurable: boolean) => void): void;
-}
-
-/** Acknowledgements by direct peers: the writer asks for one in the events message, the receiver answers once. */
+/** Acknowledgements by direct peers: the writer asks for one in the events message, the receiver answers once (`Confirmations`). */
 export class Acknowledgements {
   readonly #core: CoreEnvironment;
-  readonly #durable: AcknowledgementsEnvironment;
   readonly #waiting = new Map<string, Set<Waiting>>();
+  /** Of each loaded group: the last answer of each peer about each actor, so that nobody is asked twice. */
+  readonly #answers = new WeakMap<ReplicationServer, Map<string, readonly [PeerId, Ack]>>();
 
-  constructor(core: CoreEnvironment, durable: AcknowledgementsEnvironment) {
+  constructor(core: CoreEnvironment) {
     this.#core = core;
-    this.#durable = durable;
   }
 
   /** Waits until `replicas` distinct peers have event `seq` of `actor`. Call it before the event is published. */
   expect(
     group: Group,
-    write: PeerAckLevel & { readonly actor: Actor; readonly seq: number },
+    write: PeerAckLevel & Dot & Pick<Waiting, "isPast">,
     done: (refusal?: Error) => void,
-  ): AckHandle {
+  ): AckHandle & { readonly waiting: Waiting } {
     const waiting: Waiting = { ...write, epoch: group.epoch, answered: new Set(), undurable: new Set(), done };
     const others = this.#waiting.get(group.key) ?? new Set();
     others.add(waiting);
     this.#waiting.set(group.key, others);
     return {
+      waiting,
       answered: () => [...waiting.answered],
       undurable: () => [...waiting.undurable],
       cancel: () => this.#remove(group.key, waiting),
     };
+  }
+
+  /**
+   * The same for an event of any writer, which may have been published long ago, and for all events before it.
+   *
+   * @param isAtServer on a client: whether its server has the event
+   */
+  expectPast(
+    group: Group,
+    write: PeerAckLevel & Dot,
+    done: (refusal?: Error) => void,
+    isAtServer: boolean | undefined,
+  ): AckHandle {
+    const handle = this.expect(group, { ...write, isPast: true }, done);
+    const { waiting } = handle;
+    // A tab may ask about a state that was replaced since.
+    if (!group.vector.covers(write.actor, write.seq)) this.#end(group.key, waiting, refusal(group));
+    else if (isAtServer === true && write.replicas === 1 && !write.durable) this.#end(group.key, waiting);
+    // A server may have lost what it has confirmed.
+    else if (isAtServer !== false) for (const answer of this.#answersOf(group).values()) this.#take(waiting, ...answer);
+    if (this.#waiting.get(group.key)?.has(waiting) === true)
+      for (const peer of this.#core.peers.of(group)) this.#askAgain(peer, group, waiting, write.durable, true);
+    return handle;
+  }
+
+  #answersOf({ server }: Group): Map<string, readonly [PeerId, Ack]> {
+    const answers = (server && this.#answers.get(server)) ?? new Map<string, readonly [PeerId, Ack]>();
+    if (server !== undefined) this.#answers.set(server, answers);
+    return answers;
   }
 
   /**
@@ -80,21 +107,17 @@ export class Acknowledgements {
    */
   replace(
     group: Group,
-    outcomeOf: (event: Dot) => Dot | "dropped" | undefined,
+    outcomeOf: (event: Dot, isPast?: boolean) => Dot | "dropped" | undefined,
     reasons?: ReadonlyMap<string, string>,
   ): void {
     for (const waiting of this.#waiting.get(group.key) ?? []) {
-      const outcome = waiting.epoch === group.epoch ? outcomeOf(waiting) : "dropped";
+      const outcome = waiting.epoch === group.epoch ? outcomeOf(waiting, waiting.isPast) : "dropped";
       if (typeof outcome === "object") {
         [waiting.actor, waiting.seq] = [outcome.actor, outcome.seq];
         continue;
       }
-      this.#remove(group.key, waiting);
-      const message = `the server has refused the write to group ${formatGroupId(group.id)}; see node.superseded()`;
-      const reason = waiting.epoch === group.epoch ? reasons?.get(waiting.actor + waiting.seq) : undefined;
-      waiting.done(
-        outcome && new ReplicationError(reason === undefined ? "FORBIDDEN" : "WRITE_REFUSED", reason ?? message),
-      );
+      const reason = waiting.isPast ? reasons?.values().next().value : reasons?.get(waiting.actor + waiting.seq);
+      this.#end(group.key, waiting, outcome && refusal(group, waiting.epoch === group.epoch ? reason : undefined));
     }
   }
 
@@ -129,17 +152,19 @@ export class Acknowledgements {
       if (group?.server === undefined) continue;
       for (const peer of this.#core.peers.of(group)) {
         const open = [...writes].filter((write) => write.epoch === group.epoch && isOpen(write, peer.id));
-        for (const last of lastOfEachActor(open)) this.#askAgain(peer, group, last, open);
+        for (const last of lastOfEachActor(open)) {
+          const durable = open.some((write) => write.actor === last.actor && write.durable);
+          // A client repeats its runs itself. On a slow link, a large run would be repeated before it has arrived.
+          this.#askAgain(peer, group, last, durable, this.#core.selection.isOfClient || peer.isBlocked);
+        }
       }
     }
   }
 
-  #askAgain(peer: Peer, group: Group, { actor, seq }: Waiting, open: readonly Waiting[]): void {
+  #askAgain(peer: Peer, group: Group, { actor, seq }: Dot, durable: boolean, omitsRun: boolean): void {
     const before = group.vector.clone();
     before.set(actor, seq - 1);
-    // A client repeats its runs itself. On a slow link, a large run would be repeated before it has arrived.
-    const [run] = this.#core.selection.isOfClient || peer.isBlocked ? [] : (group.server?.runsSince(before) ?? []);
-    const durable = open.some((write) => write.actor === actor && write.durable);
+    const [run] = omitsRun ? [] : (group.server?.runsSince(before) ?? []);
     const { key, epoch } = group;
     // A run that is no longer among the recent ones can have reached the peer only in a state, which asks for no
     // acknowledgement.
@@ -148,41 +173,6 @@ export class Acknowledgements {
         ? encodeMessage({ kind: "remind", key, epoch, actor, seq, durable })
         : encodeEvents(group, run, true, durable ? "durable" : "applied");
     this.#core.respond(group, () => () => peer.post(message, key));
-  }
-
-  /** Acknowledges a run to a peer once it is committed here, and with `wantsDurable` once it is on stable storage. */
-  answer(peer: Peer, group: Group, run: Pick<Run, "actor" | "lastSeq">, wantsDurable: boolean): void {
-    if (group.vector.get(run.actor) < run.lastSeq) return;
-    const { epoch, key, server } = group;
-    const { actor, lastSeq: seq } = run;
-    let isStored = false;
-    let durable = wantsDurable ? undefined : false;
-    const sendIfReady = (): void => {
-      if (isStored && durable !== undefined)
-        peer.reply(encodeMessage({ kind: "ack", key, epoch, actor, seq, durable }), key);
-    };
-    // A sync alone proves nothing: a group that is deleted or forgotten takes its events out of the next commit.
-    this.#core.respond(group, () => {
-      const isHeld = group.epoch === epoch && group.server === server;
-      return () => {
-        isStored = isHeld;
-        sendIfReady();
-      };
-    });
-    if (!wantsDurable) return;
-    this.#durable.whenSynced(group, (isDurable) => {
-      durable = isDurable;
-      sendIfReady();
-    });
-  }
-
-  /** A peer asks again for an acknowledgement, without sending the write again. */
-  onReminder(peer: Peer, { key, epoch, actor, seq, durable }: Ack): void {
-    const known = this.#core.groups.get(key);
-    if (known === undefined) return;
-    this.#core.load(known, (group) => {
-      if (group.epoch === epoch) this.answer(peer, group, { actor, lastSeq: seq }, durable);
-    });
   }
 
   /** A server's vector acknowledges the events that it covers. */
@@ -196,24 +186,25 @@ export class Acknowledgements {
 
   onAck(peer: Peer, ack: Ack): void {
     const group = this.#core.groups.get(ack.key);
-    if (group?.epoch === ack.epoch && group.server?.incarnation.issuer === ack.actor) {
-      this.#core.unseen.acknowledged(group, ack.seq);
+    if (group?.epoch === ack.epoch) {
+      if (group.server?.incarnation.issuer === ack.actor) this.#core.unseen.acknowledged(group, ack.seq);
+      this.#core.selection.heard(peer, group, new VersionVector([[ack.actor, ack.seq]]));
+      this.#answersOf(group).set(peer.id + ack.actor + ack.durable, [peer.id, ack]);
     }
-    if (group?.epoch === ack.epoch) this.#core.selection.heard(peer, group, new VersionVector([[ack.actor, ack.seq]]));
-    for (const waiting of this.#waiting.get(ack.key) ?? []) {
-      // An actor numbers its events anew in each epoch.
-      if (waiting.epoch !== ack.epoch) continue;
-      if (waiting.actor !== ack.actor || ack.seq < waiting.seq) continue;
-      if (waiting.among?.has(peer.id) === false) continue;
-      if (waiting.durable && !ack.durable) {
-        waiting.undurable.add(peer.id);
-        continue;
-      }
-      waiting.answered.add(peer.id);
-      if (waiting.answered.size < waiting.replicas) continue;
-      this.#remove(ack.key, waiting);
-      waiting.done();
-    }
+    for (const waiting of this.#waiting.get(ack.key) ?? []) this.#take(waiting, peer.id, ack);
+  }
+
+  #take(waiting: Waiting, peer: PeerId, ack: Ack): void {
+    // An actor numbers its events anew in each epoch.
+    if (waiting.epoch !== ack.epoch || waiting.actor !== ack.actor || ack.seq < waiting.seq) return;
+    if (waiting.among?.has(peer) === false) return;
+    if (waiting.durable && !ack.durable) waiting.undurable.add(peer);
+    else if (waiting.answered.add(peer).size >= waiting.replicas) this.#end(ack.key, waiting);
+  }
+
+  #end(key: string, waiting: Waiting, failure?: Error): void {
+    this.#remove(key, waiting);
+    waiting.done(failure);
   }
 
   #remove(key: string, waiting: Waiting): void {
@@ -221,6 +212,11 @@ export class Acknowledgements {
     others?.delete(waiting);
     if (others?.size === 0) this.#waiting.delete(key);
   }
+}
+
+function refusal({ id }: Group, reason?: string): ReplicationError {
+  const message = `the server has refused the write to group ${formatGroupId(id)}; see node.superseded()`;
+  return new ReplicationError(reason === undefined ? "FORBIDDEN" : "WRITE_REFUSED", reason ?? message);
 }
 
 /** Whether a write waits for an answer of this peer. */

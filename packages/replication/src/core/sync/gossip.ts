@@ -1,13 +1,12 @@
 import { formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
 import type { AntiEntropy } from "./anti-entropy.ts";
-import { type Acknowledgements, encodeEvents } from "./acknowledgements.ts";
 import type { Admission } from "./admission.ts";
+import type { Confirmations } from "./confirmations.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Group } from "../directory/group.ts";
 import type { Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
-import { encoderFor } from "../peers/relay.ts";
 import { Run } from "../events/run.ts";
 import type { FreshRun } from "../group/changes.ts";
 
@@ -18,15 +17,15 @@ const ALARMS_MAX = 1000;
 export interface GossipEnvironment {
   readonly antiEntropy: AntiEntropy;
   readonly admission: Admission;
-  readonly acknowledgements: Acknowledgements;
+  readonly confirmations: () => Confirmations | undefined;
 }
 
-/** Eager push: new events go to the peers that `Router` chooses. Anti-entropy repairs what is lost. */
+/** Takes the events that peers push. Anti-entropy repairs what is lost. */
 export class Gossip {
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
   readonly #admission: Admission;
-  readonly #acknowledgements: Acknowledgements;
+  readonly #confirmations: () => Confirmations | undefined;
   /** Groups and actors of which an alarm was given. */
   readonly #alarmed = new Set<string>();
 
@@ -34,30 +33,11 @@ export class Gossip {
     this.#core = core;
     this.#antiEntropy = environment.antiEntropy;
     this.#admission = environment.admission;
-    this.#acknowledgements = environment.acknowledgements;
+    this.#confirmations = environment.confirmations;
   }
 
-  /** Sends committed runs to the peers that the gossip rule selects. */
-  publish(group: Group, fresh: readonly FreshRun[]): void {
-    this.#count(group, fresh);
-    // See `Uploads`.
-    if (this.#core.selection.isOfClient) return;
-    for (const each of fresh) {
-      // The neighbours are told once the whole response has arrived.
-      if (each.repaired) continue;
-      const { peers, via } = this.#core.route(group, each);
-      if (peers.length === 0) continue;
-      const wants = this.#acknowledgements.wanted(group, each.run);
-      const encode = encoderFor(this.#core, via, (named) => encodeEvents(group, each.run, false, wants, named));
-      for (const peer of peers) {
-        const message = encode(peer);
-        peer.post(message, group.key);
-        this.#core.watch.sent(group, message.length);
-      }
-    }
-  }
-
-  #count(group: Group, fresh: readonly FreshRun[]): void {
+  /** Counts committed runs. A member sends them with `MemberProtocol.push`, a client with `Uploads`. */
+  count(group: Group, fresh: readonly FreshRun[]): void {
     const { counts } = this.#core;
     for (const { run, source, repaired } of fresh) {
       if (source === undefined && !repaired) {
@@ -123,6 +103,6 @@ export class Gossip {
     if (hasGap) this.#antiEntropy.request(peer, group);
     // A client is no replica.
     if (this.#core.selection.isOfClient) return;
-    if (message.wants !== "nothing") this.#acknowledgements.answer(peer, group, run, message.wants === "durable");
+    if (message.wants !== "nothing") this.#confirmations()?.answer(peer, group, run, message.wants === "durable");
   }
 }

@@ -3,6 +3,7 @@ import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
 import { earlierRuns, restoreEarlierRuns } from "../directory/earlier-runs.ts";
+import type { FreshRun } from "../group/changes.ts";
 import { ClockGuard } from "../peers/clock-guard.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Neighbours } from "../peers/neighbours.ts";
@@ -10,12 +11,15 @@ import { PeerDifferences } from "../peers/peer-differences.ts";
 import { PeerExchange, type PeerExchangeEnvironment } from "../peers/peer-exchange.ts";
 import type { Peer } from "../peers/peer.ts";
 import { Rechecks } from "../peers/rechecks.ts";
+import { encoderFor } from "../peers/relay.ts";
 import { Router } from "../peers/router.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Checksums, Heartbeat, Message } from "../wire/messages.ts";
+import { encodeEvents } from "./acknowledgements.ts";
 import { ActorWarnings } from "./actor-warnings.ts";
 import { Collection, type CollectionEnvironment } from "./collection.ts";
 import { ClosedMembership, type Rosters } from "./closed-membership.ts";
+import { Confirmations, type Storing } from "./confirmations.ts";
 import type { ReadHandle } from "./member-reads.ts";
 import { SERVER_HELLO } from "./peer-protocol.ts";
 import { Responder } from "./responder.ts";
@@ -25,9 +29,10 @@ import { type Verdict, Verification } from "./verification.ts";
 
 export interface MemberProtocolEnvironment extends SyncParts, CollectionEnvironment, PeerExchangeEnvironment {
   readonly core: CoreEnvironment;
+  readonly storing: Storing;
   readonly rosters: Rosters;
   readonly heartbeatMs: number;
-  readonly fewLinks: number | undefined;
+  readonly fewLinks?: number | undefined;
   checksums(peer: Peer, message: Checksums): void;
   /** A member has said that rights may have changed. */
   rechecked(user: string, prefix: string): void;
@@ -40,6 +45,7 @@ export type CreateMembers = (environment: MemberProtocolEnvironment) => MemberPr
 /** Responses, heartbeats, rosters, peer exchange, rechecks and an operator's questions; `PeerProtocol` hands them over. */
 export class MemberProtocol {
   readonly responder: Responder;
+  readonly confirmations: Confirmations;
   readonly differences: PeerDifferences;
   readonly membership: ClosedMembership;
   readonly clock: ClockGuard;
@@ -62,6 +68,7 @@ export class MemberProtocol {
       if (!core.peers.members.has(peer.id)) return SERVER_HELLO;
       return { ...SERVER_HELLO, domains: core.selection.isPartial ? [] : environment.domains };
     });
+    this.confirmations = new Confirmations(core, environment.storing);
     this.differences = new PeerDifferences(core);
     this.membership = new ClosedMembership(core, rosters);
     this.clock = new ClockGuard(core);
@@ -79,6 +86,26 @@ export class MemberProtocol {
   changed(group: Group): void {
     this.#warnings.check(group);
     this.collection.check(group);
+  }
+
+  /** Sends committed runs to the peers that the gossip rule selects. */
+  push(group: Group, fresh: readonly FreshRun[]): void {
+    const { core, acknowledgements } = this.#environment;
+    // See `Uploads`.
+    if (core.selection.isOfClient) return;
+    for (const each of fresh) {
+      // The neighbours are told once the whole response has arrived.
+      if (each.repaired) continue;
+      const { peers, via } = core.route(group, each);
+      if (peers.length === 0) continue;
+      const wants = acknowledgements.wanted(group, each.run);
+      const encode = encoderFor(core, via, (named) => encodeEvents(group, each.run, false, wants, named));
+      for (const peer of peers) {
+        const message = encode(peer);
+        peer.post(message, group.key);
+        core.watch.sent(group, message.length);
+      }
+    }
   }
 
   #onHeartbeat(peer: Peer, message: Heartbeat): void {
@@ -115,6 +142,10 @@ export class MemberProtocol {
         return this.neighbours.onLinks(peer, message);
       case "vector":
         return this.#stability.onVector(peer, message);
+      case "remind":
+        return this.confirmations.onReminder(peer, message);
+      case "point":
+        return this.confirmations.onPoint(peer, message);
       case "known":
         return this.collection.onKnown(peer, message);
       case "more":

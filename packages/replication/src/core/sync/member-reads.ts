@@ -77,11 +77,11 @@ export class MemberReads {
 
   #post(peer: Peer, id: number, { group, among, answered }: Question): void {
     if (!peer.replicates(group) || among?.has(peer.id) === false || answered.has(peer.id)) return;
-    peer.post(encodeMessage({ ...NOTHING, key: group.key, id }));
+    peer.post(encodeMessage({ ...NO_POINT, key: group.key, id }));
   }
 
+  /** An answer; `Confirmations` gives it. */
   onPoint(peer: Peer, message: PointMessage): void {
-    if (!message.isReply) return this.#answer(peer, message);
     this.#catchUp.onPoint(message);
     const question = this.#questions.get(message.id);
     if (question === undefined || question.group.key !== message.key) return;
@@ -96,21 +96,6 @@ export class MemberReads {
     question.stops.push(this.#catchUp.reach(question.group, message, done, peer.id));
   }
 
-  #answer(peer: Peer, { key, id }: PointMessage): void {
-    const group = this.#core.groups.get(key);
-    if (group === undefined) return peer.post(encodeMessage({ ...NOTHING, key, id, isReply: true }));
-    if (group.phase === "failed") return;
-    if (group.hasJournalTail) {
-      return this.#core.load(group, () => this.#answer(peer, { ...NOTHING, key, id }));
-    }
-    this.#core.respond(group, () => {
-      const vector = new VersionVector();
-      for (const actor of group.frontier) vector.set(actor, group.vector.get(actor));
-      const reply = encodeMessage({ ...NOTHING, key, epoch: group.epoch, id, isReply: true, vector });
-      return () => peer.reply(reply, key);
-    });
-  }
-
   #end(id: number): void {
     const question = this.#questions.get(id);
     this.#questions.delete(id);
@@ -118,7 +103,7 @@ export class MemberReads {
   }
 }
 
-const NOTHING: PointMessage = {
+export const NO_POINT: PointMessage = {
   kind: "point",
   key: "",
   epoch: 0,

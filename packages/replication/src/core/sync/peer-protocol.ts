@@ -221,15 +221,13 @@ export class PeerProtocol {
         return antiEntropy.onState(peer, message);
       case "summary":
         return message.isReply ? this.#members?.take(peer, message) : antiEntropy.onSummary(peer, message);
-      case "remind":
-        return acknowledgements.onReminder(peer, message);
       case "ack":
         this.#core.counts.acksReceived++;
         return acknowledgements.onAck(peer, message);
       case "conflict":
         return this.#onConflict(peer, message.group);
       case "point":
-        return this.#environment.reads.onPoint(peer, message);
+        return message.isReply ? this.#environment.reads.onPoint(peer, message) : this.#members?.take(peer, message);
       case "presence":
         return presence.onPresence(peer, message);
       case "broadcast":

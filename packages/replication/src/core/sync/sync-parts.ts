@@ -7,6 +7,7 @@ import { Acknowledgements } from "./acknowledgements.ts";
 import { Admission } from "./admission.ts";
 import { AntiEntropy } from "./anti-entropy.ts";
 import { CatchUp } from "./catch-up.ts";
+import type { Confirmations } from "./confirmations.ts";
 import { Gossip } from "./gossip.ts";
 import { MemberReads } from "./member-reads.ts";
 import type { Responder } from "./responder.ts";
@@ -34,10 +35,9 @@ export interface SyncOptions {
 
 /** What these parts need of their core beside what all share. */
 export interface SyncEnvironment {
-  /** Calls back once all that the group holds is on stable storage. */
-  whenSynced(group: Group, then: (isDurable: boolean) => void): void;
-  /** A function, because the responder is built on these parts. */
+  /** Functions, because what only members have is built on these parts. */
   readonly responder: () => Responder | undefined;
+  readonly confirmations: () => Confirmations | undefined;
   /** Something is to be sent. */
   wake(): void;
 }
@@ -45,7 +45,7 @@ export interface SyncEnvironment {
 export function createSyncParts(core: CoreEnvironment, options: SyncOptions, environment: SyncEnvironment): SyncParts {
   const { self, effects } = options;
   const wake = (): void => environment.wake();
-  const acknowledgements = new Acknowledgements(core, environment);
+  const acknowledgements = new Acknowledgements(core);
   const admission: Admission = new Admission(core, (peer, group) => antiEntropy.tell(peer, group, "tell"));
   const antiEntropy = new AntiEntropy(core, admission, environment.responder);
   const catchUp = new CatchUp(core, antiEntropy);
@@ -53,7 +53,7 @@ export function createSyncParts(core: CoreEnvironment, options: SyncOptions, env
     acknowledgements,
     antiEntropy,
     admission,
-    gossip: new Gossip(core, { antiEntropy, admission, acknowledgements }),
+    gossip: new Gossip(core, { antiEntropy, admission, confirmations: environment.confirmations }),
     presence: new PresenceTable(core, {
       self,
       changed: (group) => effects.presenceChanged(group),

@@ -134,6 +134,9 @@ async function deleteGroup(
   { user }: Grant,
 ): Promise<void> {
   const { node, userWrites } = context;
+  // A caller that repeats the request takes "was deleted" for success, so the first deletion must be stored by then.
+  if (node.group(parseGroupId(text))?.phase === "deleted")
+    await withDeadline(context, context.waitMsMax, (signal) => node.sync({ signal }));
   const status = findGroup(context, text);
   const { id } = status;
   const remove = (digest: string): Promise<void> => {

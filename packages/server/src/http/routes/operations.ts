@@ -181,9 +181,12 @@ async function replay(
   if (group === undefined || group.phase === "deleted") return outcome;
   try {
     return await withReplica(context, group, async (replica) => {
-      await withDeadline(context, (request.timeoutMs ?? WAIT_MS_DEFAULT) + GRACE_MS, (signal) =>
-        keys.node.acknowledgeAgain(id, context.types.get(group.type), write, waitOf(context, request, signal)),
-      );
+      await withDeadline(context, (request.timeoutMs ?? WAIT_MS_DEFAULT) + GRACE_MS, (signal) => {
+        const wait = waitOf(context, request, signal);
+        return write.event === undefined
+          ? replica.mutate(() => {}, wait)
+          : keys.node.acknowledgeAgain(id, context.types.get(group.type), write, wait);
+      });
       return request.value === true
         ? { ...outcome, digest: replica.digest(), value: toJson(replica.value()) }
         : outcome;
@@ -243,7 +246,13 @@ async function mutate(
   if (hasChanged) claim?.keep(outcome);
   try {
     const value = request.value === true ? { value: toJson(replica.value()) } : {};
-    await (hasChanged ? write : claim?.keepUnchanged(outcome));
+    if (!hasChanged) {
+      // A receipt must not survive a crash without the value that these operations have found.
+      await replica.mutate(() => {}, { signal });
+      await claim?.keepUnchanged(outcome);
+      claim?.release();
+    }
+    await write;
     return { ...outcome, ...value };
   } catch (error) {
     throw context.fleet === undefined ? new RequestFailure(error, { applied: true }) : unacknowledged(error);
