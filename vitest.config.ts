@@ -16,6 +16,7 @@ const isQuick = process.env["COPPICE_TEST_DEPTH"] === "quick";
 const ISOLATED = [
   "packages/replication/src/node/large-groups.test.ts",
   "packages/replication/src/tabs/tabs.test.ts",
+  "test/acknowledgements/unchanged-writes.test.ts",
   "packages/replication/src/node/misuse.test.ts",
   "packages/replication/src/libp2p/certificate.test.ts",
   "packages/replication/src/libp2p/dialler.test.ts",
