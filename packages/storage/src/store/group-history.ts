@@ -2,7 +2,7 @@ import { corruption } from "./group-reader.ts";
 import { decodeRecord, type GroupRecord, markOf } from "./formats/group-record.ts";
 import { readSlots } from "./record-slots.ts";
 import type { GroupHistory, GroupSnapshot, JournalRecord, StoredGroup } from "./storage-types.ts";
-import { decodeEntry } from "./formats/journal-entry.ts";
+import { decodeEntry, withArrival } from "./formats/journal-entry.ts";
 import { unpackBody } from "./formats/packed-body.ts";
 import type { StoreEngine } from "./store-engine.ts";
 import { readApart } from "./load-group.ts";
@@ -64,11 +64,12 @@ async function readEarlier(
     for await (const page of engine.backend.readLog(log, from)) {
       for (const { seq, value } of page) {
         if (seq >= end) return records;
-        const { position, count, body } = decodeEntry(value, log, seq);
+        const entry = decodeEntry(value, log, seq);
+        const { position, count, body } = entry;
         const last = records.at(-1);
         const follows = last === undefined || last.position + last.count === position;
         if (seq !== from + records.length || !follows) return undefined;
-        records.push({ id, epoch, position, count, bytes: await unpackBody(body) });
+        records.push(withArrival({ id, epoch, position, count, bytes: await unpackBody(body) }, entry));
       }
     }
   } catch (error) {

@@ -2,6 +2,7 @@ import type { LogEntry } from "../backend.ts";
 import type { GroupId } from "../group-id.ts";
 import { bodyOf, corruption, type GroupReading, readEntry } from "./group-reader.ts";
 import { decodeApart, type GroupRecord, slotOf } from "./formats/group-record.ts";
+import { withArrival } from "./formats/journal-entry.ts";
 import { type WriteState, appendTo } from "./write-state.ts";
 import type { CatalogueRow, JournalRecord, StoredGroup } from "./storage-types.ts";
 import { type PackedBody, unpackBody } from "./formats/packed-body.ts";
@@ -15,7 +16,7 @@ export async function storedGroup(record: GroupRecord, reading: GroupReading): P
   const records = [];
   for (const entry of entries) {
     const { position, count } = entry;
-    records.push({ id, epoch, position, count, bytes: await unpackBody(entry.body) });
+    records.push(withArrival({ id, epoch, position, count, bytes: await unpackBody(entry.body) }, entry));
   }
   const snapshot = body && record.snapshot(await unpackBody(body));
   return { row: record, snapshot, records, nextPosition: state.nextPosition, damage };
@@ -36,7 +37,7 @@ export function smallGroup(
     const entry = readEntry(value, log, seq, state);
     if (typeof entry === "string" || entry.body.codec !== 0) return undefined;
     const { position, count } = entry;
-    records.push({ id, epoch: row.epoch, position, count, bytes: entry.body.bytes });
+    records.push(withArrival({ id, epoch: row.epoch, position, count, bytes: entry.body.bytes }, entry));
     appendTo(state, position, count);
   }
   return { row, snapshot: body && row.snapshot(body.bytes), records, nextPosition: state.nextPosition, damage: [] };

@@ -61,6 +61,7 @@ export interface PackedEntry extends PackedGroup {
   readonly epoch: number;
   readonly position: number;
   readonly count: number;
+  readonly arrivedAt: number | undefined;
   readonly body: PackedBody;
 }
 
@@ -207,7 +208,7 @@ function packEntry(record: JournalRecord, codec: Codec): MaybeLater<PackedEntry>
   return body instanceof Promise ? body.then((smaller) => entryOf(record, smaller)) : entryOf(record, body);
 }
 
-function entryOf({ id, epoch, position, count }: JournalRecord, body: PackedBody): PackedEntry {
+function entryOf({ id, epoch, position, count, arrivedAt }: JournalRecord, body: PackedBody): PackedEntry {
   const key = encodeGroupId(id);
-  return { id, key, seed: recordSeed(key), state: UNKNOWN, epoch, position, count, body };
+  return { id, key, seed: recordSeed(key), state: UNKNOWN, epoch, position, count, arrivedAt, body };
 }

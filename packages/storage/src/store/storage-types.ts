@@ -89,6 +89,11 @@ export interface JournalRecord {
   /** Number of events. */
   readonly count: number;
   readonly bytes: Uint8Array;
+  /**
+   * When the node stored the events, in Unix milliseconds. It is set where their timestamps may be ahead of that node's
+   * clock, and lets a restore to a time keep them.
+   */
+  readonly arrivedAt?: number | undefined;
 }
 
 /** The proof that a write was made, stored atomically with it, so that a repeated request is recognized. */

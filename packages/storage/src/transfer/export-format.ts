@@ -19,11 +19,14 @@
  * |           | history, bytes of packed body, uint events of it that the first of all records repeats     |
  * | 2 deleted | string key, uint epoch, facts and history: a tombstone                                     |
  * | 3 end     | uint number of blocks before it: without it the stream is cut short                         |
+ * | 4 group   | as kind 1, for a group with arrival times: after the bytes of each record, uint Unix       |
+ * |           | milliseconds, or 0 for none                                                                |
  */
 import { Reader, Writer } from "@coppice/crdt";
 import { crc32 } from "#platform";
 import { StorageError } from "../error.ts";
 import { type Meta, readFacts, readHistory, writeFacts, writeHistory } from "../store/formats/group-meta.ts";
+import { withArrival } from "../store/formats/journal-entry.ts";
 import { type PackedBody, packedBytes, readPackedBody, writePackedBody } from "../store/formats/packed-body.ts";
 import { checkSeal, decodeSealed, placeSeed, SEAL_BYTES } from "../sealed.ts";
 import { nextTurn } from "../waiting.ts";
@@ -40,6 +43,8 @@ type EpochMeta = Meta & { readonly epoch: number };
 export interface BlockRecord {
   readonly count: number;
   readonly bytes: Uint8Array;
+  /** See `JournalRecord.arrivedAt`. */
+  readonly arrivedAt?: number | undefined;
 }
 
 /** What was before a group's snapshot, as far as its journal reaches back. */
@@ -120,11 +125,13 @@ class BlockWriter extends Writer {
 /** The block with its length. */
 export function encodeBlock(block: Block, index: number): Promise<Uint8Array> {
   const writer = new BlockWriter(1024);
+  // Releases read the file unless a group needs the newer kind.
+  const isTimed = block.kind === "group" && [block.records, block.history?.records ?? []].some(hasArrivals);
   if (block.kind === "end") {
     writer.byte(3);
     writer.uint(block.blocks);
   } else {
-    writer.byte(block.kind === "group" ? 1 : 2);
+    writer.byte(block.kind === "deleted" ? 2 : isTimed ? 4 : 1);
     writer.string(block.key);
     writer.uint(block.meta.epoch);
     writeFacts(writer, block.meta);
@@ -136,15 +143,19 @@ export function encodeBlock(block: Block, index: number): Promise<Uint8Array> {
       writeBody(writer, block.body);
       writer.uint(block.repeated);
     }
-    writeRecords(writer, block.records);
-    if (block.history) writeBlockHistory(writer, block.history);
+    writeRecords(writer, block.records, isTimed);
+    if (block.history) writeBlockHistory(writer, block.history, isTimed);
   }
   return writer.finish(placeOf(index));
 }
 
-function writeBlockHistory(writer: Writer, { position, records, older }: BlockHistory): void {
+function hasArrivals(records: readonly BlockRecord[]): boolean {
+  return records.some(({ arrivedAt }) => arrivedAt !== undefined);
+}
+
+function writeBlockHistory(writer: Writer, { position, records, older }: BlockHistory, isTimed: boolean): void {
   writer.uint(position);
-  writeRecords(writer, records);
+  writeRecords(writer, records, isTimed);
   writer.byte(older ? 1 : 0);
   if (older === undefined) return;
   writeFacts(writer, older.meta);
@@ -153,9 +164,9 @@ function writeBlockHistory(writer: Writer, { position, records, older }: BlockHi
   writer.uint(older.repeated);
 }
 
-function readBlockHistory(reader: Reader): BlockHistory {
+function readBlockHistory(reader: Reader, isTimed: boolean): BlockHistory {
   const position = reader.uint();
-  const records = readRecords(reader);
+  const records = readRecords(reader, isTimed);
   if (reader.byte() === 0) return { position, records, older: undefined };
   const meta = { ...readFacts(reader), ...readHistory(reader) };
   return { position, records, older: { meta, body: readBody(reader), repeated: reader.uint() } };
@@ -170,16 +181,20 @@ function readBody(reader: Reader): PackedBody {
   return readPackedBody(new Reader(reader.bytes()));
 }
 
-function writeRecords(writer: Writer, records: readonly BlockRecord[]): void {
+function writeRecords(writer: Writer, records: readonly BlockRecord[], isTimed: boolean): void {
   writer.uint(records.length);
-  for (const { count, bytes } of records) {
+  for (const { count, bytes, arrivedAt = 0 } of records) {
     writer.uint(count);
     writer.bytes(bytes);
+    if (isTimed) writer.uint(arrivedAt);
   }
 }
 
-function readRecords(reader: Reader): readonly BlockRecord[] {
-  return Array.from({ length: reader.count(2) }, () => ({ count: reader.uint(), bytes: reader.bytes() }));
+function readRecords(reader: Reader, isTimed: boolean): readonly BlockRecord[] {
+  return Array.from({ length: reader.count(2) }, () => {
+    const record = { count: reader.uint(), bytes: reader.bytes() };
+    return isTimed ? withArrival(record, { arrivedAt: reader.uint() || undefined }) : record;
+  });
 }
 
 /** Reads a block without its length. Throws `CORRUPT`. */
@@ -196,15 +211,17 @@ export function decodeBlock(bytes: Uint8Array, index: number): Block {
 function readBlock(reader: Reader): Block {
   const kind = reader.byte();
   if (kind === 3) return { kind: "end", blocks: reader.uint() };
-  if (kind !== 1 && kind !== 2) throw new StorageError("UNSUPPORTED_FORMAT", `an export with blocks of kind ${kind}`);
+  const isTimed = kind === 4;
+  if (kind !== 1 && kind !== 2 && !isTimed)
+    throw new StorageError("UNSUPPORTED_FORMAT", `an export with blocks of kind ${kind}`);
   const key = reader.string();
   const meta = { epoch: reader.uint(), ...readFacts(reader), ...readHistory(reader) };
   if (kind === 2) return { kind: "deleted", key, meta };
   const flags = reader.byte();
   const body = (flags & 2) === 0 ? undefined : readBody(reader);
   const repeated = body === undefined ? 0 : reader.uint();
-  const records = readRecords(reader);
-  const history = (flags & 4) === 0 ? undefined : readBlockHistory(reader);
+  const records = readRecords(reader, isTimed);
+  const history = (flags & 4) === 0 ? undefined : readBlockHistory(reader, isTimed);
   return { kind: "group", key, meta, degraded: (flags & 1) !== 0, body, repeated, records, history };
 }
 

@@ -45,9 +45,9 @@ export async function historyOf(block: GroupBlock): Promise<GroupHistory> {
   // Without a history nothing tells where in its journal the group stands: not at its start.
   const before: BlockHistory = block.history ?? { position: body === undefined ? 0 : 1, records: [], older: undefined };
   let position = before.position;
-  const place = ({ count, bytes }: BlockRecord): JournalRecord => {
-    const record = { id, epoch: meta.epoch, position, count, bytes };
-    position += count;
+  const place = (stored: BlockRecord): JournalRecord => {
+    const record = { ...stored, id, epoch: meta.epoch, position };
+    position += stored.count;
     return record;
   };
   const earlier = before.records.map(place);

@@ -3,6 +3,7 @@ import { equals } from "uint8arrays/equals";
 import { checkOptions } from "../check-options.ts";
 import { PAGE_BYTES } from "../backend.ts";
 import { StorageError, throwIfAborted } from "../error.ts";
+import { EpochClock } from "./epoch-clock.ts";
 import { readBlocks, type TransferProgress } from "./export.ts";
 import { type Block, HEADER_BYTES } from "./export-format.ts";
 import { decodeGroupKey, encodeGroupPrefix, formatGroupId, type GroupId } from "../group-id.ts";
@@ -29,6 +30,11 @@ export interface ImportOptions {
   readonly renew?: { readonly digest: (meta: Omit<GroupMeta, "digest">) => Digest };
   /** Leave groups alone that are stored with other content, instead of refusing. Default false. */
   readonly skipExisting?: boolean;
+  /**
+   * The wall clock, in Unix milliseconds. New epochs are taken from it, so that a later import overrides an earlier one
+   * on another node. Default `Date.now`.
+   */
+  readonly now?: () => number;
   /** Called periodically with the progress. */
   readonly onProgress?: (progress: TransferProgress) => void;
   /** Aborts the call, which then rejects with `ABORTED`. */
@@ -44,6 +50,16 @@ export interface ImportReport extends TransferProgress {
   /** Groups left alone because of `skipExisting`. */
   readonly skipped: number;
   readonly overwritten: number;
+  /**
+   * Groups whose new epoch could not be taken from the clock, because their known epoch was ahead of it; absent if there
+   * are none. A later restore overrides this one only on a node that has the result.
+   */
+  readonly aheadOfClock?: number;
+}
+
+/** One call of `importGroups`. */
+interface Importing extends ImportOptions {
+  readonly clock: EpochClock;
 }
 
 /** Groups that are looked up, and then written, together: one by one, each would wait for the storage twice. */
@@ -52,25 +68,29 @@ const TOGETHER_MAX = 500;
 /**
  * Writes an export into a storage, and syncs at the end. Identical groups are skipped, so an interrupted import can be
  * run again. Fails with `EXISTS` at the first group with other content, unless an option allows that, and with
- * `CORRUPT` at the first damaged block. Earlier groups stay imported.
+ * `CORRUPT` at the first damaged block. Earlier groups stay imported. An import that starts new epochs takes up to two
+ * seconds, until the clock has passed them.
  */
 export async function importGroups(
   storage: ImportTarget,
   chunks: AsyncIterable<Uint8Array>,
   options: ImportOptions = {},
 ): Promise<ImportReport> {
-  checkOptions("importGroups", options, ["prefix", "overwrite", "renew", "skipExisting", "onProgress", "signal"]);
-  const { signal, onProgress } = options;
+  const names = ["prefix", "overwrite", "renew", "skipExisting", "now", "onProgress", "signal"];
+  checkOptions("importGroups", options, names);
+  const { signal, onProgress, now = Date.now } = options;
+  const clock = new EpochClock(now);
   const report = { groups: 0, bytes: HEADER_BYTES, imported: 0, deleted: 0, present: 0, skipped: 0, overwritten: 0 };
   const blocks = selected(readBlocks(untilAborted(chunks, signal)), options.prefix, (bytes) => (report.bytes += bytes));
   for await (const group of together(blocks)) {
     throwIfAborted(signal);
-    for (const outcome of await importBlocks(storage, group, options)) report[outcome]++;
+    for (const outcome of await importBlocks(storage, group, { ...options, clock })) report[outcome]++;
     report.groups += group.length;
     onProgress?.({ groups: report.groups, bytes: report.bytes });
   }
   await storage.sync();
-  return report;
+  await clock.passed(signal);
+  return clock.ahead === 0 ? report : { ...report, aheadOfClock: clock.ahead };
 }
 
 /** The blocks of groups that match; tells of the bytes of all. */
@@ -124,7 +144,7 @@ interface Plan {
 async function importBlocks(
   storage: ImportTarget,
   blocks: readonly GroupBlock[],
-  options: ImportOptions,
+  options: Importing,
 ): Promise<readonly Outcome[]> {
   const plans = await Promise.allSettled(blocks.map((block) => planBlock(storage, block, options)));
   const accepted: Plan[] = [];
@@ -137,7 +157,7 @@ async function importBlocks(
   return accepted.map(({ outcome }) => outcome);
 }
 
-async function planBlock(storage: ImportTarget, block: GroupBlock, options: ImportOptions): Promise<Plan> {
+async function planBlock(storage: ImportTarget, block: GroupBlock, options: Importing): Promise<Plan> {
   const id = decodeGroupKey(block.key);
   const stored = await storage.row(id);
   const meta: GroupMeta = { ...block.meta, id };
@@ -146,7 +166,8 @@ async function planBlock(storage: ImportTarget, block: GroupBlock, options: Impo
   const isThere = stored !== undefined && isLiving(stored.epoch);
   const isNewer = stored === undefined || stored.epoch < meta.epoch;
   if (options.overwrite === undefined && (isThere || !isNewer)) return refuse(id, isThere, options);
-  const commit = await commitOf(block, isNewer ? meta : inEpochAfter(stored.epoch, meta, options.overwrite));
+  const placed = isNewer ? meta : inEpoch(options.clock.after(stored.epoch, meta.epoch), meta, options.overwrite);
+  const commit = await commitOf(block, placed);
   if (block.kind === "deleted") return { outcome: "deleted", commit };
   return { outcome: isThere || !isNewer ? "overwritten" : "imported", commit };
 }
@@ -155,9 +176,8 @@ function isLiving(epoch: number): boolean {
   return epoch % 2 === 1;
 }
 
-/** A group, or a tombstone, in the next epoch of its kind. */
-function inEpochAfter(epoch: number, meta: GroupMeta, renewal: ImportOptions["overwrite"]): GroupMeta {
-  const renewed = { ...meta, epoch: epoch + (isLiving(epoch) === isLiving(meta.epoch) ? 2 : 1) };
+function inEpoch(epoch: number, meta: GroupMeta, renewal: ImportOptions["overwrite"]): GroupMeta {
+  const renewed = { ...meta, epoch };
   return { ...renewed, digest: renewal?.digest(renewed) ?? meta.digest };
 }
 
@@ -172,12 +192,12 @@ async function planRenewal(
   block: GroupBlock,
   meta: GroupMeta,
   stored: CatalogueRow | undefined,
-  options: ImportOptions,
+  options: Importing,
 ): Promise<Plan> {
   const isThere = stored !== undefined && isLiving(stored.epoch);
   if (isThere && options.overwrite === undefined) return refuse(meta.id, isThere, options);
   const last = Math.max(meta.epoch, stored?.epoch ?? 0);
-  const commit = await commitOf(block, inEpochAfter(last, meta, options.renew));
+  const commit = await commitOf(block, inEpoch(options.clock.after(last, meta.epoch), meta, options.renew));
   return { outcome: isThere ? "overwritten" : "imported", commit };
 }
 
@@ -208,9 +228,9 @@ async function commitOf(block: GroupBlock, meta: GroupMeta): Promise<GroupCommit
   if (block.kind === "deleted") return { deletions: [meta] };
   const { id, epoch } = meta;
   let position = 0;
-  const records = block.records.map(({ count, bytes }) => {
-    const record = { id, epoch, position, count, bytes };
-    position += count;
+  const records = block.records.map((exported) => {
+    const record = { ...exported, id, epoch, position };
+    position += exported.count;
     return record;
   });
   const snapshot = block.body && { ...meta, journalPosition: block.repeated, body: await unpackBody(block.body) };

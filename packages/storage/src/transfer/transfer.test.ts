@@ -56,6 +56,12 @@ async function contents(storage: GroupStorage): Promise<unknown[]> {
 /** Digests for groups that begin a new epoch. */
 const NEW = { digest: ({ epoch }: { epoch: number }) => [epoch, 7] as const };
 
+/** A clock at so many seconds since 2024, which runs fast enough that an import does not wait for it. */
+function clockAt(seconds: number): () => number {
+  let readings = 0;
+  return () => Date.UTC(2024, 0) + (seconds + 10 * readings++) * 1000;
+}
+
 describe("export and import", () => {
   it("carry every group, tombstones included, from one backend to another, whatever the chunks", async () => {
     const from = await stored();
@@ -150,8 +156,10 @@ describe("export and import", () => {
     await expect(importGroups(store, stream(bytes))).rejects.toMatchObject({ code: "EXISTS" });
     expect(await importGroups(store, stream(bytes), { skipExisting: true })).toMatchObject({ skipped: 1 });
     expect(await store.row(["w", 2])).toMatchObject({ epoch: 1, time: 1009 });
-    expect(await importGroups(store, stream(bytes), { overwrite: NEW })).toMatchObject({ overwritten: 1 });
-    expect(await store.row(["w", 2])).toMatchObject({ epoch: 3, time: 1004, digest: [3, 7] });
+    expect(await importGroups(store, stream(bytes), { overwrite: NEW, now: clockAt(1000) })).toMatchObject({
+      overwritten: 1,
+    });
+    expect(await store.row(["w", 2])).toMatchObject({ epoch: 1001, time: 1004, digest: [1001, 7] });
     expect((await store.load(["w", 2]))?.snapshot?.body[0]).toBe(2);
   });
 
@@ -183,10 +191,66 @@ describe("export and import", () => {
     expect(await importGroups(store, stream(bytes))).toMatchObject({ present: 1, deleted: 0 });
     await store.commit({ created: [meta("gone", 0, 5)] });
     await expect(importGroups(store, stream(bytes))).rejects.toMatchObject({ code: "EXISTS" });
-    expect(await importGroups(store, stream(bytes), { overwrite: NEW })).toMatchObject({ deleted: 1 });
-    expect(await store.row("gone")).toMatchObject({ epoch: 6, digest: [6, 7] });
-    await store.commit({ created: [meta("gone", 0, 7)] });
-    expect(await importGroups(store, stream(bytes), { overwrite: NEW, renew: NEW })).toMatchObject({ deleted: 1 });
+    expect(await importGroups(store, stream(bytes), { overwrite: NEW, now: clockAt(1000) })).toMatchObject({
+      deleted: 1,
+    });
+    expect(await store.row("gone")).toMatchObject({ epoch: 1000, digest: [1000, 7] });
+    await store.commit({ created: [meta("gone", 0, 1001)] });
+    const options = { overwrite: NEW, renew: NEW, now: clockAt(2000) };
+    expect(await importGroups(store, stream(bytes), options)).toMatchObject({ deleted: 1 });
+  });
+
+  it.each([
+    ["a known epoch that is ahead", 5001, 1000, 5003],
+    ["a clock of 1970", 1, -1e9, 3],
+    ["a clock of 2100", 1, 2.4e9, 3],
+  ])("report new epochs that cannot come from the clock: %s", async (_, known, seconds, epoch) => {
+    const bytes = await bytesOf(await stored(), { id: "x" });
+    const { store } = await openStore();
+    await store.commit({ snapshots: [snapshot("x", 9, 0, known)] });
+    const report = await importGroups(store, stream(bytes), { overwrite: NEW, now: clockAt(seconds) });
+    expect([report.aheadOfClock, (await store.row("x"))?.epoch]).toEqual([1, epoch]);
+  });
+
+  it("give a later import a higher epoch, also in a storage that does not know the earlier one", async () => {
+    const bytes = await bytesOf(await stored(), { id: "x" });
+    const epochs = [];
+    for (const { store } of [await openStore(), await openStore()]) {
+      // The second import need not wait for its own epoch.
+      const controller = new AbortController();
+      const onProgress = () => void (epochs.length > 0 && controller.abort());
+      const outcome = await importGroups(store, stream(bytes), {
+        renew: NEW,
+        signal: controller.signal,
+        onProgress,
+      }).then(
+        () => "done",
+        ({ code }) => code,
+      );
+      expect(outcome).toBe(epochs.length === 0 ? "done" : "ABORTED");
+      epochs.push((await store.row("x"))?.epoch ?? 0);
+    }
+    expect(epochs[1]).toBeGreaterThan(epochs[0] ?? Infinity);
+  });
+
+  it("keep arrival times, in exports and in backups", async () => {
+    const { store: from } = await openStore();
+    const record = (position: number, more: object) => ({
+      id: "x",
+      epoch: 1,
+      position,
+      count: 1,
+      bytes: Uint8Array.of(position),
+      ...more,
+    });
+    const records = [record(0, {}), record(1, { arrivedAt: 1_800_000_000_000 })];
+    await from.commit({ created: [meta("x", 0)], records });
+    expect((await from.history("x"))?.records).toStrictEqual(records);
+    for (const history of [false, true]) {
+      const { store } = await openStore();
+      await importGroups(store, stream(await bytesOf(from, { history })));
+      expect((await store.load("x"))?.records).toStrictEqual(records);
+    }
   });
 
   it("do not bring back what was deleted since", async () => {
