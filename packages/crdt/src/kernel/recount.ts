@@ -1,4 +1,4 @@
-// Corrects own counter rows after a join with a state from which they were collected.
+// Corrects counter rows after a join with a state from which they were collected.
 import { Reader } from "../codec.ts";
 import type { Stamp } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
@@ -14,7 +14,7 @@ import { type CounterStore, type MapStore, NO_ACTOR, inChain } from "./store.ts"
  * All that the other replica knew of that row is cancelled, and the first increment that it lacks says how much that was.
  * Returns false if such a row remains, because its increment is not among `events`.
  *
- * @param events own events, the oldest first
+ * @param events of each of their actors, all that the other replica lacks, the oldest first
  * @internal For the other packages of this project.
  */
 export function recount(

@@ -1,5 +1,5 @@
 // A node without I/O: puts the rooms of this folder together.
-import { type Actor, type AnyCrdtType, actorNode } from "@coppice/crdt";
+import { type AnyCrdtType, actorNode } from "@coppice/crdt";
 import type { CatalogueRow, GroupId, StoredGroup } from "@coppice/storage";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
@@ -18,6 +18,7 @@ import { type Counts, noCounts } from "./counts.ts";
 import type { Group } from "./directory/group.ts";
 import type { Groups } from "./directory/group-directory.ts";
 import { addDigest, groupSeed } from "./group/digest.ts";
+import { EpochActors } from "./group/epoch-actors.ts";
 import type { Issued } from "./group/incarnation.ts";
 import { GroupTable } from "./lifecycle/group-table.ts";
 import { SweepPace } from "./lifecycle/sweep-pace.ts";
@@ -35,7 +36,7 @@ import { WHOLE_VECTOR_ACTORS_MAX } from "./sync/short-vectors.ts";
 import { steadyClock } from "./steady-clock.ts";
 import { StepQueue } from "./steps.ts";
 import { TickClock } from "./tick-clock.ts";
-import { FEATURES } from "./wire/features.ts";
+import { OWN_FEATURES } from "./wire/features.ts";
 import { UnseenWrites } from "./directory/unseen-writes.ts";
 import type { CreateMembers, MemberProtocol, MemberProtocolEnvironment } from "./sync/member-protocol.ts";
 
@@ -69,7 +70,7 @@ export class Core {
   /** Of a node that can link as a member. */
   readonly members: MemberProtocol | undefined;
   #clients: ClientProtocol | undefined;
-  #actor: Actor;
+  readonly #actors: EpochActors;
   /** For intervals: the wall clock may be set back. */
   readonly #steadyNow: () => number;
   readonly #tickClock: TickClock;
@@ -86,7 +87,7 @@ export class Core {
     this.#effects = options.effects;
     this.#steadyNow = steadyClock(() => options.now());
     this.#tickClock = new TickClock(() => options.now() + (this.serverLink?.clock.offsetMs ?? 0));
-    this.#actor = options.actor(false);
+    this.#actors = new EpochActors(options);
     this.levels = this.#newLevels();
     this.unseen = new UnseenWrites(actorNode(options.actor(false)));
     this.selection = new OwnSelection(this.#peers, options.selections, () => this.#wake());
@@ -212,6 +213,7 @@ export class Core {
       durabilityOf: (group) => this.durabilityOf(group),
       smallStateBytes: options.smallStateBytes,
       earlierRuns: (server) => this.members?.earlierRuns(server, options.now()),
+      arrivalOf: (server) => this.members?.arrivalOf(server),
       publishesAtOnce: (group) => options.publishesAtOnce?.(group.domain, group.key) === true,
       hasClients: (group) => this.#peers.audience(group).some(({ id }) => !this.#peers.members.has(id)),
       commit: (commit, sync) => {
@@ -252,10 +254,10 @@ export class Core {
         sentBytesMax: () => this.serverLink?.messageBytesMax ?? options.sentBytesMax?.() ?? Number.POSITIVE_INFINITY,
         wrote: (key, run, isNew) => this.serverLink?.writes.wrote(this.groups.get(key) as Group, run, isNew),
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
-        recounts: options.features?.includes("collection") ?? true,
+        recounts: options.features?.includes("vouching") ?? true,
         altered: (key) => this.levels.setAltered(key, true),
         now: this.#tickClock.now,
-        actor: (fresh) => (fresh ? options.actor(true) : this.#actor),
+        actor: (fresh, epoch) => (fresh ? options.actor(true) : this.#actors.of(epoch)),
         checkMembership: (group) => options.checkMembership(group),
         builders: new RunBuilders(),
         dirty: (key) => this.#dirty(key),
@@ -264,7 +266,7 @@ export class Core {
       },
       forgets: ({ key }) => {
         // A peer may have own events that are removed here: their actor must not number from 1 again.
-        this.#actor = options.actor(true);
+        this.#actors.renew();
         for (const { requests } of this.#peers.members.values()) requests.forgotten.add(key);
       },
       read: (group) => this.#effects.load(group),
@@ -316,7 +318,7 @@ export class Core {
       now: this.#steadyNow,
       wallNow: () => this.#options.now(),
       limits: this.#options.limits,
-      features: this.#options.features ?? FEATURES,
+      features: this.#options.features ?? OWN_FEATURES,
       wholeVectorActorsMax: this.#options.wholeVectorActorsMax ?? WHOLE_VECTOR_ACTORS_MAX,
       smallStateBytes: this.#options.smallStateBytes,
       steps: this.#steps,

@@ -7,7 +7,12 @@ export function nodeBytes(id: PeerId): Uint8Array {
   return sha256(utf8ToBytes(id)).slice(0, 8);
 }
 
+/** The same as the digits of `actorNode`. */
+export function nodeDigits(id: PeerId): string {
+  return bytesToHex(nodeBytes(id));
+}
+
 /** Whether a node writes under an actor. */
 export function isActorOf(actor: Actor, id: PeerId): boolean {
-  return actorNode(actor) === bytesToHex(nodeBytes(id));
+  return actorNode(actor) === nodeDigits(id);
 }

@@ -1,15 +1,16 @@
 // An operator's questions about a group, put to the linked peers.
+import { type Actor, deadRows } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { formatDigest } from "../core/group/digest.ts";
+import type { CensusReport } from "../core/sync/census.ts";
 import type { MemberProtocol } from "../core/sync/member-protocol.ts";
-import type { StabilityReport } from "../core/sync/stability.ts";
 import type { Verdict } from "../core/sync/verification.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { activate, known } from "../node/groups.ts";
 import { type CollectionReport, type Lag, type VerificationReport, garbageOf, lagsOf } from "../node/node-reports.ts";
-import type { Deadline, Inquiries } from "../node/role.ts";
+import type { CollectMode, Deadline, Inquiries } from "../node/role.ts";
 import { checkWriters } from "../node/rosters.ts";
 import { rosterOf } from "../node/settings.ts";
 import { randomSample } from "../random-sample.ts";
@@ -36,23 +37,42 @@ export class MemberInquiries implements Inquiries {
     return { digest: formatDigest(group.digest()), peers, divergent };
   }
 
-  async collect(id: GroupId, dryRun: boolean, deadline: Deadline): Promise<CollectionReport> {
-    const { options } = this.#driver;
+  async collect(id: GroupId, { dryRun, force }: CollectMode, deadline: Deadline): Promise<CollectionReport> {
+    const { options, core } = this.#driver;
+    const { collection } = this.#members;
     const group = known(this.#driver, id);
-    const { others } = rosterOf(options, group.domain, this.#driver.id);
+    const isOpen =
+      force && !options.rosters.has(group.domain) && collection.known.isComplete && !core.selection.isPartial;
+    const others = isOpen ? this.#knownMembers(group) : rosterOf(options, group.domain, this.#driver.id).others;
     await activate(this.#driver, group, deadline.signal);
-    checkWriters(options, group);
-    const { stable, missing } = await this.#gather<StabilityReport>(deadline, (done) =>
-      this.#members.stability(group, others, done),
-    );
-    if (stable === undefined) {
-      const message = `${missing.join(", ")} did not send their version vectors within ${deadline.timeoutMs} ms; nothing was collected`;
+    if (!isOpen) checkWriters(options, group);
+    const report = await this.#gather<CensusReport>(deadline, (done) => this.#members.stability(group, others, done));
+    const { stable } = report;
+    const unasked = isOpen
+      ? [...report.strangers, ...this.#knownMembers(group)].filter((peer) => !others.includes(peer))
+      : [];
+    if (stable === undefined || unasked.length > 0) {
+      const message = `${[...report.missing, ...unasked].join(", ")} did not send their version vectors within ${deadline.timeoutMs} ms; nothing was collected`;
       throw new ReplicationError("TIMEOUT", message);
     }
-    checkWriters(options, group);
+    if (!isOpen) checkWriters(options, group);
     const before = garbageOf(group, stable);
-    const collected = dryRun ? 0 : (group.server?.collect(stable) ?? 0);
-    return { collected, before, after: garbageOf(group, stable), stable: stable.toJSON() };
+    if (dryRun) return { collected: 0, before, after: before, stable: stable.toJSON() };
+    if (force) collection.lineage.dismiss(report.copies);
+    const mayDrop = isOpen ? collection.knownWriters() : (actor: Actor): boolean => force || report.isAccounted(actor);
+    const dead = group.server?.inspect((type, state) => deadRows(type, state, mayDrop));
+    // A type that collects by itself cannot spare an actor, so it needs a roster, and no sign of a copy.
+    const isWhole = !isOpen && (force || report.copies.length === 0);
+    const collected =
+      dead === undefined && !isWhole ? 0 : group.server?.collect(stable, dead && (() => dead.drop(stable, mayDrop)));
+    return { collected: collected ?? 0, before, after: garbageOf(group, stable), stable: stable.toJSON() };
+  }
+
+  /** All that this node has ever linked with, except those that are linked and do not replicate the group. */
+  #knownMembers(group: Group): readonly PeerId[] {
+    const { core } = this.#driver;
+    const holders = new Set(this.linked(group));
+    return [...this.#members.collection.known.ids].filter((peer) => holders.has(peer) || !core.peers.has(peer));
   }
 
   async holders(id: GroupId, deadline: Deadline): Promise<readonly PeerId[]> {

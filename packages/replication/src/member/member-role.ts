@@ -33,7 +33,7 @@ export class MemberRole extends LocalRole {
   override async start(former: NodeRecord | undefined, signal: AbortSignal | undefined): Promise<void> {
     // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
     if (this.#services.fleet === undefined)
-      this.#saveMembers = await keepKnownMembers(this.driver, this.#services.members.collection.known, former);
+      this.#saveMembers = await keepKnownMembers(this.driver, this.#services.members.collection, former);
     await super.start(former, signal);
     const { options, subscriptions } = this.driver;
     if (options.clients !== undefined) {

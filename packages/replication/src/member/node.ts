@@ -140,17 +140,18 @@ export class Node extends BaseNode {
   /**
    * Deletes tombstones, such as those of removed counters, that every member of the group's roster has seen. All
    * members must be connected and respond within `timeoutMs` (10 000 by default). With `dryRun`, it only reports what
-   * it would free.
+   * it would free. Counter rows that a copy of a member's data directory could still need stay, unless `force` is set.
    *
-   * Rejects with `NO_MEMBERSHIP` without a roster, or if a writer is not in it; with `TIMEOUT`, which names the missing
+   * Rejects with `NO_MEMBERSHIP` without a roster or `force`, or if a writer is not in the roster; with `TIMEOUT`, which names the missing
    * members; and with `UNKNOWN_GROUP` or `CLOSED`.
    */
   async collect(id: GroupId, options: CollectOptions = {}): Promise<CollectionReport> {
     this.#driver.checkOpen();
-    const { dryRun = false, ...waiting } = options;
+    const { dryRun = false, force = false, ...waiting } = options;
     const deadline = checkWait("collect", waiting);
     if (typeof dryRun !== "boolean") throw invalid("dryRun must be true or false");
-    return await this.#inquiries.collect(id, dryRun, deadline);
+    if (typeof force !== "boolean") throw invalid("force must be true or false");
+    return await this.#inquiries.collect(id, { dryRun, force }, deadline);
   }
 
   /**

@@ -1,51 +1,95 @@
-// The members that a node has ever linked with, kept beside its other small files: JSON, a list of peer ids.
+// What collection must remember across restarts, in two of a node's small files. Both are JSON.
 import type { NodeRecord } from "@coppice/storage";
-import type { KnownMembers } from "../core/sync/known-members.ts";
+import type { Collection } from "../core/sync/collection.ts";
+import { type FormerLineage, NO_PROCESSES } from "../core/sync/lineage.ts";
 import type { Driver } from "../node/driver.ts";
-import type { PeerId } from "../transport.ts";
 import { announcedPeers } from "./known-peers.ts";
 
-const FILE = "known-members";
+/** A list of peer ids. */
+const MEMBERS_FILE = "known-members";
+/** The lists of `Processes`, and `starts`: that count of the node record while the last process ran. */
+const LINEAGE_FILE = "lineage";
 
 /**
- * Restores the known members, which turns automatic collection on, and stores each change. Returns a function that waits
- * for the writes under way.
+ * Restores the known members and the lineage, which turns automatic collection on, and stores each change. Returns a function
+ * that waits for the writes under way.
  */
 export async function keepKnownMembers(
   driver: Driver,
-  known: KnownMembers,
+  { known, lineage }: Collection,
   former: NodeRecord | undefined,
 ): Promise<() => Promise<void>> {
-  const { storage } = driver;
-  const failed = (error: unknown): void => driver.notice("STORAGE_FAILED", `the file ${FILE}: ${String(error)}`);
-  let writing = Promise.resolve();
-  let unsaved: readonly PeerId[] | undefined;
-  const write = async (): Promise<void> => {
-    const ids = unsaved;
-    unsaved = undefined;
-    if (ids === undefined) return;
-    await storage.writeSecret(FILE, new TextEncoder().encode(JSON.stringify(ids))).catch((error: unknown) => {
-      unsaved ??= ids;
-      failed(error);
-    });
-  };
-  try {
-    const bytes = await storage.readSecret(FILE);
-    // The releases have stored only addresses.
-    const ids = bytes === undefined ? announcedPeers(former?.peers ?? []) : parse(bytes);
-    known.restore(ids, (all) => {
-      unsaved = all;
-      writing = writing.then(write);
-    });
-  } catch (error) {
-    // Without the list nothing is collected, which loses nothing.
-    failed(error);
-  }
-  return () => (writing = writing.then(write));
+  const [members, processes] = [new JsonFile(driver, MEMBERS_FILE), new JsonFile(driver, LINEAGE_FILE)];
+  // The releases have stored only addresses.
+  const ids = await members.read((stored) => strings(stored ?? announcedPeers(former?.peers ?? [])));
+  // Without the list nothing is collected, and without the lineage less. Neither loses anything.
+  if (ids !== undefined) known.restore(ids, (all) => members.write(all));
+  const earlier = await processes.read((stored) => formerLineage(stored, former));
+  const starts = (former?.starts ?? 0) + 1;
+  lineage.restore(driver.incarnation, earlier ?? NO_LINEAGE, (all) => processes.write({ ...all, starts }));
+  return async () => void (await Promise.all([members.flush(), processes.flush()]));
 }
 
-function parse(bytes: Uint8Array): PeerId[] {
-  const ids: unknown = JSON.parse(new TextDecoder().decode(bytes));
-  if (Array.isArray(ids) && ids.every((id) => typeof id === "string")) return ids;
-  throw new TypeError("not a list of peer ids");
+const NO_LINEAGE: FormerLineage = { ...NO_PROCESSES, isClosed: false };
+
+function formerLineage(stored: unknown, record: NodeRecord | undefined): FormerLineage {
+  if (stored === undefined) return NO_LINEAGE;
+  const { starts, ...lists } = stored as Record<string, unknown>;
+  const [vouched, doubtful, met] = [strings(lists["vouched"]), strings(lists["doubtful"]), strings(lists["met"])];
+  // The groups are older than this file if they were put back from a copy, or lost.
+  if (!((record?.starts ?? 0) >= Number(starts))) return { ...NO_LINEAGE, doubtful: [...doubtful, ...vouched], met };
+  return { vouched, doubtful, met, isClosed: record?.clean === true && record.starts === starts };
+}
+
+function strings(list: unknown): string[] {
+  if (Array.isArray(list) && list.every((item) => typeof item === "string")) return list;
+  throw new TypeError("not a list of strings");
+}
+
+/** Writes the latest value, one write at a time. A failure raises a notice, and the next write or flush tries again. */
+class JsonFile {
+  readonly #driver: Driver;
+  readonly #name: string;
+  #writing = Promise.resolve();
+  #unsaved: unknown;
+
+  constructor(driver: Driver, name: string) {
+    this.#driver = driver;
+    this.#name = name;
+  }
+
+  /** `parse` gets undefined for a missing file. The result is undefined after a failure. */
+  async read<Value>(parse: (stored: unknown) => Value): Promise<Value | undefined> {
+    try {
+      const bytes = await this.#driver.storage.readSecret(this.#name);
+      return parse(bytes && JSON.parse(new TextDecoder().decode(bytes)));
+    } catch (error) {
+      return void this.#failed(error);
+    }
+  }
+
+  write(value: unknown): void {
+    this.#unsaved = value;
+    void this.flush();
+  }
+
+  flush(): Promise<void> {
+    return (this.#writing = this.#writing.then(() => this.#save()));
+  }
+
+  async #save(): Promise<void> {
+    const value = this.#unsaved;
+    if (value === undefined) return;
+    this.#unsaved = undefined;
+    try {
+      await this.#driver.storage.writeSecret(this.#name, new TextEncoder().encode(JSON.stringify(value)));
+    } catch (error) {
+      this.#unsaved ??= value;
+      this.#failed(error);
+    }
+  }
+
+  #failed(error: unknown): void {
+    this.#driver.notice("STORAGE_FAILED", `the file ${this.#name}: ${String(error)}`);
+  }
 }

@@ -14,7 +14,7 @@ import { callBack } from "../callbacks.ts";
 import type { CoreEffects, CoreOptions } from "../core/core-options.ts";
 import { Core } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
-import { markRecounting } from "../core/group/client-actors.ts";
+import { markProcess, markRecounting } from "../core/group/actor-layout.ts";
 import { nodeBytes } from "../core/node-name.ts";
 import type { NoticeSubject } from "../core/notice.ts";
 import type { CreateMembers } from "../core/sync/member-protocol.ts";
@@ -102,7 +102,7 @@ export class Driver {
     const isClient = this.#hooks.client !== undefined || this.#hooks.isTabOfClient === true;
     const newActor = (): Actor => {
       const actor = createActor(node, randomBytes(8));
-      return isClient ? markRecounting(actor) : actor;
+      return isClient ? markRecounting(actor) : markProcess(actor, this.incarnation);
     };
     const processActor = newActor();
     return {

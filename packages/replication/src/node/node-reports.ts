@@ -108,6 +108,11 @@ export interface VerificationReport {
 export interface CollectOptions extends WaitOptions {
   /** Only reports what could be collected. Default false. */
   readonly dryRun?: boolean;
+  /**
+   * Declares that no other copy of a member's data directory will return, and also collects the counter rows that such a copy
+   * could need. Without a roster, it asks every member that this node has ever linked with. Default false.
+   */
+  readonly force?: boolean;
 }
 
 /** The result of `Node.collect`. */

@@ -76,9 +76,15 @@ export interface Deadline {
 /** What `Node` asks the peers beyond a {@link Role}. A tab forwards these to the holder. */
 export interface Inquiries {
   verify(id: GroupId, deadline: Deadline): Promise<VerificationReport>;
-  collect(id: GroupId, dryRun: boolean, deadline: Deadline): Promise<CollectionReport>;
+  collect(id: GroupId, mode: CollectMode, deadline: Deadline): Promise<CollectionReport>;
   holders(id: GroupId, deadline: Deadline): Promise<readonly PeerId[]>;
   lags(group: Group | undefined): readonly Lag[];
   /** The linked peers, or those that replicate a group. */
   linked(group: Group | undefined): readonly PeerId[];
+}
+
+/** See `CollectOptions`. */
+export interface CollectMode {
+  readonly dryRun: boolean;
+  readonly force: boolean;
 }

@@ -8,6 +8,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { createMemoryNetwork } from "../memory/memory-transport.ts";
 import type { Node } from "../member/node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
+import { renewal } from "./restore.test-support.ts";
 import { type RestoreStep, digestOf, planRestore, restoreAt } from "./point-in-time.ts";
 import { createNode } from "../create-node.ts";
 
@@ -61,7 +62,7 @@ async function* stream(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array
 async function valuesAt(backup: readonly Uint8Array[], at: number): Promise<Record<string, unknown>> {
   const storage = store();
   await storage.open();
-  await importGroups(storage, restoreAt(stream(backup), { at }), { renew: { digest: digestOf } });
+  await importGroups(storage, restoreAt(stream(backup), { at }), renewal());
   await storage.close();
   const node = await createNode({ types: [gCounter], storage });
   onTestFinished(() => node.close());
@@ -125,6 +126,52 @@ test("a state that came from a peer cannot be taken apart", async () => {
   expect(step).toMatchObject({ kind: "unreachable" });
 });
 
+/** A member whose clock is 50 seconds ahead counts once at T1, as an event or within a state. */
+async function afterFastClock(limits = {}): Promise<Past> {
+  const network = createMemoryNetwork();
+  const past = new Past({ transport: network.transport("past") });
+  await past.count("n", T1);
+  const options = { types: [gCounter], transport: network.transport("fast"), now: () => T1 + 50_000, limits };
+  await using fast = await createNode(options);
+  await (await fast.open("n", gCounter)).mutate((counter) => counter.increment(100));
+  await fast.connect("memory:/past");
+  using ours = await (await past.node).open("n", gCounter);
+  await expect.poll(() => ours.value()).toBe(101);
+  await (await past.node).sync();
+  return past;
+}
+
+test.each([
+  ["an event", {}],
+  ["a state", { tailBytesMax: 1 }],
+])("writes that inherit a later timestamp from %s are restored by their arrival", async (_, limits) => {
+  const past = await afterFastClock(limits);
+  for (const at of [T1 + 1000, T1 + 2000, T1 + 3000]) await past.count("n", at);
+  const backup = await collect(past.backup());
+  expect(await valuesAt(backup, T1 + 1500)).toEqual({ n: 102 });
+  expect(await valuesAt(backup, T1 + 2000)).toEqual({ n: 103 });
+  expect(await valuesAt(await collect(restoreAt(stream(backup), { at: T1 + 2000 })), T1 + 1500)).toEqual({ n: 102 });
+});
+
+test("a snapshot with a later timestamp is a base for the writes that arrived after it", async () => {
+  const past = await afterFastClock();
+  for (const at of [T1 + 1000, T1 + 2000, T1 + 3000]) {
+    await past.count("n", at);
+    await (await past.node).snapshot();
+  }
+  await past.count("n", T1 + 4000);
+  expect(await valuesAt(await collect(past.backup()), T1 + 3500)).toEqual({ n: 104 });
+});
+
+test("writes that are stamped in the future, without an arrival time, are not dropped", async () => {
+  const past = new Past();
+  const future = Date.now() + 3_600_000;
+  for (const at of [T1, future]) await past.count("n", at);
+  const backup = await collect(past.backup());
+  await expect(valuesAt(backup, T2)).rejects.toThrow("stamped in the future");
+  expect(await plan(backup, T2)).toEqual([{ id: "n", kind: "unreachable", sinceMs: future }]);
+});
+
 test("what is restored supersedes what peers have", async () => {
   const past = new Past();
   for (const at of [T1, T2, T3]) await past.count("n", at);
@@ -144,7 +191,7 @@ test("what is restored supersedes what peers have", async () => {
 
   const restored = store();
   await restored.open();
-  await importGroups(restored, restoreAt(stream(backup), { at: T2 }), { renew: { digest: digestOf } });
+  await importGroups(restored, restoreAt(stream(backup), { at: T2 }), renewal());
   const again = importGroups(restored, restoreAt(stream(backup), { at: T1 }), { renew: { digest: digestOf } });
   await expect(again).rejects.toMatchObject({ code: "EXISTS" });
   await restored.close();

@@ -1,6 +1,6 @@
 /**
  * Restores a group as it was at a time: from a snapshot that holds nothing later, and the events of the journal after
- * it up to that time. A rebased event keeps its time but follows later events, and is left out with them. So what is left
+ * it that were stamped, or had arrived, by that time. A rebased event keeps its time but follows later events, and is left out with them. So what is left
  * is a state that every replica which knew exactly those events had. Nothing here needs the code of the group's type.
  */
 import { type HybridTime, Reader, VersionVector, hybridTime, unixMs } from "@coppice/crdt";
@@ -18,6 +18,7 @@ import {
   readBackup,
   writeExport,
 } from "@coppice/storage";
+import { AHEAD_MS_MAX } from "../core/group/arrival.ts";
 import { groupSeed, vectorDigest } from "../core/group/digest.ts";
 import { ReplicationError } from "../error.ts";
 import { checkNames } from "../option-checks.ts";
@@ -28,6 +29,7 @@ import { prefixOf } from "../core/events/run-parts.ts";
 export interface PastRecord {
   readonly count: number;
   readonly bytes: Uint8Array;
+  readonly arrivedAt?: number | undefined;
 }
 
 /** A group as it was. */
@@ -41,7 +43,7 @@ export type PointInTime =
     }
   /** It did not exist yet. */
   | { readonly kind: "absent" }
-  /** The journal does not reach so far back; it does from `sinceMs` on. */
+  /** The journal does not reach so far back, or cannot tell which events are later; it does from `sinceMs` on. */
   | { readonly kind: "unreachable"; readonly sinceMs: number };
 
 /** A group of a backup, and whether it can be restored as it was. */
@@ -74,7 +76,9 @@ export async function* planRestore(
     if (group.kind === "deleted") yield { id: group.meta.id, kind: "deleted", sinceMs: 0 };
     else {
       const { history } = group;
-      yield { id: history.meta.id, kind: groupAt(history, at).kind, sinceMs: reachOf(history) };
+      const found = groupAt(history, at);
+      const sinceMs = found.kind === "unreachable" ? found.sinceMs : reachOf(history);
+      yield { id: history.meta.id, kind: found.kind, sinceMs };
     }
   }
 }
@@ -84,7 +88,8 @@ export async function* planRestore(
  * Import it with `renew: { digest: digestOf }`, which starts a new epoch, so that peers replace their copies instead of
  * merging.
  *
- * Fails with `OUT_OF_REACH` for a group whose journal does not go back far enough, unless `skipUnreachable` is set.
+ * Fails with `OUT_OF_REACH` for a group whose journal does not go back far enough, or would lose writes that are stamped in
+ * the future and have no arrival time, unless `skipUnreachable` is set.
  */
 export async function* restoreAt(
   chunks: AsyncIterable<Uint8Array>,
@@ -116,8 +121,12 @@ async function* restored(
 
 function outOfReach(id: GroupId, atMs: number, sinceMs: number): ReplicationError {
   const since = new Date(sinceMs).toISOString();
-  const message = `${formatGroupId(id)} cannot be restored as of ${new Date(atMs).toISOString()}: the journal in this backup reaches back to ${since}`;
-  return new ReplicationError("OUT_OF_REACH", `${message}; use a backup made soon after that time, or a later time`);
+  const reason =
+    sinceMs > Date.now()
+      ? `it has writes that are stamped in the future, at ${since}, and this backup does not say when they were made; correct the clocks, and restore an earlier backup as a whole`
+      : `the journal in this backup reaches back to ${since}; use a backup made soon after that time, or a later time`;
+  const message = `${formatGroupId(id)} cannot be restored as of ${new Date(atMs).toISOString()}: ${reason}`;
+  return new ReplicationError("OUT_OF_REACH", message);
 }
 
 async function* matching(chunks: AsyncIterable<Uint8Array>, prefix: GroupId | undefined): AsyncGenerator<BackedUp> {
@@ -147,7 +156,11 @@ export function groupAt(history: GroupHistory, atMs: number): PointInTime {
   if (base === undefined) return { kind: "unreachable", sinceMs: reachOf(history) };
   const { snapshot } = base;
   const first = history.records[base.firstRecord];
-  const records = cut(history.records.slice(base.firstRecord), snapshot?.vector.clone() ?? new VersionVector(), until);
+  const [journal, vector] = [history.records.slice(base.firstRecord), snapshot?.vector.clone() ?? new VersionVector()];
+  const records = cut(journal, vector, until);
+  // Such a stamp is wrong, so its event may be older than the time.
+  const [doubtfulMs, futureMs] = [latestUndated(journal, vector), Date.now() + AHEAD_MS_MAX];
+  if (doubtfulMs > futureMs && atMs <= futureMs) return { kind: "unreachable", sinceMs: doubtfulMs };
   if (snapshot === undefined && records.length === 0) {
     // What an earlier epoch held went with its deletion.
     return history.meta.epoch === 1 ? { kind: "absent" } : { kind: "unreachable", sinceMs: bornMs(history) };
@@ -159,7 +172,7 @@ export function groupAt(history: GroupHistory, atMs: number): PointInTime {
 /** Where a replay can begin. */
 interface Base {
   readonly snapshot: GroupSnapshot | undefined;
-  /** The highest timestamp of what it holds. */
+  /** The earliest time by which all that it holds is known to have been written. */
   readonly time: HybridTime;
   /** Index of the first record to replay. */
   readonly firstRecord: number;
@@ -171,14 +184,20 @@ function basesOf(history: GroupHistory): readonly Base[] {
   const bases: Base[] = [];
   if (newest !== undefined) {
     const found = records.findIndex(({ position, count }) => position + count > newest.journalPosition);
-    bases.push({ snapshot: newest, time: newest.time, firstRecord: found === -1 ? records.length : found });
+    bases.push(baseOf(newest, found === -1 ? records.length : found, records));
   }
   if (older !== undefined) {
-    if (leadsTo(older, history)) bases.push({ snapshot: older, time: older.time, firstRecord: 0 });
+    if (leadsTo(older, history)) bases.push(baseOf(older, 0, records));
   } else if ((records[0]?.position ?? 0) === 0 && leadsTo(undefined, history)) {
     bases.push({ snapshot: undefined, time: 0, firstRecord: 0 });
   }
   return bases;
+}
+
+/** What a snapshot holds had arrived before the records that follow it. */
+function baseOf(snapshot: GroupSnapshot, firstRecord: number, records: GroupHistory["records"]): Base {
+  const arrivedAt = records.slice(firstRecord).find((record) => record.arrivedAt !== undefined)?.arrivedAt;
+  return { snapshot, firstRecord, time: Math.min(snapshot.time, hybridTime(arrivedAt ?? Number.POSITIVE_INFINITY)) };
 }
 
 /**
@@ -224,17 +243,32 @@ function applyRun(run: Run, vector: VersionVector): boolean {
   return true;
 }
 
-/** Journal records without the events later than `until`, and those that follow them. Moves `vector` on by the rest. */
+/**
+ * Journal records without the events that were stamped and arrived later than `until`, and those that follow them. Moves
+ * `vector` on by the rest.
+ */
 function cut(records: GroupHistory["records"], vector: VersionVector, until: HybridTime): readonly PastRecord[] {
-  const timely = records.map(({ bytes }) =>
-    decodeRuns(bytes).flatMap((run) => prefixOf(run, run.firstSeq + countUntil(run, until) - 1) ?? []),
-  );
+  const timely = records.map(({ bytes, arrivedAt }) => {
+    const runs = decodeRuns(bytes);
+    if (arrivedAt !== undefined && arrivedAt <= unixMs(until)) return runs;
+    return runs.flatMap((run) => prefixOf(run, run.firstSeq + countUntil(run, until) - 1) ?? []);
+  });
   applyAll(timely.flat(), vector);
-  return timely.flatMap((all) => {
+  return timely.flatMap((all, index) => {
     const runs = all.flatMap((run) => prefixOf(run, vector.get(run.actor)) ?? []);
     const count = runs.reduce((sum, run) => sum + run.count, 0);
-    return count === 0 ? [] : [{ count, bytes: encodeRuns(runs) }];
+    return count === 0 ? [] : [{ count, bytes: encodeRuns(runs), arrivedAt: records[index]?.arrivedAt }];
   });
+}
+
+/** The latest timestamp, in Unix milliseconds, of the events that have no arrival time and that `kept` does not cover. */
+function latestUndated(records: GroupHistory["records"], kept: VersionVector): number {
+  let latest = 0;
+  for (const { bytes, arrivedAt } of records) {
+    for (const run of arrivedAt === undefined ? decodeRuns(bytes) : [])
+      if (!kept.covers(run.actor, run.lastSeq)) latest = Math.max(latest, run.timeOf(run.count - 1));
+  }
+  return unixMs(latest);
 }
 
 /** How many events of a run are not later than `until`: times rise within a run. */
@@ -250,6 +284,8 @@ function countUntil(run: Run, until: HybridTime): number {
 
 /** When the first event of an epoch was made whose journal is there from its start. */
 function bornMs({ records }: GroupHistory): number {
-  const times = records.flatMap(({ bytes }) => decodeRuns(bytes).map((run) => run.timeOf(0)));
-  return times.length === 0 ? 0 : unixMs(Math.min(...times));
+  const times = records.flatMap(({ bytes, arrivedAt = Number.POSITIVE_INFINITY }) =>
+    decodeRuns(bytes).map((run) => Math.min(unixMs(run.timeOf(0)), arrivedAt)),
+  );
+  return times.length === 0 ? 0 : times.reduce((least, time) => Math.min(least, time));
 }

@@ -6,7 +6,7 @@ import type { LoginStatus } from "../core/access/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import { LocalRole } from "../node/local-role.ts";
 import type { CollectionReport, Lag, PeerStatus, VerificationReport } from "../node/node-reports.ts";
-import type { Deadline, Inquiries, NodeHooks, OpenOptions } from "../node/role.ts";
+import type { CollectMode, Deadline, Inquiries, NodeHooks, OpenOptions } from "../node/role.ts";
 import type { SaveFacts } from "../node/unsent-groups.ts";
 import type { SignalOptions } from "../option-checks.ts";
 import type { GroupHost } from "../replica/group-host.ts";
@@ -147,8 +147,8 @@ export class TabRole extends LocalRole implements Inquiries {
     return this.#call("verify", id, signal, { timeoutMs });
   }
 
-  collect(id: GroupId, dryRun: boolean, { signal, timeoutMs }: Deadline): Promise<CollectionReport> {
-    return this.#call("collect", id, signal, { timeoutMs, dryRun });
+  collect(id: GroupId, { dryRun, force }: CollectMode, { signal, timeoutMs }: Deadline): Promise<CollectionReport> {
+    return this.#call("collect", id, signal, { timeoutMs, dryRun, ...(force && { force }) });
   }
 
   holders(id: GroupId, { signal, timeoutMs }: Deadline): Promise<readonly PeerId[]> {

@@ -17,5 +17,5 @@ export { decodeRuns, encodeRuns, Run, RunWalk } from "../core/events/run.ts";
 export { GroupTransaction } from "../core/events/group-transaction.ts";
 export { RunBuilder } from "../core/events/run-builder.ts";
 export { recoverVector } from "../core/wire/vector-sketch.ts";
-export { markRecounting } from "../core/group/client-actors.ts";
+export { markProcess, markRecounting } from "../core/group/actor-layout.ts";
 export { Sketch } from "../core/wire/sketch.ts";

@@ -10,8 +10,8 @@ export interface Issued {
 
 /** What an incarnation is given by its node. */
 export interface IncarnationEnvironment {
-  /** The actor of this process, or with `fresh` a new incarnation that was never used. */
-  actor(fresh: boolean): Actor;
+  /** The actor of this process in an epoch, by default the first; or with `fresh` one that was never used. */
+  actor(fresh: boolean, epoch?: number): Actor;
   /** Throws `NO_MEMBERSHIP` unless the group's domain has a roster. */
   checkMembership(group: GroupId): void;
   notice(code: string, message: string, about: NoticeSubject): void;
@@ -24,13 +24,15 @@ export interface IncarnationEnvironment {
  */
 export class Incarnation {
   readonly #group: GroupId;
+  readonly #epoch: number;
   readonly #environment: IncarnationEnvironment;
   #actor: Actor | undefined;
   #seq = 0;
   #publishedSeq = 0;
 
-  constructor(group: GroupId, environment: IncarnationEnvironment) {
+  constructor(group: GroupId, epoch: number, environment: IncarnationEnvironment) {
     this.#group = group;
+    this.#epoch = epoch;
     this.#environment = environment;
   }
 
@@ -113,7 +115,7 @@ export class Incarnation {
   }
 
   #take(vector: VersionVector, fresh: boolean): Actor {
-    let actor = this.#environment.actor(fresh);
+    let actor = this.#environment.actor(fresh, this.#epoch);
     if (vector.get(actor) !== 0) actor = this.#environment.actor(true);
     this.#actor = actor;
     this.#seq = 0;

@@ -8,14 +8,13 @@ import {
   type Rebaser,
   type TimeShift,
   VersionVector,
-  actorNode,
-  parseActor,
   rebaserOf,
 } from "@coppice/crdt";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import { RunBuilder } from "../events/run-builder.ts";
 import { RunCollector, type RunEvent, eventsOf } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
+import { successorActor, successorPrefix } from "./actor-layout.ts";
 import { CausalPast } from "./causal-past.ts";
 import type { StateTransfer } from "./changes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
@@ -225,13 +224,18 @@ export class Rebase {
   }
 
   #begin(origin: Actor | undefined, time: HybridTime): GroupTransaction {
-    const writer = this.#writers.get(origin) ?? { actor: successorActor(this.#source.newActor(), origin), time: 0 };
+    const writer = this.#writers.get(origin) ?? { actor: this.#newActor(origin), time: 0 };
     this.#writers.set(origin, writer);
     const transaction = this.#transaction;
     transaction.time = writer.time = Math.max(time, writer.time + 1);
     transaction.delta.reset();
     transaction.start(writer.actor, this.#past.known(writer.actor) + 1, undefined);
     return transaction;
+  }
+
+  #newActor(origin: Actor | undefined): Actor {
+    const fresh = this.#source.newActor();
+    return origin === undefined ? fresh : successorActor(fresh, origin);
   }
 
   #end(): Dot {
@@ -254,17 +258,8 @@ export function writePart(type: AnyCrdtType, state: unknown, part: Uint8Array, t
   else rebaser.emit(state, part, transaction);
 }
 
-/** Half of the new actor's random bytes repeat the end of the original actor; see {@link hasRebased}. */
-function successorActor(fresh: Actor, origin: Actor | undefined): Actor {
-  return origin === undefined ? fresh : parseActor(successorPrefix(origin) + fresh.slice(24));
-}
-
 /** For the entries that long vectors share: the actors that begin with each prefix. */
 const successors = new WeakMap<object, Map<string, readonly Actor[]>>();
-
-function successorPrefix(origin: Actor): string {
-  return actorNode(origin) + origin.slice(24);
-}
 
 /**
  * Whether a state holds rebased events of an actor. A store that still has the originals is a copy from before that rebase,

@@ -137,7 +137,7 @@ export class ReplicationServer {
 
   /** Under which actor this process writes. Most loaded groups are only read, and need none. */
   get incarnation(): Incarnation {
-    return (this.#incarnation ??= new Incarnation(this.id, this.#environment));
+    return (this.#incarnation ??= new Incarnation(this.id, this.epoch, this.#environment));
   }
 
   /** Whether this node lacks the code of the group's type. */
@@ -162,6 +162,11 @@ export class ReplicationServer {
   /** Not to be changed by callers. */
   get vector(): VersionVector {
     return this.#past.vector;
+  }
+
+  /** The highest timestamp of any event. */
+  get time(): HybridTime {
+    return this.#clock.last;
   }
 
   /** Whether no event is known. */
@@ -466,9 +471,13 @@ export class ReplicationServer {
     return this.#type.gcInfo?.(this.#state, stable) ?? { collectable: 0, tombstones: 0 };
   }
 
-  /** Frees what no replica needs, given that every one knows `stable`; returns how many items. Makes no event. */
-  collect(stable: VersionVector): number {
-    const collected = this.#type.collect?.(this.#state, stable) ?? 0;
+  /**
+   * Frees what no replica needs, given that every one knows `stable`; returns how many items. Makes no event.
+   *
+   * @param drop frees them in place of the type
+   */
+  collect(stable: VersionVector, drop?: () => number): number {
+    const collected = drop?.() ?? this.#type.collect?.(this.#state, stable) ?? 0;
     if (collected > 0) {
       this.#changed("local");
       this.unjournalledVersion = this.version;
@@ -706,10 +715,13 @@ export class ReplicationServer {
     return true;
   }
 
-  /** Corrects own counter rows that the peer has collected. Without their events, the state must be replaced. */
+  /**
+   * Corrects counter rows that the peer has collected: own ones, and those that a client has continued on a copy of a member's
+   * directory. Without their events, a client's state must be replaced.
+   */
   #recount(theirs: VersionVector): void {
     const events = (): RunEvent[] =>
-      [...this.unacknowledged.runs, ...this.recentOwnRuns()]
+      [...this.unacknowledged.runs, ...(this.#recent.since(theirs) ?? this.recentOwnRuns())]
         .sort((a, b) => a.firstSeq - b.firstSeq)
         .flatMap((run) => [...eventsOf(run)]);
     if (this.#environment.recounts === true && !recount(this.#state, theirs, events))

@@ -49,6 +49,8 @@ export interface PipelineEnvironment {
   readonly smallStateBytes: number | undefined;
   /** What to store with a snapshot that is taken now. */
   earlierRuns(server: ReplicationServer): EarlierEvents | undefined;
+  /** The arrival time to store with a group's new events, if they need one. */
+  arrivalOf(server: ReplicationServer): number | undefined;
   publishesAtOnce(group: Group): boolean;
   /** Whether a client hears of the group. */
   hasClients(group: Group): boolean;
@@ -614,7 +616,8 @@ export class CommitPipeline {
     const created: GroupMeta[] = [];
     const records: JournalRecord[] = [];
     const ends: JournalEnd[] = [];
-    for (const { group, fresh, positionBefore, bytes, snapshot, end, repeated } of commit.parts.values()) {
+    for (const { group, server, fresh, positionBefore, bytes, snapshot, end, repeated } of commit.parts.values()) {
+      const arrivedAt = server && this.#environment.arrivalOf(server);
       if (end !== undefined) ends.push(end);
       if (bytes > 0 || repeated.length > 0) {
         if (!group.isStored) created.push(emptyMeta(group.id, group.key, group.typeName, group.epoch));
@@ -622,10 +625,10 @@ export class CommitPipeline {
       if (bytes > 0) {
         const all = fresh.map(({ run }) => run);
         const runs = this.unstoredRuns?.(group, all) ?? all;
-        if (runs.length > 0) records.push(recordOf(group, positionBefore, runs));
+        if (runs.length > 0) records.push(recordOf(group, positionBefore, runs, arrivedAt));
       }
       if (snapshot !== undefined && repeated.length > 0) {
-        records.push(recordOf(group, snapshot.journalPosition, repeated));
+        records.push(recordOf(group, snapshot.journalPosition, repeated, arrivedAt));
       }
     }
     const { deletions, superseded, forgotten, synced } = commit;
@@ -774,7 +777,8 @@ function isUnpublished({ isPublished }: FreshRun): boolean {
   return isPublished === undefined;
 }
 
-function recordOf({ id, epoch }: Group, position: number, runs: readonly Run[]): JournalRecord {
+function recordOf({ id, epoch }: Group, position: number, runs: readonly Run[], arrivedAt?: number): JournalRecord {
   const count = runs.reduce((sum, run) => sum + run.count, 0);
-  return { id, epoch, position, count, bytes: encodeRuns(runs) };
+  const record = { id, epoch, position, count, bytes: encodeRuns(runs) };
+  return arrivedAt === undefined ? record : { ...record, arrivedAt };
 }

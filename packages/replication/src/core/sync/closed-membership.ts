@@ -1,8 +1,7 @@
 import { type Actor, VersionVector, actorNode } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, domainOf, formatGroupId } from "@coppice/storage";
-import { bytesToHex } from "../../bytes.ts";
 import { groupHash } from "../group/digest.ts";
-import { nodeBytes } from "../node-name.ts";
+import { nodeDigits } from "../node-name.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { Run } from "../events/run.ts";
@@ -105,7 +104,7 @@ export class ClosedMembership {
 
 /** What nodes are called in their actors. */
 function writersOf(ids: readonly string[]): ReadonlySet<string> {
-  return new Set(ids.map((id) => bytesToHex(nodeBytes(id))));
+  return new Set(ids.map(nodeDigits));
 }
 
 /** The actors of a vector that belong to none of these nodes. */

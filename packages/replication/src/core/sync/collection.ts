@@ -4,21 +4,21 @@
  * Events apply correctly whether or not a row was collected. Only a join of states can go wrong, and only on a row that its
  * actor has continued without knowing of the removal. So a row is collected when both of these hold:
  * - Every member knows the removal, and this node has all that they had by then. No member can get such a row any more.
- * - Its actor belongs to one of these members, or to a client that corrects its rows after a join (`client-actors.ts`).
+ * - One of these members vouches for its actor (`lineage.ts`), or it belongs to a client that corrects its rows after a join.
  */
-import { type Actor, type DeadRows, type VersionVector, actorNode, deadRows } from "@coppice/crdt";
+import { type Actor, type VersionVector, actorNode, deadRows } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
-import { bytesToHex } from "../../bytes.ts";
 import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
-import { isRecounting } from "../group/client-actors.ts";
+import { isRecounting } from "../group/actor-layout.ts";
 import type { ReplicationServer } from "../group/replication-server.ts";
-import { nodeBytes } from "../node-name.ts";
+import { nodeDigits } from "../node-name.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
-import type { Known } from "../wire/messages.ts";
+import { Census, type CensusReport } from "./census.ts";
 import type { Rosters } from "./closed-membership.ts";
 import { KnownMembers } from "./known-members.ts";
+import { Lineage } from "./lineage.ts";
 import type { Stability } from "./stability.ts";
 
 /** A survey walks the state, so the next one waits for this many bytes of events, or for 4 for each store if that is more. */
@@ -42,21 +42,19 @@ export interface CollectionEnvironment {
   snapshot(group: Group): void;
 }
 
-/** First the members send their vectors. Then they name the members that they know, none of which may be unknown here. */
 interface Round {
   readonly group: Group;
   readonly server: ReplicationServer;
   readonly members: readonly Peer[];
-  readonly unanswered: Set<Peer>;
-  stable: VersionVector | undefined;
   stop: (() => void) | undefined;
   beats: number;
 }
 
 export class Collection {
   readonly known: KnownMembers;
+  readonly lineage: Lineage = new Lineage();
+  readonly census: Census;
   readonly #environment: CollectionEnvironment;
-  readonly #stability: Stability;
   readonly #surveyAt = new WeakMap<ReplicationServer, number>();
   /** Groups with enough to collect, in the order of their turns. */
   readonly #due = new Set<Group>();
@@ -66,38 +64,43 @@ export class Collection {
   /** Members that only other members know. */
   #strangers: readonly PeerId[] = [];
   #waitedBeats = 0;
+  #hasToldCopies = false;
 
   constructor(environment: CollectionEnvironment, stability: Stability) {
     this.#environment = environment;
-    this.#stability = stability;
-    this.known = new KnownMembers(environment.core);
+    const { core, self } = environment;
+    this.known = new KnownMembers(core);
+    this.census = new Census({ core, self, stability, known: this.known, lineage: this.lineage });
+  }
+
+  greet(peer: Peer): void {
+    this.known.add(peer.id);
+    this.census.greet(peer);
   }
 
   /** A group was loaded, or has changed. */
   check(group: Group): void {
     const { core, rosters, collectsEagerly = false } = this.#environment;
     const { server } = group;
-    const [bytesMin, rowsMin] = collectsEagerly ? [1, 1] : [SURVEY_BYTES, ROWS_MIN];
+    if (server?.degraded === true) this.lineage.damaged();
+    const bytesMin = collectsEagerly ? 1 : SURVEY_BYTES;
     if (server === undefined || server.appliedBytes < (this.#surveyAt.get(server) ?? bytesMin)) return;
-    if (!this.known.isComplete || core.selection.isPartial || !core.features.includes("collection")) return;
+    if (!this.known.isComplete || core.selection.isPartial || !core.features.includes("vouching")) return;
     if (rosters.has(group.domain) || server.hasUnknownType || server.isMutating || this.#due.has(group)) return;
-    const { count = 0, stores = 0 } = this.#survey(server, this.known.ids) ?? {};
-    const isWorthwhile = count >= rowsMin && (collectsEagerly || count * STORES_PER_ROW >= stores);
-    const remaining = collectsEagerly ? 0 : stores - (isWorthwhile ? 2 * count : 0);
+    const { count = 0, stores = 0 } = server.inspect((type, state) => deadRows(type, state, this.knownWriters())) ?? {};
+    const isDue = collectsEagerly ? count > 0 : isWorthwhile(count, stores);
+    const remaining = collectsEagerly ? 0 : stores - (isDue ? 2 * count : 0);
     this.#surveyAt.set(server, server.appliedBytes + Math.max(bytesMin, BYTES_PER_STORE * remaining));
-    if (!isWorthwhile) return;
+    if (!isDue) return;
     this.#due.add(group);
     if (this.#waitedBeats === 0) this.#begin();
   }
 
-  #survey(server: ReplicationServer, members: Iterable<PeerId>): DeadRows | undefined {
-    return server.inspect((type, state) => deadRows(type, state, this.#droppable(members)));
-  }
-
-  #droppable(members: Iterable<PeerId>): (actor: Actor) => boolean {
+  /** Tests for the actors whose rows could be collected if no data directory had ever been copied. */
+  knownWriters(): (actor: Actor) => boolean {
     let nodes: ReadonlySet<string> | undefined;
     return (actor) => {
-      nodes ??= new Set([this.#environment.self, ...members].map((id) => bytesToHex(nodeBytes(id))));
+      nodes ??= new Set([this.#environment.self, ...this.known.ids].map(nodeDigits));
       return isRecounting(actor) || nodes.has(actorNode(actor));
     };
   }
@@ -107,7 +110,7 @@ export class Collection {
     for (const group of this.#again) this.#due.add(group);
     this.#again.clear();
     for (const group of this.#due) if (group.server === undefined) this.#due.delete(group);
-    if (this.#round !== undefined && ++this.#round.beats >= ROUND_BEATS) this.#fail(this.#round);
+    if (this.#round !== undefined && ++this.#round.beats >= ROUND_BEATS) this.#round.stop?.();
     const [first] = this.#due;
     if (first === undefined) return void (this.#waitedBeats = 0);
     if (this.#round === undefined && ++this.#waitedBeats % NOTICE_BEATS === 0) this.#noticeWaiting(first);
@@ -126,57 +129,62 @@ export class Collection {
     for (const group of this.#due) {
       const { server } = group;
       if (this.#round !== undefined) return;
-      if (server === undefined || server.degraded) continue;
-      const members = this.#environment.core.peers.of(group);
-      if (members.length === 0) this.#collect(group, server, server.vector, []);
-      else this.#ask({ group, server, members, unanswered: new Set(), stable: undefined, stop: undefined, beats: 0 });
+      if (server !== undefined && !server.degraded) this.#ask(group, server);
     }
   }
 
-  #ask(round: Round): void {
+  #ask(group: Group, server: ReplicationServer): void {
+    const members = this.#environment.core.peers.of(group);
+    const round: Round = { group, server, members, stop: undefined, beats: 0 };
     this.#round = round;
-    const ids = round.members.map(({ id }) => id);
-    round.stop = this.#stability.ask(round.group, ids, ({ stable }) => {
-      round.stable = stable;
-      for (const peer of stable === undefined ? [] : round.members) {
-        round.unanswered.add(peer);
-        this.known.ask(peer);
-      }
-    });
-  }
-
-  #fail(round: Round): void {
-    this.#round = undefined;
-    round.stop?.();
-    if (this.#due.delete(round.group)) this.#due.add(round.group);
-  }
-
-  onKnown(peer: Peer, { isReply, members }: Known): void {
-    if (!isReply) return this.known.answer(peer);
-    const round = this.#round;
-    if (round?.stable === undefined || !round.unanswered.delete(peer)) return;
-    const { core, self } = this.#environment;
-    this.#strangers = members.filter((id) => id !== self && !this.known.ids.has(id));
-    const hasNewMember = core.peers.of(round.group).some((other) => !round.members.includes(other));
-    if (this.#strangers.length > 0 || hasNewMember || this.known.absent().length > 0) return this.#fail(round);
-    if (round.unanswered.size > 0) return;
-    this.#round = undefined;
-    if (round.group.server === round.server) this.#collect(round.group, round.server, round.stable, round.members);
-    this.#begin();
-  }
-
-  #collect(group: Group, server: ReplicationServer, stable: VersionVector, members: readonly Peer[]): void {
     const ids = members.map(({ id }) => id);
-    const dead = this.#survey(server, ids);
-    const collected = dead?.drop(stable, this.#droppable(ids)) ?? 0;
+    round.stop = this.census.ask(group, ids, (report) => this.#end(round, report));
+  }
+
+  #end(round: Round, report: CensusReport): void {
+    const { group, server, members } = round;
+    const { stable } = report;
+    this.#round = undefined;
+    if (stable !== undefined) this.#strangers = report.strangers;
+    const hasNewMember = this.#environment.core.peers.of(group).some((other) => !members.includes(other));
+    if (stable === undefined || this.#strangers.length > 0 || hasNewMember || this.known.absent().length > 0) {
+      // The other groups get their turn first.
+      if (this.#due.delete(group)) this.#due.add(group);
+      return;
+    }
+    if (group.server === server) this.#collect(round, stable, report);
+    // Without members, the round has ended within `#begin`.
+    if (members.length > 0) this.#begin();
+  }
+
+  #collect({ group, server, members }: Round, stable: VersionVector, { isAccounted, copies }: CensusReport): void {
+    const { core, collectsEagerly = false } = this.#environment;
+    const dead = server.inspect((type, state) => deadRows(type, state, isAccounted));
+    const { count = 0, stores = 0 } = dead ?? {};
+    const collected = dead?.drop(stable, isAccounted) ?? 0;
     this.#due.delete(group);
     this.#waitedBeats = 0;
     // Further removals came during the round, or had not reached every member.
-    if ((dead?.count ?? 0) - collected >= ROWS_MIN && members.length > 0) this.#again.add(group);
+    if (count - collected >= ROWS_MIN && members.length > 0) this.#again.add(group);
+    // The survey has counted rows that must stay. It would find them again after a few writes.
+    if (!collectsEagerly && !isWorthwhile(count, stores))
+      this.#surveyAt.set(server, server.appliedBytes + Math.max(SURVEY_BYTES, BYTES_PER_STORE * stores));
+    if (copies.length > 0) this.#noticeCopies(group);
     if (collected === 0) return;
-    this.#environment.core.counts.rowsCollected += collected;
+    core.counts.rowsCollected += collected;
     // The value is the same, so no subscriber is called. The next snapshot must differ, though.
     server.version++;
     if (collected >= SNAPSHOT_ROWS_MIN && collected > group.journalBytes / 8) this.#environment.snapshot(group);
   }
+
+  #noticeCopies({ id }: Group): void {
+    if (this.#hasToldCopies) return;
+    this.#hasToldCopies = true;
+    const message = `deleted counters of clients are not collected in group ${formatGroupId(id)} and others: a member has also run on another copy of its data directory; if that copy is gone for good, collect one group with force`;
+    this.#environment.core.notice("COLLECTION_WAITS", message, { group: id });
+  }
+}
+
+function isWorthwhile(rows: number, stores: number): boolean {
+  return rows >= ROWS_MIN && rows * STORES_PER_ROW >= stores;
 }

@@ -1,8 +1,6 @@
 // Every member that this node has ever linked with. Any of them may hold writes that this node lacks.
 import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
-import type { Peer } from "../peers/peer.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
 
 /** A node with so many has some that never return, so further ones change nothing. */
 const KNOWN_MAX = 1000;
@@ -46,14 +44,6 @@ export class KnownMembers {
 
   /** Those that are not linked, or do not take part in automatic collection. */
   absent(): PeerId[] {
-    return [...this.#ids].filter((id) => this.#core.peers.members.get(id)?.features.has("collection") !== true);
-  }
-
-  ask(peer: Peer): void {
-    peer.post(encodeMessage({ kind: "known", isReply: false, members: [] }));
-  }
-
-  answer(peer: Peer): void {
-    if (this.isComplete) peer.post(encodeMessage({ kind: "known", isReply: true, members: [...this.#ids] }));
+    return [...this.#ids].filter((id) => this.#core.peers.members.get(id)?.features.has("vouching") !== true);
   }
 }

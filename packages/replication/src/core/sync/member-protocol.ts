@@ -4,6 +4,8 @@ import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
 import { earlierRuns, restoreEarlierRuns } from "../directory/earlier-runs.ts";
 import type { FreshRun } from "../group/changes.ts";
+import { arrivalOf } from "../group/arrival.ts";
+import type { ReplicationServer } from "../group/replication-server.ts";
 import { ClockGuard } from "../peers/clock-guard.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Neighbours } from "../peers/neighbours.ts";
@@ -17,13 +19,14 @@ import { encodeMessage } from "../wire/message-codec.ts";
 import type { Checksums, Heartbeat, Message } from "../wire/messages.ts";
 import { encodeEvents } from "./acknowledgements.ts";
 import { ActorWarnings } from "./actor-warnings.ts";
+import type { CensusReport } from "./census.ts";
 import { Collection, type CollectionEnvironment } from "./collection.ts";
 import { ClosedMembership, type Rosters } from "./closed-membership.ts";
 import { Confirmations, type Storing } from "./confirmations.ts";
 import type { ReadHandle } from "./member-reads.ts";
 import { SERVER_HELLO } from "./peer-protocol.ts";
 import { Responder } from "./responder.ts";
-import { Stability, type StabilityReport } from "./stability.ts";
+import { Stability } from "./stability.ts";
 import type { SyncParts } from "./sync-parts.ts";
 import { type Verdict, Verification } from "./verification.ts";
 
@@ -108,13 +111,19 @@ export class MemberProtocol {
     }
   }
 
+  /** A client stores no arrival times: it takes no backups, and a tab of a release must read its store. */
+  arrivalOf({ time }: ReplicationServer): number | undefined {
+    const { core } = this.#environment;
+    return core.selection.isOfClient ? undefined : arrivalOf(time, core.wallNow());
+  }
+
   #onHeartbeat(peer: Peer, message: Heartbeat): void {
     this.neighbours.onHeartbeat(peer, message);
     peer.clockAheadMs = message.now - this.#environment.core.wallNow();
   }
 
   greet(peer: Peer): void {
-    if (!this.#environment.core.selection.isOfClient) this.collection.known.add(peer.id);
+    if (!this.#environment.core.selection.isOfClient) this.collection.greet(peer);
     this.exchange.greet(peer);
     this.rechecks.greet(peer);
     this.#tellDeletions(peer);
@@ -147,7 +156,7 @@ export class MemberProtocol {
       case "point":
         return this.confirmations.onPoint(peer, message);
       case "known":
-        return this.collection.onKnown(peer, message);
+        return this.collection.census.onKnown(peer, message);
       case "more":
         return this.responder.onMore(peer, message);
       case "summary":
@@ -183,10 +192,10 @@ export class MemberProtocol {
     return this.#verification.ask(group, done);
   }
 
-  /** Asks the other members of a roster what they know of a group; returns how to stop. See `Stability`. */
-  stability(group: Group, members: readonly PeerId[], done: (report: StabilityReport) => void): () => void {
+  /** Asks other members what they know of a group; returns how to stop. See `Census`. */
+  stability(group: Group, members: readonly PeerId[], done: (report: CensusReport) => void): () => void {
     this.#environment.wake();
-    return this.#stability.ask(group, members, done);
+    return this.collection.census.ask(group, members, done);
   }
 
   /** Asks the members which of them hold a group; returns how to stop, which calls back with those known by then. */

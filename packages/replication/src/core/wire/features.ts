@@ -15,11 +15,16 @@ export const FEATURES = [
   "summary",
   // The member knows the message `links`, and `via` in events, presence and broadcasts.
   "sparse-relay",
-  // The member answers the message `known`, so that deleted counters can be collected without a roster.
+  // Release 0.2.0 answers the message `known`, and collects deleted counters if all members announce this.
   "collection",
+  // The member answers the message `known` with its lineage.
+  "vouching",
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];
+
+/** What this version announces. Without `collection`, release 0.2.0 does not collect what a copied directory may need. */
+export const OWN_FEATURES: readonly Feature[] = FEATURES.filter((feature) => feature !== "collection");
 
 /** The bits that announce these features. */
 export function featureBits(features: readonly Feature[]): number {

@@ -152,7 +152,7 @@ function writeBody(writer: Writer, message: Message): void {
       return writeMembers(writer, message.members);
     case "known":
       writer.byte(Number(message.isReply));
-      return writeStrings(writer, message.members);
+      return [message.members, ...(message.processes ?? [])].forEach((list) => writeStrings(writer, list));
     case "point":
       return writePoint(writer, message);
     case "presence":
@@ -388,7 +388,7 @@ function readMessage(reader: Reader, kind: string | undefined): Message | undefi
     case "broadcast":
       return readVia(reader, readBroadcast(reader));
     case "known":
-      return { kind, isReply: readFlag(reader), members: readStrings(reader) };
+      return readKnown(reader);
     case "point":
       return readPoint(reader);
     case "sketch":
@@ -537,6 +537,11 @@ function readMany<Item>(reader: Reader, bytesEach: number, read: (reader: Reader
   const items: Item[] = [];
   for (let left = reader.count(bytesEach); left > 0; left--) items.push(read(reader));
   return items;
+}
+
+function readKnown(reader: Reader): Message {
+  const known = { kind: "known", isReply: readFlag(reader), members: readStrings(reader) } as const;
+  return reader.left === 0 ? known : { ...known, processes: [reader, reader, reader].map(readStrings) };
 }
 
 function readStrings(reader: Reader): string[] {
