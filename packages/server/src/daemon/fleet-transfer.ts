@@ -12,6 +12,11 @@ import {
 import { type SharedJournal, checkFleet, fleetGroups } from "@coppice/storage/fleet";
 import { postgresFleet } from "@coppice/storage/postgres";
 
+interface FleetImportOptions extends Omit<ImportOptions, "overwrite" | "renew"> {
+  readonly overwrite: boolean;
+  readonly renew?: boolean;
+}
+
 /** Only an import creates a fleet: a mistyped schema must not pass for an empty one. */
 export async function openFleet(
   address: string,
@@ -30,11 +35,12 @@ export async function* exportFleet(address: string, options: ExportOptions): Asy
 export async function importFleet(
   address: string,
   chunks: AsyncIterable<Uint8Array>,
-  { overwrite, ...options }: Omit<ImportOptions, "overwrite"> & { readonly overwrite: boolean },
+  { overwrite, renew = false, ...options }: FleetImportOptions,
 ): Promise<ImportReport> {
   await using fleet = await openFleet(address, true);
   const replacing = overwrite ? { overwrite: { digest: digestOf } } : {};
-  return await importGroups(fleetGroups(fleet.journal, digestOf), chunks, { ...options, ...replacing });
+  const renewing = renew ? { renew: { digest: digestOf } } : {};
+  return await importGroups(fleetGroups(fleet.journal, digestOf), chunks, { ...options, ...replacing, ...renewing });
 }
 
 export async function checkFleetAt(address: string, options: CheckOptions): Promise<CheckReport> {

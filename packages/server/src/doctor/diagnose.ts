@@ -173,7 +173,10 @@ function* members(facts: Facts): Generator<Result> {
   }
   const waits = facts.notices.find(({ code }) => code === "COLLECTION_WAITS");
   if (waits !== undefined && facts.now - waits.at < RECENT_MS)
-    yield warning(waits.message, 'Start or upgrade these members, or run "coppice members remove" for each.');
+    yield warning(
+      waits.message,
+      'Start or upgrade absent members, or run "coppice members remove" for each. For a copy, run "coppice collect --force".',
+    );
   if (facts.catchingUp !== undefined) yield warning(facts.catchingUp, "Wait before you stop another node.");
   if (facts.isDraining)
     yield warning(

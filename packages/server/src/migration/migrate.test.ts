@@ -61,7 +61,7 @@ test("every secret that a node writes is on the list of those that move", () => 
   );
   const names = files.flatMap((file) => {
     const text = readFileSync(join(root, file), "utf8");
-    return [...text.matchAll(/\.writeSecret\(\s*(?:"(.*?)"|([A-Z_]+),)/g)].map(
+    return [...text.matchAll(/(?:\.writeSecret\(|new JsonFile\(driver,)\s*(?:"(.*?)"|([A-Z_]+)[,)])/g)].map(
       ([, literal, constant]) => literal ?? new RegExp(`${constant} = "(.*?)"`).exec(text)?.[1],
     );
   });

@@ -35,6 +35,7 @@ export const SECRETS: readonly string[] = [
   "identity",
   "known-members",
   "levels",
+  "lineage",
   "outbox",
   "pairing",
   "pins",

@@ -9,7 +9,7 @@ import { interruptible } from "../interrupt.ts";
 import { counted, tally } from "../../amounts.ts";
 import { type Streams, table } from "../output.ts";
 import { type Progress, withProgress } from "../progress.ts";
-import { type OfflineOptions, offline, withStorage } from "./storage.ts";
+import { type OfflineOptions, RENEW_HELP, offline, warnOfEpochs, withStorage } from "./storage.ts";
 import { jsonLine } from "../../printable.ts";
 
 interface RestoreOptions extends OfflineOptions {
@@ -17,6 +17,7 @@ interface RestoreOptions extends OfflineOptions {
   readonly at?: number;
   readonly dryRun?: true;
   readonly overwrite?: true;
+  readonly renew?: true;
   readonly skipExisting?: true;
   readonly skipUnreachable?: true;
 }
@@ -75,6 +76,7 @@ function restoreCommand(program: Command, { streams }: CliContext): void {
     .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupId)
     .option("--overwrite", "replace groups that exist with other content")
     .option("--skip-existing", "skip such groups")
+    .option("--renew", `${RENEW_HELP}; --at implies it`)
     .option("--skip-unreachable", "skip groups whose journal does not go back that far")
     .addHelpText(
       "after",
@@ -117,10 +119,11 @@ async function restore({ streams, file, options, progress, size, signal }: Resto
     ...selection,
     overwrite,
     storage: options.storage,
-    renew: at !== undefined,
+    renew: at !== undefined || options.renew === true,
     skipExisting,
     signal,
   });
+  warnOfEpochs(streams, report);
   const { groups, imported: restored, present, overwritten: replaced, skipped, deleted } = report;
   const counts = { restored, replaced, present, skipped, deleted, ...left };
   streams.out(json === true ? jsonLine(report) : `${counted(groups, "group")}: ${tally(counts)}\n`);

@@ -290,10 +290,16 @@ function collectCommand(program: Command, { streams }: CliContext): void {
     )
     .argument("<id>", "the group, such as counter/views", groupId)
     .option("--dry-run", "free nothing")
+    .option("--force", "declare that no copy of a member's data directory will return; works without a roster")
     .addHelpText("after", "\nExample:\n  $ coppice collect counter/views --dry-run --data ./a");
-  withConnection(command).action(async (group: string, options: RecoverOptions) => {
+  withConnection(command).action(async (group: string, options: RecoverOptions & { force?: true }) => {
     const client = await connect(options);
-    const body = { group, dryRun: options.dryRun === true, timeoutMs: Math.ceil(options.timeout * 0.8) };
+    const body = {
+      group,
+      dryRun: options.dryRun === true,
+      force: options.force,
+      timeoutMs: Math.ceil(options.timeout * 0.8),
+    };
     const report = await aboutGroup(client, group, () => client.request<GarbageBody>("POST", "/v1/garbage", body));
     const { collected, before, after } = report;
     const text = `${figure(before.collectable)} to collect, ${tally({ collected, left: after.collectable })}\n`;

@@ -8,6 +8,7 @@ import { type ExportOptions, exportTo, readableSize } from "../export-file.ts";
 import { CliError, EXIT } from "../failure.ts";
 import { interruptible } from "../interrupt.ts";
 import { counted, figure, formatBytes, tally } from "../../amounts.ts";
+import type { Streams } from "../output.ts";
 import { type Progress, withProgress } from "../progress.ts";
 import { STANDARD } from "../written-file.ts";
 import { jsonLine, printable } from "../../printable.ts";
@@ -26,8 +27,11 @@ interface ImportOptions extends CheckOptions {
   readonly credentialsFrom?: string;
   readonly prefix?: string;
   readonly overwrite?: true;
+  readonly renew?: true;
   readonly skipExisting?: true;
 }
+
+export const RENEW_HELP = "start a new epoch for every group, so that peers and clients replace their copies";
 
 export function storageCommands(program: Command, context: CliContext): void {
   checkCommand(program, context);
@@ -143,6 +147,7 @@ function importCommand(program: Command, { streams }: CliContext): void {
     .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupId)
     .option("--overwrite", "replace groups that exist with other content, here and on peers")
     .option("--skip-existing", "skip such groups")
+    .option("--renew", RENEW_HELP)
     .option("--credentials-from <source>", "also copy the tokens and sharing links of this data directory or fleet")
     .addHelpText("after", "\nExample:\n  $ coppice import words.coppice --data ./b");
   withFleet(withStorage(offline(command))).action(async (file: string, options: ImportOptions) => {
@@ -151,6 +156,7 @@ function importCommand(program: Command, { streams }: CliContext): void {
     const report = await withProgress(streams, options, ["importing", "bytes"], (progress) =>
       interruptible((signal) => importFile(file, options, ({ bytes }) => progress.tell(bytes, size), signal)),
     );
+    warnOfEpochs(streams, report);
     const copied = await copy?.();
     const { groups, imported, overwritten: replaced, present, skipped, deleted } = report;
     const lines = [`${counted(groups, "group")}: ${tally({ imported, replaced, present, skipped, deleted })}\n`];
@@ -160,9 +166,17 @@ function importCommand(program: Command, { streams }: CliContext): void {
   });
 }
 
+export function warnOfEpochs(streams: Streams, { aheadOfClock }: ImportReport): void {
+  if (aheadOfClock === undefined) return;
+  streams.err(
+    `warning: the epoch of ${counted(aheadOfClock, "group")} is ahead of this machine's clock. ` +
+      "Check the clocks, and make any further restore in this same storage: elsewhere it would not override this one.\n",
+  );
+}
+
 async function importFile(
   file: string,
-  { data, storage, fleet, prefix, overwrite, skipExisting }: ImportOptions,
+  { data, storage, fleet, prefix, overwrite, renew, skipExisting }: ImportOptions,
   onProgress: (progress: TransferProgress) => void,
   signal: AbortSignal,
 ): Promise<ImportReport> {
@@ -170,6 +184,7 @@ async function importFile(
   const options = {
     ...selection,
     overwrite: overwrite === true,
+    renew: renew === true,
     skipExisting: skipExisting === true,
     onProgress,
     signal,

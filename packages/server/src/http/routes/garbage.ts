@@ -6,6 +6,7 @@ import { type RouteContext, findGroup } from "../groups/context.ts";
 interface GarbageRequest {
   readonly group: string;
   readonly dryRun?: boolean;
+  readonly force?: boolean;
   readonly timeoutMs?: number;
 }
 
@@ -18,6 +19,11 @@ const requestSchema = {
   properties: {
     group: { type: "string" },
     dryRun: { type: "boolean", description: "Only report the sizes" },
+    force: {
+      type: "boolean",
+      description:
+        "No other copy of a member's data directory will return: collect what it could need, also without a roster",
+    },
     timeoutMs: {
       type: "integer",
       minimum: 1,
@@ -62,10 +68,10 @@ export function garbageRoutes(app: FastifyInstance, context: RouteContext): void
       },
     },
     async ({ body }): Promise<GarbageBody> => {
-      const { group, dryRun = false, timeoutMs = TIMEOUT_MS_DEFAULT } = body;
+      const { group, dryRun = false, force = false, timeoutMs = TIMEOUT_MS_DEFAULT } = body;
       const { id } = findGroup(context, group);
       const waitMs = Math.min(timeoutMs, context.waitMsMax);
-      const { collected, before, after } = await context.node.collect(id, { dryRun, timeoutMs: waitMs });
+      const { collected, before, after } = await context.node.collect(id, { dryRun, force, timeoutMs: waitMs });
       return { id: formatGroupId(id), collected, before, after };
     },
   );
