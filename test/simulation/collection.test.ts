@@ -15,7 +15,7 @@ test("automatic collection changes no value, on members and on clients of both v
 
 test("automatic collection changes no value in many runs", { tags: "deep" }, () => expectRight(50));
 
-test.for([{ marksReleased: true }, { forgetsMembers: true }])(
+test.for([{ marksReleased: true }, { forgetsMembers: true }, { sharesLineage: true }])(
   "the oracle notices %j",
   { tags: "deep" },
   (omissions) => {

@@ -4,6 +4,7 @@ import { Guarantees } from "./oracles/guarantees.ts";
 import type { Machine } from "./machine.ts";
 import type { Fault } from "./plan.ts";
 import type { Random } from "./random.ts";
+import { restore } from "./restore.ts";
 import { SUBJECTS } from "./subjects/subjects.ts";
 import type { World } from "./world.ts";
 
@@ -107,6 +108,10 @@ function applyToProcess(world: World, fault: Fault, machine: Machine, random: Ra
       if (world.machines.filter(({ isGone }) => !isGone).length < 3) return false;
       world.kill(machine, amount < 0.5);
       machine.isGone = true;
+      return true;
+    case "restore":
+      if (!restore(world, fault, machine, random)) return false;
+      startLater();
       return true;
     case "clone": {
       const clone = world.addMachine(machine, machine.disk.clone());

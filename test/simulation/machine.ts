@@ -10,6 +10,9 @@ export const EVERYTHING: string = encodeGroupPrefix([]);
 interface Image {
   readonly disk: SimulatedDisk;
   readonly guarantees: Guarantees;
+  /** The disk that it is an image of, and the time of the timeline. */
+  readonly source: SimulatedDisk;
+  readonly takenAtMs: number;
 }
 
 /** A node's place: its disk, its clock, and the process that runs there now, if any. */
@@ -53,8 +56,8 @@ export class Machine {
   }
 
   /** Keeps a copy of the disk, to go back to. */
-  takeImage(): void {
-    this.#images.push({ disk: this.disk.clone(), guarantees: this.guarantees.image() });
+  takeImage(takenAtMs: number): void {
+    this.#images.push({ disk: this.disk.clone(), guarantees: this.guarantees.image(), source: this.disk, takenAtMs });
     if (this.#images.length > 4) this.#images.shift();
   }
 

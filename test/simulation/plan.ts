@@ -48,7 +48,8 @@ export const FAULT_KINDS = [
   "snapshot",
 ] as const;
 
-export type FaultKind = (typeof FAULT_KINDS)[number];
+/** `restore` is drawn apart from the others, so that recorded seeds keep their faults. */
+export type FaultKind = (typeof FAULT_KINDS)[number] | "restore";
 
 export interface Fault {
   readonly kind: FaultKind;
@@ -146,6 +147,7 @@ export const PROFILES: Readonly<Record<string, readonly FaultKind[]>> = {
   ],
   clock: ["clock-forward", "clock-back", "clock-jitter", "partition", "kill"],
   life: ["delete", "register", "snapshot", "restart", "kill", "partition"],
+  restore: ["restore", "restore", "restore", "delete", "snapshot", "restart", "kill", "partition", "delay", "clone"],
 };
 
 /** In how many runs programs carry tokens: what they read asks peers, and would hide that nobody else does. */
@@ -170,6 +172,8 @@ const CUTS_AFTER_RESTART_SHARE = 0.2;
 export const LONG_JOURNAL_NAME = "long-journal";
 export const LARGE_STATE_NAME = "large-state";
 const LARGE_STATE_SHARE = 0.1;
+/** In how many runs with all kinds of faults an operator restores groups, too. */
+const RESTORES_SHARE = 0.15;
 
 /** Draws a run: each seed gets its own size, setup, and subset of faults (swarm testing). */
 export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
@@ -179,6 +183,11 @@ export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
   if (options.hasLongJournal ?? (drawsJournal && options.hasOpaque !== false)) plan = withLongJournal(plan);
   const drawsLarge = new Random(seed, "large state").chance(LARGE_STATE_SHARE) && options.hasDocuments !== false;
   if (options.hasLargeState ?? drawsLarge) plan = { ...plan, groups: [...plan.groups.slice(0, 1), LARGE_STATE_NAME] };
+  const restores = new Random(seed, "restores");
+  if (restores.chance(RESTORES_SHARE) && options.kinds === undefined) {
+    const faults = [...plan.faults, ...drawFaults(restores, ["restore"], plan.chaosMs)];
+    plan = { ...plan, faults: faults.sort((x, y) => x.atMs - y.atMs) };
+  }
   const mayCut = (options.kinds ?? FAULT_KINDS).includes("power-cut-scattered");
   return (options.cutsAfterRestart ?? (drawsCuts && mayCut)) ? withCutsAfterRestarts(plan, random) : plan;
 }

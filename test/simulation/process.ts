@@ -21,7 +21,7 @@ import { SlowBackend } from "./slow-backend.ts";
 import type { SimulatedDisk } from "@coppice/storage/testing";
 
 /** The clock's epoch: some day in 2026. */
-const WORLD_EPOCH_MS = 1_780_000_000_000;
+export const WORLD_EPOCH_MS = 1_780_000_000_000;
 const TICK_MS = 100;
 const PROBE_MS = 500;
 

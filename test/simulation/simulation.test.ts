@@ -35,7 +35,7 @@ describe("the simulation", () => {
   test("plans draw every kind of fault", () => {
     const drawn = new Set<string>();
     for (let seed = 0; seed < 500; seed++) for (const { kind } of drawPlan(seed).faults) drawn.add(kind);
-    expect([...drawn].sort()).toEqual([...FAULT_KINDS].sort());
+    expect([...drawn].sort()).toEqual([...FAULT_KINDS, "restore"].sort());
   });
 
   // A queue smaller than an answer; a read that failed; two nodes that asked each other without end.

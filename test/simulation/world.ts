@@ -93,6 +93,7 @@ export class World {
   readonly #woken: SimProcess[] = [];
   readonly #oracles: Oracles;
   readonly #sessions: Sessions;
+  #interlude: Promise<void> | undefined;
   #isStirred = false;
   #violation: Violation | undefined;
   #steps = 0;
@@ -207,12 +208,19 @@ export class World {
 
   /** Runs what follows at once: flushes of woken processes, and promises. */
   async #settle(): Promise<void> {
+    if (this.#interlude !== undefined) await this.#interlude;
+    this.#interlude = undefined;
     while (this.#isStirred || this.#woken.length > 0) {
       for (let process = this.#woken.shift(); process !== undefined; process = this.#woken.shift()) process.flush();
       if (!this.#isStirred) continue;
       this.#isStirred = false;
       await new Promise((resolve) => setImmediate(resolve));
     }
+  }
+
+  /** No time passes until this work is done. */
+  interlude(work: Promise<void>): void {
+    this.#interlude = work;
   }
 
   stir(): void {
@@ -391,7 +399,7 @@ export class World {
 
   #checkLater(): void {
     this.timeline.schedule(CHECK_EVERY_MS, () => {
-      if (!this.isHealing && this.#random.chance(0.5)) this.#random.pick(this.machines).takeImage();
+      if (!this.isHealing && this.#random.chance(0.5)) this.#random.pick(this.machines).takeImage(this.timeline.now);
       for (const machine of this.machines) {
         const { process } = machine;
         for (const group of process?.core?.groups.values() ?? []) {

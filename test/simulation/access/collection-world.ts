@@ -1,10 +1,19 @@
 // Members collect deleted counters at once while clients of both versions increment them offline. Every replica, at every
-// step, must show what the events of its version vector add up to.
-import { type Dot, type VersionVector, createActor, orMap, pnCounter } from "@coppice/crdt";
-import { ClientProtocol, type CoreOptions, WriteGuard, markRecounting, nodeBytes } from "@coppice/replication/testing";
+// step, must show what the events of its version vector add up to. In some runs a member's directory is copied, and the member
+// runs on one copy or the other.
+import { type Actor, type Dot, type VersionVector, createActor, orMap, pnCounter } from "@coppice/crdt";
+import {
+  ClientProtocol,
+  type CoreOptions,
+  WriteGuard,
+  markProcess,
+  markRecounting,
+  nodeBytes,
+} from "@coppice/replication/testing";
 import { encodeGroupId } from "@coppice/storage";
 import { createHash } from "node:crypto";
 import { Host } from "./host.ts";
+import { Directory } from "./directory.ts";
 import { OutboxFile } from "./outbox-file.ts";
 import { HEARTBEAT_MS, Stage, type Violation } from "./stage.ts";
 import { type Port, WireEnd } from "./wire.ts";
@@ -33,6 +42,8 @@ export interface Omissions {
   readonly marksReleased?: boolean;
   /** Members forget each other while they are apart. */
   readonly forgetsMembers?: boolean;
+  /** The copies of a directory share one lineage, as if a peer id named one storage. */
+  readonly sharesLineage?: boolean;
 }
 
 export class CollectionWorld {
@@ -41,29 +52,63 @@ export class CollectionWorld {
   readonly #members: readonly Host[];
   readonly #clients: readonly Host[];
   readonly #writes: Write[] = [];
+  /** Of each member: the directory that it runs on, then its copy. */
+  readonly #directories = new Map<Host, Directory[]>();
+  readonly #hasCopies: boolean;
   readonly #links = new Map<string, WireEnd>();
 
   constructor(seed: number, omissions: Omissions = {}) {
     this.#stage = new Stage(seed);
     this.#omissions = omissions;
-    const count = this.#stage.random.pick([1, 2, 3]);
+    this.#hasCopies = omissions.sharesLineage ?? seed % 2 === 0;
+    const count = this.#stage.random.pick(this.#hasCopies ? [2, 3] : [1, 2, 3]);
     this.#members = Array.from({ length: count }, (_, index) => this.#member(`m${index}`));
     this.#clients = [this.#client("ann", false), this.#client("bob", false), this.#client("old", true)];
   }
 
-  #host(name: string, options: () => Partial<CoreOptions>): Host {
+  #host(name: string, options: (incarnation: string) => Partial<CoreOptions>): Host {
     const common = { types: [COUNTERS], publishesAtOnce: () => false, collectsEagerly: true, features: undefined };
     // Without recent runs, every response is a state.
     const limits = { ...this.#stage.limits, tailBytesMax: 1, clientEventsPerSecondMax: 1000 };
-    const role = { options: () => ({ ...common, limits, ...options() }), effects: {}, check: () => this.#check(host) };
+    const role = {
+      options: (incarnation: string) => ({ ...common, limits, ...options(incarnation) }),
+      effects: {},
+      check: () => this.#check(host),
+    };
     const host: Host = new Host(this.#stage, name, role);
     return host;
   }
 
   #member(name: string): Host {
-    const host = this.#host(name, () => ({}));
+    const host = this.#host(name, (incarnation) => {
+      const draw = (): Actor => markProcess(createActor(nodeBytes(name), this.#stage.random.bytes(8)), incarnation);
+      const actor = draw();
+      return { actor: (fresh) => (fresh ? draw() : actor) };
+    });
+    const directory = new Directory(host.store);
+    this.#directories.set(host, [directory]);
+    this.#serve(host, directory);
+    return host;
+  }
+
+  /** Stops the last member, and starts it on the other copy of its directory; the first time, on a new copy. */
+  #switchCopy(): void {
+    const host = this.#members.at(-1);
+    const [present, other] = (host && this.#directories.get(host)) ?? [];
+    if (host === undefined || present === undefined) return;
+    for (const [name, link] of this.#links) if (name.includes(host.name) || link.peer === host.name) link.cut();
+    present.isClosed = host.core.pipeline.isIdle && host.core.pipeline.failure === undefined;
+    const next = other ?? present.copy();
+    if (this.#omissions.sharesLineage === true) next.processes = present.processes;
+    this.#directories.set(host, [next, present]);
+    host.store = next.store;
+    host.start();
+    this.#serve(host, next);
+  }
+
+  #serve(host: Host, directory: Directory): void {
     const { soon } = this.#stage;
-    host.core.join().collection.known.restore([], () => {});
+    directory.open(host);
     host.core.serve(
       (environment) =>
         new ClientProtocol(environment, {
@@ -84,7 +129,6 @@ export class CollectionWorld {
           drop: (peer) => void soon.push(() => this.#links.get(peer)?.cut()),
         }),
     );
-    return host;
   }
 
   #client(name: string, isReleased: boolean): Host {
@@ -116,6 +160,7 @@ export class CollectionWorld {
     for (let left = ACTIONS; left > 0 && stage.violation === undefined; left--) {
       this.#relink(0.15);
       if (random.chance(0.25) && this.#links.size > 0) random.pick([...this.#links.values()]).cut();
+      else if (this.#hasCopies && random.chance(0.1)) this.#switchCopy();
       else this.#write(random.pick(hosts));
       stage.run(random.pick([0, 20, 100, 300]));
     }

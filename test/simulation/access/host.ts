@@ -11,7 +11,7 @@ import type { WireEnd } from "./wire.ts";
 
 /** What makes a host a member or a client. */
 export interface Role {
-  options(): Partial<CoreOptions>;
+  options(incarnation: string): Partial<CoreOptions>;
   readonly effects: Partial<CoreEffects>;
   /** The core has handled something. */
   check(): void;
@@ -86,7 +86,7 @@ export class Host {
       idleGraceMs: random.pick([100, 60_000]),
       ...drawProtocol(this.#stage.seed, this.name),
       smallStateBytes: 0,
-      ...this.#role.options(),
+      ...this.#role.options(this.incarnation),
     });
     this.core = core;
     for (const { row, records, journalEnd, nextPosition } of this.store.groups.values()) {

@@ -1,4 +1,5 @@
 import type { Actor, HybridTime, VersionVector } from "@coppice/crdt";
+import type { Holding } from "../oracles/guarantees.ts";
 
 /** What an operation did, at a path of keys. */
 export interface Note {
@@ -64,6 +65,17 @@ export class History {
     list.push(event);
     actors.set(event.actor, list);
     this.events++;
+    return undefined;
+  }
+
+  /** An epoch begins with some events of a former one. Returns why it would not override what there is, or undefined. */
+  restore(group: string, from: number, { epoch, vector }: Holding): string | undefined {
+    const used = [...this.#groups.keys()]
+      .filter((key) => key.startsWith(`${group} `))
+      .map((key) => Number(key.slice(group.length)));
+    if (used.some((other) => other >= epoch)) return `epoch ${epoch} is not above ${Math.max(...used)}`;
+    for (const [actor, list] of this.#actors(group, from))
+      this.#actors(group, epoch).set(actor, list.slice(0, vector.get(actor)));
     return undefined;
   }
 

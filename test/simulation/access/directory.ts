@@ -1,0 +1,30 @@
+// A member's data directory, as far as collection needs it: the groups, the known members and the lineage.
+import type { Core } from "@coppice/replication/testing";
+import type { Host } from "./host.ts";
+import type { ModelStore } from "./model-store.ts";
+
+type Processes = ReturnType<Core["join"]>["collection"]["lineage"]["processes"];
+
+export class Directory {
+  readonly store: ModelStore;
+  members: readonly string[] = [];
+  processes: Processes = { vouched: [], doubtful: [], met: [] };
+  /** Whether the last process on it closed cleanly. */
+  isClosed = false;
+
+  constructor(store: ModelStore) {
+    this.store = store;
+  }
+
+  copy(): Directory {
+    const { members, processes, isClosed } = this;
+    return Object.assign(new Directory(this.store.clone()), { members, processes, isClosed });
+  }
+
+  /** As a member does at its start. */
+  open({ core, incarnation }: Host): void {
+    const { known, lineage } = core.join().collection;
+    known.restore(this.members, (members) => (this.members = members));
+    lineage.restore(incarnation, { ...this.processes, isClosed: this.isClosed }, (all) => (this.processes = all));
+  }
+}
