@@ -1,5 +1,5 @@
 // A node without I/O: puts the rooms of this folder together.
-import { type AnyCrdtType, actorNode } from "@coppice/crdt";
+import { type Actor, type AnyCrdtType, actorNode } from "@coppice/crdt";
 import type { CatalogueRow, GroupId, StoredGroup } from "@coppice/storage";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
@@ -18,7 +18,6 @@ import { type Counts, noCounts } from "./counts.ts";
 import type { Group } from "./directory/group.ts";
 import type { Groups } from "./directory/group-directory.ts";
 import { addDigest, groupSeed } from "./group/digest.ts";
-import { EpochActors } from "./group/epoch-actors.ts";
 import type { Issued } from "./group/incarnation.ts";
 import { GroupTable } from "./lifecycle/group-table.ts";
 import { SweepPace } from "./lifecycle/sweep-pace.ts";
@@ -39,6 +38,9 @@ import { TickClock } from "./tick-clock.ts";
 import { OWN_FEATURES } from "./wire/features.ts";
 import { UnseenWrites } from "./directory/unseen-writes.ts";
 import type { CreateMembers, MemberProtocol, MemberProtocolEnvironment } from "./sync/member-protocol.ts";
+
+/** An epoch whose actor is forgotten gets another one, which is always safe. */
+const EPOCH_ACTORS_MAX = 256;
 
 /**
  * A node without I/O: its groups, its peers, and the messages between them. Inputs are method calls (`frame`, `linkUp`,
@@ -70,7 +72,8 @@ export class Core {
   /** Of a node that can link as a member. */
   readonly members: MemberProtocol | undefined;
   #clients: ClientProtocol | undefined;
-  readonly #actors: EpochActors;
+  /** By epoch. */
+  readonly #actors = new Map<number, Actor>();
   /** For intervals: the wall clock may be set back. */
   readonly #steadyNow: () => number;
   readonly #tickClock: TickClock;
@@ -87,7 +90,7 @@ export class Core {
     this.#effects = options.effects;
     this.#steadyNow = steadyClock(() => options.now());
     this.#tickClock = new TickClock(() => options.now() + (this.serverLink?.clock.offsetMs ?? 0));
-    this.#actors = new EpochActors(options);
+    this.#actors.set(1, options.actor(false));
     this.levels = this.#newLevels();
     this.unseen = new UnseenWrites(actorNode(options.actor(false)));
     this.selection = new OwnSelection(this.#peers, options.selections, () => this.#wake());
@@ -257,7 +260,7 @@ export class Core {
         recounts: options.features?.includes("vouching") ?? true,
         altered: (key) => this.levels.setAltered(key, true),
         now: this.#tickClock.now,
-        actor: (fresh, epoch) => (fresh ? options.actor(true) : this.#actors.of(epoch)),
+        actor: (fresh, epoch) => (fresh ? options.actor(true) : this.#actorIn(epoch)),
         checkMembership: (group) => options.checkMembership(group),
         builders: new RunBuilders(),
         dirty: (key) => this.#dirty(key),
@@ -266,7 +269,7 @@ export class Core {
       },
       forgets: ({ key }) => {
         // A peer may have own events that are removed here: their actor must not number from 1 again.
-        this.#actors.renew();
+        this.#actors.clear();
         for (const { requests } of this.#peers.members.values()) requests.forgotten.add(key);
       },
       read: (group) => this.#effects.load(group),
@@ -289,6 +292,17 @@ export class Core {
       },
       wake: () => this.#wake(),
     });
+  }
+
+  /**
+   * A restored state holds events of earlier epochs, and this node may write before that state has arrived. With the same actor
+   * in both epochs, two events would have one id.
+   */
+  #actorIn(epoch = 1): Actor {
+    const actor = this.#actors.get(epoch) ?? this.#options.actor(true);
+    if (this.#actors.size > EPOCH_ACTORS_MAX) this.#actors.clear();
+    this.#actors.set(epoch, actor);
+    return actor;
   }
 
   #newHousekeeping(): Housekeeping {

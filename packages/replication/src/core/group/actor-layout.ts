@@ -8,7 +8,7 @@
  * | 21 to 23 | the process      | random           | digits 29 to 31 of the original  |
  * | 24 to 31 | random           | random           | random                           |
  *
- * The epoch is not among them: a process draws another actor for each epoch (`EpochActors`). So the last 12 digits of a
+ * The epoch is not among them: a process draws another actor for each epoch. So the last 12 digits of a
  * client's actors are unrelated numbers in all epochs, and adding a sequence number to them can identify a write. An epoch
  * added to those digits would give two writes one such number.
  */
