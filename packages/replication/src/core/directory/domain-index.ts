@@ -6,8 +6,6 @@ import type { DomainSum, List, Sketch as SketchMessage } from "../wire/messages.
 import { CELL_WORDS, type Difference, SKETCH_CELLS_MAX, Sketch } from "../wire/sketch.ts";
 import type { Digest } from "@coppice/storage";
 
-/** Groups on one page of a list: about 12 bytes each, so that a page fits into a frame. */
-const PAGE_GROUPS_MAX = 8192;
 /** The greatest hash of a group. */
 export const HASH_MAX: number = 2 ** 32 - 1;
 /** Cells of a sketch that is made; one that turns out too short is made anew, eight times as long. */
@@ -178,21 +176,6 @@ export class DomainIndex {
     return this.#rows.withHash(hash).filter((row) => this.has(row));
   }
 
-  /** Every group, in order of hashes, in pages that together cover all hashes. */
-  *pages(): Generator<List> {
-    const members = this.#sorted();
-    let from = 0;
-    for (let start = 0; start === 0 || start < members.length;) {
-      let end = Math.min(start + PAGE_GROUPS_MAX, members.length);
-      // Groups that share a hash are one entry.
-      while (end < members.length && this.#hashAt(members, end) === this.#hashAt(members, end - 1)) end++;
-      const to = end === members.length ? HASH_MAX : this.#hashAt(members, end - 1);
-      yield { kind: "list", domain: this.name, from, to, entries: this.#entries(members.subarray(start, end)) };
-      from = to + 1;
-      start = Math.max(end, 1);
-    }
-  }
-
   /**
    * Compares a peer's page with what is here: which groups differ, those unknown here among them. What says nothing yet,
    * such as a group that was just opened, is in no list, so it may be one of the unknown.
@@ -202,11 +185,11 @@ export class DomainIndex {
     const onlyHere = new Set<number>();
     const theirs = new Map(list.entries.map(({ hash, digest }) => [hash, digest]));
     const ours = new Set<number>();
-    const members = this.#sorted();
+    const members = this.sorted();
     const start = lowerBound(members, (row) => this.#rows.hash(row) < list.from);
     let end = start;
-    while (end < members.length && this.#hashAt(members, end) <= list.to) end++;
-    for (const { hash, digest } of this.#entries(members.subarray(start, end))) {
+    while (end < members.length && this.hashAt(members, end) <= list.to) end++;
+    for (const { hash, digest } of this.entries(members.subarray(start, end))) {
       const other = theirs.get(hash);
       ours.add(hash);
       if (other === undefined) onlyHere.add(hash);
@@ -227,18 +210,20 @@ export class DomainIndex {
     }
   }
 
-  #sorted(): Uint32Array {
+  /** The rows of all groups, in order of hashes; valid until the next change. */
+  sorted(): Uint32Array {
     const members = this.#members.subarray(0, this.#size);
     if (!this.#isSorted) members.sort((a, b) => this.#rows.hash(a) - this.#rows.hash(b));
     this.#isSorted = true;
     return members;
   }
 
-  #hashAt(members: Uint32Array, at: number): number {
+  hashAt(members: Uint32Array, at: number): number {
     return this.#rows.hash(members[at] as number);
   }
 
-  #entries(members: Uint32Array): { readonly hash: number; digest: Digest }[] {
+  /** The entries of a list for some of the sorted rows. */
+  entries(members: Uint32Array): { readonly hash: number; digest: Digest }[] {
     const entries: { readonly hash: number; digest: Digest }[] = [];
     for (const row of members) {
       const [hash, digest] = [this.#rows.hash(row), this.#rows.digest(row)];

@@ -5,6 +5,7 @@ import { type CatalogueRow, type GroupId, encodeGroupId } from "@coppice/storage
 import { describe, expect, it } from "vitest";
 import { groupHash } from "../group/digest.ts";
 import { GroupDirectory } from "./group-directory.ts";
+import { listPages } from "./list-pages.ts";
 import { emptyMeta } from "./group.ts";
 import { DEFAULT_LIMITS } from "../limits.ts";
 import { ReplicationServer } from "../group/replication-server.ts";
@@ -200,7 +201,8 @@ describe("the directory of groups", () => {
     if (changed !== undefined) theirs.update(changed);
     const differing: number[] = [];
     const onlyHere: number[] = [];
-    for (const page of theirs.domains.get("words")?.pages() ?? []) {
+    const index = theirs.domains.get("words");
+    for (const page of index === undefined ? [] : listPages(index)) {
       const found = ours.domains.get("words")?.compare(page);
       differing.push(...(found?.hashes ?? []));
       onlyHere.push(...(found?.onlyHere ?? []));

@@ -7,6 +7,7 @@ import { type SentResponse, SentResponses } from "./sent-responses.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { equalDigest } from "../group/digest.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
+import { listPages } from "../directory/list-pages.ts";
 import { type Group, refOf } from "../directory/group.ts";
 import { encodeMessage, encodeStateHead } from "../wire/message-codec.ts";
 import type { DomainSum, Hello, Sums, Vector, Want, More } from "../wire/messages.ts";
@@ -137,11 +138,11 @@ export class Responder {
 
   #list(peer: Peer, name: string): void {
     if (!peer.takesList(name)) return;
-    const pages = this.#antiEntropy.sections.get(peer, name)?.index?.pages();
-    if (pages === undefined) {
+    const index = this.#antiEntropy.sections.get(peer, name)?.index;
+    if (index === undefined) {
       return peer.post(encodeMessage({ kind: "list", domain: name, from: 0, to: HASH_MAX, entries: [] }));
     }
-    for (const page of pages) peer.post(encodeMessage(page));
+    for (const page of listPages(index)) peer.post(encodeMessage(page));
   }
 
   /** A peer does not know these groups: sends small ones at once, and the version vectors of the others. */
