@@ -1,5 +1,5 @@
 // An operator's questions about a group, put to the linked peers.
-import { type Actor, deadRows } from "@coppice/crdt";
+import { type Actor, type VersionVector, deadRows } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { formatDigest } from "../core/group/digest.ts";
@@ -41,31 +41,40 @@ export class MemberInquiries implements Inquiries {
     const { options, core } = this.#driver;
     const { collection } = this.#members;
     const group = known(this.#driver, id);
-    const isOpen =
-      force && !options.rosters.has(group.domain) && collection.known.isComplete && !core.selection.isPartial;
-    const others = isOpen ? this.#knownMembers(group) : rosterOf(options, group.domain, this.#driver.id).others;
-    await activate(this.#driver, group, deadline.signal);
-    if (!isOpen) checkWriters(options, group);
-    const report = await this.#gather<CensusReport>(deadline, (done) => this.#members.stability(group, others, done));
-    const { stable } = report;
-    const unasked = isOpen
-      ? [...report.strangers, ...this.#knownMembers(group)].filter((peer) => !others.includes(peer))
-      : [];
-    if (stable === undefined || unasked.length > 0) {
-      const message = `${[...report.missing, ...unasked].join(", ")} did not send their version vectors within ${deadline.timeoutMs} ms; nothing was collected`;
-      throw new ReplicationError("TIMEOUT", message);
-    }
-    if (!isOpen) checkWriters(options, group);
+    const knowsMembers = collection.known.isComplete && !core.selection.isPartial;
+    const usesRoster = options.rosters.has(group.domain) || !force || !knowsMembers;
+    const { stable, copies, isAccounted } = await this.#census(group, usesRoster, deadline);
     const before = garbageOf(group, stable);
     if (dryRun) return { collected: 0, before, after: before, stable: stable.toJSON() };
-    if (force) collection.lineage.dismiss(report.copies);
-    const mayDrop = isOpen ? collection.knownWriters() : (actor: Actor): boolean => force || report.isAccounted(actor);
-    const dead = group.server?.inspect((type, state) => deadRows(type, state, mayDrop));
+    if (force) collection.lineage.dismiss(copies);
+    const mayDrop = usesRoster ? (actor: Actor): boolean => force || isAccounted(actor) : collection.knownWriters();
+    const { server } = group;
+    const dead = server?.inspect((type, state) => deadRows(type, state, mayDrop));
     // A type that collects by itself cannot spare an actor, so it needs a roster, and no sign of a copy.
-    const isWhole = !isOpen && (force || report.copies.length === 0);
-    const collected =
-      dead === undefined && !isWhole ? 0 : group.server?.collect(stable, dead && (() => dead.drop(stable, mayDrop)));
-    return { collected: collected ?? 0, before, after: garbageOf(group, stable), stable: stable.toJSON() };
+    const mayCollect = dead !== undefined || (usesRoster && (force || copies.length === 0));
+    const collected = mayCollect ? (server?.collect(stable, dead && (() => dead.drop(stable, mayDrop))) ?? 0) : 0;
+    return { collected, before, after: garbageOf(group, stable), stable: stable.toJSON() };
+  }
+
+  /** Asks the members of the group's roster, or all known ones. Rejects with `NO_MEMBERSHIP` or `TIMEOUT`. */
+  async #census(
+    group: Group,
+    usesRoster: boolean,
+    deadline: Deadline,
+  ): Promise<CensusReport & { stable: VersionVector }> {
+    const { options, id } = this.#driver;
+    const others = usesRoster ? rosterOf(options, group.domain, id).others : this.#knownMembers(group);
+    await activate(this.#driver, group, deadline.signal);
+    if (usesRoster) checkWriters(options, group);
+    const report = await this.#gather<CensusReport>(deadline, (done) => this.#members.stability(group, others, done));
+    const further = usesRoster ? [] : [...report.strangers, ...this.#knownMembers(group)];
+    const missing = [...report.missing, ...further.filter((peer) => !others.includes(peer))];
+    if (report.stable === undefined || missing.length > 0) {
+      const message = `${missing.join(", ")} did not send their version vectors within ${deadline.timeoutMs} ms; nothing was collected`;
+      throw new ReplicationError("TIMEOUT", message);
+    }
+    if (usesRoster) checkWriters(options, group);
+    return { ...report, stable: report.stable };
   }
 
   /** All that this node has ever linked with, except those that are linked and do not replicate the group. */

@@ -64,7 +64,8 @@ class JsonFile {
       const bytes = await this.#driver.storage.readSecret(this.#name);
       return parse(bytes && JSON.parse(new TextDecoder().decode(bytes)));
     } catch (error) {
-      return void this.#failed(error);
+      this.#failed(error);
+      return undefined;
     }
   }
 

@@ -49,7 +49,7 @@ test.each(["member", "client"])("a %s that writes before the restored state has 
   const there = await server.open(["n"], gCounter);
   // As after the first message of the new epoch.
   const { table, active } = servicesOf(writer).role.driver.core;
-  for (const group of [...active])
+  for (const group of Array.from(active))
     table.enterEpoch(group, { key: group.key, type: group.typeName, epoch: there.status.epoch });
   await expect.poll(() => counter.value(), SOON).toBe(0);
   await counter.mutate((n) => n.increment(1));

@@ -130,6 +130,20 @@ test("an interrupt ends a dry run of a restore", async () => {
   expect({ status, lines: out.trimEnd().split("\n").length }).toEqual({ status: 130, lines: 1 });
 });
 
+test.for(["import", "restore"])(
+  "%s --renew starts new epochs, also for groups that are stored unchanged",
+  { tags: "deep" },
+  async (command) => {
+    const directory = await mkdtemp(join(tmpdir(), "coppice-program-"));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const args = [command, await backup(directory, 1), "--overwrite", "--json", "--data", join(directory, "into")];
+    await output(...args);
+    expect(JSON.parse((await output(...args)).out)).toMatchObject({ present: 3, overwritten: 0 });
+    const { out, err } = await output(...args, "--renew");
+    expect([JSON.parse(out), err]).toMatchObject([{ present: 0, overwritten: 3 }, ""]);
+  },
+);
+
 test("an import says how to go on where a group is there with other content, and does it", async () => {
   const directory = await mkdtemp(join(tmpdir(), "coppice-program-"));
   onTestFinished(() => rm(directory, { recursive: true }));

@@ -21,7 +21,7 @@ export interface CensusReport extends StabilityReport {
   /** Processes that a member has met and that are in no lineage. They ran on a copy of a member's directory, which may return. */
   readonly copies: readonly string[];
   /** Whether no storage that was not asked can hold an event of an actor that continues one of its dead rows. */
-  isAccounted(actor: Actor): boolean;
+  readonly isAccounted: (actor: Actor) => boolean;
 }
 
 export interface CensusEnvironment {
