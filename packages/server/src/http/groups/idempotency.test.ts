@@ -1,6 +1,6 @@
 import { builtinTypes } from "@coppice/crdt";
-import { createMemoryNetwork, createNode } from "@coppice/replication";
-import { type Op, StorageError } from "@coppice/storage";
+import { createMemoryNetwork, createNode, digestOf } from "@coppice/replication";
+import { type Op, StorageError, createGroupStore, exportGroups, importGroups } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -97,5 +97,24 @@ test("a repetition succeeds only once storage and peers have the write, also aft
   await using peer = await createNode({ types: builtinTypes, transport: network.transport("b") });
   await peer.connect(second.node.addresses()[0] ?? "");
   expect(await send(second, "k", replicated)).toMatchObject({ status: 200, body: { value: 1 } });
+  expect(peer.group("a")?.events).toBe(1);
+});
+
+test("a repetition after a restore waits until peers have the restored write", { tags: "deep" }, async () => {
+  const [network, storage] = [createMemoryNetwork(), createGroupStore(levelStorage(await directory()))];
+  const start = (): Promise<Served> => serve({}, { storage, transport: network.transport("a"), heartbeatMs: 20 });
+  const first = await start();
+  await send(first, "k");
+  await first.node.close();
+  await storage.open();
+  await importGroups(storage, exportGroups(storage), { renew: { digest: digestOf }, overwrite: { digest: digestOf } });
+  await storage.close();
+
+  const second = await start();
+  const replicated = { ...INCREMENT, ack: { replicas: 1 } };
+  expect(await send(second, "k", { ...replicated, timeoutMs: 30 })).toMatchObject({ status: 504 });
+  await using peer = await createNode({ types: builtinTypes, transport: network.transport("b") });
+  await peer.connect(second.node.addresses()[0] ?? "");
+  expect(await send(second, "k", replicated)).toMatchObject({ status: 200, headers: REPLAYED, body: { value: 1 } });
   expect(peer.group("a")?.events).toBe(1);
 });

@@ -183,7 +183,8 @@ async function replay(
     return await withReplica(context, group, async (replica) => {
       await withDeadline(context, (request.timeoutMs ?? WAIT_MS_DEFAULT) + GRACE_MS, (signal) => {
         const wait = waitOf(context, request, signal);
-        return write.event === undefined
+        // After a restore the event is part of the restored state, if it is anywhere.
+        return write.event?.epoch !== group.epoch
           ? replica.mutate(() => {}, wait)
           : keys.node.acknowledgeAgain(id, context.types.get(group.type), write, wait);
       });
