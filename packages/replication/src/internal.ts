@@ -49,6 +49,11 @@ class Internals {
     return new Replica<Value, Mutator, View>(type, host);
   }
 
+  /** Whether a server judges the node's writes. */
+  get isClient(): boolean {
+    return this.#role.driver.isClient;
+  }
+
   /** Gives the node the code of a type, as the option `types` does. */
   register(type: AnyCrdtType): void {
     this.#open.driver.core.register(type);

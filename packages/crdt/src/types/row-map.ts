@@ -17,12 +17,13 @@
  */
 import type { Cursor } from "../kernel/cursor.ts";
 import { type NestedMutator, type Nesting, type NestableType, kernelType } from "../kernel/kernel-type.ts";
-import { KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
+import { KIND_LWW, KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { freezeRecord, mapAt } from "../kernel/map-view.ts";
 import { liveDots, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
 import { type MapStore, type RegisterDot, type RegisterStore, Sealed, type Store, inChain } from "../kernel/store.ts";
-import { STAMP, type Stamped, writeStamp } from "./schema-stamp.ts";
+import { changeOnce, readOnce } from "./loaded-values.ts";
+import { STAMP, type Stamped, readStamp, writeStamp } from "./schema-stamp.ts";
 import { type StructFields, type StructMutator, type StructValue, struct } from "./struct.ts";
 import type { Value } from "../value.ts";
 import { isEqualValue } from "../value-equality.ts";
@@ -49,6 +50,12 @@ export interface RowMapView<Row> {
   keys(): IterableIterator<string>;
   /** Iterates over the keys and values. */
   entries(): IterableIterator<[string, Row]>;
+  /**
+   * The highest schema version that has written, or 0.
+   *
+   * @internal For the other packages of this project.
+   */
+  schemaVersion?(): number;
 }
 
 /** Changes a map of rows. */
@@ -62,6 +69,13 @@ export interface RowMapMutator<Row, FieldMutator> extends RowMapView<Row> {
   set(key: string, row: StoredRow, filled?: readonly string[]): boolean;
   /** Returns the mutators of a row's merged fields, which are visible once the row exists. */
   at(key: string): FieldMutator;
+  /**
+   * Notes the counts, and the ids of the list elements, that this event gives to a new row. If other replicas load the
+   * same values concurrently, they are read once.
+   *
+   * @internal For the other packages of this project.
+   */
+  noteLoaded?(key: string, loads: readonly (readonly [field: string, load: unknown])[]): void;
   /** Removes a row, with all its known writes, and returns whether it existed. */
   delete(key: string): boolean;
   /** Removes every row seen here. */
@@ -188,7 +202,17 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
   }
 
   at(key: string): FieldMutator {
-    return this.#fields.bind(this.#cursor.child(key, KIND_MAP));
+    const fields = this.#fields.bind(this.#cursor.child(key, KIND_MAP));
+    changeOnce(fields, mapAt(this.#cursor)?.children.get(key));
+    return fields;
+  }
+
+  noteLoaded(key: string, loads: readonly (readonly [string, unknown])[]): void {
+    writeChildRegister(this.#cursor, key, KIND_LWW, loads);
+  }
+
+  schemaVersion(): number {
+    return readStamp(mapAt(this.#cursor)).version;
   }
 
   delete(key: string): boolean {
@@ -215,7 +239,8 @@ function registerOf(first: Store | undefined): RegisterStore | undefined {
 function readChild(fields: RowFields<unknown>, first: Store | undefined): StoredRow | undefined {
   const register = registerOf(first);
   const row = register === undefined ? undefined : readRow(register);
-  return row === undefined ? undefined : fields.complete(row, inChain(first, KIND_MAP) as MapStore | undefined);
+  if (row === undefined) return undefined;
+  return readOnce(fields.complete(row, inChain(first, KIND_MAP) as MapStore | undefined), first);
 }
 
 function* readRows(

@@ -2,7 +2,7 @@
 import { addToCounter, findRow } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import type { AnyNestableType } from "../kernel/kernel-type.ts";
-import { KIND_MAP, isSigned } from "../kernel/kinds.ts";
+import { KIND_LWW, KIND_MAP, isSigned } from "../kernel/kinds.ts";
 import { appendToLog, hiding, visibleEntries } from "../kernel/log.ts";
 import { mapAt } from "../kernel/map-view.ts";
 import { reveal } from "../kernel/register.ts";
@@ -80,6 +80,8 @@ export class Reverting {
       case "register":
         if (parent?.type?.name !== "rowmap" || isStamp(at))
           return revertRegister(at, change, type?.name === "mvregister");
+        // The note of loaded values is taken back with them. It is not restored, because a server would refuse it.
+        if (at.kind === KIND_LWW) return change.before.length === 0 ? revertRegister(at, change, true) : undefined;
         return revertRow(at, change, parent.type.nesting.bind(parent.at) as RowMapMutator<unknown, unknown>);
       case "increment":
         return this.#revertIncrement(at, change);

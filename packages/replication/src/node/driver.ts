@@ -80,6 +80,8 @@ export class Driver {
   /** Notices since the start, by code. */
   readonly noticed: Map<string, number> = new Map();
   readonly interruptions: Interruptions = new Interruptions();
+  /** Whether a server judges this node's writes. */
+  readonly isClient: boolean;
   readonly #hooks: DriverHooks;
   readonly #stopWatchers = new Set<() => void>();
   #timer: ReturnType<typeof setInterval> | undefined;
@@ -92,6 +94,7 @@ export class Driver {
     this.options = options;
     this.storage = storage;
     this.#hooks = hooks;
+    this.isClient = hooks.client !== undefined || hooks.isTabOfClient === true;
     this.setAside = new SetAside(storage);
     this.core = new Core(this.#coreOptions(pins), hooks.createMembers);
   }
@@ -99,10 +102,9 @@ export class Driver {
   #coreOptions(pins: readonly string[]): CoreOptions {
     const { id, options, storage } = this;
     const node = nodeBytes(id);
-    const isClient = this.#hooks.client !== undefined || this.#hooks.isTabOfClient === true;
     const newActor = (): Actor => {
       const actor = createActor(node, randomBytes(8));
-      return isClient ? markRecounting(actor) : markProcess(actor, this.incarnation);
+      return this.isClient ? markRecounting(actor) : markProcess(actor, this.incarnation);
     };
     const processActor = newActor();
     return {
