@@ -12,6 +12,8 @@ export interface DateStyle {
   readonly orders: Convention<DateOrder>;
   readonly timeZone: TimeZone | undefined;
   readonly epoch: EpochUnit | undefined;
+  /** Whether the schema coerces the cell. What the file leaves open is then read as JavaScript does. */
+  readonly isCoerced?: boolean;
 }
 
 /** What `toISOString` writes, on the days that every month has. */
@@ -43,18 +45,28 @@ export function readDate(cell: string, field: string, style: DateStyle): Date | 
   const local = YEAR_LAST.exec(text);
   if (local === null) return readNamedMonth(text, style);
   const [, first, mark, second, year = "", time = ""] = local;
-  if (year.length < 4) return unclear("has no century: save the file with dates such as 2026-01-31");
-  const { orders } = style;
+  const { orders, isCoerced = false } = style;
+  if (year.length < 4) {
+    const isLeft = isCoerced && orders.given !== "dmy" && mark !== ".";
+    return isLeft ? undefined : unclear("has no century: save the file with dates such as 2026-01-31");
+  }
   const shown = orderShown(text);
   if (shown !== undefined && orders.contradicts(field, shown)) {
     return unclear(`has day and month in another order than earlier lines: ${ORDER_REMEDY}, and import again`);
   }
   const isEither = Number(first) === Number(second);
   // No country writes the month first with points.
-  const order = orders.given ?? shown ?? (isEither ? "dmy" : orders.choose(field, mark === "." ? "dmy" : undefined));
+  const presumed = mark === "." ? "dmy" : isCoerced ? "mdy" : undefined;
+  const order = orders.given ?? shown ?? (isEither ? "dmy" : orders.choose(field, presumed));
   if (order === undefined) return unclear(`may begin with the day or with the month: ${ORDER_REMEDY}`);
   const [day, month] = order === "dmy" ? [first, second] : [second, first];
   return dateOf(Number(year), Number(month), Number(day), time, style);
+}
+
+/** Whether a cell names a day such as 30 February, which JavaScript moves into the next month. */
+export function isImpossibleDay(text: string): boolean {
+  const [, year, , month, day] = YEAR_FIRST.exec(text) ?? [];
+  return day !== undefined && dayOf(Number(year), Number(month), Number(day)) === undefined;
 }
 
 /** `31 Jan 2026`, `31-Jan-2026` or `January 31, 2026`. */
@@ -74,18 +86,24 @@ export function readEpoch(cell: unknown, { epoch }: DateStyle): Date | Unclear |
   return validDate(Math.round(Number(cell) * (epoch === "seconds" ? 1000 : 1)));
 }
 
-function dateOf(year: number, month: number, day: number, time: string, style: DateStyle): Date | Unclear | undefined {
+function dayOf(year: number, month: number, day: number): Date | undefined {
   const date = new Date(0);
   date.setUTCFullYear(year, month - 1, day);
-  // JavaScript would make 31 February a day of March.
-  if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) return undefined;
-  if (time === "") return date;
+  return date.getUTCMonth() === month - 1 && date.getUTCDate() === day ? date : undefined;
+}
+
+function dateOf(year: number, month: number, day: number, time: string, style: DateStyle): Date | Unclear | undefined {
+  const date = dayOf(year, month, day);
+  if (date === undefined || time === "") return date;
   const [, hours, minutes, seconds = 0, fraction = "", half, zone = ""] = TIME.exec(time) ?? [];
-  if (hours === undefined || Number(hours) > (half === undefined ? 23 : 12)) return undefined;
+  const isEndOfDay = half === undefined && hours === "24" && Number(`${minutes}${seconds}${fraction}`) === 0;
+  if (hours === undefined || (Number(hours) > (half === undefined ? 23 : 12) && !isEndOfDay)) return undefined;
   const hour = half === undefined ? Number(hours) : (Number(hours) % 12) + (/p/i.test(half) ? 12 : 0);
   const shown = date.setUTCHours(hour, Number(minutes), Number(seconds), Number(fraction.slice(0, 3).padEnd(3, "0")));
   if (zone !== "") return validDate(shown - (offsetOf(zone) ?? Number.NaN));
   if (style.timeZone === undefined) {
+    // Without the Z, JavaScript reads a local time.
+    if (style.isCoerced === true) return validDate(Date.parse(date.toISOString().slice(0, -1)));
     return unclear('has no time zone: set the option timeZone, for example to "UTC" or "Europe/Berlin"');
   }
   const [instant, other] = style.timeZone(shown);

@@ -41,13 +41,13 @@ export function decimalShown(cell: string): Decimal | undefined {
 /**
  * The number in a cell; undefined if it has none.
  *
- * @param presumed the meaning of the point in 1.234, if nothing in the file shows it
+ * @param presumed the marks that are read as in English in 1.234 or 1,234, if nothing in the file shows their meaning
  */
 export function readNumber(
   cell: string,
   field: string,
   decimals: Convention<Decimal>,
-  presumed: "." | undefined,
+  presumed: RegExp | undefined,
 ): number | Unclear | undefined {
   if (/^-?\d{1,15}$/.test(cell)) return Number(cell);
   // The common case, without the cost of the general one.
@@ -55,7 +55,7 @@ export function readNumber(
   if (decimals.given !== undefined) return parseNumber(normalize(cell), decimals.given);
   const text = normalize(cell);
   if (isAmbiguousNumber(text)) {
-    const decimal = decimals.choose(field, text.includes(".") ? presumed : undefined);
+    const decimal = decimals.choose(field, presumed?.test(text) === true ? "." : undefined);
     if (decimal !== undefined) return parseNumber(text, decimal);
     const whole = text.replace(/[.,]/, "");
     return new Unclear(parseNumber(whole, "."), `may be ${whole} or ${text.replace(",", ".")}: ${REMEDY}`);

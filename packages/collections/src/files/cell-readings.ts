@@ -7,8 +7,8 @@ import { type Convention, Unclear } from "./convention.ts";
 /** What is known about the cells of a file. */
 export interface FileStyle extends DateStyle {
   readonly decimals: Convention<Decimal>;
-  /** The decimal mark that the format suggests: JSON and comma-separated files have points. */
-  presumedDecimal: "." | undefined;
+  /** The marks whose meaning the format suggests: a decimal point in JSON, and between commas also a thousands comma. */
+  presumedMarks: RegExp | undefined;
 }
 
 /** Returns a value, an `Unclear`, or undefined if the cell is not written in this way. */
@@ -91,7 +91,7 @@ function readNumberArray(text: string): unknown {
   return items?.every((item) => item === null || typeof item === "number") === true ? items : undefined;
 }
 
-const asNumber = ofText((text, field, style) => readNumber(text, field, style.decimals, style.presumedDecimal));
+const asNumber = ofText((text, field, style) => readNumber(text, field, style.decimals, style.presumedMarks));
 const asDate = ofText(readDate);
 
 /** An array of PostgreSQL whose elements all have one reading. */
@@ -107,14 +107,9 @@ const arrayOf = (read: Reading): Reading =>
     );
   });
 
-/** The reading of a cell that has the type of `like`; for any other type, the first reading that is a simple value. */
+/** The reading of a cell as a date if `like` is one, and otherwise as a number. */
 export function readAs(like: unknown, cell: unknown, field: string, style: FileStyle): unknown {
-  const read = (reading: Reading): unknown => reading(cell, field, style);
-  if (typeof like === "number") return read(asNumber);
-  if (typeof like === "bigint") return read(readBigint);
-  if (typeof like === "boolean") return read(readBoolean) ?? read(readBit);
-  if (like instanceof Date) return read(asDate) ?? readEpoch(cell, style);
-  return read(asNumber) ?? read(readBoolean) ?? read(asDate);
+  return like instanceof Date ? (asDate(cell, field, style) ?? readEpoch(cell, style)) : asNumber(cell, field, style);
 }
 
 /** Whether a value that a schema made of a cell is what the cell says. */

@@ -23,6 +23,8 @@ const column = (...cells: string[]): string => `id;v\n${cells.map((cell, index) 
 const ten = new Date("2026-01-31T10:00:00Z");
 const tokyo = '"{""2026-01-31 19:00:00""}"';
 const euros = z.preprocess((text) => (typeof text === "string" ? Number.parseFloat(text) * 100 : text), z.number());
+const ofText = (parse: (text: string) => unknown, type: z.ZodType): z.ZodType =>
+  z.preprocess((cell) => (typeof cell === "string" ? parse(cell) : cell), type);
 
 describe("cells", () => {
   it.each<[string, z.ZodType, string[], unknown[], Options?]>([
@@ -35,6 +37,39 @@ describe("cells", () => {
     ["coerced numbers", z.coerce.number(), ["1.200", "2,5", "7"], [1200, 2.5, 7]],
     ["coerced dates", z.coerce.date(), ["01/02/2026", "31/01/2026"], [new Date("2026-02-01"), new Date("2026-01-31")]],
     ["a schema's own parser", euros, ["12", "1.5 €"], [1200, 150]],
+    [
+      "a parser that throws for other values",
+      z.preprocess((text: string) => text.split("|"), z.array(z.string())),
+      ["1|2"],
+      [["1", "2"]],
+    ],
+    ["a parser that throws for an empty string", ofText(JSON.parse, z.unknown()), ['""', "5"], [undefined, 5]],
+    ["a parser that knows one word", ofText((text) => text === "x", z.boolean()), ["x", "1"], [true, false]],
+    [
+      "a parser that agrees with JavaScript",
+      ofText((text) => new Date(text), z.date()),
+      ["01.02.2026"],
+      [new Date(2026, 0, 2)],
+    ],
+    [
+      "that parser with an option",
+      ofText((text) => new Date(text), z.date()),
+      ["2026-01-31 19:00"],
+      [ten],
+      { timeZone: "Asia/Tokyo" },
+    ],
+    ["other words that are coerced", z.coerce.boolean(), ["x"], [true]],
+    ["a coerced number that the file leaves open", z.coerce.number(), ["1.200", "0x10"], [1.2, 16]],
+    ["a coerced day that the file leaves open", z.coerce.date(), ["01/02/2026"], [new Date("2026-01-02")]],
+    ["a coerced local time", z.coerce.date(), ["2026-01-31 10:00"], [new Date(2026, 0, 31, 10)]],
+    [
+      "coerced early milliseconds",
+      z.coerce.date(),
+      ["73526400000", "86400000"],
+      [new Date("1972-05-01"), new Date("1970-01-02")],
+    ],
+    ["coercion that is trusted", z.coerce.boolean(), ["false"], [true], { trustSchema: true }],
+    ["a list with a fallback", z.array(z.coerce.boolean()).catch([]), ["{t,f}", "x"], [[true, false], []]],
     ["trimmed strings", z.string().trim(), [" 007", "1.234 "], ["007", "1.234"]],
     ["null beside a default", z.number().nullable().default(5), ["", "1"], [null, 1]],
     ["empty strings", z.string().nullable(), ['""', ""], ["", null]],
@@ -81,14 +116,15 @@ describe("cells", () => {
   });
 
   it.each<[z.ZodType, string[], string, Options?]>([
-    [z.coerce.boolean(), ["maybe"], "is not a boolean"],
     [z.coerce.number(), ["9007199254740993"], "is not a number"],
-    [z.coerce.number(), ["1.200"], "option decimal"],
+    [z.coerce.number(), ["1.200", "2,5", "2.5"], "option decimal"],
     [z.number().catch(0), ["1,200"], "option decimal"],
     [z.number(), ["1.200", "2,5", "2.5"], "option decimal"],
     [z.number(), ["NA"], 'option nullValue to "NA"'],
     [z.date(), ["01/02/2026"], "option dateOrder"],
-    [z.coerce.date(), ["01/02/2026"], "option dateOrder"],
+    [z.coerce.date(), ["01/02/2026", "31/01/2026", "01/31/2026"], "option dateOrder"],
+    [z.coerce.date(), ["2026-02-30"], "is not a date"],
+    [z.coerce.date(), ["2026-10-25 02:30"], "occurs twice", { timeZone: "Europe/Berlin" }],
     [z.date(), ["01/31/26"], "has no century"],
     [z.date(), ["2026-02-30"], "a date is written as"],
     [z.date(), ["2026-01-31 10:00:00"], "option timeZone"],
@@ -99,9 +135,7 @@ describe("cells", () => {
     [z.coerce.date(), ["20260131"], "option epoch"],
     [z.coerce.date(), ["1769853600000000"], "option epoch"],
     [z.array(z.date()), [tokyo], "option timeZone"],
-    [z.array(z.coerce.date()), [tokyo], "option timeZone"],
     [z.array(z.coerce.date()), ["[1769853600]"], "has 1769853600 at .0, which is a number"],
-    [z.array(z.coerce.boolean()), ["{t,maybe}"], 'has "maybe" at .1, which is not a boolean'],
     [z.array(z.coerce.number()), ["{1,NULL}"], "has null at .1, which is not a number"],
     [z.array(z.coerce.number()), ["{9007199254740993}"], "is not a number"],
     [z.array(z.coerce.number().max(100)), ["{1.200}"], "only if it is misread", { decimal: "," }],
@@ -119,7 +153,8 @@ describe("cells", () => {
     expect(await read(text, z.number(), {}, z.number())).toEqual([1.2]);
     expect(await read(`${text}b;2,5;1\n`, z.number(), {}, z.number())).toEqual([1200, 2.5]);
     expect(await read('id,v\na,"1,250"\nb,"13,75"\n', z.number())).toEqual([1.25, 13.75]);
-    await expect(read('id,v\na,"1,250"\n', z.number())).rejects.toThrow("option decimal");
+    expect(await read('id,v\na,"1,250"\n', z.number())).toEqual([1250]);
+    await expect(read('{"id":"a","v":"1,250"}', z.number(), { format: "jsonl" })).rejects.toThrow("option decimal");
   });
 
   it("that contradict how earlier batches were read are refused", async () => {
@@ -162,6 +197,24 @@ describe("cells", () => {
     expect(await validations(2000)).toBe(await validations(2));
   });
 
+  it.each(["csv", "jsonl"] as const)("of a record in %s are validated as often if there are many", async (format) => {
+    const validations = async (length: number): Promise<number> => {
+      let count = 0;
+      const cells = Array.from({ length }, (_, at) => [`day ${at}`, at % 2 === 0 ? "false" : "on"] as const);
+      const days = z.record(z.string(), z.union([z.literal("on").transform(() => 1), z.coerce.boolean()]));
+      const row = Object.fromEntries(cells);
+      const schema = z.object({ id: z.string(), days: days.optional() }).catchall(days.valueType);
+      await using node = await createNode({});
+      const counted = z.preprocess((value) => (count++, value), schema);
+      const table = await openTable(node, defineTable({ name: "items", key: "id", schema: counted }));
+      const csv = `id,${Object.keys(row).join()}\na,${Object.values(row).join()}`;
+      await importRows(table, new Blob([format === "csv" ? csv : JSON.stringify({ id: "a", days: row })]), { format });
+      expect(table.get("a")?.days ?? table.get("a")).toMatchObject({ "day 0": false, "day 1": 1 });
+      return count;
+    };
+    expect(await validations(600)).toBe(await validations(2));
+  });
+
   it("are read behind a first column without a name", async () => {
     expect(await read(",id,v\n0,a,5\n", z.number())).toEqual([5]);
     const row = (cells: Readonly<Record<string, unknown>>): never => ({ id: cells[""], v: cells["v"] }) as never;
@@ -197,7 +250,6 @@ describe("lines", () => {
 
   it.each([
     ["a renamed column", "id,name,cost\na,X,2\n", "aOld,bOld,cOld"],
-    ["a renamed optional column", "id,name,price,remark\na,X,2,kept\n", "aOld,bOld,cOld"],
     ["a mistyped cell", "id,name,price\na,X,2\nb,X,n/a\n", "aX,bOld"],
     ["a line without its key", "id,name,price\na,X,2\n,X,2\n", "aX,bOld,cOld"],
     ["a line that ends before a stored value", "id,name,price,note\na,X,2,\nb,X,2\n", "aX,bOld,cOld"],
@@ -205,6 +257,16 @@ describe("lines", () => {
     ["a broken line", 'id,name,price\na,X,2\n"b,X,2\n', "aX,bOld,cOld"],
   ])("that are bad do not delete their rows: %s", async (_name, text, names) => {
     expect(await importOver(text, true)).toMatchObject({ bad: 1, names });
+  });
+
+  it("with an unknown column keep a stored field that has none", async () => {
+    const result = await importOver("id,name,price,remark\na,X,2,x\n", true);
+    expect(result).toMatchObject({ bad: 0, names: "aX", ignoredColumns: ["remark"] });
+  });
+
+  it("that end early are complete in a file that never writes its last cell empty", async () => {
+    expect(await importOver("id,name,price,note\na,X,2\nb,X,2\nc,X,2,x\nd,X,2", true)).toMatchObject({ bad: 0 });
+    expect(await importOver("id,name,price,note\na,X,2\nb,X,2\nc,X,2,\n", true)).toMatchObject({ bad: 2 });
   });
 
   it("that end early are stored if no value is lost", async () => {

@@ -2,9 +2,10 @@
  * Converts the cells of a file to the values of a schema. Standard Schema does not reveal types, so the readings of a cell
  * are offered to the schema until it accepts one. A cell stays a string if the schema accepts that: `007` is not 7.
  */
-import { CrdtError, type StandardIssue, isEqualValue } from "@coppice/crdt";
+import { CrdtError, type StandardIssue } from "@coppice/crdt";
+import { copyOf, isRecord } from "../copy-of.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import { validateChange } from "../table/foreign-values.ts";
+import { pathOf, setAt, validateChange } from "../table/foreign-values.ts";
 import { without } from "../table/read-row.ts";
 import { orderShown } from "./cell-date.ts";
 import { decimalShown } from "./cell-number.ts";
@@ -18,11 +19,11 @@ import {
   NULL,
   QUOTED_EMPTY,
   type Reading,
-  isReadingOf,
 } from "./cell-readings.ts";
-import { NONSENSE, coerced, isSpelledOut, kindOf, withoutCoercion } from "./coerced-values.ts";
+import { type Correction, exampleOf, findCorrections, kindOf } from "./coerced-values.ts";
 import { type Convention, Unclear } from "./convention.ts";
 import { type FileLine, isShortened } from "./file-line.ts";
+import { RowProbe, type Validated } from "./row-probe.ts";
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -65,11 +66,22 @@ export interface LineValues {
 /** The existing row that a line refers to. */
 type FindRow = (given: Row) => Row | undefined;
 
+/** What the reader of a file's cells is given. */
+interface CellEnvironment {
+  readonly style: FileStyle;
+  /** Whether an empty string is an empty cell, as in CSV, and whether that may be a null. */
+  readonly empty: "string" | "null" | "absent";
+  /** Whether the first reading that the schema accepts is final. */
+  readonly trustsSchema: boolean;
+  readonly findRow: FindRow;
+}
+
 /** Reads the lines of one file. */
 export class CellValues {
   readonly #definition: TableDefinition;
   readonly #style: FileStyle;
   readonly #empty: readonly Reading[] | undefined;
+  readonly #trustsSchema: boolean;
   readonly #findRow: FindRow;
   /** The reading that each field needed last, as most rows are alike. */
   readonly #last = new Map<readonly Reading[], Map<string, number>>();
@@ -78,8 +90,8 @@ export class CellValues {
   /** The stored row of the present line, if it has values that the schema refuses. The line may keep those. */
   #foreign: Row | undefined;
 
-  /** @param empty whether an empty string is an empty cell, as in CSV, and whether that may be a null */
-  constructor(definition: TableDefinition, style: FileStyle, empty: "string" | "null" | "absent", findRow: FindRow) {
+  constructor(definition: TableDefinition, { style, empty, trustsSchema, findRow }: CellEnvironment) {
+    this.#trustsSchema = trustsSchema;
     this.#findRow = findRow;
     this.#definition = definition;
     this.#style = style;
@@ -90,6 +102,8 @@ export class CellValues {
   learn(lines: readonly ReadLine[]): void {
     const { decimals, orders } = this.#style;
     for (const line of lines) {
+      let trial: { readonly values: LineValues | undefined } | undefined;
+      const read = (): LineValues | undefined => (trial ??= { values: this.#tried(line) }).values;
       for (const field in line.row) {
         const content = line.row[field];
         if (
@@ -98,8 +112,8 @@ export class CellValues {
           this.#unrelated.has(field)
         )
           continue;
-        if (decimals.given === undefined) this.#note(decimals, decimalShown(content), line, field);
-        if (orders.given === undefined) this.#note(orders, orderShown(content), line, field);
+        if (decimals.given === undefined) this.#note(decimals, decimalShown(content), read, field);
+        if (orders.given === undefined) this.#note(orders, orderShown(content), read, field);
       }
     }
   }
@@ -107,21 +121,23 @@ export class CellValues {
   #note<Choice extends string>(
     to: Convention<Choice>,
     choice: Choice | undefined,
-    line: ReadLine,
+    read: () => LineValues | undefined,
     field: string,
   ): void {
-    if (choice === undefined || to.has(field, choice)) return;
-    const read = (): void => {
-      try {
-        const { given, output } = this.#read(line);
-        const values = [given[field], output[field]];
-        if (values.some((value) => typeof value === "number" || value instanceof Date)) to.add(field, choice);
-        else this.#unrelated.add(field);
-      } catch (error) {
-        if (!(error instanceof CellError)) throw error;
-      }
-    };
-    this.#style.decimals.trial(() => this.#style.orders.trial(read));
+    const line = choice === undefined || to.has(field, choice) ? undefined : read();
+    if (choice === undefined || line === undefined) return;
+    const values = [line.given[field], line.output[field]];
+    if (values.some((value) => typeof value === "number" || value instanceof Date)) to.add(field, choice);
+    else this.#unrelated.add(field);
+  }
+
+  /** Undefined for a bad line, which is reported when it is read in earnest. */
+  #tried(line: ReadLine): LineValues | undefined {
+    try {
+      return this.#style.decimals.trial(() => this.#style.orders.trial(() => this.#read(line)));
+    } catch {
+      return undefined;
+    }
   }
 
   /** Throws `CellError`. */
@@ -148,6 +164,8 @@ export class CellValues {
     try {
       return this.#convert(line, given);
     } catch (error) {
+      // A schema's own parser may throw for the empty string that `""` is at first.
+      if (!(error instanceof CellError) && line.quoted !== undefined) return this.#read({ ...line, quoted: undefined });
       const held = error instanceof CellError ? this.#findRow(given) : undefined;
       const plain = held && without(held, this.#definition.fieldNames);
       if (plain === undefined || this.#validate(plain).issues === undefined) throw error;
@@ -162,7 +180,7 @@ export class CellValues {
     const cells = Object.keys(given).map((field) => this.#cellOf(line, field, given));
     const borrowed: string[] = [];
     let output = this.#accepted(given, cells, borrowed);
-    for (const cell of cells) output = this.#uncoerced(given, cell, this.#corrected(given, cell, output));
+    if (!this.#trustsSchema && output !== given) output = this.#corrected(given, cells, output);
     for (const field of borrowed) delete given[field];
     return { given, output, borrowed, cells };
   }
@@ -187,14 +205,14 @@ export class CellValues {
     if (content === null) return NULL;
     if (content !== "" || this.#empty === undefined) return FILLED;
     if (missing?.includes(field) === true) return MISSING;
-    return quoted?.has(field) === true ? QUOTED_EMPTY : this.#empty;
+    return quoted?.has(field) === true && !this.#trustsSchema ? QUOTED_EMPTY : this.#empty;
   }
 
   #value(readings: readonly Reading[], index: number, content: unknown, field: string): unknown {
     return readings[index]?.(content, field, this.#style);
   }
 
-  #validate(given: Row): { readonly value?: Row; readonly issues?: readonly StandardIssue[] | undefined } {
+  #validate(given: Row): Validated {
     const result = this.#definition.schema["~standard"].validate(given);
     if (result instanceof Promise) {
       result.catch(() => undefined);
@@ -215,9 +233,10 @@ export class CellValues {
       const { value: output = {}, issues } = this.#validate(given);
       const refused = new Map<Cell, string>();
       let lacking: Map<string, string> | undefined;
+      const byField = issues && new Map(cells.map((cell) => [cell.field, cell]));
       for (const issue of issues ?? []) {
-        const path = (issue.path ?? []).map((step) => String(typeof step === "object" ? step.key : step));
-        const cell = cells.find(({ field }) => field === path[0]);
+        const path = pathOf(issue).map(String);
+        const cell = byField?.get(path[0] ?? "");
         const message = `${issue.message} (at .${path.join(".")})`;
         if (path[0] === undefined) throw new CellError(issue.message);
         if (cell === undefined) (lacking ??= new Map<string, string>()).set(path[0], message);
@@ -264,76 +283,50 @@ export class CellValues {
     throw cellError(cell, `: ${cell.refusal}${remedy}`);
   }
 
-  /**
-   * Replaces a reading that the schema accepts only by coercion or with a fallback: `z.coerce.boolean()` makes "false" true,
-   * `.catch(0)` makes "5" zero, and a default hides a null. A schema that parses the string itself is left alone.
-   */
-  #corrected(given: Record<string, unknown>, cell: Cell, output: Row): Row {
-    const { field, content, readings } = cell;
-    const result = output[field];
-    if (cell.reading > 0 || result === given[field] || !Object.hasOwn(output, field)) return output;
-    if (readings === FILLED && typeof content === "string" && isReadingOf(result, content, field, this.#style))
-      return output;
-    const resultOf = (value: unknown): unknown =>
-      (this.#validate({ ...given, [field]: value }).value ?? { [field]: ABSENT })[field];
-    const choose = (reading: number, value: unknown): Row => {
-      cell.reading = reading;
-      put(given, cell, value);
-      return this.#validate(given).value ?? output;
-    };
-    if (readings === EMPTY) return resultOf(null) === null ? choose(1, null) : output;
-    // Only coercion makes the same of null and of false.
-    if (readings === NULL && result !== undefined && isEqualValue(resultOf(false), result)) {
-      if (resultOf(undefined) === ABSENT) throw cellError(cell, ": a value is required");
-      return choose(1, ABSENT);
-    }
-    if (typeof content !== "string" || readings !== FILLED) return output;
-    const others = readings
-      .map((_, reading) => ({
-        reading,
-        value: reading === 0 ? undefined : this.#value(readings, reading, content, field),
-      }))
-      .filter(({ value }) => value !== undefined && value !== ABSENT);
-    if (others.length === 0 && typeof result === "string") return output;
-    const isFallback = isEqualValue(resultOf(NONSENSE), result);
-    const isCoerced =
-      !isFallback && typeof result !== "boolean" && isEqualValue(resultOf(coerced(content, result)), result);
-    if (!isFallback && !isCoerced) return output;
-    const tried = others.map(({ reading, value }) => {
-      const offered = value instanceof Unclear ? value.example : value;
-      return { reading, value, offered, result: resultOf(offered) };
+  /** Replaces the values that the schema accepts only by coercion, or hides with a fallback or a default. */
+  #corrected(given: Record<string, unknown>, cells: readonly Cell[], accepted: Row): Row {
+    const probe = new RowProbe(given, (row) => this.#validate(row));
+    const context = { style: this.#style, isCsv: this.#empty !== undefined, probe };
+    const defaults = cells
+      .filter(({ field, readings, reading }) => readings === EMPTY && reading === 0 && accepted[field] !== undefined)
+      .map(({ field }) => ({ path: [field] }));
+    const nulls = [...probe.results(defaults, () => null)].filter(([, result]) => result === null);
+    let output = accepted;
+    let open = cells.filter(({ field, content, unclear }) => {
+      return (content !== "" || this.#empty === undefined) && unclear === undefined && given[field] !== accepted[field];
     });
-    const best =
-      tried.find((other) => isEqualValue(other.result, other.offered)) ??
-      tried.find((other) => kindOf(other.result) === kindOf(other.offered));
-    if (best !== undefined) return choose(best.reading, best.value);
-    const isGuess = isCoerced
-      ? !(result instanceof Date && isSpelledOut(content))
-      : result === true && resultOf("") === false;
-    if (isGuess)
-      throw cellError(cell, ` is not a ${kindOf(result).toLowerCase()}${remedyFor(content, kindOf(result))}`);
+    let corrections = nulls.map(([{ path }, value]): Correction => ({ path, value }));
+    // A second round is for the values within a list or an object that the first has read from a string.
+    for (let round = 0; round < 2 && open.length + corrections.length > 0; round++) {
+      const values = Object.fromEntries(open.map(({ field }) => [field, given[field]]));
+      corrections = [...corrections, ...findCorrections(values, output, context)];
+      if (corrections.length === 0) break;
+      open = apply(corrections.splice(0), given, cells);
+      output = this.#validate(given).value ?? output;
+    }
     return output;
   }
+}
 
-  /** As `#corrected`, for a number, and for the values within a list or an object. */
-  #uncoerced(given: Record<string, unknown>, cell: Cell, output: Row): Row {
-    const { field } = cell;
-    const value = given[field];
-    if (value === output[field] || value === null || typeof value === "string" || cell.unclear !== undefined)
-      return output;
-    if (!Object.hasOwn(output, field)) return output;
-    const outputFor = (other: unknown): unknown => this.#validate({ ...given, [field]: other }).value?.[field];
-    const corrected = withoutCoercion(value, output[field], { field, style: this.#style, outputFor });
-    if (corrected === value) return output;
-    put(given, cell, corrected);
-    return this.#validate(given).value ?? output;
+/** Changes `given`, but not the lists and objects that it holds. Returns the cells that became such a value. */
+function apply(corrections: readonly Correction[], given: Record<string, unknown>, cells: readonly Cell[]): Cell[] {
+  const byField = new Map(cells.map((cell) => [cell.field, cell]));
+  const parsed: Cell[] = [];
+  Object.assign(given, copyOf(given));
+  for (const { path, value } of corrections) {
+    setAt(given, path, value === ABSENT ? undefined : exampleOf(value));
+    const cell = byField.get(String(path[0]));
+    if (cell === undefined) continue;
+    if (value instanceof Unclear) cell.unclear ??= value;
+    else if (path.length === 1 && (Array.isArray(value) || isRecord(value))) parsed.push(cell);
   }
+  return parsed;
 }
 
 function put(given: Record<string, unknown>, cell: Cell, value: unknown): void {
   cell.unclear = value instanceof Unclear ? value : undefined;
   if (value === ABSENT) delete given[cell.field];
-  else given[cell.field] = value instanceof Unclear ? value.example : value;
+  else given[cell.field] = exampleOf(value);
 }
 
 function cellError({ field, content, readings }: Cell, reason: string): CellError {

@@ -1,57 +1,61 @@
-// Finds the values within a cell that a schema misreads by coercion or replaces with a fallback, as `z.coerce.boolean()` does with "f".
+/**
+ * Finds the values of a row that a schema misreads by coercion or replaces with a fallback, as `z.coerce.boolean()` does with
+ * "f" and `.catch(0)` with "5". What a schema parses itself, or the importer cannot read better, is left to the schema.
+ */
 import { isEqualValue } from "@coppice/crdt";
-import { copyOf, isRecord } from "../copy-of.ts";
-import { setAt, valueAt } from "../table/foreign-values.ts";
-import { type FileStyle, readAs } from "./cell-readings.ts";
+import { isRecord } from "../copy-of.ts";
+import { isImpossibleDay } from "./cell-date.ts";
+import { ABSENT, FILLED, type FileStyle, isReadingOf, readAs } from "./cell-readings.ts";
 import { Unclear } from "./convention.ts";
+import type { Path, RowProbe } from "./row-probe.ts";
 
-/** No schema parses this string, so its result is the schema's fallback. */
-export const NONSENSE = "\0?";
-
-/** Numbers that are a plausible date only as milliseconds: from 1973 to 5138. */
-const [MILLISECONDS_MIN, MILLISECONDS_MAX] = [1e11, 1e14];
-
-/** A string, number or null whose type the schema has changed. */
+/** A string, number or null that the schema has changed. */
 interface Leaf {
-  readonly path: readonly PropertyKey[];
+  readonly path: Path;
   readonly content: string | number | null;
   readonly result: unknown;
 }
 
-/** One field of a line. */
-export interface CellContext {
-  readonly field: string;
+/** The value to write in place of a misread one, `ABSENT`, or an `Unclear`. */
+export interface Correction {
+  readonly path: Path;
+  readonly value: unknown;
+}
+
+/** One line of a file. */
+export interface LineContext {
   readonly style: FileStyle;
-  /** The schema's output for the line with another value of this field; undefined if it refuses that. */
-  readonly outputFor: (value: unknown) => unknown;
+  readonly isCsv: boolean;
+  readonly probe: RowProbe;
 }
 
-/**
- * Returns `value` with the misread parts converted, or an `Unclear` if one of them cannot be. A part that the schema parses
- * itself stays as it is.
- */
-export function withoutCoercion(value: unknown, result: unknown, context: CellContext): unknown {
-  const leaves = new Map<string, Leaf[]>();
-  collect(value, result, [], leaves);
-  let corrected = value;
-  // The elements of an array are tried together, because each attempt validates the whole row.
-  for (const alike of leaves.values()) {
-    const offers = offersFor(corrected, alike, context);
-    if (offers.size === 0) continue;
-    const output = context.outputFor(replaced(corrected, offers));
-    if (output === undefined && acceptsResults(corrected, [...offers.keys()], context))
-      return new Unclear(value, "has a value that the schema accepts only if it is misread");
-    for (const [leaf, offer] of offers) {
-      const expected = leaf.content === null ? leaf.result : exampleOf(offer);
-      if (kindOf(valueAt(output, leaf.path)) !== kindOf(expected)) offers.delete(leaf);
-      else if (offer instanceof Unclear) return new Unclear(value, reasonFor(leaf, offer));
-    }
-    corrected = replaced(corrected, offers);
-  }
-  return corrected;
+/** No schema parses or accepts this, so its result is a fallback. A string would also reach the schema's own parser. */
+const NONSENSE = (): void => {};
+
+const HOUR_MS = 3_600_000;
+
+/** The corrections for a row, given the schema's output for it. The number of validations does not depend on its size. */
+export function findCorrections(given: unknown, output: unknown, context: LineContext): Correction[] {
+  const found: Leaf[] = [];
+  collect(given, output, [], found);
+  const leaves = found.filter((leaf) => !isAsWritten(leaf, context.style));
+  if (leaves.length === 0) return [];
+  const isBlind = keepsResult(leaves, () => NONSENSE, context);
+  const nulls = leaves.filter(({ content }) => content === null);
+  const filled = leaves.filter(({ content }) => content !== null);
+  // A coerced boolean is true for anything, just as a fallback.
+  const isCoerced = (leaf: Leaf): boolean =>
+    typeof leaf.result !== "boolean" && isEqualValue(coerced(leaf), leaf.result);
+  const hidden = filled.filter((leaf) => !isCoerced(leaf) && isBlind.has(leaf));
+  const corrections = [
+    ...ofNulls(nulls, isBlind, context),
+    ...ofFallbacks(hidden, context),
+    ...ofCoercions(filled.filter(isCoerced), context),
+  ];
+  return corrections.map(([leaf, value]) => ({ path: leaf.path, value: located(leaf, value) }));
 }
 
-function collect(value: unknown, result: unknown, path: readonly PropertyKey[], leaves: Map<string, Leaf[]>): void {
+function collect(value: unknown, result: unknown, path: Path, leaves: Leaf[]): void {
   if (value === result) return;
   if (Array.isArray(value)) {
     if (!Array.isArray(result) || result.length !== value.length) return;
@@ -59,80 +63,134 @@ function collect(value: unknown, result: unknown, path: readonly PropertyKey[], 
   } else if (isRecord(value)) {
     if (!isRecord(result)) return;
     for (const key of Object.keys(value))
-      if (Object.hasOwn(result, key)) collect(value[key], result[key], [...path, key], leaves);
+      if (Object.hasOwn(result, key) && value[key] !== result[key])
+        collect(value[key], result[key], [...path, key], leaves);
   } else if (typeof value === "string" || typeof value === "number" || value === null) {
-    if (kindOf(value) === kindOf(result)) return;
-    const place = JSON.stringify(path.map((step) => (typeof step === "number" ? 0 : step)));
-    const leaf = { path, content: value, result };
-    if (leaves.get(place)?.push(leaf) === undefined) leaves.set(place, [leaf]);
+    leaves.push({ path, content: value, result });
   }
 }
 
-/** What to offer the schema in place of each leaf that it may have misread. */
-function offersFor(value: unknown, alike: readonly Leaf[], context: CellContext): Map<Leaf, unknown> {
-  const { field, style, outputFor } = context;
-  const offers = new Map<Leaf, unknown>();
-  let fallback: { readonly output: unknown; readonly path: Leaf["path"] } | undefined;
-  for (const leaf of alike) {
-    const { content, result, path } = leaf;
-    const reading = readAs(result, content, field, style);
-    if ((reading !== undefined && isEqualValue(reading, result)) || isEvident(leaf, style)) continue;
-    fallback ??= { output: outputFor(replaced(value, new Map([[leaf, NONSENSE]]))), path };
-    const isFallback = fallback.output !== undefined && isEqualValue(valueAt(fallback.output, fallback.path), result);
-    const isCoerced = isEqualValue(coerced(content, result), result);
-    if (reading !== undefined) {
-      if (isFallback || isCoerced) offers.set(leaf, reading);
-    } else if (isCoerced && (!isFallback || result === true)) {
-      // Only coercion accepts false where it accepted null.
-      offers.set(leaf, new Unclear(content === null ? false : result, `is not a ${kindOf(result).toLowerCase()}`));
+function fieldOf({ path }: Leaf): string {
+  return String(path[0]);
+}
+
+/** Whether a result needs no second look, as that of `trim`, or 5 for "5". */
+function isAsWritten(leaf: Leaf, style: FileStyle): boolean {
+  const { content, result } = leaf;
+  if (content === null) return result === undefined;
+  if (typeof content === "number") return typeof result === "number";
+  if (typeof result === "string") return readingsOf(leaf, style).length === 0;
+  return isReadingOf(result, content, fieldOf(leaf), style);
+}
+
+function readingsOf(leaf: Leaf, style: FileStyle): unknown[] {
+  const values = FILLED.slice(1).map((read) => read(leaf.content, fieldOf(leaf), style));
+  return values.filter((value) => value !== undefined && value !== ABSENT);
+}
+
+/** The leaves that have the same result for another value. */
+function keepsResult(leaves: readonly Leaf[], offer: (leaf: Leaf) => unknown, { probe }: LineContext): Set<Leaf> {
+  const results = [...probe.results(leaves, offer)];
+  return new Set(results.filter(([leaf, result]) => isEqualValue(result, leaf.result)).map(([leaf]) => leaf));
+}
+
+/** Coercion makes 0 or 1970 of null. An optional field gets no value instead; a null of JSON is otherwise the schema's. */
+function ofNulls(leaves: readonly Leaf[], isBlind: ReadonlySet<Leaf>, context: LineContext): [Leaf, unknown][] {
+  // Only coercion and fallbacks make the same of null and of false.
+  const madeUp = [...keepsResult(leaves, () => false, context)];
+  const fields = madeUp.filter(({ path }) => path.length === 1);
+  const optional = context.probe.results(fields, () => undefined);
+  return madeUp.flatMap((leaf): [Leaf, unknown][] => {
+    if (optional.has(leaf)) return [[leaf, ABSENT]];
+    return context.isCsv && !isBlind.has(leaf) ? [[leaf, notOfKind(leaf)]] : [];
+  });
+}
+
+/** A fallback applies only if the schema keeps none of a value's readings, not even with another value of the same type. */
+function ofFallbacks(leaves: readonly Leaf[], { style, isCsv, probe }: LineContext): Map<Leaf, unknown> {
+  // JSON has types of its own, so a value that is not clearly meant as another type is just invalid.
+  const counts = (reading: unknown): boolean => isCsv || !(reading instanceof Unclear);
+  const open = new Map(leaves.map((leaf) => [leaf, readingsOf(leaf, style).filter(counts)]));
+  const chosen = new Map<Leaf, unknown>();
+  while (open.size > 0) {
+    for (const [leaf, readings] of open) if (readings.length === 0) open.delete(leaf);
+    const offers = new Map([...open].map(([leaf, readings]) => [leaf, readings.shift()]));
+    for (const [leaf, result] of probe.results([...offers.keys()], (each) => exampleOf(offers.get(each)))) {
+      const offer = offers.get(leaf);
+      const isKept = isEqualValue(result, exampleOf(offer));
+      if (isKept || (!chosen.has(leaf) && kindOf(result) === kindOf(exampleOf(offer)))) chosen.set(leaf, offer);
+      if (isKept) open.delete(leaf);
     }
   }
-  return offers;
+  return chosen;
 }
 
-/** Whether the schema takes the type that it produces, so that it has refused a reading for its value. */
-function acceptsResults(value: unknown, leaves: readonly Leaf[], { outputFor }: CellContext): boolean {
-  const results = leaves.filter(
-    ({ content, result }) => content !== null && isEqualValue(coerced(content, result), result),
-  );
-  return (
-    results.length > 0 && outputFor(replaced(value, new Map(results.map((leaf) => [leaf, leaf.result])))) !== undefined
-  );
+/** JavaScript's reading of a number or date stands, unless the options or the file show another. */
+function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
+  const { style, probe } = context;
+  const offers = new Map<Leaf, unknown>();
+  for (const leaf of leaves) {
+    const reading = betterReading(leaf, style);
+    if (reading !== undefined && !isEqualValue(reading, leaf.result)) offers.set(leaf, reading);
+  }
+  // A parser for strings may agree with JavaScript, but unlike coercion it does not take an object that wraps one.
+  const guesses = [...offers.keys()].filter((leaf) => typeof leaf.content === "string" && !isStated(leaf, style));
+  const coercing = keepsResult(guesses, ({ content }) => Object(content), context);
+  for (const leaf of guesses) if (!coercing.has(leaf)) offers.delete(leaf);
+
+  const results = probe.results([...offers.keys()], (leaf) => exampleOf(offers.get(leaf)));
+  const refused = [...offers.keys()].filter((leaf) => !results.has(leaf));
+  const misread = [...keepsResult(refused, ({ result }) => result, context)];
+  const taken = [...results].filter(([leaf, result]) => kindOf(result) === kindOf(leaf.result));
+  return [
+    ...taken.map(([leaf]): [Leaf, unknown] => [leaf, offers.get(leaf)]),
+    ...misread.map((leaf): [Leaf, unknown] => [leaf, new Unclear(leaf.result, "is accepted only if it is misread")]),
+  ];
 }
 
-/** Whether a date that JavaScript has parsed leaves no doubt. */
-function isEvident({ content, result }: Leaf, { epoch }: FileStyle): boolean {
-  if (!(result instanceof Date) || content === null) return false;
-  if (typeof content === "string") return isSpelledOut(content) && /\b(?:GMT|UTC)\b/.test(content);
-  return epoch === undefined && Math.abs(content) >= MILLISECONDS_MIN && Math.abs(content) < MILLISECONDS_MAX;
+/** Whether an option, or the other cells of its column, say how a value is written. */
+function isStated(leaf: Leaf, { decimals, orders, timeZone }: FileStyle): boolean {
+  if (typeof leaf.result === "number") return decimals.given !== undefined || decimals.has(fieldOf(leaf), ",");
+  return timeZone !== undefined || orders.given !== undefined || orders.has(fieldOf(leaf), "dmy");
 }
 
-function replaced(value: unknown, offers: ReadonlyMap<Leaf, unknown>): unknown {
-  if (offers.size === 0) return value;
-  const holder = copyOf({ value });
-  for (const [{ path }, offer] of offers) setAt(holder, ["value", ...path], exampleOf(offer));
-  return holder.value;
+/** Undefined where the importer knows no better than JavaScript. */
+function betterReading(leaf: Leaf, style: FileStyle): unknown {
+  const { content, result } = leaf;
+  const text = String(content).trim();
+  if (result instanceof Date && style.epoch === undefined) {
+    if (typeof content === "number" ? mayBeMilliseconds(content) : /^\d{4}$/.test(text)) return undefined;
+  }
+  const reading = readAs(result, content, fieldOf(leaf), { ...style, presumedMarks: /\./, isCoerced: true });
+  const isAltered = result instanceof Date ? isImpossibleDay(text) : /^[+-]?\d{16,}$/.test(text);
+  return reading ?? (isAltered ? notOfKind(leaf) : undefined);
 }
 
-function exampleOf(offer: unknown): unknown {
-  return offer instanceof Unclear ? offer.example : offer;
+/** Seconds, 20260131 and the days of a spreadsheet would all be odd times early in 1970, and microseconds after 5138. */
+function mayBeMilliseconds(number: number): boolean {
+  const size = Math.abs(number);
+  return size >= 1e10 ? size < 1e14 : size % (size < 1e4 ? 1 : HOUR_MS) === 0;
 }
 
-function reasonFor({ path, content }: Leaf, { reason }: Unclear): string {
-  if (path.length === 0) return reason;
-  return `has ${JSON.stringify(content).slice(0, 80)} at .${path.map(String).join(".")}, which ${reason}`;
-}
-
-/** What JavaScript makes of a value where one like `result` is wanted; {@link NONSENSE} for other types. */
-export function coerced(content: Leaf["content"], result: unknown): unknown {
+/** What JavaScript makes of a value where one like its result is wanted. */
+function coerced({ content, result }: Leaf): unknown {
   if (typeof result === "number") return Number(content);
-  if (typeof result === "boolean") return Boolean(content);
   return result instanceof Date ? new Date(content ?? 0) : NONSENSE;
 }
 
-/** Whether a date has a year and the name of a month, which leaves no doubt about the day. */
-export function isSpelledOut(text: string): boolean {
-  return /\d{4}/.test(text) && /\b(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i.test(text);
+function notOfKind({ result }: Leaf): Unclear {
+  return new Unclear(result, `is not a ${kindOf(result).toLowerCase()}`);
+}
+
+/** Adds the place within a list or an object to a reason. */
+function located({ path, content }: Leaf, value: unknown): unknown {
+  if (!(value instanceof Unclear) || path.length === 1) return value;
+  const place = path.slice(1).map(String).join(".");
+  return new Unclear(value.example, `has ${JSON.stringify(content).slice(0, 80)} at .${place}, which ${value.reason}`);
+}
+
+export function exampleOf(value: unknown): unknown {
+  return value instanceof Unclear ? value.example : value;
 }
 
 export function kindOf(value: unknown): string {

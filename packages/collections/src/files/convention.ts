@@ -44,11 +44,14 @@ export class Convention<Choice extends string> {
   }
 
   /** Runs reads whose results are not stored, and so cannot be contradicted. */
-  trial(read: () => void): void {
+  trial<Result>(read: () => Result): Result {
     const applied = this.#applied;
     this.#applied = new Map();
-    read();
-    this.#applied = applied;
+    try {
+      return read();
+    } finally {
+      this.#applied = applied;
+    }
   }
 
   /** Whether a cell proves that earlier cells of its column may have been misread. */

@@ -22,7 +22,10 @@ export function findHeader(rows: readonly Cells[], { wanted, fields }: HeaderNam
       first.find(
         ({ cells }, index) =>
           wanted.every((name) => cells.some((cell) => cell === name || matches(cell.trim(), name))) &&
-          (namesField(cells, others) || !continuesTable(first, index)),
+          // Without other fields to look for, the exact names of the key have to do.
+          (namesField(cells, others) ||
+            (others.length === 0 && matches === Object.is) ||
+            !continuesTable(first, index)),
       );
     return find(Object.is) ?? find(isAlike);
   }

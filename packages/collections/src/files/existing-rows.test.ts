@@ -114,6 +114,27 @@ describe("replace", () => {
     expect(emails()).toBe(expected);
   });
 
+  it.each([
+    ["another line has it", "1,\n2,new\n", [undefined, "new"]],
+    ["its column is empty in all lines", "1,\n2,\n", [undefined, undefined]],
+  ])("removes a field that the option row leaves out, if %s", async (_name, lines, notes) => {
+    const { table, load } = await start();
+    const row = ({ Nr, Notiz }: Readonly<Record<string, unknown>>) => ({
+      id: Number(Nr),
+      ...(Notiz !== "" && { note: Notiz as string }),
+    });
+    await load(`Nr,Notiz\n${lines}`, { row });
+    expect(table.get(1)?.note).toBe("keep");
+    await load(`Nr,Notiz\n${lines}`, { replace: true, row });
+    expect([...table.rows()].map(({ note, plan }) => [note, plan])).toEqual(notes.map((note) => [note, "pro"]));
+  });
+
+  it("keeps a field whose column the option row drops", async () => {
+    const { table, load, first } = await start();
+    await load("id,note\n1,\n", { replace: true, row: ({ note: _note, ...rest }) => rest });
+    expect([...table.rows()]).toEqual([first]);
+  });
+
   it("keeps an edit of another field that was made while the file was read", async () => {
     const { table, load } = await start();
     await load("id,email\n1,x\n", { replace: true, onProgress: () => void table.update(1, { note: "edited" }) });

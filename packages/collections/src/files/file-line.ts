@@ -6,6 +6,12 @@ export interface FileLine {
   readonly row: Readonly<Record<string, unknown>> | undefined;
   /** Why it could not be read. */
   readonly trouble?: string;
+  /** Why it is probably no row, although it has cells. The option `row` may still skip it. */
+  readonly doubt?: string | undefined;
+  /** Why it is probably incomplete, unless the file leaves out empty cells at the ends of its lines. */
+  readonly cut?: string | undefined;
+  /** Whether the file has an empty cell at the end of this line. */
+  readonly endsEmpty?: boolean;
   /** Columns whose quotation marks mean that the cell is a string, exactly as written. */
   readonly quoted?: ReadonlySet<string> | undefined;
   /** Columns after the end of a short line. */

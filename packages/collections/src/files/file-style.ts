@@ -23,7 +23,7 @@ export function styleOf(options: DateOptions & { readonly decimal?: Decimal }): 
   checkChoice("epoch", epoch, ["seconds", "milliseconds"]);
   return {
     decimals: new Convention(decimal),
-    presumedDecimal: ".",
+    presumedMarks: /\./,
     orders: new Convention(dateOrder),
     timeZone: timeZone === undefined ? undefined : timeZoneOf(timeZone),
     epoch,

@@ -19,8 +19,10 @@ import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, formatOf } from "./format.ts";
 import { mergedCells } from "./merged-cells.ts";
 import { type OpenedFile, invalidFile } from "./opened-file.ts";
+import { OptionalColumns } from "./optional-columns.ts";
 import { readCsv } from "./read-csv.ts";
 import { readJsonl } from "./read-jsonl.ts";
+import { ShortLines } from "./short-lines.ts";
 import { SparedRows } from "./spared-rows.ts";
 import { type FileSource, openSource, readText } from "./text-source.ts";
 
@@ -78,6 +80,16 @@ export interface ImportOptions<Input> extends DateOptions {
    * Atomically replaces the table's rows with the file's. Rows that a bad line may refer to are kept. Default false.
    */
   readonly replace?: boolean;
+  /**
+   * Whether a line of CSV is a whole row, as a line of JSON Lines is. Stored fields without a column are then removed, and
+   * the cells that a short line lacks are empty. Default false.
+   */
+  readonly wholeRows?: boolean;
+  /**
+   * Whether the first form of a cell that the schema accepts is final, so that `z.coerce` and `.catch()` receive the
+   * string, an empty cell gets the default rather than null, and `""` is an empty cell. Default false.
+   */
+  readonly trustSchema?: boolean;
   /** Called with each invalid line, which is skipped. By default, the first invalid line stops the import. */
   readonly onBad?: (line: BadLine) => void;
   /** Called after each batch. */
@@ -100,6 +112,8 @@ const OPTIONS: OptionNames<ImportOptions<never>> = {
   format: true,
   row: true,
   replace: true,
+  wholeRows: true,
+  trustSchema: true,
   onBad: true,
   onProgress: true,
   signal: true,
@@ -140,8 +154,10 @@ interface CheckedLine {
   readonly row: AnyRow;
   /** The text of its key. */
   readonly key: string;
-  /** Undefined in JSON Lines, where a line is a whole row. */
+  /** Undefined where a line is a whole row. */
   readonly part: RowPart | undefined;
+  /** Required fields that keep their stored values. */
+  readonly borrowed: readonly string[];
 }
 
 /** One file on its way into a table. */
@@ -155,6 +171,8 @@ class Import {
   readonly #spared: SparedRows;
   readonly #keys = new Set<string>();
   readonly #ignored = new Set<string>();
+  /** Set if a field that the option `row` leaves out of some rows is removed from them. */
+  #optional: OptionalColumns | undefined;
   #written = 0;
   #bad = 0;
   #skipped = 0;
@@ -191,19 +209,30 @@ class Import {
   }
 
   async replace(): Promise<void> {
+    const { format, row: make, wholeRows = false } = this.#options;
+    const isPartial = !wholeRows && formatOf(this.#file.name, format) === "csv";
+    if (make !== undefined && isPartial) this.#optional = new OptionalColumns();
     const lineOf = new Map<string, number>();
     const fill = async (replacement: Replacement): Promise<void> => {
+      const parts: CheckedLine[] = [];
+      const add = ({ line, row, key, part }: CheckedLine): boolean => {
+        try {
+          replacement.add(row, part);
+          lineOf.set(key, line);
+          return true;
+        } catch (error) {
+          this.#refuse(line, ofRow(error), part?.keyed ?? row);
+          return false;
+        }
+      };
       for await (const batch of this.#batches()) {
-        for (const { line, row, key, part } of batch) {
-          try {
-            replacement.add(row, part);
-            lineOf.set(key, line);
-            this.#count(key);
-          } catch (error) {
-            this.#refuse(line, ofRow(error), part?.keyed ?? row);
-          }
+        for (const line of batch) {
+          if (!add(line)) continue;
+          this.#count(line.key);
+          if (this.#optional !== undefined) parts.push(line);
         }
       }
+      for (const line of this.#emptied(parts)) if (lineOf.get(line.key) === line.line) add(line);
     };
     await this.#table.replaceWith(fill, {
       // A file that has bad lines only is probably the wrong file.
@@ -214,6 +243,24 @@ class Import {
         this.#report(lineOf.get(key) ?? 0, ofRow(error));
       },
     });
+  }
+
+  /** The lines whose stored rows have a field that the option `row` sets for other lines, now naming that field too. */
+  *#emptied(lines: readonly CheckedLine[]): Generator<CheckedLine, undefined> {
+    const omitted = lines.flatMap((line) => {
+      const { part, borrowed } = line;
+      if (part === undefined) return [];
+      const named = [...part.fields, ...borrowed, ...this.#definition.fieldNames];
+      const fields = Object.keys(this.#held(part.keyed) ?? {}).filter((field) => !named.includes(field));
+      return fields.length === 0 ? [] : [{ line, part, fields }];
+    });
+    const isColumn = (field: string): boolean => this.#optional?.fields.has(field) === true;
+    if (!omitted.every(({ fields }) => fields.every(isColumn))) this.#optional?.tryEmptyColumns();
+    for (const { line, part, fields } of omitted) {
+      const emptied = fields.filter(isColumn);
+      if (emptied.length > 0) yield { ...line, part: { ...part, fields: [...part.fields, ...emptied] } };
+    }
+    return undefined;
   }
 
   #count(key: string): void {
@@ -237,13 +284,18 @@ class Import {
 
   /** The good lines, as many at a time as are written in a turn. */
   async *#batches(): AsyncGenerator<readonly CheckedLine[], undefined> {
-    const { format, nullValue = "", onProgress, signal } = this.#options;
+    const { format, nullValue = "", wholeRows = false, trustSchema = false, onProgress, signal } = this.#options;
     const isCsv = formatOf(this.#file.name, format) === "csv";
-    const empty = nullValue === "" ? "null" : "absent";
-    const findRow = (given: AnyRow): AnyRow | undefined => this.#held(knownPart(this.#definition.schema, given));
-    const values = new CellValues(this.#definition, this.#style, isCsv ? empty : "string", findRow);
+    const values = new CellValues(this.#definition, {
+      style: this.#style,
+      empty: isCsv ? (nullValue === "" ? "null" : "absent") : "string",
+      trustsSchema: trustSchema,
+      findRow: (given) => (wholeRows ? undefined : this.#held(knownPart(this.#definition.schema, given))),
+    });
+    const shortLines = new ShortLines({ areComplete: wholeRows, areMapped: this.#options.row !== undefined });
     for await (const found of inBatches(this.#lines(isCsv))) {
-      const lines = found.flatMap((line) => this.#mapped(line));
+      const mapped = found.flatMap((line) => this.#mapped(line));
+      const lines = isCsv ? shortLines.judge(mapped) : mapped;
       if (isCsv) values.learn(lines.filter(isRead));
       yield lines.flatMap((line) => this.#checked(line, values, isCsv) ?? []);
       onProgress?.({ rows: this.#keys.size, bad: this.#bad, bytes: this.#bytes, size: this.#file.size });
@@ -259,7 +311,7 @@ class Import {
     const text = readText(this.#file, encoding, (count) => (this.#bytes += count));
     if (!isCsv) return yield* readJsonl(text);
     const onHeader = (mark: string, skipped: number): void => {
-      if (!mark.startsWith(",")) this.#style.presumedDecimal = undefined;
+      this.#style.presumedMarks = mark.startsWith(",") ? /[.,]/ : undefined;
       this.#skipped += skipped;
     };
     const wanted = row === undefined ? this.#definition.keyFields : undefined;
@@ -275,14 +327,24 @@ class Import {
   /** Applies the option `row`. */
   #mapped(found: FileLine): FileLine | [] {
     const { row: make } = this.#options;
-    if (make === undefined || found.row === undefined) return found;
-    const row = make(found.row, { file: this.#file.name, line: found.line });
+    const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
+    if (make === undefined || found.row === undefined) return found.doubt === undefined ? found : refused(found.doubt);
+    const call = (cells: AnyRow): AnyRow | undefined => make(cells, { file: this.#file.name, line: found.line });
+    const doubt = found.doubt ?? found.cut;
+    let row: AnyRow | undefined;
+    try {
+      row = call(found.row);
+    } catch (error) {
+      if (doubt === undefined) throw error;
+      return refused(doubt);
+    }
     if (row === undefined) {
       this.#skipped++;
       return [];
     }
-    // Any empty field may come from a cell that a short line lacks.
-    return { ...found, row: { ...row }, missing: found.missing && Object.keys(row) };
+    if (found.doubt !== undefined) return refused(found.doubt);
+    this.#optional?.add(found.row, row, call);
+    return { ...found, row: { ...row } };
   }
 
   #checked(found: FileLine, values: CellValues, isCsv: boolean): CheckedLine | undefined {
@@ -290,20 +352,27 @@ class Import {
     if (!isRead(found)) return this.#refuse(line, found.trouble ?? "cannot be read");
     try {
       const read = values.read(found);
-      const { given, output } = read;
+      const { given, output, borrowed } = read;
       const key = rowKeyText(this.#definition, output);
-      this.#checkColumns(found.row, read);
+      this.#checkColumns(read);
       if (found.missing !== undefined) this.#checkShortLine(found.missing, read);
-      const part = isCsv ? { keyed: output, fields: Object.keys(found.row) } : undefined;
-      if (this.#definition.fieldNames.length === 0) return { line, row: given, key, part };
+      const isPart = isCsv && this.#options.wholeRows !== true;
+      const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
+      if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues)
+        return { line, row: given, key, part, borrowed };
       const onIgnored = (field: string): void => void this.#ignored.add(field);
       const merged = mergedCells(this.#definition, found.row, { style: this.#style, isCsv, onIgnored });
-      return { line, row: { ...given, ...merged }, key, part };
+      return { line, row: { ...given, ...merged }, key, part, borrowed };
     } catch (error) {
       // Cells are in the wrong columns if one before them is missing.
       const hasKey = error instanceof CellError && !this.#definition.keyFields.includes(error.field ?? "");
       const cells = hasKey && found.missing === undefined ? found.row : undefined;
-      return this.#refuse(line, error instanceof CellError ? error : ofRow(error), cells);
+      // A schema's own parser throws `RangeError` for an invalid date.
+      return this.#refuse(
+        line,
+        error instanceof CellError || error instanceof RangeError ? error : ofRow(error),
+        cells,
+      );
     }
   }
 
@@ -329,16 +398,13 @@ class Import {
     );
   }
 
-  /** Throws `CellError` if a column seems to be renamed: the schema drops it, and a stored field has no column. */
-  #checkColumns(cells: AnyRow, { given, output, borrowed }: LineValues): void {
+  /** Throws `CellError` if a column seems to be renamed: the schema drops it, and a required field has no column. */
+  #checkColumns({ given, output, borrowed }: LineValues): void {
     if (this.#fields.length === 0 && borrowed.length === 0) return;
     const ignored = Object.keys(given).filter((name) => !Object.hasOwn(output, name) && !this.#fields.includes(name));
     if (ignored.length === 0) return;
     for (const name of ignored) if (this.#ignored.size < IGNORED_COLUMNS_MAX) this.#ignored.add(name);
-    const absent = this.#options.row === undefined ? this.#fields.filter((field) => !Object.hasOwn(cells, field)) : [];
-    const held = absent.length === 0 ? undefined : this.#held(output);
-    const missed =
-      borrowed[0] ?? absent.find((field) => held?.[field] !== undefined && !isEqualValue(held[field], output[field]));
+    const [missed] = borrowed;
     if (missed === undefined) return;
     const has = `has the unknown column ${JSON.stringify(ignored[0])} and none for the stored field ${missed}`;
     throw new CellError(`${has}: rename or remove the column, or map it with the option row`);

@@ -102,7 +102,7 @@ class CsvReader {
     const { line, cells, source = "" } = row;
     const { wanted, nullValue } = this.#options;
     const columns = this.#columns;
-    const trouble = row.trouble ?? this.#troubleOf(row);
+    const trouble = row.trouble ?? this.#strayCell(row);
     if (trouble !== undefined) return { line, row: undefined, trouble };
     const marks = source.includes('"') ? this.#cells.quotedCells(row) : undefined;
     // Only the option row can use a first column without a name, where data frames write row numbers.
@@ -111,29 +111,35 @@ class CsvReader {
       const cell = cells[index] ?? "";
       return [[name, cell === nullValue && marks?.[index] !== true ? null : unescapeCell(cell)] as const];
     });
+    const isShort = cells.length < columns.length;
     return {
       line,
+      doubt: this.#doubtOf(row),
+      cut:
+        isShort && !source.endsWith("\n")
+          ? `has ${cells.length} of ${columns.length} cells and no line end: the file seems to be truncated`
+          : undefined,
+      endsEmpty: cells[columns.length - 1] === "",
       row: Object.fromEntries(entries),
       quoted: marks === undefined || this.#quotesAll ? undefined : new Set(columns.filter((_, index) => marks[index])),
-      missing: cells.length < columns.length ? columns.slice(cells.length) : undefined,
+      missing: isShort ? columns.slice(cells.length) : undefined,
     };
   }
 
-  #troubleOf(row: Cells): string | undefined {
+  #doubtOf(row: Cells): string | undefined {
     const { cells, source = "" } = row;
-    const columns = this.#columns;
     if (
       source.includes("\r") &&
       this.#cells.quotedCells(row).some((isQuoted, at) => !isQuoted && cells[at]?.includes("\r"))
     ) {
       return "has a carriage return, which may end a line: save the file with one kind of line end, or quote the cell";
     }
-    if (cells.length < columns.length && !source.endsWith("\n")) {
-      return `has ${cells.length} of ${columns.length} cells and no line end: the file seems to be truncated`;
-    }
-    if (cells[0] === this.#header?.cells[0] && source.trimEnd() === this.#header?.source?.trimEnd()) {
-      return "repeats the header";
-    }
+    const isHeader = cells[0] === this.#header?.cells[0] && source.trimEnd() === this.#header?.source?.trimEnd();
+    return isHeader ? "repeats the header" : undefined;
+  }
+
+  #strayCell({ cells }: Cells): string | undefined {
+    const columns = this.#columns;
     const stray = cells.findIndex((cell, index) => index > 0 && (columns[index] ?? "") === "" && cell.trim() !== "");
     if (stray < 0) return undefined;
     const where = `${JSON.stringify(cells[stray]?.slice(0, 80))} is in column ${stray + 1}, which has no name`;

@@ -48,7 +48,7 @@ export class ModelRows {
   save(given: AnyRow, expected: AnyRow | undefined, plan: (stored: AnyRow | undefined) => RowWrite): Promise<AnyRow> {
     const definition = this.#definition;
     let [stored, write] = [expected, plan(expected)];
-    const initial = Object.entries(definition.fields)
+    const initial = Object.entries(definition.hasInitialValues ? definition.fields : {})
       .filter(
         ([field, type]) => given[field] !== undefined && !isEqualValue(given[field], type.nesting.read(undefined)),
       )

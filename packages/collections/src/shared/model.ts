@@ -2,7 +2,7 @@
 import "@coppice/storage/dispose-symbols";
 import { type StructFields, type StructValue, isEqualValue } from "@coppice/crdt";
 import type { BaseNode } from "@coppice/replication";
-import { type RowWrite, checkPut, mergedOf, planPut, planUpdate } from "../table/checked-row.ts";
+import { type RowWrite, checkPut, initialOf, planPut, planUpdate } from "../table/checked-row.ts";
 import type { StorageTarget } from "@coppice/storage/registry";
 import { copyOf } from "../copy-of.ts";
 import type { IndexValue, TableDefinition } from "../table/definition.ts";
@@ -181,7 +181,7 @@ async function save(definition: TableDefinition, rows: ModelRows, object: object
 /** Gives a new object its fields. */
 function initialize(definition: TableDefinition, object: object, fields: AnyRow): void {
   const row = checkPut(definition, fields);
-  Object.assign(object, row, mergedOf(definition, fields));
+  Object.assign(object, row, initialOf(definition, fields));
   const defaults = Object.entries(row).filter(([field]) => fields[field] === undefined);
   knownOf.set(object, { defaults: copyOf(Object.fromEntries(defaults)) });
 }

@@ -2,6 +2,7 @@
 import { type StandardSchema, type StoredRow, isEqualValue, validate } from "@coppice/crdt";
 import { rowKeyText } from "../order/row-key.ts";
 import type { TableDefinition } from "./definition.ts";
+import { erased, withOnly } from "./erased-fields.ts";
 import { knownPart, validateChange } from "./foreign-values.ts";
 import { differingFields, readOrStored, storedFor, without } from "./read-row.ts";
 import type { AnyRow } from "./table-index.ts";
@@ -17,7 +18,20 @@ export interface RowWrite {
   readonly merged: AnyRow | undefined;
   /** Whether `merged` replaces the initial values that an earlier row of the same call gave to this key. */
   readonly restarts?: boolean;
+  /** Whether the row comes from a source that other nodes may load too, so that equal initial values are the same ones. */
+  readonly isLoaded?: boolean;
 }
+
+/** How `put` treats a row that exists. */
+export interface PutTerms {
+  /** Whether an unchanged row stores its defaults and the results of `read`. */
+  readonly migrates: boolean;
+  /** Whether the call is a migration of a row to which no newer version has written. */
+  readonly isLatest?: (row: AnyRow) => boolean;
+}
+
+const MIGRATING: PutTerms = { migrates: true };
+const LOADING: PutTerms = { migrates: false };
 
 /** The stored row with the key of `row`, before `read`. */
 export type FindStored = (row: AnyRow) => AnyRow | undefined;
@@ -27,16 +41,17 @@ export function checkPut({ schema, fieldNames }: TableDefinition, input: AnyRow)
   return plainRow(validate(schema, without(input, fieldNames))) as StoredRow;
 }
 
-/**
- * The write that makes a row equal to `input` in all that this version knows. Throws `INVALID_VALUE`, `INVALID_KEY`.
- *
- * @param migrates whether an unchanged row stores its defaults and the results of `read`
- */
-export function planPut(definition: TableDefinition, input: AnyRow, find: FindStored, migrates = true): RowWrite {
+/** The write that makes a row equal to `input` in all that this version knows. Throws `INVALID_VALUE`, `INVALID_KEY`. */
+export function planPut(
+  definition: TableDefinition,
+  input: AnyRow,
+  find: FindStored,
+  { migrates, isLatest }: PutTerms = MIGRATING,
+): RowWrite {
   if (typeof input !== "object" || input === null) throw new TypeError(`a row must be an object, not ${String(input)}`);
   const { schema, fieldNames, read } = definition;
   const given = without(input, fieldNames);
-  const merged = given === input ? undefined : mergedOf(definition, input);
+  const merged = given === input ? undefined : initialOf(definition, input);
   const output = validateChange(schema, given, () => {
     const stored = hasKey(definition, given) ? find(given) : undefined;
     return stored && shownOf(definition, stored);
@@ -45,8 +60,11 @@ export function planPut(definition: TableDefinition, input: AnyRow, find: FindSt
   const stored = output === given && read === undefined ? undefined : find(checked);
   if (stored === undefined) return { row: checked, filled: undefined, merged };
   const held = shownOf(definition, stored);
+  if (!definition.keepsUnknownFields) return reconcile(schema, { held: withOnly(held, given), given, checked }, merged);
   const write = reconcile(schema, { held, given, checked }, merged);
-  if (migrates || changedFields(held, write).length > 0) return throughRead(definition, stored, held, write, true);
+  const kept = erased(definition, stored, held, () => isLatest?.(checked) === true);
+  if (migrates || kept !== stored || changedFields(held, write).length > 0)
+    return throughRead(definition, { stored, kept, shown: held }, write, true);
   return { row: without(stored, fieldNames), filled: undefined, merged };
 }
 
@@ -68,10 +86,10 @@ export function planPart(
   part: RowPart | undefined,
   find: FindStored,
 ): RowWrite {
-  if (part === undefined) return planPut(definition, input, find, false);
-  const stored = find(part.keyed);
-  const whole = stored === undefined ? input : { ...without(shownOf(definition, stored), part.fields), ...input };
-  return planPut(definition, whole, () => stored, false);
+  const stored = part && find(part.keyed);
+  const whole = part && stored && { ...without(shownOf(definition, stored), part.fields), ...input };
+  const write = planPut(definition, whole ?? input, part === undefined ? find : () => stored, LOADING);
+  return write.merged === undefined ? write : { ...write, isLoaded: true };
 }
 
 /** The write that changes some fields of a stored row: `undefined` removes one. Throws `INVALID_VALUE`. */
@@ -79,7 +97,7 @@ export function planUpdate(definition: TableDefinition, stored: AnyRow, input: A
   const { schema, fieldNames } = definition;
   const held = shownOf(definition, stored);
   const changes = without(input, fieldNames);
-  const merged = changes === input ? undefined : mergedOf(definition, input);
+  const merged = changes === input ? undefined : initialOf(definition, input);
   const given = { ...held, ...changes };
   const output = validateChange(schema, given, () => held);
   const checked = plainRow(output);
@@ -87,7 +105,9 @@ export function planUpdate(definition: TableDefinition, stored: AnyRow, input: A
     output === given
       ? { row: checked, filled: undefined, merged }
       : reconcile(schema, { held, given, checked, changes }, merged);
-  return throughRead(definition, stored, held, write, false);
+  if (!definition.keepsUnknownFields) return write;
+  const kept = erased(definition, stored, held, () => false);
+  return throughRead(definition, { stored, kept, shown: held }, write, false);
 }
 
 interface Change {
@@ -158,15 +178,15 @@ function changedFields(shown: AnyRow, { row, filled }: RowWrite): string[] {
 /** Translates a write to the row that `read` shows into a write to the stored row. */
 function throughRead(
   definition: TableDefinition,
-  stored: AnyRow,
-  shown: AnyRow,
+  { stored, kept, shown }: { readonly stored: AnyRow; readonly kept: AnyRow; readonly shown: AnyRow },
   write: RowWrite,
   isPut: boolean,
 ): RowWrite {
   if (definition.read === undefined) return write;
   const changed = changedFields(shown, write);
-  // Putting a row back unchanged is how a program stores its migration.
-  const row = storedFor(definition, { stored, shown, wanted: write.row }, isPut && changed.length === 0);
+  // Putting a row back unchanged is how a program stores its migration. So is erasing a field that `read` may depend on.
+  const storesAll = kept !== stored || (isPut && changed.length === 0);
+  const row = storedFor(definition, { stored: kept, shown, wanted: write.row }, storesAll);
   const filled = differingFields(without(stored, definition.fieldNames), row);
   return { row, filled: filled.filter((field) => !changed.includes(field)), merged: write.merged };
 }
@@ -180,6 +200,11 @@ function shownOf(definition: TableDefinition, stored: AnyRow): AnyRow {
 /** The values that a row has for merged fields. */
 export function mergedOf({ fieldNames }: TableDefinition, row: AnyRow): AnyRow {
   return Object.fromEntries(fieldNames.filter((field) => row[field] !== undefined).map((field) => [field, row[field]]));
+}
+
+/** Those of them that initialize a new row. */
+export function initialOf(definition: TableDefinition, row: AnyRow): AnyRow | undefined {
+  return definition.hasInitialValues ? mergedOf(definition, row) : undefined;
 }
 
 function hasKey(definition: TableDefinition, row: AnyRow): boolean {

@@ -62,6 +62,8 @@ export interface TableOptions<
    * Merged fields, which are CRDTs, such as `{ visits: pnCounter }`. The schema does not include them. Default: none.
    */
   readonly fields?: Fields;
+  /** Whether the values that a write has for merged fields initialize a new row; otherwise they are ignored. Default true. */
+  readonly initialValues?: boolean;
   /** Indexes by name. They are local and rebuilt at each start, so adding one needs no migration. Default: none. */
   readonly indexes?: { readonly [Name in IndexName]: IndexSource<CompleteRow<Row, Fields>> };
   /** The names of indexes that refuse a value that another local row has. Default: none. */
@@ -78,6 +80,11 @@ export interface TableOptions<
   readonly partitionBy?: Key extends readonly [infer First, ...unknown[]] ? First : never;
   /** Migrates a stored row as it is read. It must be pure; `update` does not store its result. Default: none. */
   readonly read?: (stored: StoredRow) => Row;
+  /**
+   * Whether writes preserve what other versions of the schema need. If false, `put`, `replaceAll` and imports remove the
+   * stored fields that they are not given, and every write stores the result of `read` in place of the row. Default true.
+   */
+  readonly keepUnknownFields?: boolean;
   /** The version of the schema, from 1 on, for `writableFrom`. */
   readonly version?: number;
   /** The lowest schema version that may write to groups that this version has written to. Default 1. */
@@ -102,6 +109,8 @@ export interface TableDefinition<
   readonly schema: StandardSchema<Input, Row>;
   readonly fields: Fields;
   readonly fieldNames: readonly string[];
+  readonly hasInitialValues: boolean;
+  readonly keepsUnknownFields: boolean;
   readonly type: RowMap<StoredRow, StructFields>;
   readonly indexes: ReadonlyMap<string, IndexSource<CompleteRow<Row, Fields>>>;
   readonly unique: ReadonlySet<string>;
@@ -120,11 +129,13 @@ const OPTIONS: Readonly<Record<keyof TableOptions<unknown, unknown, never, Struc
   key: true,
   schema: true,
   fields: true,
+  initialValues: true,
   indexes: true,
   unique: true,
   partitions: true,
   partitionBy: true,
   read: true,
+  keepUnknownFields: true,
   version: true,
   writableFrom: true,
   wrap: true,
@@ -164,6 +175,8 @@ export function defineTable<
     schema,
     fields,
     fieldNames: Object.keys(fields),
+    hasInitialValues: options.initialValues !== false,
+    keepsUnknownFields: options.keepUnknownFields !== false,
     type: wrapped(
       name,
       rowMap<StoredRow, StructFields>(fields as Readonly<Record<string, AnyNestableType>>),

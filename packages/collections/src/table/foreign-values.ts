@@ -1,5 +1,6 @@
 // Validates a change to a row that holds values which this version's schema refuses, such as a newer enum value.
 import { CrdtError, type StandardIssue, type StandardSchema, isEqualValue, validate } from "@coppice/crdt";
+import { isPromise } from "@coppice/crdt/realm";
 import { copyOf, isRecord } from "../copy-of.ts";
 import type { AnyRow } from "./table-index.ts";
 
@@ -54,7 +55,20 @@ export function knownPart(schema: StandardSchema, row: AnyRow): AnyRow {
 }
 
 function attempt(schema: StandardSchema, value: unknown): { value?: unknown; issues?: readonly Issue[] | undefined } {
-  return schema["~standard"].validate(value) as ReturnType<typeof attempt>;
+  try {
+    const result = schema["~standard"].validate(value);
+    if (!isPromise(result)) return result as ReturnType<typeof attempt>;
+    // Zod turns an exception into a rejection.
+    result.catch(() => undefined);
+  } catch {
+    // A parser that expects its input may throw for its own output, which is what a stored row holds.
+  }
+  return { issues: [{ message: "the schema threw an exception" }] };
+}
+
+/** The place of an issue. */
+export function pathOf({ path = [] }: StandardIssue): Path {
+  return path.map((step) => (typeof step === "object" ? step.key : step));
 }
 
 /**
@@ -75,7 +89,7 @@ function validateAround(schema: StandardSchema, row: AnyRow): { output: AnyRow; 
     input = copyOf({ ...input });
     isChanged = false;
     for (const issue of issues) {
-      const path = (issue.path ?? []).map((step) => (typeof step === "object" ? step.key : step));
+      const path = pathOf(issue);
       const id = JSON.stringify(path.map(String));
       if (replaced.has(id)) continue;
       const rule = JSON.stringify([issue.message, ...path.map((step) => (typeof step === "number" ? 0 : step))]);

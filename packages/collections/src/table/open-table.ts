@@ -302,9 +302,12 @@ export class OpenTable {
   bulkPut(migrates = false): (input: AnyRow, part?: RowPart) => unknown {
     const { definition, findStored } = this.#store;
     const writeBulk = migrates ? writeUnlessReadOnly : writeIfChanged;
+    const isLatest = (row: AnyRow): boolean =>
+      this.#store.groupOfRow(rowKeyText(definition, row), row).schemaVersion <= (definition.version?.version ?? 1);
+    const terms = { migrates, isLatest };
     const plan = (input: AnyRow, part: RowPart | undefined): RowWrite =>
-      migrates ? planPut(definition, input, findStored) : planPart(definition, input, part, findStored);
-    if (definition.fieldNames.length === 0) {
+      migrates ? planPut(definition, input, findStored, terms) : planPart(definition, input, part, findStored);
+    if (definition.fieldNames.length === 0 || !definition.hasInitialValues) {
       return (input, part) => {
         const write = plan(input, part);
         const text = rowKeyText(definition, write.row);

@@ -17,7 +17,8 @@ export function readOrStored(definition: TableDefinition, stored: AnyRow): AnyRo
   return tryReadRow(definition, stored) ?? stored;
 }
 
-function tryReadRow(definition: TableDefinition, stored: AnyRow): AnyRow | undefined {
+/** As {@link readRow}; undefined where `read` throws. */
+export function tryReadRow(definition: TableDefinition, stored: AnyRow): AnyRow | undefined {
   try {
     return readRow(definition, stored);
   } catch {

@@ -2,6 +2,7 @@
 import {
   type AnyNestableType,
   CrdtError,
+  type ListView,
   type StoredRow,
   type Transaction,
   Writer,
@@ -48,6 +49,15 @@ export function storeRow(
   if (initial === undefined) return differs;
   const fields = mutator.at(key);
   for (const [field, value] of initial) fromJSON(definition.fields[field] as AnyNestableType, fields[field], value);
+  // A server that checks rows refuses what its type does not declare.
+  if (write.isLoaded === true && !internalsOf(group.node).isClient) {
+    const loads = [...initial].flatMap(([field, value]): [string, unknown][] => {
+      const name = definition.fields[field]?.name;
+      if (name === "list") return [[field, (fields[field] as ListView<unknown>).ids()]];
+      return name === "pncounter" || name === "gcounter" ? [[field, value]] : [];
+    });
+    if (loads.length > 0) mutator.noteLoaded?.(key, loads);
+  }
   return differs;
 }
 

@@ -86,6 +86,11 @@ export class TableGroup {
     return this.#replica;
   }
 
+  /** The highest version of the schema that has written to the group; infinite if a wrapped type does not tell. */
+  get schemaVersion(): number {
+    return this.#replica.read((view) => view.schemaVersion?.()) ?? Number.POSITIVE_INFINITY;
+  }
+
   /** Shows every row that the group has. */
   #load(origin: Origin): void {
     const rows = this.#replica.read((view) => view.entries());

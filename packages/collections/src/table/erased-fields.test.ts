@@ -1,0 +1,65 @@
+// A migration that must erase a field.
+import { createNode } from "@coppice/replication";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { z } from "zod";
+import { type Table, defineTable, openTable, unchecked } from "../index.ts";
+
+type Row = { readonly id: string; readonly [field: string]: unknown };
+type Rows = Table<Row, Row, string>;
+
+const schema = z.object({ id: z.string(), name: z.string(), pay: z.object({ bank: z.string() }) });
+const clean = { id: "a", name: "Ann", pay: { bank: "B" } };
+const old = { ...clean, card: "1", pay: { bank: "B", pin: "2" } };
+const locked = { version: 2, writableFrom: 2 };
+
+function drop({ card: _card, pay, ...rest }: Row): Row {
+  const { pin: _pin, ...others } = pay as Row;
+  return { ...rest, pay: others };
+}
+const pick = (row: Row): Row => schema.parse(row);
+
+/** The row as it is stored after a write. */
+async function after(row: Row, options: object, write: (table: Rows) => unknown, writer = 1): Promise<unknown> {
+  const node = await createNode({});
+  onTestFinished(() => node.close());
+  const base = { name: "rows", key: "id", schema: unchecked<Row>() } as const;
+  const raw = await openTable(node, defineTable({ ...base, version: writer }));
+  raw.put(row);
+  await write(await openTable(node, defineTable({ ...base, ...({ schema, ...options } as object) })));
+  return raw.get("a");
+}
+
+const putAll = (table: Rows): unknown => table.putAll(table.rows());
+const put = (table: Rows): unknown => table.put(clean);
+
+describe.for<[string, (table: Rows) => unknown]>([
+  ["putAll", putAll],
+  ["put", put],
+  ["replaceAll", (table) => table.replaceAll(table.rows())],
+  ["update", (table) => table.update("a", {})],
+])("%s", ([, write]) => {
+  it("erases what read drops by name once older versions are locked out, but no field of a newer one", async () => {
+    expect(await after(old, { ...locked, read: drop }, write)).toEqual(clean);
+    expect(await after({ ...old, phone: 1 }, { ...locked, read: drop }, write, 3)).toEqual({ ...clean, phone: 1 });
+  });
+
+  it("keeps it while older versions may write, unless keepUnknownFields is false", async () => {
+    expect(await after(old, { version: 2, read: drop }, write)).toEqual(old);
+    expect(await after(old, { keepUnknownFields: false, read: drop }, write)).toEqual(clean);
+  });
+});
+
+it("only putAll erases what read does not pick, and only if no newer version has written", async () => {
+  expect(await after(old, { ...locked, read: pick }, putAll)).toEqual(clean);
+  expect(await after(old, { ...locked, read: pick }, putAll, 3)).toEqual(old);
+  expect(await after(old, { ...locked, read: pick }, put)).toEqual(old);
+});
+
+it("a write that erases a renamed field stores its new name", async () => {
+  const read = ({ title, ...rest }: Row): Row => ({ name: title ?? "", ...rest });
+  const { name, ...rest } = clean;
+  const stored = await after({ ...rest, title: name }, { ...locked, read }, (table) =>
+    table.update("a", { pay: { bank: "C" } }),
+  );
+  expect(stored).toEqual({ ...clean, pay: { bank: "C" } });
+});

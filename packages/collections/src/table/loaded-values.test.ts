@@ -1,0 +1,94 @@
+// Several nodes load the same rows with their counters and lists.
+import { gCounter, list, pnCounter } from "@coppice/crdt";
+import { createMemoryNetwork, createNode, createUndoManager } from "@coppice/replication";
+import { expect, it, onTestFinished } from "vitest";
+import { type TableOf, checkRows, defineTable, importRows, openTable, unchecked } from "../index.ts";
+import { Pair } from "../nodes.test-support.ts";
+
+const pages = defineTable({
+  name: "pages",
+  key: "id",
+  schema: unchecked<{ id: string; visits?: number; likes?: number }>(),
+  fields: { visits: pnCounter, likes: gCounter },
+});
+const home = { id: "home", visits: 5, likes: 2 };
+
+async function apart() {
+  const pair = await Pair.start();
+  onTestFinished(() => pair[Symbol.asyncDispose]());
+  const [a, b] = [await openTable(pair.a, pages), await openTable(pair.b, pages)];
+  pair.cut();
+  return { pair, a, b };
+}
+
+it.for<[string, (table: TableOf<typeof pages>) => Promise<unknown>]>([
+  ["replaceAll", (table) => table.replaceAll([home])],
+  ["an import", (table) => importRows(table, new Blob(["id,visits,likes\nhome,5,2\n"]), { format: "csv" })],
+])("%s on two nodes counts once, and increments add up", async ([, load]) => {
+  const { pair, a, b } = await apart();
+  for (const table of [a, b]) {
+    await load(table);
+    table.change("home", ({ visits }) => visits.increment());
+  }
+  await pair.heal();
+  for (const table of [a, b]) expect(table.get("home")).toEqual({ ...home, visits: 7 });
+  a.change("home", ({ visits }) => expect([visits.get(), visits.update(5, 10)]).toEqual([7, 10]));
+  expect(a.get("home")?.visits).toBe(10);
+  a.delete("home");
+  expect(a.put({ id: "home", visits: 1 }).result).toEqual({ id: "home", visits: 1, likes: 0 });
+});
+
+it("a list that two nodes load has its elements once, with the edits of both", async () => {
+  await using pair = await Pair.start();
+  const schema = unchecked<{ id: string; steps?: readonly string[] }>();
+  const plans = defineTable({ name: "plans", key: "id", schema, fields: { steps: list<string>() } });
+  const [a, b] = [await openTable(pair.a, plans), await openTable(pair.b, plans)];
+  pair.cut();
+  for (const table of [a, b]) await table.replaceAll([{ id: "p", steps: ["x", "x", "y"] }]);
+  await pair.heal();
+  for (const table of [a, b]) expect(table.get("p")?.steps).toEqual(["x", "x", "y"]);
+  pair.cut();
+  a.change("p", ({ steps }) => steps.delete(0));
+  b.change("p", ({ steps }) => steps.set(2, "z"));
+  await pair.heal();
+  for (const table of [a, b]) expect(table.get("p")?.steps).toEqual(["x", "z"]);
+});
+
+it("different counts add up, and so do those of put", async () => {
+  const { pair, a, b } = await apart();
+  await a.replaceAll([home]);
+  await b.replaceAll([{ ...home, visits: 3 }]);
+  for (const table of [a, b]) table.put({ id: "other", visits: 1 });
+  await pair.heal();
+  expect([...a.rows()]).toMatchObject([{ ...home, visits: 8 }, { visits: 2 }]);
+});
+
+it.for(["deletes", "undoes"])("the count of one node stays if the other %s its row", async (how) => {
+  const { pair, a, b } = await apart();
+  const manager = createUndoManager(a);
+  for (const table of [a, b]) await table.replaceAll([home]);
+  if (how === "deletes") a.delete("home");
+  await pair.heal();
+  if (how === "undoes") manager.undo();
+  await pair.converged();
+  for (const table of [a, b]) expect(table.get("home")).toEqual(home);
+});
+
+it("a server that checks rows accepts a client's load, and its undoing of a deletion", async () => {
+  const network = createMemoryNetwork();
+  await using server = await createNode({
+    clients: network.transport("server"),
+    access: { identify: (id) => ({ id, rules: { write: [["pages"]] } }), checks: [checkRows(pages)] },
+  });
+  const there = await openTable(server, pages);
+  await there.replaceAll([home]);
+  await using client = await createNode({ transport: network.transport("client"), credential: "ann" });
+  await client.connect("memory:/server");
+  const table = await openTable(client, pages);
+  await table.synced();
+  const manager = createUndoManager(table);
+  table.delete("home");
+  await manager.undo({ ack: { replicas: 1 } });
+  await table.replaceAll([home, { ...home, id: "new" }]);
+  await expect.poll(() => [...there.rows()]).toEqual([home, { ...home, id: "new" }]);
+});
