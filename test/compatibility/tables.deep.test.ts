@@ -1,0 +1,33 @@
+// The same imports and table writes on each release that has tables and on the checkout.
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { isDeepStrictEqual, promisify } from "node:util";
+import { beforeAll, expect, test } from "vitest";
+import { buildReleased } from "./lib/released.mjs";
+import { CASES } from "./tables/cases.mjs";
+
+type Results = Record<string, unknown>;
+
+const CHECKOUT = join(import.meta.dirname, "../..");
+const stored: Record<string, Results> = {};
+
+async function run(...args: string[]): Promise<Results> {
+  // In UTC, a local time could not be told from one that the importer reads.
+  const env = { ...process.env, TZ: "Asia/Tokyo" };
+  const program = join(import.meta.dirname, "tables/run-cases.mjs");
+  return JSON.parse((await promisify(execFile)(process.execPath, [program, ...args], { env })).stdout) as Results;
+}
+
+beforeAll(async () => {
+  for (const release of ["d1668e8", "0.2.0"]) stored[release] = await run(await buildReleased(release));
+  stored["checkout"] = await run(CHECKOUT);
+  stored["former"] = await run(CHECKOUT, "--former");
+}, 900_000);
+
+test.for(Object.entries<{ like?: string; former?: object }>(CASES))("%s", ([name, { like, former }]) => {
+  const rowsOf = (build: string): unknown => stored[build]?.[name];
+  expect(rowsOf("d1668e8")).toEqual(expect.arrayContaining([expect.anything()]));
+  expect(isDeepStrictEqual(rowsOf("0.2.0"), rowsOf("d1668e8"))).toBe(like === undefined);
+  expect(rowsOf("checkout")).toEqual(rowsOf(like ?? "0.2.0"));
+  expect(rowsOf("former")).toEqual(rowsOf(former === undefined ? "checkout" : "d1668e8"));
+});

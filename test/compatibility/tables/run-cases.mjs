@@ -1,0 +1,50 @@
+// Runs the cases on a built checkout, and prints the stored rows of each, or "refused", as JSON.
+//   node run-cases.mjs BUILT_CHECKOUT [--former]
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { CASES } from "./cases.mjs";
+
+const [root, flag] = process.argv.slice(2);
+const folder = join(root, "packages/server");
+const { exports } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+const entry = (name) => import(pathToFileURL(join(folder, exports[name].default)).href);
+const { createNode, list, pnCounter } = await entry(".");
+const { defineTable, importRows, openTable, unchecked } = await entry("./collections");
+
+async function storedRows({ run, former = {} }) {
+  const added = flag === "--former" ? former : {};
+  const node = await createNode({});
+  const fields = { visits: pnCounter, steps: list() };
+  let declared = {};
+  const open = (options) => {
+    declared = options.fields ?? declared;
+    return openTable(node, defineTable({ name: "rows", key: "id", ...options, ...added.table }));
+  };
+  const load = (table, file, options) => {
+    const isCsv = typeof file === "string";
+    const text = isCsv ? file : file.map((row) => JSON.stringify(row)).join("\n");
+    return importRows(table, new Blob([text]), { format: isCsv ? "csv" : "jsonl", ...options, ...added.file });
+  };
+  try {
+    await run({ open, load, fields });
+    return [...(await open({ schema: unchecked(), fields: declared })).rows()];
+  } catch {
+    return "refused";
+  } finally {
+    await node.close();
+  }
+}
+
+const results = {};
+let running;
+// It would end a program, as it does on 0.2.0 where a schema throws for a stored row.
+process.on("unhandledRejection", () => (results[running] = "crashed"));
+for (running of Object.keys(CASES)) {
+  const rows = await storedRows(CASES[running]);
+  // Rejections are reported in a later turn.
+  await setImmediate();
+  results[running] ??= rows;
+}
+console.log(JSON.stringify(results));
