@@ -1,4 +1,4 @@
-import { inFolder } from "../harness/command.ts";
+import { describeError, inFolder } from "../harness/command.ts";
 import { type OptionTable, oneOf, readOptions, seedOption } from "../harness/options.ts";
 import { Report } from "../harness/report.ts";
 
@@ -57,6 +57,7 @@ export async function runChecker<Options, Fault extends string, Plant extends st
   const plant = options.plant === "" ? undefined : oneOf("plant", options.plant, checker.plants);
 
   const report = new Report(options.verbose);
+  process.on("unhandledRejection", (error) => report.violation("ERROR", `unhandled: ${describeError(error)}`));
   const start = performance.now();
   const seconds = (): number => Math.floor((performance.now() - start) / 1000);
   console.log(`${checker.name} from seed ${options.seed}, with the faults: ${faults.join(", ") || "none"}`);

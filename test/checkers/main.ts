@@ -9,7 +9,11 @@ await runCommand(async (signal) => {
   switch (name) {
     case "members":
       return await runChecker((await import("./members/round.ts")).members, args, signal);
+    case "clients":
+      return await runChecker((await import("./clients/round.ts")).clients, args, signal);
+    case "fleet":
+      return await runChecker((await import("./fleet/round.ts")).fleet, args, signal);
     default:
-      throw new UsageError("npm run checker -- members [--help] [options]");
+      throw new UsageError("npm run checker -- members|clients|fleet [--help] [options]");
   }
 });

@@ -1,5 +1,8 @@
 const SHOWN_MAX = 20;
 
+/** The arguments of `Report.violation`, as an oracle returns them. */
+export type Finding = readonly [kind: string, details: string];
+
 /** What happened in a run, and what was wrong. */
 export class Report {
   /** Each violation once, as "KIND details". */

@@ -9,6 +9,7 @@ export class LoopbackProxy implements AsyncDisposable {
   readonly #target: ProxyTarget;
   readonly #sockets = new Set<Socket>();
   #isCut = false;
+  #dropsReplies = false;
 
   private constructor(server: Server, target: ProxyTarget) {
     this.#server = server;
@@ -41,6 +42,7 @@ export class LoopbackProxy implements AsyncDisposable {
     ] as const) {
       this.#sockets.add(socket);
       socket.on("data", (bytes) => {
+        if (this.#dropsReplies && socket === outgoing) return;
         if (!other.write(bytes)) socket.pause();
       });
       socket.on("drain", () => {
@@ -62,6 +64,11 @@ export class LoopbackProxy implements AsyncDisposable {
     for (const socket of this.#sockets) socket.pause();
   }
 
+  /** Requests arrive, but what the target sends is lost. Reset the connections before healing. */
+  dropReplies(): void {
+    this.#dropsReplies = true;
+  }
+
   /** Ends all connections at once. */
   reset(): void {
     for (const socket of this.#sockets) socket.resetAndDestroy();
@@ -69,6 +76,7 @@ export class LoopbackProxy implements AsyncDisposable {
 
   heal(): void {
     this.#isCut = false;
+    this.#dropsReplies = false;
     for (const socket of this.#sockets) socket.resume();
   }
 

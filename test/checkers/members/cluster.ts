@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { Report } from "../../harness/report.ts";
+import type { Finding, Report } from "../../harness/report.ts";
 import { EndedError } from "../../harness/subprocess.ts";
 import { until } from "../../harness/waiting.ts";
 import { LoopbackProxy } from "../../support/loopback-proxy.ts";
@@ -7,7 +7,7 @@ import { unusedPort } from "../../support/reverse-proxy.ts";
 import { GROUPS, type Views } from "./groups.ts";
 import { History, type Write } from "./history.ts";
 import { Member } from "./member.ts";
-import { type Duty, type Finding, judgeGroup, ownWrites } from "./oracle.ts";
+import { type Duty, judgeGroup, ownWrites } from "./oracle.ts";
 import type { Order } from "./program.ts";
 
 export const SHAPES = ["mesh", "ring", "line"] as const;
@@ -20,6 +20,7 @@ export interface ClusterEnvironment {
   readonly folder: string;
   readonly report: Report;
   readonly plant: string | undefined;
+  readonly tailBytesMax: number | undefined;
   /** How long members may take to converge. */
   readonly patienceMs: number;
 }
@@ -83,6 +84,7 @@ export class Cluster {
       data: this.path(member.storage),
       announce: `/ip4/127.0.0.1/tcp/${this.#deadEnd?.port}`,
       snapshotIntervalMs: SNAPSHOT_INTERVALS_MS[this.members.indexOf(member) % SNAPSHOT_INTERVALS_MS.length] as number,
+      tailBytesMax: this.#environment.tailBytesMax,
       clockAheadMs: member === this.unreliable ? this.#clockAheadMs : 0,
       plant: this.#environment.plant,
     };

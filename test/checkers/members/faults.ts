@@ -23,6 +23,9 @@ export const FAULTS = [
 
 export type Fault = (typeof FAULTS)[number];
 
+/** A few heartbeats, in which members reconnect and agree on what to collect. */
+const COLLECTION_MS = 5000;
+
 export interface FaultContext {
   readonly cluster: Cluster;
   readonly workload: Workload;
@@ -127,9 +130,12 @@ async function useCopy({ cluster, workload, random }: FaultContext): Promise<voi
       await workload.add(member, "c/stock", "log");
       await switchDirectory(cluster, member, stop);
     });
+    // Within the turn, so that the first directory stays offline while the others could collect.
+    await workload.clearStock(member, { replicas: 1 });
+    await sleep(COLLECTION_MS);
+    // Enough to push the removal out of a short tail, so that the first directory is sent a state.
+    await workload.add(member, "c/stock", "log");
   });
-  const other = random.pick(cluster.members.slice(0, -1));
-  await other.turns.take(() => workload.clearStock(other, "log"));
 }
 
 /** Takes a backup. It restores that or an earlier one, for one group or many. */

@@ -1,8 +1,7 @@
 // What a group may and must contain. An epoch holds its origin and the writes that were made in it, each exactly once.
+import type { Finding } from "../../harness/report.ts";
 import type { GroupView } from "./groups.ts";
 import type { GroupHistory, Origin, Write } from "./history.ts";
-
-export type Finding = readonly [kind: string, details: string];
 
 /** What a reader must have by now. */
 export interface Duty {

@@ -16,6 +16,8 @@ export interface ProgramOptions {
   readonly announce: string;
   readonly peers: readonly string[];
   readonly snapshotIntervalMs: number;
+  /** Members with a short tail of recent events exchange whole states, which is where collection can go wrong. */
+  readonly tailBytesMax: number | undefined;
   readonly clockAheadMs: number;
   readonly plant: string | undefined;
 }
@@ -103,7 +105,7 @@ async function fill(node: Node, write: MemberCalls["write"]): Promise<void> {
 }
 
 async function start(options: ProgramOptions): Promise<MemberCalls> {
-  const { data, listen, announce, peers, snapshotIntervalMs, plant } = options;
+  const { data, listen, announce, peers, snapshotIntervalMs, tailBytesMax, plant } = options;
   let { clockAheadMs } = options;
   const store = createGroupStore(levelStorage(data));
   const node = await createNode({
@@ -113,10 +115,13 @@ async function start(options: ProgramOptions): Promise<MemberCalls> {
     peerExchange: false,
     idleGraceMs: 300,
     snapshotIntervalMs,
+    ...(tailBytesMax !== undefined && { limits: { tailBytesMax } }),
     now: () => Date.now() + clockAheadMs,
     onNotice: forwardNotice,
   });
   const table = await openTable(node, ROWS);
+  // Only groups in memory are collected, so this one stays open.
+  await node.open(["c", "stock"], TYPES.stock);
 
   async function write({ group, action, mark, ack, timeoutMs }: Order): Promise<Outcome> {
     const outcome: Outcome = { removed: [] };

@@ -1,7 +1,8 @@
 // What a group must contain right after a restore, before its member has met a peer.
+import type { Finding } from "../../harness/report.ts";
 import type { GroupView } from "./groups.ts";
 import type { GroupHistory, Write } from "./history.ts";
-import { type Finding, describe } from "./oracle.ts";
+import { describe } from "./oracle.ts";
 
 /** `restore --at` keeps what the backup's node had stored this long before the time, whatever its timestamp is. */
 const ARRIVAL_MARGIN_MS = 100;

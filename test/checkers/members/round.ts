@@ -39,7 +39,8 @@ export const members: Checker<Options, Fault, Plant> = {
   async run(round) {
     const { options, folder, report, plant } = round;
     if (options.members < 3) throw new UsageError("--members takes at least 3");
-    const cluster = new Cluster({ folder, report, plant, patienceMs: options.patience * 1000 });
+    const tailBytesMax = round.seed % 2 === 0 ? 1024 : undefined;
+    const cluster = new Cluster({ folder, report, plant, tailBytesMax, patienceMs: options.patience * 1000 });
     try {
       await cluster.open(options.members, oneOf("shape", options.shape, SHAPES));
       const workload = new Workload(cluster);

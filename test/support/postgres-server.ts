@@ -1,0 +1,49 @@
+import { execFile } from "node:child_process";
+import { existsSync, readdirSync, statSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { unusedPort } from "./reverse-proxy.ts";
+
+const run = promisify(execFile);
+const VERSIONS = "/usr/lib/postgresql";
+const bin = existsSync(VERSIONS) ? `${VERSIONS}/${readdirSync(VERSIONS).toSorted().at(-1)}/bin` : "";
+// This file also runs from `dist`, which has no scripts.
+const SCRIPT = fileURLToPath(import.meta.url).replace(/(dist\/)?support\/[^/]+$/, "services/start-postgres.sh");
+
+export const hasPostgres: boolean = existsSync(`${bin}/initdb`);
+export const PSQL: string = `${bin}/psql`;
+
+export interface PostgresServer {
+  readonly port: number;
+  /** For running a program as the owner of the database. */
+  readonly asOwner: { readonly uid: number; readonly gid: number; readonly cwd: string };
+  sql(text: string): Promise<string>;
+  /** `immediate` is a crash. */
+  stop(mode: "fast" | "immediate"): Promise<void>;
+  start(): Promise<void>;
+}
+
+export function postgresUrl(port: number): string {
+  return `postgres://test:test-secret@127.0.0.1:${port}/postgres?sslmode=disable`;
+}
+
+/** Starts a new server on loopback, with its files in `work`, which other users must be able to enter. */
+export async function startPostgres(work: string): Promise<PostgresServer> {
+  const port = await unusedPort();
+  await run(SCRIPT, [`${work}/pg`, String(port)], { cwd: work });
+  const { uid, gid } = statSync(`${work}/pg/data`);
+  const asOwner = { uid, gid, cwd: work };
+  const control = async (...args: string[]): Promise<void> =>
+    void (await run(
+      `${bin}/pg_ctl`,
+      ["-D", `${work}/pg/data`, "-w", "-t", "180", "-l", `${work}/pg/log`, ...args],
+      asOwner,
+    ));
+  return {
+    port,
+    asOwner,
+    sql: async (text) => (await run(PSQL, ["-XAtc", text, postgresUrl(port)])).stdout.trim(),
+    stop: (mode) => control("-m", mode, "stop"),
+    start: () => control("-o", `-h 127.0.0.1 -p ${port} -k '' -c fsync=off`, "start"),
+  };
+}
