@@ -1,3 +1,4 @@
+import { canonical } from "../harness/canonical.ts";
 import type { Kind, Level, Write } from "./ledger.ts";
 
 /** What a node says of a group at the end. */
@@ -32,7 +33,7 @@ export function check(writes: readonly Write[], nodes: ReadonlyMap<string, NodeS
     for (const [kind, ours] of states) {
       const their = theirs.get(kind);
       for (const part of ["digest", "contentHash", "value"] as const) {
-        const [a, b] = [plain(ours[part]), plain(their?.[part])];
+        const [a, b] = [canonical(ours[part]), canonical(their?.[part])];
         if (a !== b)
           problems.push(`${kind}: the ${part} of ${firstName} and ${name} differ: ${clip(a)} and ${clip(b)}`);
       }
@@ -100,7 +101,7 @@ function checkKeys(writes: readonly Write[], entries: readonly (readonly [string
   }
   for (const [key, value] of entries) {
     if (!wished.has(key)) problems.push(`nobody wrote ${key}`);
-    else if (value !== key) problems.push(`${key} reads ${plain(value)}`);
+    else if (value !== key) problems.push(`${key} reads ${canonical(value)}`);
   }
   return problems;
 }
@@ -137,15 +138,4 @@ function lost(write: Write): string {
 
 function clip(text: string): string {
   return text.length > 300 ? `${text.slice(0, 300)}…` : text;
-}
-
-/** The same text for equal values: the order of keys is each node's own. */
-function plain(value: unknown): string {
-  return String(
-    JSON.stringify(value, (_, inner: unknown) =>
-      typeof inner === "object" && inner !== null && !Array.isArray(inner)
-        ? Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)))
-        : inner,
-    ),
-  );
 }

@@ -1,13 +1,14 @@
 import { cpSync, mkdirSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import type { Report } from "../harness/report.ts";
+import { until } from "../harness/waiting.ts";
 import type { Random } from "../simulation/random.ts";
 import { type NodeStates, type Verdict, check } from "./checker.ts";
 import { mountSmallDisk, unmount } from "./faults.ts";
 import { readLedgers } from "./ledger.ts";
 import { Member } from "./member.ts";
 import { LoopbackProxy } from "../support/loopback-proxy.ts";
+import { unusedPort } from "../support/reverse-proxy.ts";
 
 const CONVERGENCE_MS_MAX = 120_000;
 const WRITES_MS_MAX = 60_000;
@@ -23,12 +24,13 @@ export class Cluster {
   /** A copy of a member, until the end of the chapter. */
   twin: Member | undefined;
   chapter = 1;
-  kills = 0;
+  readonly #report: Report;
   readonly #ledgers: string;
   readonly #random: Random;
   #twins = 0;
 
-  private constructor(folder: string, random: Random) {
+  private constructor(folder: string, random: Random, report: Report) {
+    this.#report = report;
     this.folder = folder;
     this.#random = random;
     this.#ledgers = join(folder, "ledgers");
@@ -38,9 +40,11 @@ export class Cluster {
     this.smallDisk = mountSmallDisk(small);
   }
 
-  static async create(folder: string, nodes: number, random: Random): Promise<Cluster> {
-    const cluster = new Cluster(folder, random);
-    const ports = await freePorts(nodes);
+  static async create(folder: string, nodes: number, random: Random, report: Report): Promise<Cluster> {
+    const cluster = new Cluster(folder, random, report);
+    const unused = new Set<number>();
+    while (unused.size < nodes) unused.add(await unusedPort());
+    const ports = [...unused];
     for (const [index, port] of ports.entries()) {
       const peers: string[] = [];
       for (const target of ports.slice(0, index)) peers.push(await cluster.#through(target));
@@ -53,9 +57,9 @@ export class Cluster {
 
   /** An address that leads to a port through a proxy of its own. */
   async #through(target: number): Promise<string> {
-    const [port = 0] = await freePorts(1);
-    this.proxies.push(await LoopbackProxy.open(port, target));
-    return `/ip4/127.0.0.1/tcp/${port}`;
+    const proxy = await LoopbackProxy.open(0, target);
+    this.proxies.push(proxy);
+    return `/ip4/127.0.0.1/tcp/${proxy.port}`;
   }
 
   #member(
@@ -70,12 +74,12 @@ export class Cluster {
   }
 
   start(member: Member): void {
-    if (!member.isRunning) member.start(this.chapter, this.#ledgers);
+    if (!member.isRunning) member.start(this.chapter, this.#ledgers, this.#report);
   }
 
   async kill(member: Member): Promise<void> {
     if (!member.isRunning) return;
-    this.kills++;
+    this.#report.count("processes", "killed");
     await member.end("kill");
   }
 
@@ -83,7 +87,7 @@ export class Cluster {
   async addTwin(member: Member): Promise<Member> {
     const data = join(this.folder, `twin-${++this.#twins}`);
     cpSync(member.settings.data, data, { recursive: true });
-    const [port = 0] = await freePorts(1);
+    const port = await unusedPort();
     const { peers, durability } = member.settings;
     const others = [
       ...peers,
@@ -98,35 +102,29 @@ export class Cluster {
   /** Everybody runs and writes. */
   async revive(): Promise<void> {
     for (const member of this.members) this.start(member);
-    const end = performance.now() + WRITES_MS_MAX;
-    while (this.members.some(({ writes, isRunning }) => isRunning && writes === 0) && performance.now() < end)
-      await sleep(10);
+    for (const { process } of this.members)
+      await until(async () => (await process.call("writes")) > 0, WRITES_MS_MAX, 10);
   }
 
   /** Heals, lets everybody say the same, and holds that against the ledgers. */
   async conclude(): Promise<Verdict> {
     for (const proxy of this.proxies) proxy.heal();
-    for (const member of this.members) {
-      member.signal("SIGCONT");
-      member.tell({ order: "clock", offsetMs: 0 });
-    }
     await this.revive();
-    await Promise.all(this.members.map((member) => member.ask({ order: "quiet" }, "quiet")));
+    await Promise.all(this.members.map(({ process }) => process.call("setClock", 0)));
+    await Promise.all(this.members.map(({ process }) => process.call("quiet")));
     const states = await this.#converged();
-    const verdict = check(readLedgers(this.#ledgers, this.chapter), states);
-    const failures = this.members.flatMap(({ failures: own }) => own.splice(0));
-    return { ...verdict, problems: [...failures, ...verdict.problems] };
+    return check(readLedgers(this.#ledgers, this.chapter), states);
   }
 
   async #converged(): Promise<ReadonlyMap<string, NodeStates>> {
-    const end = performance.now() + CONVERGENCE_MS_MAX;
-    for (;;) {
-      const states = new Map<string, NodeStates>();
-      for (const member of this.members) states.set(member.name, await member.states(this.chapter));
+    const states = new Map<string, NodeStates>();
+    await until(async () => {
+      for (const { name, process } of this.members)
+        states.set(name, new Map(await process.call("states", this.chapter)));
       const digests = [...states.values()].map((groups) => [...groups.values()].map(({ digest }) => digest).join(" "));
-      if (new Set(digests).size === 1 || performance.now() > end) return states;
-      await sleep(50);
-    }
+      return new Set(digests).size === 1;
+    }, CONVERGENCE_MS_MAX);
+    return states;
   }
 
   /** New groups, and no more copies: the old groups stay where they are. */
@@ -138,7 +136,7 @@ export class Cluster {
       this.members.splice(this.members.indexOf(this.twin), 1);
       this.twin = undefined;
     }
-    for (const member of this.members) member.tell({ order: "chapter", chapter: this.chapter });
+    await Promise.all(this.members.map(({ process }) => process.call("beginChapter", this.chapter)));
   }
 
   async close(): Promise<void> {
@@ -146,23 +144,4 @@ export class Cluster {
     await Promise.all(this.proxies.map((proxy) => proxy.close()));
     if (this.smallDisk !== undefined) unmount(this.smallDisk);
   }
-}
-
-/** Ports that nobody listens on, all different. */
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer());
-  const ports = await Promise.all(
-    servers.map(
-      (server) =>
-        new Promise<number>((resolve, reject) => {
-          server.once("error", reject);
-          server.listen(0, "127.0.0.1", () => {
-            const address = server.address();
-            if (typeof address === "object" && address !== null) resolve(address.port);
-          });
-        }),
-    ),
-  );
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
 }

@@ -66,9 +66,9 @@ export async function applyFault(cluster: Cluster, kind: FaultKind, random: Rand
       await member.end("close");
       return true;
     case "stop":
-      member.signal("SIGSTOP");
+      member.process.signal("SIGSTOP");
       await sleep(50 + random.int(1500));
-      member.signal("SIGCONT");
+      member.process.signal("SIGCONT");
       return true;
     case "cut":
     case "reset":
@@ -76,7 +76,7 @@ export async function applyFault(cluster: Cluster, kind: FaultKind, random: Rand
     case "full-disk":
       return await fillDisk(cluster, random);
     case "clock":
-      member.tell({ order: "clock", offsetMs: Math.floor(random.between(-2, 2) * 3_600_000) });
+      await member.process.call("setClock", Math.floor(random.between(-2, 2) * 3_600_000));
       return true;
     case "copy-after":
       return await replaceByCopy(cluster, member);

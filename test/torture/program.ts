@@ -15,6 +15,7 @@ import {
 } from "coppice";
 import { levelStorage } from "coppice/level";
 import { libp2pTransport } from "coppice/libp2p";
+import { forwardNotice, serve } from "../harness/serve.ts";
 import { Random } from "../simulation/random.ts";
 import type { GroupState } from "./checker.ts";
 import { KINDS, type Kind, Ledger, type Level, type Wish } from "./ledger.ts";
@@ -33,22 +34,17 @@ export interface ProgramOptions {
   readonly peers: readonly string[];
 }
 
-/** What the cluster tells a program. */
-export type Order =
-  | { readonly order: "chapter"; readonly chapter: number }
-  | { readonly order: "clock"; readonly offsetMs: number }
-  | { readonly order: "quiet" }
-  | { readonly order: "states"; readonly chapter: number }
-  | { readonly order: "close" };
-
-/** What a program tells the cluster. */
-export type Told =
-  | { readonly told: "started" }
-  | { readonly told: "writes"; readonly count: number }
-  | { readonly told: "quiet" }
-  | { readonly told: "states"; readonly states: readonly (readonly [Kind, GroupState])[] }
-  | { readonly told: "notice"; readonly code: string; readonly message: string }
-  | { readonly told: "failed"; readonly message: string };
+/** What the cluster can ask of a program. */
+export interface ProgramCalls {
+  /** Goes on writing, to the groups of that chapter. */
+  beginChapter(chapter: number): Promise<void>;
+  setClock(offsetMs: number): void;
+  /** How many writes this process has made. */
+  writes(): number;
+  quiet(): Promise<void>;
+  states(chapter: number): Promise<[Kind, GroupState][]>;
+  close(): Promise<void>;
+}
 
 const types = {
   map: lwwMap<string>(),
@@ -61,7 +57,6 @@ const types = {
 
 const WORDS = ["a", "b", "c"];
 const ACK_TIMEOUT_MS = 3000;
-const TELL_EVERY = 8;
 
 class Program {
   readonly #options: ProgramOptions;
@@ -91,29 +86,18 @@ class Program {
     for (let left = writers; left > 0; left--) this.#writers.push(this.#writeOn());
   }
 
-  async obey(order: Order): Promise<void> {
-    switch (order.order) {
-      case "chapter":
-        await this.#quiet();
-        this.#chapter = order.chapter;
-        this.#mine = [];
-        return this.start();
-      case "clock":
-        clockOffsetMs = order.offsetMs;
-        return;
-      case "quiet":
-        await this.#quiet();
-        return tell({ told: "quiet" });
-      case "states":
-        return tell({ told: "states", states: await this.#states(order.chapter) });
-      case "close":
-        await this.#quiet();
-        await this.#node.close();
-        process.exit(0);
-    }
+  get writes(): number {
+    return this.#count;
   }
 
-  async #quiet(): Promise<void> {
+  async beginChapter(chapter: number): Promise<void> {
+    await this.quiet();
+    this.#chapter = chapter;
+    this.#mine = [];
+    this.start();
+  }
+
+  async quiet(): Promise<void> {
     this.#isQuiet = true;
     await Promise.all(this.#writers.splice(0));
   }
@@ -128,7 +112,7 @@ class Program {
     return replica;
   }
 
-  async #states(chapter: number): Promise<[Kind, GroupState][]> {
+  async states(chapter: number): Promise<[Kind, GroupState][]> {
     const states: [Kind, GroupState][] = [];
     for (const kind of KINDS) {
       const replica = await this.#replica(chapter, kind);
@@ -151,7 +135,7 @@ class Program {
         if (!(error instanceof Error) || !("code" in error)) throw error;
         await new Promise((resolve) => setTimeout(resolve, 20));
       }
-      if (++this.#count % TELL_EVERY === 1) tell({ told: "writes", count: this.#count });
+      this.#count++;
       // Not all the time: else nothing but writing happens.
       if (this.#random.chance(0.3)) await new Promise((resolve) => setTimeout(resolve, this.#random.int(12)));
     }
@@ -208,13 +192,8 @@ function grant(mutator: unknown, wish: Wish): void {
   }
 }
 
-function tell(message: Told): void {
-  process.send?.(message);
-}
-
-let clockOffsetMs = 0;
-
-async function main(options: ProgramOptions): Promise<void> {
+async function start(options: ProgramOptions): Promise<ProgramCalls> {
+  let clockOffsetMs = 0;
   const { data, durability, snapshotIntervalMs, listen, announce, peers } = options;
   const node = await createNode({
     types: Object.values(types),
@@ -227,18 +206,18 @@ async function main(options: ProgramOptions): Promise<void> {
     redialKnownPeers: false,
     peerExchange: false,
     now: () => Date.now() + clockOffsetMs,
-    onNotice: ({ code, message }) => tell({ told: "notice", code, message }),
+    onNotice: forwardNotice,
   });
   const program = new Program(options, node);
-  process.on("message", (order: Order) => {
-    program.obey(order).catch((error: unknown) => {
-      tell({ told: "failed", message: error instanceof Error ? (error.stack ?? error.message) : String(error) });
-    });
-  });
-  tell({ told: "started" });
   program.start();
+  return {
+    beginChapter: (chapter) => program.beginChapter(chapter),
+    setClock: (offsetMs) => void (clockOffsetMs = offsetMs),
+    writes: () => program.writes,
+    quiet: () => program.quiet(),
+    states: (chapter) => program.states(chapter),
+    close: () => program.quiet().then(() => node.close()),
+  };
 }
 
-// A cluster that is gone wants nothing any more.
-process.on("disconnect", () => process.exit());
-await main(JSON.parse(process.argv[2] ?? "{}") as ProgramOptions);
+await serve(start);

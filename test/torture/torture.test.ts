@@ -90,7 +90,7 @@ test(
     const rounds = process.env["COPPICE_TEST_DEPTH"] === "quick" ? "2" : "6";
     const args = ["--rounds", rounds, "--chapter", rounds, "--nodes", "2", "--profile", "kill", "--seconds", "60"];
     const output = execFileSync(process.execPath, [main, ...args], { encoding: "utf8" });
-    expect(output).toMatch(/ 0 problems\n$/);
+    expect(output).toMatch(/\n0 violations\n$/);
   },
   300_000,
 );
