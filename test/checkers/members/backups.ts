@@ -1,6 +1,5 @@
 import { createReadStream } from "node:fs";
-import { createGroupStore, createNode, digestOf, importGroups, memoryStorage, planRestore } from "coppice";
-import { levelStorage } from "coppice/level";
+import { createGroupStore, createNode, importGroups, memoryStorage, planRestore } from "coppice";
 import { coppice } from "../../harness/children.ts";
 import { Turns } from "../../harness/waiting.ts";
 import type { Cluster } from "./cluster.ts";
@@ -103,31 +102,12 @@ async function restorable({ backup, prefix, atMs }: RestoreOrder): Promise<strin
 }
 
 async function restoreDirectory(data: string, { backup, prefix, atMs }: RestoreOrder): Promise<void> {
-  if (atMs !== undefined) {
-    const time = ["--at", new Date(atMs).toISOString(), "--skip-unreachable"];
-    const { isDone, output } = await coppice(
-      "restore",
-      backup.file,
-      "--data",
-      data,
-      "--prefix",
-      prefix,
-      "--overwrite",
-      ...time,
-    );
-    if (!isDone) throw new Error(`coppice restore failed: ${output}`);
-    return;
-  }
-  const store = createGroupStore(levelStorage(data));
-  await store.open();
-  try {
-    const renewal = { digest: digestOf };
-    await importGroups(store, createReadStream(backup.file), {
-      prefix: prefix.split("/"),
-      overwrite: renewal,
-      renew: renewal,
-    });
-  } finally {
-    await store.close();
-  }
+  const command =
+    atMs === undefined
+      ? ["import", "--renew"]
+      : ["restore", "--at", new Date(atMs).toISOString(), "--skip-unreachable"];
+  // Without a slash, the command would look for ids that are strings.
+  const below = prefix.includes("/") ? prefix : `${prefix}/`;
+  const { isDone, output } = await coppice(...command, backup.file, "--data", data, "--prefix", below, "--overwrite");
+  if (!isDone) throw new Error(`coppice ${command.join(" ")} failed: ${output}`);
 }
