@@ -25,7 +25,8 @@ export interface ImportOptions {
   readonly overwrite?: { readonly digest: (meta: Omit<GroupMeta, "digest">) => Digest };
   /**
    * Starts a new epoch for every imported group, even a deleted or unknown one, because peers may have newer states.
-   * The caller supplies the digest function. Default: off.
+   * With `overwrite`, that includes the groups that are deleted in the export. The caller supplies the digest function.
+   * Default: off.
    */
   readonly renew?: { readonly digest: (meta: Omit<GroupMeta, "digest">) => Digest };
   /** Leave groups alone that are stored with other content, instead of refusing. Default false. */
@@ -161,7 +162,9 @@ async function planBlock(storage: ImportTarget, block: GroupBlock, options: Impo
   const id = decodeGroupKey(block.key);
   const stored = await storage.row(id);
   const meta: GroupMeta = { ...block.meta, id };
-  if (options.renew !== undefined && block.kind === "group") return await planRenewal(block, meta, stored, options);
+  // A renewed tombstone deletes what peers have created since, which needs `overwrite`.
+  const isRenewed = options.renew !== undefined && (block.kind === "group" || options.overwrite !== undefined);
+  if (isRenewed) return await planRenewal(block, meta, stored, options);
   if (stored !== undefined && (await isAlike(storage, stored, block))) return { outcome: "present" };
   const isThere = stored !== undefined && isLiving(stored.epoch);
   const isNewer = stored === undefined || stored.epoch < meta.epoch;
@@ -198,6 +201,7 @@ async function planRenewal(
   if (isThere && options.overwrite === undefined) return refuse(meta.id, isThere, options);
   const last = Math.max(meta.epoch, stored?.epoch ?? 0);
   const commit = await commitOf(block, inEpoch(options.clock.after(last, meta.epoch), meta, options.renew));
+  if (block.kind === "deleted") return { outcome: "deleted", commit };
   return { outcome: isThere ? "overwritten" : "imported", commit };
 }
 

@@ -212,6 +212,16 @@ describe("export and import", () => {
     expect([report.aheadOfClock, (await store.row("x"))?.epoch]).toEqual([1, epoch]);
   });
 
+  it("renew a deletion that is stored already, so that it overrides what peers have created since", async () => {
+    const bytes = await bytesOf(await stored(), { id: "gone" });
+    const { store } = await openStore();
+    await importGroups(store, stream(bytes));
+    expect(await importGroups(store, stream(bytes), { renew: NEW })).toMatchObject({ present: 1 });
+    const options = { renew: NEW, overwrite: NEW, now: clockAt(1001) };
+    expect(await importGroups(store, stream(bytes), options)).toMatchObject({ deleted: 1 });
+    expect(await store.row("gone")).toMatchObject({ epoch: 1002 });
+  });
+
   it("give a later import a higher epoch, also in a storage that does not know the earlier one", async () => {
     const bytes = await bytesOf(await stored(), { id: "x" });
     const epochs = [];
