@@ -19,6 +19,9 @@ import type { PeerStatus } from "../node/node-reports.ts";
 import type { FormerWrite, Receipts } from "./receipts.ts";
 import type { UserWrites } from "./user-writes.ts";
 
+/** Restores take their epochs from the clock, which passed this in February 2026. Deletions alone never get so far. */
+const RESTORED_EPOCH_MIN = 2 ** 26;
+
 /** Groups looked at in one turn of the event loop. */
 const SLICE_GROUPS = 2000;
 
@@ -146,6 +149,13 @@ export class NodeInternals {
     } finally {
       host.release();
     }
+  }
+
+  /** Whether an open group has been restored since a write, and lacks it. A write that a deletion has removed counts as made. */
+  lacksAfterRestore(id: GroupId, { event }: FormerWrite): boolean {
+    const { epoch, vector } = known(this.#driver, id);
+    if (event === undefined || epoch <= Math.max(event.epoch, RESTORED_EPOCH_MIN)) return false;
+    return !vector.covers(event.actor, event.seq);
   }
 
   /** Writes a warning to the node's log. */

@@ -5,6 +5,7 @@ import { levelStorage } from "@coppice/storage/level";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type Answer, type Served, serve } from "../gateway.test-support.ts";
 
@@ -100,14 +101,17 @@ test("a repetition succeeds only once storage and peers have the write, also aft
   expect(peer.group("a")?.events).toBe(1);
 });
 
-test("a repetition after a restore waits until peers have the restored write", { tags: "deep" }, async () => {
+test("a repetition after a restore waits for peers, or fails if the write was dropped", { tags: "deep" }, async () => {
   const [network, storage] = [createMemoryNetwork(), createGroupStore(levelStorage(await directory()))];
   const start = (): Promise<Served> => serve({}, { storage, transport: network.transport("a"), heartbeatMs: 20 });
   const first = await start();
   await send(first, "k");
+  const backup = [];
+  for await (const chunk of exportGroups(storage)) backup.push(chunk);
+  await send(first, "dropped");
   await first.node.close();
   await storage.open();
-  await importGroups(storage, exportGroups(storage), { renew: { digest: digestOf }, overwrite: { digest: digestOf } });
+  await importGroups(storage, Readable.from(backup), { renew: { digest: digestOf }, overwrite: { digest: digestOf } });
   await storage.close();
 
   const second = await start();
@@ -116,5 +120,6 @@ test("a repetition after a restore waits until peers have the restored write", {
   await using peer = await createNode({ types: builtinTypes, transport: network.transport("b") });
   await peer.connect(second.node.addresses()[0] ?? "");
   expect(await send(second, "k", replicated)).toMatchObject({ status: 200, headers: REPLAYED, body: { value: 1 } });
+  expect(await send(second, "dropped")).toMatchObject({ status: 410, body: { code: "GROUP_DELETED", applied: false } });
   expect(peer.group("a")?.events).toBe(1);
 });

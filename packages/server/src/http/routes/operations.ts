@@ -179,21 +179,29 @@ async function replay(
 ): Promise<Answer> {
   const group = context.node.group(id);
   if (group === undefined || group.phase === "deleted") return outcome;
+  let isDropped = false;
   try {
     return await withReplica(context, group, async (replica) => {
-      await withDeadline(context, (request.timeoutMs ?? WAIT_MS_DEFAULT) + GRACE_MS, (signal) => {
+      await withDeadline(context, (request.timeoutMs ?? WAIT_MS_DEFAULT) + GRACE_MS, async (signal) => {
         const wait = waitOf(context, request, signal);
-        // After a restore the event is part of the restored state, if it is anywhere.
-        return write.event?.epoch !== group.epoch
-          ? replica.mutate(() => {}, wait)
-          : keys.node.acknowledgeAgain(id, context.types.get(group.type), write, wait);
+        if (write.event?.epoch === group.epoch)
+          return await keys.node.acknowledgeAgain(id, context.types.get(group.type), write, wait);
+        // The restored state may still be on its way.
+        if (keys.node.lacksAfterRestore(id, write)) await replica.synced({ signal });
+        isDropped = keys.node.lacksAfterRestore(id, write);
+        if (!isDropped) await replica.mutate(() => {}, wait);
       });
+      if (isDropped)
+        throw new ReplicationError(
+          "GROUP_DELETED",
+          "a restore has dropped this write; to make it again, use a new key",
+        );
       return request.value === true
         ? { ...outcome, digest: replica.digest(), value: toJson(replica.value()) }
         : outcome;
     });
   } catch (error) {
-    throw new RequestFailure(error, { applied: true });
+    throw new RequestFailure(error, { applied: !isDropped });
   }
 }
 
