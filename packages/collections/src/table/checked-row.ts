@@ -62,9 +62,13 @@ export function planPut(
   const held = shownOf(definition, stored);
   if (!definition.keepsUnknownFields) return reconcile(schema, { held: withOnly(held, given), given, checked }, merged);
   const write = reconcile(schema, { held, given, checked }, merged);
-  const kept = erased(definition, stored, held, () => isLatest?.(checked) === true);
-  if (migrates || kept !== stored || changedFields(held, write).length > 0)
-    return throughRead(definition, { stored, kept, shown: held }, write, true);
+  const isChanged = changedFields(held, write).length > 0;
+  // Putting a row back unchanged is how a program stores its migration.
+  const storesAll = migrates && !isChanged;
+  const least = erased(definition, stored, held, () => isLatest?.(checked) === true);
+  const kept = storesAll ? least : ifReadAlike(definition, least, stored, held);
+  if (migrates || kept !== stored || isChanged)
+    return throughRead(definition, { stored, kept, shown: held }, write, storesAll);
   return { row: without(stored, fieldNames), filled: undefined, merged };
 }
 
@@ -106,8 +110,17 @@ export function planUpdate(definition: TableDefinition, stored: AnyRow, input: A
       ? { row: checked, filled: undefined, merged }
       : reconcile(schema, { held, given, checked, changes }, merged);
   if (!definition.keepsUnknownFields) return write;
-  const kept = erased(definition, stored, held, () => false);
+  const least = erased(definition, stored, held, () => false);
+  const kept = ifReadAlike(definition, least, stored, held);
   return throughRead(definition, { stored, kept, shown: held }, write, false);
+}
+
+/**
+ * `least`, unless `read` needs a field that it lacks. Erasing that would store the results of `read`, which hide a
+ * concurrent edit by an older version.
+ */
+function ifReadAlike(definition: TableDefinition, least: AnyRow, stored: AnyRow, shown: AnyRow): AnyRow {
+  return least === stored || isEqualValue(shownOf(definition, least), shown) ? least : stored;
 }
 
 interface Change {
@@ -180,12 +193,10 @@ function throughRead(
   definition: TableDefinition,
   { stored, kept, shown }: { readonly stored: AnyRow; readonly kept: AnyRow; readonly shown: AnyRow },
   write: RowWrite,
-  isPut: boolean,
+  storesAll: boolean,
 ): RowWrite {
   if (definition.read === undefined) return write;
   const changed = changedFields(shown, write);
-  // Putting a row back unchanged is how a program stores its migration. So is erasing a field that `read` may depend on.
-  const storesAll = kept !== stored || (isPut && changed.length === 0);
   const row = storedFor(definition, { stored: kept, shown, wanted: write.row }, storesAll);
   const filled = differingFields(without(stored, definition.fieldNames), row);
   return { row, filled: filled.filter((field) => !changed.includes(field)), merged: write.merged };

@@ -3,6 +3,7 @@ import { createNode } from "@coppice/replication";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { type Table, defineTable, openTable, unchecked } from "../index.ts";
+import { Pair } from "../nodes.test-support.ts";
 
 type Row = { readonly id: string; readonly [field: string]: unknown };
 type Rows = Table<Row, Row, string>;
@@ -55,11 +56,32 @@ it("only putAll erases what read does not pick, and only if no newer version has
   expect(await after(old, { ...locked, read: pick }, put)).toEqual(old);
 });
 
-it("a write that erases a renamed field stores its new name", async () => {
-  const read = ({ title, ...rest }: Row): Row => ({ name: title ?? "", ...rest });
+const rename = ({ title, ...rest }: Row): Row => ({ ...rest, name: rest["name"] ?? title });
+
+it("putAll erases a renamed field, and stores its new name", async () => {
   const { name, ...rest } = clean;
-  const stored = await after({ ...rest, title: name }, { ...locked, read }, (table) =>
-    table.update("a", { pay: { bank: "C" } }),
-  );
-  expect(stored).toEqual({ ...clean, pay: { bank: "C" } });
+  expect(await after({ ...rest, title: name }, { ...locked, read: rename }, putAll)).toEqual(clean);
+});
+
+describe.for<[string, (table: Rows) => unknown]>([
+  ["update", (table) => table.update("a", { n: 2 })],
+  ["put", (table) => table.put({ id: "a", ...table.get("a"), n: 2 })],
+  ["replaceAll", (table) => table.replaceAll(table.rows())],
+])("%s shows the concurrent edit of a version that is locked out", ([, write]) => {
+  it.for<[string, (row: Row) => Row]>([
+    ["renames the field", rename],
+    ["copies it, and drops another", ({ card: _card, ...rest }) => ({ name: rest["title"], ...rest })],
+  ])("if read %s", async ([, read]) => {
+    await using pair = await Pair.start();
+    const base = { name: "rows", key: "id", schema: unchecked<Row>() } as const;
+    const first = await openTable(pair.a, defineTable({ ...base, version: 1 }));
+    const second = await openTable(pair.b, defineTable({ ...base, ...locked, read }));
+    first.put({ id: "a", title: "Ann", card: "1" });
+    await pair.converged();
+    pair.cut();
+    first.update("a", { title: "Bea" });
+    await write(second);
+    await pair.heal();
+    expect(second.get("a")?.["name"]).toBe("Bea");
+  });
 });
