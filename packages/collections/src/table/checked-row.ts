@@ -18,7 +18,7 @@ export interface RowWrite {
   readonly merged: AnyRow | undefined;
   /** Whether `merged` replaces the initial values that an earlier row of the same call gave to this key. */
   readonly restarts?: boolean;
-  /** Whether the row comes from a source that other nodes may load too, so that equal initial values are the same ones. */
+  /** Whether the row comes from a source that other nodes may load too, so that equal initial counts are the same ones. */
   readonly isLoaded?: boolean;
 }
 

@@ -8,7 +8,7 @@ import { Pair } from "../nodes.test-support.ts";
 const pages = defineTable({
   name: "pages",
   key: "id",
-  schema: unchecked<{ id: string; visits?: number; likes?: number }>(),
+  schema: unchecked<{ id: string; title?: string; visits?: number; likes?: number }>(),
   fields: { visits: pnCounter, likes: gCounter },
 });
 const home = { id: "home", visits: 5, likes: 2 };
@@ -38,20 +38,81 @@ it.for<[string, (table: TableOf<typeof pages>) => Promise<unknown>]>([
   expect(a.put({ id: "home", visits: 1 }).result).toEqual({ id: "home", visits: 1, likes: 0 });
 });
 
-it("a list that two nodes load has its elements once, with the edits of both", async () => {
-  await using pair = await Pair.start();
-  const schema = unchecked<{ id: string; steps?: readonly string[] }>();
-  const plans = defineTable({ name: "plans", key: "id", schema, fields: { steps: list<string>() } });
+async function plansApart() {
+  const { pair } = await apart();
+  const schema = unchecked<{ id: string; visits?: number; steps?: readonly string[] }>();
+  const plans = defineTable({ name: "plans", key: "id", schema, fields: { visits: pnCounter, steps: list<string>() } });
   const [a, b] = [await openTable(pair.a, plans), await openTable(pair.b, plans)];
-  pair.cut();
-  for (const table of [a, b]) await table.replaceAll([{ id: "p", steps: ["x", "x", "y"] }]);
+  const managers = [createUndoManager(a), createUndoManager(b)] as const;
+  for (const table of [a, b]) await table.replaceAll([{ id: "p", visits: 5, steps: ["x", "y"] }]);
+  return { pair, a, b, managers };
+}
+
+it.for([0, 1] as const)("a list stays if node %i undoes its load after the other's increment", async (undoer) => {
+  const { pair, a, b, managers } = await plansApart();
   await pair.heal();
-  for (const table of [a, b]) expect(table.get("p")?.steps).toEqual(["x", "x", "y"]);
-  pair.cut();
+  (undoer === 0 ? b : a).change("p", ({ visits }) => visits.increment());
+  await pair.converged();
+  managers[undoer].undo();
+  await pair.converged();
+  for (const table of [a, b]) expect(table.get("p")).toEqual({ id: "p", visits: 6, steps: ["x", "y"] });
+});
+
+it("each node's list keeps its elements and its edits", async () => {
+  const { pair, a, b } = await plansApart();
   a.change("p", ({ steps }) => steps.delete(0));
-  b.change("p", ({ steps }) => steps.set(2, "z"));
+  b.change("p", ({ steps }) => steps.set(0, "X"));
+  b.change("p", ({ steps }) => steps.push("z"));
   await pair.heal();
-  for (const table of [a, b]) expect(table.get("p")?.steps).toEqual(["x", "z"]);
+  expect(a.get("p")?.steps.toSorted()).toEqual(["X", "y", "y", "z"]);
+  expect(b.get("p")).toEqual(a.get("p"));
+});
+
+it.for([true, false])("undo and redo of a load or a deletion count once; linked: %s", async (isLinked) => {
+  const { pair, a, b } = await apart();
+  const manager = createUndoManager(a, { mergeMs: 0 });
+  for (const table of [a, b]) await table.replaceAll([home]);
+  if (isLinked) await pair.heal();
+  for (const way of ["undo", "redo", "undo", "redo"] as const) {
+    manager[way]();
+    expect(a.get("home")).toEqual(isLinked || way === "redo" ? home : undefined);
+  }
+  a.delete("home");
+  for (const way of ["undo", "redo", "undo"] as const) {
+    manager[way]();
+    expect(a.get("home")).toEqual(way === "undo" ? home : undefined);
+  }
+  await pair.heal();
+  for (const table of [a, b]) expect(table.get("home")).toEqual(home);
+});
+
+it("the other node's count stays if a deletion and then the own load are undone", async () => {
+  const { pair, a, b } = await apart();
+  const manager = createUndoManager(a, { mergeMs: 0 });
+  for (const table of [a, b]) await table.replaceAll([home]);
+  await pair.heal();
+  a.delete("home");
+  manager.undo();
+  await pair.converged();
+  b.update("home", { title: "Home" });
+  await pair.converged();
+  manager.undo();
+  expect(a.get("home")).toEqual({ ...home, title: "Home" });
+});
+
+it("a load that is redone after the other node has restored the row takes nothing away", async () => {
+  const { pair, a, b } = await apart();
+  const managers = [createUndoManager(a), createUndoManager(b)] as const;
+  for (const table of [a, b]) await table.replaceAll([home]);
+  await pair.heal();
+  managers[0].undo();
+  await pair.converged();
+  managers[1].startStep();
+  b.delete("home");
+  managers[1].undo();
+  await pair.converged();
+  managers[0].redo();
+  expect(a.get("home")).toEqual(home);
 });
 
 it("different counts add up, and so do those of put", async () => {
@@ -77,11 +138,16 @@ it.for(["deletes", "undoes"])("the count of one node stays if the other %s its r
 it("a server that checks rows accepts a client's load, and its undoing of a deletion", async () => {
   const network = createMemoryNetwork();
   await using server = await createNode({
+    transport: network.transport("member"),
     clients: network.transport("server"),
     access: { identify: (id) => ({ id, rules: { write: [["pages"]] } }), checks: [checkRows(pages)] },
   });
   const there = await openTable(server, pages);
   await there.replaceAll([home]);
+  await using other = await createNode({ transport: network.transport("other") });
+  await (await openTable(other, pages)).replaceAll([home, { id: "other" }]);
+  await other.connect("memory:/member");
+  await expect.poll(() => there.size).toBe(2);
   await using client = await createNode({ transport: network.transport("client"), credential: "ann" });
   await client.connect("memory:/server");
   const table = await openTable(client, pages);
@@ -89,6 +155,7 @@ it("a server that checks rows accepts a client's load, and its undoing of a dele
   const manager = createUndoManager(table);
   table.delete("home");
   await manager.undo({ ack: { replicas: 1 } });
+  expect(there.get("home")).toEqual(home);
   await table.replaceAll([home, { ...home, id: "new" }]);
   await expect.poll(() => [...there.rows()]).toEqual([home, { ...home, id: "new" }]);
 });

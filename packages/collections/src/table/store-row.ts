@@ -2,7 +2,6 @@
 import {
   type AnyNestableType,
   CrdtError,
-  type ListView,
   type StoredRow,
   type Transaction,
   Writer,
@@ -19,6 +18,8 @@ import { readOrStored, without } from "./read-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { TableRows } from "./table-rows.ts";
+
+const COUNTERS = new Set<unknown>(["pncounter", "gcounter"]);
 
 /**
  * Writes a row, or throws without writing any of it; returns whether it differed.
@@ -51,11 +52,7 @@ export function storeRow(
   for (const [field, value] of initial) fromJSON(definition.fields[field] as AnyNestableType, fields[field], value);
   // A server that checks rows refuses what its type does not declare.
   if (write.isLoaded === true && !internalsOf(group.node).isClient) {
-    const loads = [...initial].flatMap(([field, value]): [string, unknown][] => {
-      const name = definition.fields[field]?.name;
-      if (name === "list") return [[field, (fields[field] as ListView<unknown>).ids()]];
-      return name === "pncounter" || name === "gcounter" ? [[field, value]] : [];
-    });
+    const loads = [...initial].filter(([field]) => COUNTERS.has(definition.fields[field]?.name));
     if (loads.length > 0) mutator.noteLoaded?.(key, loads);
   }
   return differs;

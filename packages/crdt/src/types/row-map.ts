@@ -70,8 +70,8 @@ export interface RowMapMutator<Row, FieldMutator> extends RowMapView<Row> {
   /** Returns the mutators of a row's merged fields, which are visible once the row exists. */
   at(key: string): FieldMutator;
   /**
-   * Notes the counts, and the ids of the list elements, that this event gives to a new row. If other replicas load the
-   * same values concurrently, they are read once.
+   * Notes the counts that this event gives to a new row. If other replicas load the same ones concurrently, they are
+   * read once.
    *
    * @internal For the other packages of this project.
    */

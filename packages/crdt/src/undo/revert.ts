@@ -17,6 +17,7 @@ import { checkStamp, readStamp } from "../types/schema-stamp.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type Change, type ChangeRecorder, type Increment, type LogChange, isBody, ownActor } from "./changes.ts";
 import { isRemovable, lowerOwn, remove } from "./own-operations.ts";
+import { revertNote, unnotedExcess } from "./revert-loads.ts";
 import { isMarker, isStamp, removeIfUnused, revertRegister, revertRow } from "./revert-register.ts";
 
 /** A cursor of the open event, and the type declared for it, if any. */
@@ -80,14 +81,14 @@ export class Reverting {
       case "register":
         if (parent?.type?.name !== "rowmap" || isStamp(at))
           return revertRegister(at, change, type?.name === "mvregister");
-        // The note of loaded values is taken back with them. It is not restored, because a server would refuse it.
-        if (at.kind === KIND_LWW) return change.before.length === 0 ? revertRegister(at, change, true) : undefined;
+        if (at.kind === KIND_LWW) return revertNote(at, change);
         return revertRow(at, change, parent.type.nesting.bind(parent.at) as RowMapMutator<unknown, unknown>);
       case "increment":
         return this.#revertIncrement(at, change);
       case "counter removed":
         if (change.ownRow !== undefined) this.#carryOver(at, change.ownRow, this.#from);
-        return addToCounter(at, change.amount);
+        if (parent?.parent?.type?.name !== "rowmap") return addToCounter(at, change.amount);
+        return addToCounter(at, change.amount - unnotedExcess(at, change.note));
       case "appended":
         return this.#revertAppend(at, change);
       case "entry removed":
