@@ -75,7 +75,7 @@ describe.for<[string, (table: Rows) => unknown]>([
     await using pair = await Pair.start();
     const base = { name: "rows", key: "id", schema: unchecked<Row>() } as const;
     const first = await openTable(pair.a, defineTable({ ...base, version: 1 }));
-    const second = await openTable(pair.b, defineTable({ ...base, ...locked, read }));
+    const second = await openTable(pair.b, defineTable({ ...base, ...locked, read: (row) => read(row as Row) }));
     first.put({ id: "a", title: "Ann", card: "1" });
     await pair.converged();
     pair.cut();
