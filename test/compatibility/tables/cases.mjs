@@ -59,6 +59,10 @@ const VALUES = {
       "id,v\na,3\n",
     ]),
   },
+  "a coerced number that is rounded": {
+    ...trusted,
+    run: imports(z.object({ id, v: z.coerce.number().transform(Math.round) }), ["id;v\na;1.234\n"], { decimal: "," }),
+  },
   "a coerced false": { ...trusted, run: cells(z.coerce.boolean(), "false") },
   "a coerced day": { ...trusted, run: cells(z.coerce.date(), "1/31/2026") },
   "coerced seconds": { ...trusted, run: values(z.coerce.date(), 1_769_853_600) },
@@ -69,6 +73,7 @@ const VALUES = {
 
 const numbered = { row: (line) => (/^\d+$/.test(line.id) ? line : undefined) };
 const sparse = ({ Nr, Titel, Notiz }) => ({ id: Nr, name: Titel, ...(Notiz && { note: Notiz }) });
+const optional = (line) => ({ id: line.id, name: line.name, ...(line.note.length > 1 && { note: line.note }) });
 const german = (...notes) => `Nr,Titel,Notiz\n${notes.map((note, at) => `${at},Nut,${note}\n`).join("")}`;
 const NOTED = "id,name,note\n1,Nut,old\n2,Bolt,old\n";
 const whole = { like: SECOND, former: { file: { wholeRows: true } } };
@@ -81,7 +86,13 @@ const LINES = {
     like: FIRST,
     run: imports(item, [[{ id: "1", name: "Nut", note: "old", rev: 1 }], [{ id: "1", name: "Nut", rev: 2 }]]),
   },
-  "a file leaves out its empty last cells": { like: FIRST, run: imports(item, [NOTED, "id,name,note\n1,Nut\n2,Bolt"]) },
+  "a feed renames a note": {
+    ...whole,
+    run: imports(item, [[{ id: "1", name: "Nut", note: "old" }], [{ id: "1", name: "Nut", remark: "new" }]]),
+  },
+  "a file leaves out its empty last cells": { like: FIRST, run: imports(item, ["id,note,name\n1,a\n2,b\n"]) },
+  "short lines lack stored values": { ...whole, run: imports(item, [NOTED, "id,name,note\n1,Nut\n2,Bolt\n"]) },
+  "short lines and a truncated one": { ...whole, run: imports(item, ["id,name,note\n1,Nut\n2,Bolt\n3,Scr"]) },
   "a wide title and a schema without a shape": {
     like: FIRST,
     run: imports(
@@ -91,11 +102,19 @@ const LINES = {
   },
   "row omits a field of some lines": {
     like: FIRST,
-    run: imports(item, [german("a", "b"), german("", "b")], { row: sparse, replace: true }),
+    run: imports(item, [NOTED, "id,name,note\n1,Nut,\n2,Bolt,new\n"], { row: optional, replace: true }),
   },
   "row omits a field of all lines": {
     like: FIRST,
-    run: imports(item, [german("a"), german("")], { row: sparse, replace: true }),
+    run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: optional, replace: true }),
+  },
+  "row omits a field whose column has another name": {
+    ...whole,
+    run: imports(item, [german("a", "b"), german("", "b")], { row: sparse, replace: true }),
+  },
+  "row omits a field for a filled cell": {
+    ...whole,
+    run: imports(item, [NOTED, "id,name,note\n1,Nut,-\n"], { row: optional, replace: true }),
   },
   "row omits a field without replace": { ...whole, run: imports(item, [german("a"), german("")], { row: sparse }) },
   "a file lacks a column": { ...whole, run: imports(item, [NOTED, "id,name\n1,Nut\n"], { replace: true }) },

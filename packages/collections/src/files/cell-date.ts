@@ -10,6 +10,8 @@ export type EpochUnit = "seconds" | "milliseconds";
 /** What is known about the dates of a file. */
 export interface DateStyle {
   readonly orders: Convention<DateOrder>;
+  /** Fields of JSON Lines that have a date such as 31/01/2026. */
+  readonly dayFirst: Set<string>;
   readonly timeZone: TimeZone | undefined;
   readonly epoch: EpochUnit | undefined;
   /** Whether the schema coerces the cell. What the file leaves open is then read as JavaScript does. */
@@ -45,9 +47,12 @@ export function readDate(cell: string, field: string, style: DateStyle): Date | 
   const local = YEAR_LAST.exec(text);
   if (local === null) return readNamedMonth(text, style);
   const [, first, mark, second, year = "", time = ""] = local;
-  const { orders, isCoerced = false } = style;
+  const { orders, dayFirst, isCoerced = false } = style;
+  // No country writes the month first with points.
+  const presumed = mark === "." ? "dmy" : isCoerced && !dayFirst.has(field) ? "mdy" : undefined;
   if (year.length < 4) {
-    const isLeft = isCoerced && orders.given !== "dmy" && mark !== ".";
+    // JavaScript supplies a century, but always reads the month first.
+    const isLeft = isCoerced && mark !== "." && (orders.given ?? orders.choose(field, presumed)) === "mdy";
     return isLeft ? undefined : unclear("has no century: save the file with dates such as 2026-01-31");
   }
   const shown = orderShown(text);
@@ -55,8 +60,6 @@ export function readDate(cell: string, field: string, style: DateStyle): Date | 
     return unclear(`has day and month in another order than earlier lines: ${ORDER_REMEDY}, and import again`);
   }
   const isEither = Number(first) === Number(second);
-  // No country writes the month first with points.
-  const presumed = mark === "." ? "dmy" : isCoerced ? "mdy" : undefined;
   const order = orders.given ?? shown ?? (isEither ? "dmy" : orders.choose(field, presumed));
   if (order === undefined) return unclear(`may begin with the day or with the month: ${ORDER_REMEDY}`);
   const [day, month] = order === "dmy" ? [first, second] : [second, first];

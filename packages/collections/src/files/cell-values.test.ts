@@ -23,6 +23,8 @@ const column = (...cells: string[]): string => `id;v\n${cells.map((cell, index) 
 const ten = new Date("2026-01-31T10:00:00Z");
 const tokyo = '"{""2026-01-31 19:00:00""}"';
 const euros = z.preprocess((text) => (typeof text === "string" ? Number.parseFloat(text) * 100 : text), z.number());
+const rounded = z.coerce.number().transform(Math.round);
+const later = z.coerce.date().transform((date) => new Date(date.getTime() + 3_600_000));
 const ofText = (parse: (text: string) => unknown, type: z.ZodType): z.ZodType =>
   z.preprocess((cell) => (typeof cell === "string" ? parse(cell) : cell), type);
 
@@ -35,6 +37,12 @@ describe("cells", () => {
     ["a fallback of another type", z.number().nullable().catch(null), ["5", "", "x"], [5, null, null]],
     ["booleans with a fallback", z.boolean().catch(false), ["1", "true", "x"], [true, true, false]],
     ["coerced numbers", z.coerce.number(), ["1.200", "2,5", "7"], [1200, 2.5, 7]],
+    ["coerced numbers that are rounded", rounded, ["1.234", "2,5"], [1234, 3]],
+    ["those with an option", rounded, ["1.234"], [1234], { decimal: "," }],
+    ["those in a list", z.array(rounded), ["{1.234}"], [[1234]], { decimal: "," }],
+    ["coerced days that are moved", later, ["01/02/2026"], [new Date("2026-02-01T01:00Z")], { dateOrder: "dmy" }],
+    ["coerced times that are moved", later, ["2026-01-31 18:00"], [ten], { timeZone: "Asia/Tokyo" }],
+    ["coerced seconds that are moved", later, ["1769850000"], [ten], { epoch: "seconds" }],
     ["coerced dates", z.coerce.date(), ["01/02/2026", "31/01/2026"], [new Date("2026-02-01"), new Date("2026-01-31")]],
     ["a schema's own parser", euros, ["12", "1.5 €"], [1200, 150]],
     [
@@ -125,6 +133,9 @@ describe("cells", () => {
     [z.coerce.date(), ["01/02/2026", "31/01/2026", "01/31/2026"], "option dateOrder"],
     [z.coerce.date(), ["2026-02-30"], "is not a date"],
     [z.coerce.date(), ["2026-10-25 02:30"], "occurs twice", { timeZone: "Europe/Berlin" }],
+    [rounded, ["9007199254740993"], "is not a number"],
+    [z.coerce.date(), ["01/02/26", "13/02/2026"], 'v "01/02/26" has no century'],
+    [z.coerce.date(), ["01/02/26", "13/02/26"], 'v "01/02/26" has no century'],
     [z.date(), ["01/31/26"], "has no century"],
     [z.date(), ["2026-02-30"], "a date is written as"],
     [z.date(), ["2026-01-31 10:00:00"], "option timeZone"],
@@ -155,6 +166,12 @@ describe("cells", () => {
     expect(await read('id,v\na,"1,250"\nb,"13,75"\n', z.number())).toEqual([1.25, 13.75]);
     expect(await read('id,v\na,"1,250"\n', z.number())).toEqual([1250]);
     await expect(read('{"id":"a","v":"1,250"}', z.number(), { format: "jsonl" })).rejects.toThrow("option decimal");
+  });
+
+  it.each(["01/02/26", "01/02/2026"])("of JSON Lines are not coerced in two date orders: %s", async (day) => {
+    const text = [day, "13/02/2026"].map((v, id) => JSON.stringify({ id: String(id), v })).join("\n");
+    const values = await read(text, z.coerce.date(), { format: "jsonl", onBad: () => {} });
+    expect(values).toEqual([new Date("2026-02-13")]);
   });
 
   it("that contradict how earlier batches were read are refused", async () => {
@@ -265,8 +282,19 @@ describe("lines", () => {
   });
 
   it("that end early are complete in a file that never writes its last cell empty", async () => {
-    expect(await importOver("id,name,price,note\na,X,2\nb,X,2\nc,X,2,x\nd,X,2", true)).toMatchObject({ bad: 0 });
+    expect(await importOver("id,price,name\nd,2\ne,2\nf,2,X\n", true)).toMatchObject({ bad: 0, names: "d,e,fX" });
+    expect(await importOver("id,price,name\nd,2\ne,2\nf,2,\n", true)).toMatchObject({ bad: 2 });
+  });
+
+  it("that end early remove no stored value, even if there are several", async () => {
+    expect(await importOver("id,name,price,note\na,X,2\nb,X,2\nc,X,2,x\n", true)).toMatchObject({ bad: 2 });
     expect(await importOver("id,name,price,note\na,X,2\nb,X,2\nc,X,2,\n", true)).toMatchObject({ bad: 2 });
+    expect(await importOver("id,price,name\na,2\nb,2\n", true)).toMatchObject({ bad: 2, names: "aOld,bOld,cOld" });
+  });
+
+  it("that are truncated are bad, even if others end early", async () => {
+    const result = await importOver("id,name,price,note\nd,X,2\ne,X,2\nf,X,2", true);
+    expect(result).toMatchObject({ rows: 2, bad: 1, reasons: expect.stringContaining("truncated") as string });
   });
 
   it("that end early are stored if no value is lost", async () => {

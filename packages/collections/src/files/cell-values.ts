@@ -118,6 +118,16 @@ export class CellValues {
     }
   }
 
+  /** In JSON Lines, other lines decide nothing. They only keep coercion from reading a field in a second order. */
+  learnDayFirst(lines: readonly ReadLine[]): void {
+    for (const { row } of lines) {
+      for (const field in row) {
+        const content = row[field];
+        if (typeof content === "string" && orderShown(content) === "dmy") this.#style.dayFirst.add(field);
+      }
+    }
+  }
+
   #note<Choice extends string>(
     to: Convention<Choice>,
     choice: Choice | undefined,
@@ -201,10 +211,10 @@ export class CellValues {
     return cell;
   }
 
-  #readingsOf({ quoted, missing }: ReadLine, field: string, content: unknown): readonly Reading[] {
+  #readingsOf({ quoted, missing, omitsEmpty = false }: ReadLine, field: string, content: unknown): readonly Reading[] {
     if (content === null) return NULL;
     if (content !== "" || this.#empty === undefined) return FILLED;
-    if (missing?.includes(field) === true) return MISSING;
+    if (!omitsEmpty && missing?.includes(field) === true) return MISSING;
     return quoted?.has(field) === true && !this.#trustsSchema ? QUOTED_EMPTY : this.#empty;
   }
 

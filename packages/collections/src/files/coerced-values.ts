@@ -44,13 +44,12 @@ export function findCorrections(given: unknown, output: unknown, context: LineCo
   const nulls = leaves.filter(({ content }) => content === null);
   const filled = leaves.filter(({ content }) => content !== null);
   // A coerced boolean is true for anything, just as a fallback.
-  const isCoerced = (leaf: Leaf): boolean =>
-    typeof leaf.result !== "boolean" && isEqualValue(coerced(leaf), leaf.result);
-  const hidden = filled.filter((leaf) => !isCoerced(leaf) && isBlind.has(leaf));
+  const hidden = new Set(filled.filter((leaf) => !isPlainCoercion(leaf) && isBlind.has(leaf)));
+  const parsed = filled.filter((leaf) => !hidden.has(leaf) && coerced(leaf) !== NONSENSE);
   const corrections = [
     ...ofNulls(nulls, isBlind, context),
-    ...ofFallbacks(hidden, context),
-    ...ofCoercions(filled.filter(isCoerced), context),
+    ...ofFallbacks([...hidden], context),
+    ...ofCoercions(parsed, context),
   ];
   return corrections.map(([leaf, value]) => ({ path: leaf.path, value: located(leaf, value) }));
 }
@@ -131,8 +130,12 @@ function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unkn
   const offers = new Map<Leaf, unknown>();
   for (const leaf of leaves) {
     const reading = betterReading(leaf, style);
-    if (reading !== undefined && !isEqualValue(reading, leaf.result)) offers.set(leaf, reading);
+    if (reading !== undefined && !isEqualValue(reading, coerced(leaf))) offers.set(leaf, reading);
   }
+  // A transform may follow the coercion. The schema then makes the same of a cell and of JavaScript's reading of it.
+  const changed = [...offers.keys()].filter((leaf) => !isPlainCoercion(leaf));
+  const transformed = keepsResult(changed, coerced, context);
+  for (const leaf of changed) if (!transformed.has(leaf)) offers.delete(leaf);
   // A parser for strings may agree with JavaScript, but unlike coercion it does not take an object that wraps one.
   const guesses = [...offers.keys()].filter((leaf) => typeof leaf.content === "string" && !isStated(leaf, style));
   const coercing = keepsResult(guesses, ({ content }) => Object(content), context);
@@ -140,11 +143,11 @@ function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unkn
 
   const results = probe.results([...offers.keys()], (leaf) => exampleOf(offers.get(leaf)));
   const refused = [...offers.keys()].filter((leaf) => !results.has(leaf));
-  const misread = [...keepsResult(refused, ({ result }) => result, context)];
+  const misread = [...keepsResult(refused, coerced, context)];
   const taken = [...results].filter(([leaf, result]) => kindOf(result) === kindOf(leaf.result));
   return [
     ...taken.map(([leaf]): [Leaf, unknown] => [leaf, offers.get(leaf)]),
-    ...misread.map((leaf): [Leaf, unknown] => [leaf, new Unclear(leaf.result, "is accepted only if it is misread")]),
+    ...misread.map((leaf): [Leaf, unknown] => [leaf, new Unclear(coerced(leaf), "is accepted only if it is misread")]),
   ];
 }
 
@@ -176,6 +179,10 @@ function mayBeMilliseconds(number: number): boolean {
 function coerced({ content, result }: Leaf): unknown {
   if (typeof result === "number") return Number(content);
   return result instanceof Date ? new Date(content ?? 0) : NONSENSE;
+}
+
+function isPlainCoercion(leaf: Leaf): boolean {
+  return isEqualValue(coerced(leaf), leaf.result);
 }
 
 function notOfKind({ result }: Leaf): Unclear {

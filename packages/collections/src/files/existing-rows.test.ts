@@ -84,6 +84,17 @@ describe.each([false, true])("with replace: %s", (replace) => {
     expect([...newer.rows()]).toEqual([{ id: 1, count: 2, state: "archived" }]);
   });
 
+  it("a line of JSON is bad if an unknown field may be a stored one that it lacks", async () => {
+    const { table, bad, load, first } = await start();
+    const line = (more: object): string => JSON.stringify({ id: 1, email: "a", plan: "pro", cents: 100, ...more });
+    await load(line({ rev: 2, remark: "keep" }), { replace, format: "jsonl" });
+    expect(bad).toEqual([expect.stringMatching(/"remark".*note/)]);
+    expect(table.get(1)).toEqual(first);
+    await load(line({ rev: 2 }), { format: "jsonl" });
+    await load(line({ id: 2, email: "b", remark: "keep" }), { format: "jsonl", wholeRows: true });
+    expect(Array.from(table.rows(), ({ note }) => note)).toEqual([undefined, undefined, "keep"]);
+  });
+
   it("a line that the table refuses is reported with its number", async () => {
     const { bad, load, emails } = await start();
     const text = "id,email,cents,visits\n4,b,1,\n2,b,1,\n5,e,1,\n6,e,1,\n7,g,1,0.5\n";
@@ -119,15 +130,37 @@ describe("replace", () => {
     ["its column is empty in all lines", "1,\n2,\n", [undefined, undefined]],
   ])("removes a field that the option row leaves out, if %s", async (_name, lines, notes) => {
     const { table, load } = await start();
-    const row = ({ Nr, Notiz }: Readonly<Record<string, unknown>>) => ({
+    const row = ({ Nr, Note }: Readonly<Record<string, unknown>>) => ({
       id: Number(Nr),
-      ...(Notiz !== "" && { note: Notiz as string }),
+      ...(Note !== "" && { note: Note as string }),
     });
-    await load(`Nr,Notiz\n${lines}`, { row });
+    await load(`Nr,Note\n${lines}`, { row });
     expect(table.get(1)?.note).toBe("keep");
-    await load(`Nr,Notiz\n${lines}`, { replace: true, row });
+    await load(`Nr,Note\n${lines}`, { replace: true, row });
     expect([...table.rows()].map(({ note, plan }) => [note, plan])).toEqual(notes.map((note) => [note, "pro"]));
   });
+
+  it("calls the option row once for each line, and keeps a field whose cell it does not read", async () => {
+    const { table, load, first } = await start();
+    const calls: unknown[] = [];
+    const row = (line: Readonly<Record<string, unknown>>) => (calls.push(line), { id: Number(line["Nr"]) });
+    await load("Nr,Note\n1,\n", { replace: true, row });
+    expect(calls).toEqual([{ Nr: "1", Note: "" }]);
+    expect([...table.rows()]).toEqual([first]);
+  });
+
+  it.each(["Nr\n1\n4\n", "Nr,Note\n1,\n4,\n", "Nr,Note\n1,\n2,x\n4,x\n"])(
+    "keeps a field that the option row sets for new rows only: %j",
+    async (text) => {
+      const { table, load, first } = await start();
+      const row = ({ Nr, Note }: Readonly<Record<string, unknown>>) => ({
+        id: Number(Nr),
+        ...(!table.has(Number(Nr)) && { email: "d", cents: 1, note: Note === "x" ? "x" : "new" }),
+      });
+      expect(await load(text, { replace: true, row })).toMatchObject({ bad: 0 });
+      expect(table.get(1)).toEqual(first);
+    },
+  );
 
   it("keeps a field whose column the option row drops", async () => {
     const { table, load, first } = await start();

@@ -8,7 +8,7 @@ export interface FileLine {
   readonly trouble?: string;
   /** Why it is probably no row, although it has cells. The option `row` may still skip it. */
   readonly doubt?: string | undefined;
-  /** Why it is probably incomplete, unless the file leaves out empty cells at the ends of its lines. */
+  /** Why it is probably truncated. The option `row` may still skip it. */
   readonly cut?: string | undefined;
   /** Whether the file has an empty cell at the end of this line. */
   readonly endsEmpty?: boolean;
@@ -16,6 +16,8 @@ export interface FileLine {
   readonly quoted?: ReadonlySet<string> | undefined;
   /** Columns after the end of a short line. */
   readonly missing?: readonly string[] | undefined;
+  /** Whether those are read as empty cells. They still remove no stored value. */
+  readonly omitsEmpty?: boolean;
 }
 
 /** Whether a cell is a long number as a spreadsheet shortens it. As a key it would stand for many rows. */

@@ -171,7 +171,7 @@ class Import {
   readonly #spared: SparedRows;
   readonly #keys = new Set<string>();
   readonly #ignored = new Set<string>();
-  /** Set if a field that the option `row` leaves out of some rows is removed from them. */
+  /** Set if a field that the option `row` leaves out for an empty cell is removed. */
   #optional: OptionalColumns | undefined;
   #written = 0;
   #bad = 0;
@@ -211,7 +211,7 @@ class Import {
   async replace(): Promise<void> {
     const { format, row: make, wholeRows = false } = this.#options;
     const isPartial = !wholeRows && formatOf(this.#file.name, format) === "csv";
-    if (make !== undefined && isPartial) this.#optional = new OptionalColumns();
+    if (make !== undefined && isPartial) this.#optional = new OptionalColumns(this.#fields);
     const lineOf = new Map<string, number>();
     const fill = async (replacement: Replacement): Promise<void> => {
       const parts: CheckedLine[] = [];
@@ -229,7 +229,7 @@ class Import {
         for (const line of batch) {
           if (!add(line)) continue;
           this.#count(line.key);
-          if (this.#optional !== undefined) parts.push(line);
+          if ((this.#optional?.emptied(line.line).length ?? 0) > 0) parts.push(line);
         }
       }
       for (const line of this.#emptied(parts)) if (lineOf.get(line.key) === line.line) add(line);
@@ -245,19 +245,15 @@ class Import {
     });
   }
 
-  /** The lines whose stored rows have a field that the option `row` sets for other lines, now naming that field too. */
+  /** The lines whose stored rows have a field that the option `row` leaves out for an empty cell, now naming that field. */
   *#emptied(lines: readonly CheckedLine[]): Generator<CheckedLine, undefined> {
-    const omitted = lines.flatMap((line) => {
+    for (const line of lines) {
       const { part, borrowed } = line;
-      if (part === undefined) return [];
-      const named = [...part.fields, ...borrowed, ...this.#definition.fieldNames];
-      const fields = Object.keys(this.#held(part.keyed) ?? {}).filter((field) => !named.includes(field));
-      return fields.length === 0 ? [] : [{ line, part, fields }];
-    });
-    const isColumn = (field: string): boolean => this.#optional?.fields.has(field) === true;
-    if (!omitted.every(({ fields }) => fields.every(isColumn))) this.#optional?.tryEmptyColumns();
-    for (const { line, part, fields } of omitted) {
-      const emptied = fields.filter(isColumn);
+      if (part === undefined) continue;
+      const held = this.#held(part.keyed);
+      const kept = new Set([...borrowed, ...this.#definition.fieldNames]);
+      const emptied =
+        this.#optional?.emptied(line.line).filter((field) => held?.[field] !== undefined && !kept.has(field)) ?? [];
       if (emptied.length > 0) yield { ...line, part: { ...part, fields: [...part.fields, ...emptied] } };
     }
     return undefined;
@@ -297,6 +293,7 @@ class Import {
       const mapped = found.flatMap((line) => this.#mapped(line));
       const lines = isCsv ? shortLines.judge(mapped) : mapped;
       if (isCsv) values.learn(lines.filter(isRead));
+      else values.learnDayFirst(lines.filter(isRead));
       yield lines.flatMap((line) => this.#checked(line, values, isCsv) ?? []);
       onProgress?.({ rows: this.#keys.size, bad: this.#bad, bytes: this.#bytes, size: this.#file.size });
       await nextTurn();
@@ -333,7 +330,8 @@ class Import {
     const doubt = found.doubt ?? found.cut;
     let row: AnyRow | undefined;
     try {
-      row = call(found.row);
+      const { line, row: cells, missing } = found;
+      row = this.#optional === undefined ? call(cells) : this.#optional.watch({ line, cells, missing }, call);
     } catch (error) {
       if (doubt === undefined) throw error;
       return refused(doubt);
@@ -343,7 +341,6 @@ class Import {
       return [];
     }
     if (found.doubt !== undefined) return refused(found.doubt);
-    this.#optional?.add(found.row, row, call);
     return { ...found, row: { ...row } };
   }
 
@@ -354,7 +351,7 @@ class Import {
       const read = values.read(found);
       const { given, output, borrowed } = read;
       const key = rowKeyText(this.#definition, output);
-      this.#checkColumns(read);
+      this.#checkColumns(found.row, read, isCsv);
       if (found.missing !== undefined) this.#checkShortLine(found.missing, read);
       const isPart = isCsv && this.#options.wholeRows !== true;
       const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
@@ -387,10 +384,9 @@ class Import {
   }
 
   /** Throws `CellError` if a cell that the line lacks would remove a stored value: the line may be broken, not empty. */
-  #checkShortLine(missing: readonly string[], { given, output }: LineValues): void {
+  #checkShortLine(missing: readonly string[], { output }: LineValues): void {
     const held = this.#held(output);
-    const isLost = (field: string): boolean =>
-      given[field] === undefined && held?.[field] !== undefined && !isEqualValue(held[field], output[field]);
+    const isLost = (field: string): boolean => held?.[field] !== undefined && !isEqualValue(held[field], output[field]);
     const lost = missing.find((field) => !this.#definition.fieldNames.includes(field) && isLost(field));
     if (lost === undefined) return;
     throw new CellError(
@@ -398,16 +394,31 @@ class Import {
     );
   }
 
-  /** Throws `CellError` if a column seems to be renamed: the schema drops it, and a required field has no column. */
-  #checkColumns({ given, output, borrowed }: LineValues): void {
+  /** Throws `CellError` if a column seems to be renamed: the schema drops it, and a field that needs one has none. */
+  #checkColumns(cells: AnyRow, { given, output, borrowed }: LineValues, isCsv: boolean): void {
     if (this.#fields.length === 0 && borrowed.length === 0) return;
     const ignored = Object.keys(given).filter((name) => !Object.hasOwn(output, name) && !this.#fields.includes(name));
     if (ignored.length === 0) return;
     for (const name of ignored) if (this.#ignored.size < IGNORED_COLUMNS_MAX) this.#ignored.add(name);
-    const [missed] = borrowed;
+    const [column, missed] = isCsv ? [ignored[0], borrowed[0]] : (this.#renamed(cells, output, ignored) ?? []);
     if (missed === undefined) return;
-    const has = `has the unknown column ${JSON.stringify(ignored[0])} and none for the stored field ${missed}`;
+    const has = `has the unknown column ${JSON.stringify(column)} and none for the stored field ${missed}`;
     throw new CellError(`${has}: rename or remove the column, or map it with the option row`);
+  }
+
+  /** A name in a line of JSON that the schema drops, and a stored field that the line would remove although it may be that one. */
+  #renamed(cells: AnyRow, output: AnyRow, ignored: readonly string[]): readonly [string, string] | undefined {
+    if (this.#options.row !== undefined || this.#options.wholeRows === true) return undefined;
+    const absent = this.#fields.filter((field) => !Object.hasOwn(cells, field));
+    const held = absent.length === 0 ? undefined : this.#held(output);
+    for (const field of absent) {
+      const stored = held?.[field];
+      if (stored === undefined || isEqualValue(stored, output[field])) continue;
+      // The import converts values to many types, but none to a string.
+      const name = ignored.find((other) => typeof stored !== "string" || typeof cells[other] === "string");
+      if (name !== undefined) return [name, field];
+    }
+    return undefined;
   }
 }
 

@@ -11,26 +11,23 @@ interface ShortLineTerms {
 export class ShortLines {
   readonly #terms: ShortLineTerms;
   #count = 0;
-  #hasFullLines = false;
   #hasEmptyEnds = false;
 
   constructor(terms: ShortLineTerms) {
     this.#terms = terms;
   }
 
-  /** Refuses a truncated line, and leaves `missing` only in lines that may be broken. */
+  /** Refuses a truncated line, and tells in the other short lines what their missing cells mean. */
   judge(lines: readonly FileLine[]): FileLine[] {
     this.#count += lines.filter(({ missing, cut }) => missing !== undefined && cut === undefined).length;
-    this.#hasFullLines ||= lines.some(({ row, missing }) => row !== undefined && missing === undefined);
     this.#hasEmptyEnds ||= lines.some(({ endsEmpty }) => endsEmpty === true);
-    // A single short line is no habit; a last one without its line end counts only if no line is longer.
-    const last = Number(!this.#hasFullLines && lines.at(-1)?.cut !== undefined);
-    const isHabit = !this.#hasEmptyEnds && this.#count + last > 1;
+    // A single short line is no habit.
+    const isHabit = !this.#hasEmptyEnds && this.#count > 1;
+    const { areComplete, areMapped } = this.#terms;
     return lines.map((found) => {
       if (found.missing === undefined) return found;
-      const isComplete = this.#terms.areComplete || isHabit;
-      if (!isComplete && found.cut !== undefined) return { line: found.line, row: undefined, trouble: found.cut };
-      return isComplete || this.#terms.areMapped ? { ...found, missing: undefined } : found;
+      if (!areComplete && found.cut !== undefined) return { line: found.line, row: undefined, trouble: found.cut };
+      return areComplete || areMapped ? { ...found, missing: undefined } : { ...found, omitsEmpty: isHabit };
     });
   }
 }
