@@ -22,6 +22,8 @@ export class Claims {
   readonly #turns = new Map<string, Promise<unknown>>();
   /** Appends in progress, which may depend on a lock. */
   readonly #appends = new Set<Promise<unknown>>();
+  /** By owner, for the receipts that are claimed and not yet stored: from when another server may take the claim over. */
+  readonly #expiries = new Map<string, number>();
   readonly #releases = new Set<Promise<void>>();
 
   constructor(environment: FleetEnvironment) {
@@ -31,11 +33,13 @@ export class Claims {
   /** The receipt of a name; undefined once this server has claimed the name. Rejects with `TIMEOUT` while another request has it. */
   async receipt(name: string): Promise<Uint8Array | undefined> {
     const claim = newClaim("receipt", name);
+    const expiresAt = performance.now() + CLAIM_MS;
     const answer = await this.#claim(claim, RECEIPT_WAIT_MS, undefined);
     if (answer === "busy")
       throw new ReplicationError("TIMEOUT", "another request with this idempotency key is in progress; try again");
     if (answer !== "claimed") return answer;
     this.#receipts.set(name, claim);
+    this.#expiries.set(claim.owner, expiresAt);
     return undefined;
   }
 
@@ -97,7 +101,17 @@ export class Claims {
       return heads;
     } finally {
       this.#appends.delete(appending);
+      for (const { owner } of stored) this.#expiries.delete(owner);
     }
+  }
+
+  /**
+   * Waits for the appends in progress if a claim may have expired. Another server may have repeated its write, which memory
+   * then holds twice. Rejects if that has ended this server.
+   */
+  async whenCertain(): Promise<void> {
+    const [oldest] = this.#expiries.values();
+    if (oldest !== undefined && oldest <= performance.now()) await Promise.all(this.#appends);
   }
 
   /** Frees what this server still holds, so that others need not wait for it to expire. */
@@ -129,6 +143,7 @@ export class Claims {
   }
 
   #release(claim: SharedClaim): Promise<void> {
+    this.#expiries.delete(claim.owner);
     const releasing = this.#tryToRelease(claim).finally(() => this.#releases.delete(releasing));
     this.#releases.add(releasing);
     return releasing;

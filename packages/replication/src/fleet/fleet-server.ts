@@ -109,7 +109,8 @@ export class FleetServer implements Fleet, StoreWriter {
     }
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     const round = new Promise<void>((resolve, reject) => this.#rounds.wait({ selection, isPrefix, resolve, reject }));
-    return signal === undefined ? round : abortable(round, signal);
+    const current = round.then(() => this.#claims.whenCertain());
+    return signal === undefined ? current : abortable(current, signal);
   }
 
   found<Result>(fn: () => Result): Result {
