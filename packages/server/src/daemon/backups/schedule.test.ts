@@ -53,10 +53,11 @@ test("backups come by themselves, again and again", async () => {
 test("a backup can be restored as of a later time, in a new epoch that peers follow", async () => {
   const { schedule, to } = await setUp();
   const chunks = restoreAt(readBackupFile((await schedule.run()).file, signal), { at: Date.now() });
+  const secondsSince2024 = Math.floor((Date.now() - Date.UTC(2024, 0)) / 1000);
   await importDirectory(`${to}-restored`, chunks, { renew: true });
-  expect(await Readable.from(groupsIn(`${to}-restored`)).toArray()).toMatchObject([
-    { id: "first", epoch: 3, events: 1 },
-  ]);
+  const groups = (await Readable.from(groupsIn(`${to}-restored`)).toArray()) as { epoch: number }[];
+  expect(groups).toMatchObject([{ id: "first", events: 1 }]);
+  expect(groups[0]?.epoch).toBeGreaterThanOrEqual(secondsSince2024);
 });
 
 test("a node deletes its own expired backups and drafts, and no other file", async () => {
