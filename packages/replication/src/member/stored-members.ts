@@ -27,6 +27,8 @@ export async function keepKnownMembers(
   const earlier = await processes.read((stored) => formerLineage(stored, former));
   const starts = (former?.starts ?? 0) + 1;
   lineage.restore(driver.incarnation, earlier ?? NO_LINEAGE, (all) => processes.write({ ...all, starts }));
+  // A process that peers have met must be in the lineage after a crash, or it would look like a copy's.
+  await processes.flush();
   return async () => void (await Promise.all([members.flush(), processes.flush()]));
 }
 
