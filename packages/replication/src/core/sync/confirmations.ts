@@ -2,7 +2,6 @@
 import { VersionVector } from "@coppice/crdt";
 import type { Group } from "../directory/group.ts";
 import type { Run } from "../events/run.ts";
-import type { CommitPipeline } from "../lifecycle/commit-pipeline.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
@@ -11,7 +10,7 @@ import { NO_POINT } from "./member-reads.ts";
 
 /** What confirmations need of their core. */
 export interface Storing {
-  readonly pipeline: CommitPipeline;
+  readonly pipeline: { whenCommitted(ticket: number, resolve: () => void, reject: (reason: unknown) => void): void };
   durabilityOf(group: Group): string;
   ticketOf(group: Group, sync: boolean): number;
 }
