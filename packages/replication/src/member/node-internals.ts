@@ -145,7 +145,7 @@ export class NodeInternals {
       host.checkAck(options);
       if (options.ack !== "memory") await abortable(driver.settled(), options.signal);
       if (options.ack === "sync") await abortable(driver.storage.sync(), options.signal);
-      await host.replicated(event, options);
+      await host.acknowledgeAgain(event, options);
     } finally {
       host.release();
     }

@@ -250,7 +250,7 @@ export class GroupHost {
     const level = options?.ack ?? this.#level;
     let acknowledgement: Acknowledgement | undefined;
     if (typeof level === "object") {
-      const reached = events.map((event) => this.replicated(event, { ...options, ack: level }, !hasWritten));
+      const reached = events.map((event) => this.acknowledgeAgain(event, { ...options, ack: level }, !hasWritten));
       acknowledgement = new PeerAcknowledgement(Promise.all(reached));
     } else if (level !== "memory") acknowledgement = this.committed(level === "sync", options?.signal);
     const write = new Write(result, server, events, acknowledgement);
@@ -271,7 +271,7 @@ export class GroupHost {
   }
 
   /** Waits for the peers that `options` ask for to have an own event, or with `isPast` any event and all before it. */
-  async replicated(event: Issued, { ack, timeoutMs, signal }: MutateOptions, isPast = false): Promise<void> {
+  async acknowledgeAgain(event: Issued, { ack, timeoutMs, signal }: MutateOptions, isPast = false): Promise<void> {
     if (typeof ack !== "object") return;
     const peers = this.#peerLevel(ack);
     if (peers.replicas === 0) return;

@@ -123,7 +123,7 @@ export class HolderCalls {
 
   /** Released holders ignore `isPast`, and wait for the event alone. */
   acknowledge(signal: AbortSignal, key: string, event: Issued, options: MutateOptions, isPast: boolean): Promise<void> {
-    return this.#of(key).host.replicated(event, { ...options, signal }, isPast);
+    return this.#of(key).host.acknowledgeAgain(event, { ...options, signal }, isPast);
   }
 
   synced(signal: AbortSignal, key: string): Promise<void> {

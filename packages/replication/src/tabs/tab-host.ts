@@ -69,7 +69,7 @@ export class TabHost extends GroupHost {
     return { wait };
   }
 
-  override replicated(event: Issued, { signal, ...options }: MutateOptions, isPast = false): Promise<void> {
+  override acknowledgeAgain(event: Issued, { signal, ...options }: MutateOptions, isPast = false): Promise<void> {
     const call = (): Promise<void> =>
       this.#driver.link.call("acknowledge", [this.#key, event, options, isPast], signal);
     // The holder takes an earlier event that it lacks for a refused one.
