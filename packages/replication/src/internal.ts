@@ -7,6 +7,7 @@ import { checkDomain } from "./node/settings.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 
+export { isRestoredEpoch } from "./core/group/restored-epoch.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";

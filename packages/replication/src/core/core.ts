@@ -272,6 +272,7 @@ export class Core {
         this.#actors.clear();
         for (const { requests } of this.#peers.members.values()) requests.forgotten.add(key);
       },
+      hasOtherAuthors: (group) => this.serverLink?.outbox.notesOf(group)?.authors !== undefined,
       read: (group) => this.#effects.load(group),
       restored: (server, stored) => this.members?.restoreEarlierRuns(server, stored),
       moved: (group) => {

@@ -5,6 +5,7 @@ import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { abortable, checkAborted } from "@coppice/storage/basics";
 import type { LoginStatus } from "../core/access/own-credentials.ts";
+import { keptType } from "../core/group/kept-state.ts";
 import { checkFunction } from "../error.ts";
 import { type OptionNames, type SignalOptions, checkNames, checkSignal, invalid } from "../option-checks.ts";
 import type { GroupStatus } from "../replica/group-status.ts";
@@ -145,7 +146,9 @@ export class BaseNode implements AsyncDisposable {
     this.#driver.checkOpen();
     const state = await findSuperseded(await this.#driver.committed(), id, epoch, serial);
     const [{ table, groups }, key] = [this.#driver.core, encodeGroupId(id)];
-    return state && contentOf(state, type?.forGroup?.(key) ?? type ?? table.typeOf(groups.get(key), state.type));
+    return (
+      state && contentOf(state, type?.forGroup?.(key) ?? type ?? table.typeOf(groups.get(key), keptType(state.type)))
+    );
   }
 
   /** Permanently removes a set-aside state, and resolves to whether it existed. */

@@ -250,7 +250,9 @@ export class GroupHost {
     const level = options?.ack ?? this.#level;
     let acknowledgement: Acknowledgement | undefined;
     if (typeof level === "object") {
-      const reached = events.map((event) => this.acknowledgeAgain(event, { ...options, ack: level }, !hasWritten));
+      // An empty group relies on the deletion or restore that has started its epoch.
+      const relied = events.length === 0 && server.epoch > 1 ? [{ actor: ALL_ACTORS, seq: 0 }] : events;
+      const reached = relied.map((event) => this.acknowledgeAgain(event, { ...options, ack: level }, !hasWritten));
       acknowledgement = new PeerAcknowledgement(Promise.all(reached));
     } else if (level !== "memory") acknowledgement = this.committed(level === "sync", options?.signal);
     const write = new Write(result, server, events, acknowledgement);

@@ -1,5 +1,6 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { GroupId, BaseGroupStorage, SupersededState } from "@coppice/storage";
+import { keptBody, keptType } from "../core/group/kept-state.ts";
 import { ReplicationError } from "../error.ts";
 
 /**
@@ -21,7 +22,7 @@ export interface SupersededGroup {
 
 /** A superseded state with its content. */
 export interface SupersededContent extends SupersededGroup {
-  /** The complete state, as `CrdtType.encode` made it. */
+  /** The complete state, as `CrdtType.encode` made it. Without the code of the type, it may be in an internal form. */
   readonly body: Uint8Array;
   /** The value; undefined when this node has no code of the type, or no key. */
   readonly value: unknown;
@@ -53,17 +54,19 @@ export async function findSuperseded(
 }
 
 export function contentOf(state: SupersededState, type: AnyCrdtType | undefined): SupersededContent {
-  if (type !== undefined && type.name !== state.type)
-    throw new ReplicationError("TYPE_CONFLICT", `that state is of type ${state.type}, not ${type.name}`);
-  const decoded: unknown = type?.decode(state.body);
+  const about = describe(state);
+  if (type !== undefined && type.name !== about.type)
+    throw new ReplicationError("TYPE_CONFLICT", `that state is of type ${about.type}, not ${type.name}`);
+  const body = keptBody(state, type);
+  const decoded: unknown = type?.decode(body);
   type?.encryption?.unlock(decoded, { isShared: false, allowsLocked: false });
-  return { ...describe(state), body: state.body, value: type?.isKeyless === true ? undefined : type?.value(decoded) };
+  return { ...about, body, value: type?.isKeyless === true ? undefined : type?.value(decoded) };
 }
 
 function describe({ id, type, epoch, serial, vector, keptAt, body }: SupersededState): SupersededGroup {
   return {
     id,
-    type,
+    type: keptType(type),
     epoch,
     ...(serial !== undefined && { serial }),
     events: vector.total(),

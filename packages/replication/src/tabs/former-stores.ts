@@ -2,6 +2,7 @@
 import { VersionVector } from "@coppice/crdt";
 import { type StorageBackend, formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../core/directory/group.ts";
+import { stateToKeep } from "../core/group/kept-state.ts";
 import { createClient } from "../create-client.ts";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
@@ -110,7 +111,7 @@ async function compare(node: BaseNode, source: Driver, theirs: Group): Promise<v
   const events = source.core.unseen.count(theirs, served?.epoch === theirs.epoch ? served.vector : undefined);
   if (events === 0) return;
   await load(source, theirs);
-  const state = theirs.server?.snapshot();
+  const state = theirs.server && stateToKeep(theirs.server);
   // The same serial each time, so that an interrupted run leaves no second copy.
   if (state !== undefined) driver.core.pipeline.supersede({ ...state, serial: theirs.digest()[0] + 1 });
   await driver.settled();

@@ -5,6 +5,7 @@ import type { Group } from "../core/directory/group.ts";
 import { Run } from "../core/events/run.ts";
 import type { StateTransfer } from "../core/group/changes.ts";
 import type { Rebase } from "../core/group/rebase.ts";
+import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
 import { Watchers } from "../watchers.ts";
@@ -114,7 +115,11 @@ export class GroupCopy {
   /** Rebases the writes that no holder has stored; undefined if there are none, or if they cannot count. */
   #rebase({ epoch, type, level, rebase }: Update, base: StateTransfer | undefined): Rebase | undefined {
     const { server } = this.group;
-    if (server?.epoch !== epoch || server.typeName !== type || level === "read" || level === "none") return undefined;
+    // The holder has taken the first writes of this device into a restored epoch.
+    const isKept =
+      server?.epoch === 1 && isRestoredEpoch(epoch) && this.#held !== undefined && base?.vector.includes(this.#held);
+    if (server === undefined || (server.epoch !== epoch && isKept !== true)) return undefined;
+    if (server.typeName !== type || level === "read" || level === "none") return undefined;
     const fresh = server.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : []));
     const runs = [...this.outbox, ...fresh];
     if (runs.length === 0) return undefined;

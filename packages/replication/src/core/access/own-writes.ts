@@ -152,7 +152,8 @@ export class OwnWrites {
 
   /** Whether the server has an event that is here: it has sent it, or confirmed it. */
   isAtServer(group: Group, { actor, seq }: Dot): boolean {
-    return !this.isLacking(group) && !group.server?.ownRuns().some((run) => run.actor === actor && run.firstSeq <= seq);
+    if (this.isLacking(group) || this.epochs.owes(group)) return false;
+    return !group.server?.ownRuns().some((run) => run.actor === actor && run.firstSeq <= seq);
   }
 
   /** Whether something is to be done with a group. */

@@ -1,8 +1,10 @@
-import { VersionVector, actorNode } from "@coppice/crdt";
+import { VersionVector, actorNode, unixMs } from "@coppice/crdt";
 import type { DomainIndex } from "./domain-index.ts";
 import { SEEN, UNSEEN } from "./group-rows.ts";
 import type { Group } from "./group.ts";
 import type { Run } from "../events/run.ts";
+import { restoredAt } from "../group/restored-epoch.ts";
+import type { GroupRef } from "../wire/messages.ts";
 
 /**
  * Tracks own writes that no peer is known to have, so that they are kept when a peer ends the epoch. In doubt a write
@@ -68,6 +70,25 @@ export class UnseenWrites {
     return this.#ownBeyond(group.vector, theirs);
   }
 
+  /**
+   * A node that has never had a group assumes epoch 1. What it writes there after a restore depends on nothing that the
+   * restore has dropped, and belongs to the restored epoch. Returns these runs, if they are all that a loaded group holds.
+   */
+  firstWrites(group: Group, { epoch, type }: GroupRef): readonly Run[] | undefined {
+    const { server } = group;
+    if (server?.epoch !== 1 || epoch === 1 || epoch % 2 === 0 || type !== server.typeName) return undefined;
+    server.settleType();
+    const unconfirmed = server.ownRuns();
+    const events = [...server.vector].reduce((sum, [, seq]) => sum + seq, 0);
+    const isAll = unconfirmed.reduce((sum, { count }) => sum + count, 0) === events;
+    const runs = isAll ? unconfirmed : server.runsSince(new VersionVector());
+    const isFirst = (run: Run): boolean =>
+      actorNode(run.actor) === this.#node &&
+      unixMs(run.timeOf(0)) >= (restoredAt(epoch) || Infinity) &&
+      !this.#wasSeen(group);
+    return runs?.every(isFirst) === true ? runs : undefined;
+  }
+
   #ownBeyond(ours: VersionVector, theirs: VersionVector | undefined): number {
     if (theirs?.includes(ours) === true) return 0;
     let events = 0;
@@ -79,6 +100,10 @@ export class UnseenWrites {
 
   #isSeen(group: Group): boolean {
     if (group.isUnseen || group.server?.incarnation.hasUnpublished === true) return false;
+    return this.#wasSeen(group);
+  }
+
+  #wasSeen(group: Group): boolean {
     return group.wasSeen || this.#seenDomains.has(group.domain);
   }
 }

@@ -12,8 +12,10 @@ import {
 import { ReplicationError, groupDeleted } from "../../error.ts";
 import type { ChangeLog } from "../directory/change-log.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
+import { Run } from "../events/run.ts";
 import type { StateTransfer } from "../group/changes.ts";
 import { equalDigest } from "../group/digest.ts";
+import { stateToKeep } from "../group/kept-state.ts";
 import type { Rebase } from "../group/rebase.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import type { Group } from "../directory/group.ts";
@@ -50,6 +52,8 @@ export interface GroupTableEnvironment {
   spread(group: Group): void;
   /** This node is about to know less of a group than its peers may think. */
   forgets(group: Group): void;
+  /** Whether a client's group has writes of a former user. Their labels do not pass into another epoch. */
+  hasOtherAuthors?(group: Group): boolean;
   wake(): void;
 }
 
@@ -382,8 +386,8 @@ export class GroupTable {
   }
 
   /**
-   * The group enters another epoch, as a peer has. `theirs`: what whoever deleted it knew. Own writes that may be
-   * nowhere else are moved aside; false when the group must be loaded for that first.
+   * The group enters another epoch, as a peer has. `theirs`: the peer's vector, or what the deleting node knew. Own writes
+   * that may be nowhere else are moved aside; false when the group must be loaded for that first.
    */
   enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean {
     // What a document holds that is no event yet must be counted, too.
@@ -396,23 +400,48 @@ export class GroupTable {
     const name = formatGroupId(group.id);
     const message = `group ${name} moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`;
     this.#environment.server.notice("EPOCH_SUPERSEDED", message, { group: group.id });
+    if (this.#keepFirstWrites(group, ref, theirs)) return true;
     if (unseen > 0) this.#moveAside(group, unseen);
     const former = group.vector.clone();
     if (known !== undefined) former.merge(known);
     this.#restart(group, ref.epoch, ref.type, former);
     // So a deletion does not take one comparison interval for each hop.
     if (group.phase === "deleted") this.#storeDeletion(group, () => this.#environment.spread(group));
+    else if (theirs?.size === 0 && former.size > 0) this.#storeEmpty(group);
+    return true;
+  }
+
+  /** No event will store the new epoch, and the former content would return with the next start. */
+  #storeEmpty(group: Group): void {
+    this.load(group);
+    if (group.server?.hasUnknownType !== false) return this.#environment.pipeline.remove(group, () => {});
+    group.server.snapshotRequired = true;
+    this.#environment.server.dirty(group.key);
+  }
+
+  /** Enters an epoch with all that the group holds, and with its live document; see `UnseenWrites.firstWrites`. */
+  #keepFirstWrites(group: Group, ref: GroupRef, theirs: VersionVector | undefined): boolean {
+    const { server } = group;
+    const runs = this.#environment.unseen.firstWrites(group, ref);
+    // A fast clock stamps earlier writes after the restore, too. The restored state then begins with their actor.
+    if (server === undefined || !runs?.every(({ actor }) => theirs?.get(actor) === 0)) return false;
+    // An empty state proves nothing, and only a client knows that nobody has confirmed its writes.
+    if (theirs?.size === 0 && runs.length > server.ownRuns().length) return false;
+    if (this.#environment.hasOtherAuthors?.(group) === true) return false;
+    this.#restart(group, ref.epoch, ref.type);
+    this.load(group);
+    // A run remembers that it was journalled, so the new epoch gets copies.
+    for (const { bytes } of runs) group.server?.adopt(Run.decode(bytes), false);
+    group.server?.keepDocument(server);
+    group.isUnseen = runs.length > 0;
     return true;
   }
 
   #moveAside(group: Group, events: number): void {
     const { server } = group;
     const about = `epoch ${group.epoch} of group ${formatGroupId(group.id)} had ${events} events of this node that no peer is known to have`;
-    // Without its type's code there is no state that could be kept.
-    const state = server === undefined || server.hasUnknownType ? undefined : server.snapshot();
-    if (state !== undefined) this.#environment.pipeline.supersede(state);
-    const what =
-      state === undefined ? "they are lost: this node does not have the code of the type" : "its state is set aside";
+    if (server !== undefined) this.#environment.pipeline.supersede(stateToKeep(server));
+    const what = server === undefined ? "they cannot be read" : "its state is set aside";
     this.#environment.server.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
   }
 
@@ -505,7 +534,7 @@ export class GroupTable {
     if (state !== undefined) next?.joinState(state);
     for (const run of rebase?.runs ?? []) next?.adopt(run, former?.vector.get(run.actor) === 0);
     if (next !== undefined) next.rebased = rebase && { renames: rebase.renames, shift: rebase.shift };
-    if (engine?.epoch === epoch) next?.keepDocument(engine);
+    if (engine?.epoch === epoch || engine?.epoch === 1) next?.keepDocument(engine);
     if (tellsWatchers) next?.succeed(former);
     this.#environment.moved(group);
   }

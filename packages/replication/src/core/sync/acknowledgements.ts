@@ -22,7 +22,7 @@ export interface PeerAckLevel {
 
 /** A write that waits for peers. */
 interface Waiting extends PeerAckLevel {
-  readonly epoch: number;
+  epoch: number;
   actor: Actor;
   seq: number;
   /** Whether it has changed nothing, and so depends on all events up to this one. */
@@ -110,6 +110,7 @@ export class Acknowledgements {
     outcomeOf: (event: Dot, isPast?: boolean) => Dot | "dropped" | undefined,
     reasons?: ReadonlyMap<string, string>,
   ): void {
+    this.#followEpoch(group);
     for (const waiting of this.#waiting.get(group.key) ?? []) {
       const outcome = waiting.epoch === group.epoch ? outcomeOf(waiting, waiting.isPast) : "dropped";
       if (typeof outcome === "object") {
@@ -118,6 +119,21 @@ export class Acknowledgements {
       }
       const reason = waiting.isPast ? reasons?.values().next().value : reasons?.get(waiting.actor + waiting.seq);
       this.#end(group.key, waiting, outcome && refusal(group, waiting.epoch === group.epoch ? reason : undefined));
+    }
+  }
+
+  /** A write of an earlier epoch goes on waiting if the present one has it, and fails once it is known not to. */
+  #followEpoch(group: Group): void {
+    for (const waiting of this.#waiting.get(group.key) ?? []) {
+      if (waiting.epoch >= group.epoch) continue;
+      if (group.vector.covers(waiting.actor, waiting.seq)) {
+        waiting.epoch = group.epoch;
+        waiting.answered.clear();
+      } else if (group.isCompared) {
+        const message = `group ${formatGroupId(group.id)} was deleted or restored without the write; see node.superseded()`;
+        const code = this.#core.selection.isOfClient ? "FORBIDDEN" : "GROUP_DELETED";
+        this.#end(group.key, waiting, new ReplicationError(code, message));
+      }
     }
   }
 
@@ -149,6 +165,7 @@ export class Acknowledgements {
   resend(): void {
     for (const [key, writes] of this.#waiting) {
       const group = this.#core.groups.get(key);
+      if (group !== undefined) this.#followEpoch(group);
       if (group?.server === undefined) continue;
       for (const peer of this.#core.peers.of(group)) {
         const open = [...writes].filter((write) => write.epoch === group.epoch && isOpen(write, peer.id));
@@ -163,7 +180,16 @@ export class Acknowledgements {
 
   #askAgain(peer: Peer, group: Group, { actor, seq }: Dot, durable: boolean, omitsRun: boolean): void {
     const before = group.vector.clone();
-    before.set(actor, seq - 1);
+    if (seq > 0) before.set(actor, seq - 1);
+    // No event takes the peer into the epoch. A client sends its deletions itself.
+    else if (!this.#core.selection.isOfClient)
+      this.#core.respond(
+        group,
+        () => () =>
+          peer.post(
+            encodeMessage({ kind: "vector", group: refOf(group), intent: "tell", vector: new VersionVector() }),
+          ),
+      );
     const [run] = omitsRun ? [] : (group.server?.runsSince(before) ?? []);
     const { key, epoch } = group;
     // A run that is no longer among the recent ones can have reached the peer only in a state, which asks for no
@@ -227,7 +253,7 @@ function isOpen({ answered, among }: Waiting, peer: PeerId): boolean {
 /** The last write of each actor: a node may have changed its actor meanwhile. */
 function lastOfEachActor(writes: readonly Waiting[]): Iterable<Waiting> {
   const last = new Map<Actor, Waiting>();
-  for (const write of writes) if (write.seq > (last.get(write.actor)?.seq ?? 0)) last.set(write.actor, write);
+  for (const write of writes) if (write.seq > (last.get(write.actor)?.seq ?? -1)) last.set(write.actor, write);
   return last.values();
 }
 
