@@ -106,7 +106,7 @@ export class Committer {
       // The state of an epoch that the journal has left was moved aside then.
       if (runs.length === 0 || epoch < followed.epoch || group === undefined) continue;
       const issuer = group.server?.issued?.actor;
-      if (issuer !== undefined) this.#follower.intake.actors.add(issuer);
+      if (issuer !== undefined) this.#follower.intake.actors.set(issuer, group.epoch);
       const count = runs.reduce((sum, run) => sum + run.count, 0);
       const entry = encodeSharedEntry(
         { key, epoch },

@@ -17,6 +17,7 @@ import {
 import { type Group, emptyMeta } from "../core/directory/group.ts";
 import { type Run, decodeRuns } from "../core/events/run.ts";
 import type { Issued } from "../core/group/incarnation.ts";
+import { stateToKeep } from "../core/group/kept-state.ts";
 import type { ReplicationServer } from "../core/group/replication-server.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
 import { ReplicationError } from "../error.ts";
@@ -63,8 +64,8 @@ function decodeEntries(decoded: Decoded): Decoded {
 
 export class Intake {
   readonly #environment: FleetEnvironment;
-  /** The actors under which this process has written. */
-  readonly actors: Set<Actor> = new Set();
+  /** The actors under which this process has written, each with its epoch. */
+  readonly actors: Map<Actor, number> = new Map();
   /** States that must be stored before the current commit counts. */
   readonly superseded: Set<Superseded> = new Set();
   /** For each state that was moved aside: its events that the journal has, and the error for the others. */
@@ -193,8 +194,7 @@ export class Intake {
     const error = new ReplicationError(isDeleted ? "GROUP_DELETED" : "TYPE_CONFLICT", message);
     this.#refused.set(server, { stored: stored.clone(), error });
     core.pipeline.withdraw(group);
-    const state = server.hasUnknownType ? undefined : server.snapshot();
-    if (state === undefined) return;
+    const state = stateToKeep(server);
     // Several servers may move a state of the same epoch aside.
     const serial = Math.floor(this.#environment.now()) * 1000 + Math.floor(Math.random() * 1000);
     this.superseded.add({ ...state, serial });
@@ -222,9 +222,10 @@ export class Intake {
   /** The journal has every event of this process, so an actor of it can continue. Otherwise each load would add one. */
   #resume(server: ReplicationServer): void {
     if (server.issued !== undefined || server.degraded || server.hasPending) return;
-    for (const actor of this.actors) {
+    for (const [actor, epoch] of this.actors) {
       const seq = server.vector.get(actor);
-      if (seq > 0) return server.incarnation.resume({ actor, seq }, server.vector);
+      // A restored state holds only some of the events of an earlier epoch's actor.
+      if (seq > 0 && epoch === server.epoch) return server.incarnation.resume({ actor, seq }, server.vector);
     }
   }
 
