@@ -4,6 +4,9 @@ import type { GroupId } from "@coppice/storage";
 import { abortable, nextTurn } from "@coppice/storage/basics";
 import type { AccessControl } from "../access/access-control.ts";
 import { type Backlog, backlogOf, completeComparison } from "../core/sync/backlog.ts";
+import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
+import { ALL_ACTORS } from "../core/sync/catch-up.ts";
+import { decodeSessionToken } from "../replica/session-token.ts";
 import { GroupHost } from "../replica/group-host.ts";
 import type { MutateOptions } from "../replica/write.ts";
 import type { PeerId } from "../transport.ts";
@@ -18,9 +21,6 @@ import { type Node, servicesOf } from "./node.ts";
 import type { PeerStatus } from "../node/node-reports.ts";
 import type { FormerWrite, Receipts } from "./receipts.ts";
 import type { UserWrites } from "./user-writes.ts";
-
-/** Restores take their epochs from the clock, which passed this in February 2026. Deletions alone never get so far. */
-const RESTORED_EPOCH_MIN = 2 ** 26;
 
 /** Groups looked at in one turn of the event loop. */
 const SLICE_GROUPS = 2000;
@@ -151,11 +151,22 @@ export class NodeInternals {
     }
   }
 
-  /** Whether an open group has been restored since a write, and lacks it. A write that a deletion has removed counts as made. */
-  lacksAfterRestore(id: GroupId, { event }: FormerWrite): boolean {
-    const { epoch, vector } = known(this.#driver, id);
-    if (event === undefined || epoch <= Math.max(event.epoch, RESTORED_EPOCH_MIN)) return false;
-    return !vector.covers(event.actor, event.seq);
+  /**
+   * Whether an open group has been restored since a write, and lacks it; a write that changed nothing stands for the events of
+   * its session token. `perhaps`: the restored state may be only on a member that is not linked. A write that a deletion has
+   * removed counts as made.
+   */
+  lacksAfterRestore(id: GroupId, sessionToken: string): "no" | "perhaps" | "yes" {
+    const { key, epoch, vector, isCompared } = known(this.#driver, id);
+    const point = sessionToken === "" ? undefined : decodeSessionToken(sessionToken).get(key);
+    if (point === undefined || epoch <= point.epoch || !isRestoredEpoch(epoch)) return "no";
+    const lacking = [...point.vector].filter(([actor, seq]) => actor !== ALL_ACTORS && !vector.covers(actor, seq));
+    if (lacking.length === 0) return "no";
+    const { peers } = this.#driver.core;
+    return this.knownMembers().every((member) => peers.has(member)) ||
+      (lacking.some(([actor]) => vector.get(actor) > 0) && isCompared)
+      ? "yes"
+      : "perhaps";
   }
 
   /** Writes a warning to the node's log. */

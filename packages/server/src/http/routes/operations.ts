@@ -187,8 +187,15 @@ async function replay(
         if (write.event?.epoch === group.epoch)
           return await keys.node.acknowledgeAgain(id, context.types.get(group.type), write, wait);
         // The restored state may still be on its way.
-        if (keys.node.lacksAfterRestore(id, write)) await replica.synced({ signal });
-        isDropped = keys.node.lacksAfterRestore(id, write);
+        const lacks = (): string => keys.node.lacksAfterRestore(id, outcome.sessionToken);
+        const from = context.node.members(id).length - 1;
+        if (lacks() !== "no" && from > 0) await replica.readBarrier({ from, signal });
+        if (lacks() === "perhaps")
+          throw new ServerError(
+            "NOT_READY",
+            "the group was restored, and a member that may hold this write is not linked; retry with the same key",
+          );
+        isDropped = lacks() === "yes";
         if (!isDropped) await replica.mutate(() => {}, wait);
       });
       if (isDropped)
