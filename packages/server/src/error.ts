@@ -8,6 +8,8 @@ export type ServerErrorCode =
   | "BODY_TOO_LARGE"
   /** The token does not allow this, or not for this domain. */
   | "FORBIDDEN"
+  /** An editor's copy of a document has edits from before a restore. */
+  | "GROUP_RESTORED"
   /** The `Host` header names none of the hosts this server answers for. */
   | "HOST_NOT_ALLOWED"
   /** Another server of the fleet is handling a request with this `Idempotency-Key`. */

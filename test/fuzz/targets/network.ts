@@ -173,8 +173,7 @@ interface YjsWire {
 
 interface Room {
   close(): void;
-  join(client: object): void;
-  receive(client: object, message: Uint8Array): void;
+  join(client: object): (message: Uint8Array) => void;
 }
 
 /** An editor on y-websocket: what it sends becomes events that say all of it, or is refused. */
@@ -228,9 +227,9 @@ async function editorTarget(): Promise<Target> {
         () => [],
       );
       const client = { send: () => true, mayWrite: () => true };
-      room.join(client);
+      const receive = room.join(client);
       const isTaken = accept(() => {
-        room.receive(client, input);
+        receive(input);
         return true;
       }, isRefused);
       hear(input);

@@ -5,6 +5,7 @@ import { ServerError } from "../../error.ts";
 import type { AnyReplica } from "../groups/context.ts";
 import { type EphemeralMessage, readRepoMessage, relayedMessage } from "./automerge-wire.ts";
 import { oncePerTurn } from "../server/once-per-turn.ts";
+import { automergeMark, followMark } from "./epoch-marks.ts";
 import { tellOtherRooms } from "./room-broadcast.ts";
 import { followEnd } from "./rooms.ts";
 
@@ -20,6 +21,8 @@ export interface AutomergeClient {
   relay(message: EphemeralMessage): void;
   /** The document is gone. */
   gone(): void;
+  /** Its copy has changes from before a restore. The room ignores it from now on. */
+  outdated(): void;
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
   /** Calls `write`, which applies changes of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
@@ -47,12 +50,21 @@ export class AutomergeRoom {
   readonly #counts = new Map<string, number>();
   #copy: Automerge.Doc<Content>;
   readonly #isGone: () => boolean;
+  /** Of a restored document; see `epoch-marks.ts`. */
+  readonly #mark: Uint8Array | undefined;
+  /** Its clients whose copies had nothing that the document lacks. They may also write at heads without the mark. */
+  readonly #current = new WeakSet<AutomergeClient>();
 
   /** The replica is the room's from now on. */
   constructor(
     automerge: typeof Automerge,
     replica: Replica<Content, AutomergeMutator<Content>, AutomergeView<Content>>,
+    restoredIn?: number,
   ) {
+    const mark = restoredIn === undefined ? undefined : automergeMark(automerge, restoredIn);
+    if (mark !== undefined && !replica.read(({ doc }) => automerge.hasHeads(doc, [automerge.decodeChange(mark).hash])))
+      void replica.mutate((mutator) => void mutator.applyChanges([mark]));
+    this.#mark = mark;
     this.#automerge = automerge;
     this.#replica = replica;
     this.#isGone = followEnd(replica);
@@ -79,13 +91,28 @@ export class AutomergeRoom {
   receive(client: AutomergeClient, message: Uint8Array): void {
     const state = this.#clients.get(client);
     if (state === undefined) return;
+    if (this.isGone) return client.gone();
     const { changes, next } = this.#take(client.mayWrite() ? message : this.#withoutChanges(message), state);
+    if (this.#isOutdated(client, message, changes)) {
+      this.#copy = this.#copied();
+      this.leave(client);
+      return client.outdated();
+    }
     this.#clients.set(client, next);
     const bytes = changes.reduce((sum, { length }) => sum + length, 0);
     if (bytes > 0) this.#keep(client, changes, bytes);
     if (this.#automerge.getMissingDeps(this.#copy, []).length === 0) this.#waiting = undefined;
     else if (client.mayWrite()) this.#waiting ??= client;
     this.pump(client);
+  }
+
+  /** Call after a message has brought its changes into the copy. */
+  #isOutdated(client: AutomergeClient, message: Uint8Array, changes: readonly Uint8Array[]): boolean {
+    const automerge = this.#automerge;
+    if (this.#mark === undefined || this.#current.has(client)) return false;
+    if (!followMark(automerge, this.#copy, changes, this.#mark)) return true;
+    if (automerge.hasHeads(this.#copy, automerge.decodeSyncMessage(message).heads)) this.#current.add(client);
+    return false;
   }
 
   /** What a sync message brings into the copy. */
@@ -179,6 +206,8 @@ export class AutomergeRoom {
   #tell(): void {
     const automerge = this.#automerge;
     try {
+      // The copy is of the former epoch, and none of it may reach the next one.
+      if (this.isGone) throw new ReplicationError("GROUP_DELETED", "the group was deleted or restored");
       const missing = this.#replica.read(({ doc }) => automerge.getChanges(this.#copy, doc));
       if (missing.length > 0) this.#copy = automerge.applyChanges(this.#copy, missing)[0];
       // Changes of a client that waited in the copy for these: the client takes them for delivered.

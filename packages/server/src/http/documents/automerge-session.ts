@@ -1,12 +1,13 @@
 import { createHash } from "node:crypto";
-import type { GroupId } from "@coppice/storage";
+import { type GroupId, formatGroupId } from "@coppice/storage";
 import { type Node, allows } from "@coppice/replication";
-import type { UserWrites } from "@coppice/replication/internal";
+import { type UserWrites, internalsOf } from "@coppice/replication/internal";
 import type { Following, Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import type { AutomergeClient, AutomergeRoom } from "./automerge-room.ts";
 import { PROTOCOL_VERSION, type RepoMessage, readRepoMessage, relayedMessage, repoMessage } from "./automerge-wire.ts";
 import type { FleetServer } from "../server/fleet-server.ts";
+import { outdatedCopy, restoredEpoch } from "./epoch-marks.ts";
 import type { Rooms } from "./rooms.ts";
 import { toProblem } from "../server/problem.ts";
 import { type GuardedSocket, POLICY_VIOLATION, RECONNECT } from "../server/sockets.ts";
@@ -198,6 +199,7 @@ export class AutomergeSession {
       throw new ServerError("INVALID_REQUEST", `a connection opens at most ${DOCUMENTS_MAX} documents`);
     }
     const group = this.#environment.groupOf(documentId);
+    const { node } = this.#environment;
     const client: AutomergeClient = {
       isReady: () => !this.#socket.isFull,
       sync: (data) => this.#send({ type: "sync", documentId, data }),
@@ -206,8 +208,16 @@ export class AutomergeSession {
         if (message.documentId === documentId) this.#socket.send(relayedMessage(message, this.#peerId ?? ""));
       },
       gone: () => {
+        // Only a new connection makes an idle client compare its copy with the restored document.
+        if (desk.room?.isGone === true && restoredEpoch(node, group) !== undefined)
+          return this.#socket.close(RECONNECT, "EPOCH_SUPERSEDED");
         this.#remove(documentId, desk);
         this.#send({ type: "doc-unavailable", documentId });
+      },
+      outdated: () => {
+        const { code, message } = outdatedCopy();
+        internalsOf(node).notice("WRITE_REFUSED", `group ${formatGroupId(group)}: ${message}`, group);
+        this.#send({ type: "doc-unavailable", documentId, reason: code });
       },
       mayWrite: () => allows(this.#grant.levelOf(group), "write"),
       edit: (replica, bytes, write) => this.#environment.userWrites.edit(this.#grant.user, replica, bytes, write),
@@ -267,7 +277,9 @@ export class AutomergeSession {
     } catch (error) {
       this.#remove(documentId, desk);
       // The document may well exist: the client connects again and asks again.
-      if (this.#environment.fleet !== undefined && toProblem(error).status >= 503) return this.#socket.refuse(error);
+      const { status, code } = toProblem(error);
+      if (code === "TIMEOUT" || (this.#environment.fleet !== undefined && status >= 503))
+        return this.#socket.refuse(error);
       // Deleted, of another type, or not readable: for the protocol all of these are the same.
       this.#refuse(documentId, desk);
     }

@@ -1,10 +1,12 @@
 import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
-import { BROADCAST_BYTES_MAX, type PeerId, type Replica, ReplicationError, type Write } from "@coppice/replication";
+import { BROADCAST_BYTES_MAX, type PeerId, type Replica, type Write } from "@coppice/replication";
 import type * as Yjs from "yjs";
 import { ServerError } from "../../error.ts";
 import type { AnyReplica } from "../groups/context.ts";
 import { AwarenessTable, awarenessMessages } from "./yjs-awareness.ts";
 import type { YjsLibrary } from "./document-formats.ts";
+import { yjsMark } from "./epoch-marks.ts";
+import { YjsCopyCheck } from "./yjs-copy-check.ts";
 import { tellOtherRooms } from "./room-broadcast.ts";
 import { followEnd } from "./rooms.ts";
 import {
@@ -29,7 +31,7 @@ export interface YjsClient {
   mayWrite(): boolean;
   /** Calls `write`, which applies an update of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
   edit<Result>(replica: AnyReplica, bytes: number, write: () => Result): Result;
-  /** The group was deleted. */
+  /** The group was deleted or restored. */
   gone(): void;
 }
 
@@ -53,6 +55,8 @@ export class YjsRoom {
   readonly #yjs: YjsLibrary;
   readonly #replica: Replica<unknown, YjsMutator, YjsView>;
   readonly #doc: Yjs.Doc;
+  /** The epoch of a restored document. */
+  readonly #restoredIn: number | undefined;
   readonly #isGone: () => boolean;
   readonly #clients = new Map<YjsClient, Seat>();
   readonly #onUpdate: (update: Uint8Array, origin: unknown) => void;
@@ -66,12 +70,20 @@ export class YjsRoom {
   #news: Uint8Array[] | undefined;
 
   /** The replica is the room's from now on. `members`: the nodes that replicate the group now. */
-  constructor(yjs: YjsLibrary, replica: Replica<unknown, YjsMutator, YjsView>, members: () => readonly PeerId[]) {
+  constructor(
+    yjs: YjsLibrary,
+    replica: Replica<unknown, YjsMutator, YjsView>,
+    members: () => readonly PeerId[],
+    restoredIn?: number,
+  ) {
+    this.#restoredIn = restoredIn;
     this.#yjs = yjs;
     this.#replica = replica;
     this.#members = members;
     this.#met = new Set(members());
     this.#doc = replica.read(({ doc }) => doc);
+    if (restoredIn !== undefined && !this.#doc.store.clients.has(restoredIn))
+      void replica.mutate(({ doc }) => yjs.applyYjsUpdate(doc, yjsMark(restoredIn)));
     this.#isGone = followEnd(replica);
     this.#onUpdate = (update, origin) => {
       this.#answer = undefined;
@@ -90,7 +102,24 @@ export class YjsRoom {
     return this.#isGone();
   }
 
-  join(client: YjsClient): void {
+  /** Returns the handler of the editor's messages, which throws for what is no message, and what `Replica.mutate` throws. */
+  join(client: YjsClient): (message: Uint8Array) => void {
+    const [yjs, doc, epoch] = [this.#yjs, this.#doc, this.#restoredIn];
+    const join = (): void => this.#seat(client);
+    const pass = (message: Uint8Array): void => this.#receive(client, message);
+    const check =
+      epoch === undefined
+        ? undefined
+        : new YjsCopyCheck({ yjs, doc, epoch, join, pass, send: (message) => void client.send(message) });
+    if (check === undefined) join();
+    return (message) => {
+      if (this.isGone) client.gone();
+      else if (check === undefined) pass(message);
+      else check.receive(message);
+    };
+  }
+
+  #seat(client: YjsClient): void {
     this.#clients.set(client, { behindSince: undefined, stored: [], askedAt: undefined });
     client.send(this.#question());
     const present = this.#awareness.present();
@@ -116,9 +145,7 @@ export class YjsRoom {
     this.#share(gone);
   }
 
-  /** Throws `GROUP_DELETED`, for what is no message, and what `Replica.mutate` throws. */
-  receive(client: YjsClient, message: Uint8Array): void {
-    if (this.isGone) throw new ReplicationError("GROUP_DELETED", "the group was deleted");
+  #receive(client: YjsClient, message: Uint8Array): void {
     const reader = new WireReader(message);
     const kind = reader.uint();
     if (kind === MESSAGE_SYNC) this.#sync(client, reader);

@@ -6,7 +6,8 @@ import type { FastifyInstance } from "fastify";
 import { ServerError } from "../../error.ts";
 import { AutomergeRoom } from "../documents/automerge-room.ts";
 import { type AutomergeEnvironment, AutomergeSession, peerMetadata } from "../documents/automerge-session.ts";
-import { type RouteContext, withDeadline } from "../groups/context.ts";
+import { openForRoom } from "../documents/epoch-marks.ts";
+import type { RouteContext } from "../groups/context.ts";
 import { refuseWithClose } from "../documents/refusals.ts";
 import { Rooms } from "../documents/rooms.ts";
 import { GuardedSocket } from "../server/sockets.ts";
@@ -70,9 +71,12 @@ function headsOf(automerge: typeof Automerge, message: Uint8Array): number {
 }
 
 async function openRoom(context: RouteContext, automerge: typeof Automerge, id: GroupId): Promise<AutomergeRoom> {
-  const { node, types, waitMsMax } = context;
-  const type = types.get(AUTOMERGE_TYPE);
-  const replica = await withDeadline(context, waitMsMax, (signal) => node.open(id, type, { signal }));
   type Content = Record<string, unknown>;
-  return new AutomergeRoom(automerge, replica as Replica<Content, AutomergeMutator<Content>, AutomergeView<Content>>);
+  type Document = Replica<Content, AutomergeMutator<Content>, AutomergeView<Content>>;
+  return await openForRoom(
+    context,
+    id,
+    AUTOMERGE_TYPE,
+    (replica, restoredIn) => new AutomergeRoom(automerge, replica as Document, restoredIn),
+  );
 }

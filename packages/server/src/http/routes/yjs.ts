@@ -2,9 +2,10 @@ import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
 import { type Replica, ReplicationError, allows } from "@coppice/replication";
 import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
-import { type RouteContext, unknownGroup, withDeadline } from "../groups/context.ts";
+import { type RouteContext, unknownGroup } from "../groups/context.ts";
 import type { Grant } from "../../auth/grant.ts";
 import { refuseWithClose, yjsCloseCode } from "../documents/refusals.ts";
+import { openForRoom, restoredEpoch } from "../documents/epoch-marks.ts";
 import { Rooms } from "../documents/rooms.ts";
 import { groupIdParams } from "../server/schemas.ts";
 import { type CloseCodeOf, GuardedSocket, RECONNECT } from "../server/sockets.ts";
@@ -51,7 +52,7 @@ export function yjsRoutes(app: FastifyInstance, context: RouteContext, yjs: YjsL
 }
 
 async function serveEditor(
-  { userWrites }: RouteContext,
+  { node, userWrites }: RouteContext,
   socket: GuardedSocket,
   rooms: Rooms<YjsRoom>,
   grant: Grant,
@@ -65,16 +66,19 @@ async function serveEditor(
     send: (message) => socket.send(message),
     mayWrite: () => allows(grant.levelOf(id), "write"),
     edit: (replica, bytes, write) => userWrites.edit(grant.user, replica, bytes, write),
-    gone: () => socket.refuse(groupDeleted(id)),
+    gone: () =>
+      restoredEpoch(node, id) === undefined
+        ? socket.refuse(groupDeleted(id))
+        : socket.close(RECONNECT, "EPOCH_SUPERSEDED"),
   };
   try {
     const { room, leave } = await rooms.enter(id);
     try {
-      room.join(client);
+      const receive = room.join(client);
       socket.listen({
         message: (message) => {
           try {
-            room.receive(client, message);
+            receive(message);
           } catch (error) {
             socket.refuse(error);
           }
@@ -96,11 +100,16 @@ function groupDeleted(id: GroupId): ReplicationError {
 }
 
 async function openRoom(context: RouteContext, yjs: YjsLibrary, id: GroupId): Promise<YjsRoom> {
-  const { node, types, waitMsMax } = context;
+  const { node, types } = context;
   const known = node.group(id);
   const wanted = known === undefined || known.phase === "deleted" ? context.domains.typeOf(id) : known.type;
   const names = yjsTypesOf(types);
-  const type = types.get(names.find((name) => name === wanted) ?? names[0] ?? "yjs");
-  const replica = await withDeadline(context, waitMsMax, (signal) => node.open(id, type, { signal }));
-  return new YjsRoom(yjs, replica as Replica<unknown, YjsMutator, YjsView>, () => node.members(id));
+  const type = names.find((name) => name === wanted) ?? names[0] ?? "yjs";
+  return await openForRoom(
+    context,
+    id,
+    type,
+    (replica, restoredIn) =>
+      new YjsRoom(yjs, replica as Replica<unknown, YjsMutator, YjsView>, () => node.members(id), restoredIn),
+  );
 }

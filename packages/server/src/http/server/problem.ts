@@ -48,6 +48,7 @@ const STATUS: { readonly [code: string]: number | undefined } = {
   FULL: 507,
   GROUP_DEGRADED: 503,
   GROUP_DELETED: 410,
+  GROUP_RESTORED: 410,
   HOST_NOT_ALLOWED: 421,
   IDEMPOTENCY_KEY_IN_USE: 503,
   IDEMPOTENCY_KEY_REUSED: 422,

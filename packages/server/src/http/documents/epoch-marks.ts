@@ -1,0 +1,71 @@
+/**
+ * The protocols of y-websocket and automerge-repo have no epochs, so an editor would upload what a restore has dropped. A
+ * restored document therefore gets a mark: a change without content that depends only on the epoch, so every server may add
+ * it. An editor's copy without the mark is from before the restore.
+ */
+import type * as Automerge from "@automerge/automerge";
+import type { Node } from "@coppice/replication";
+import { isRestoredEpoch } from "@coppice/replication/internal";
+import type { GroupId } from "@coppice/storage";
+import { ServerError } from "../../error.ts";
+import { type AnyReplica, type RouteContext, withDeadline } from "../groups/context.ts";
+import { wire } from "./yjs-wire.ts";
+
+/** The epoch of a group that exists and has been restored; undefined for all others. */
+export function restoredEpoch(node: Node, id: GroupId): number | undefined {
+  const status = node.group(id);
+  return status !== undefined && status.phase !== "deleted" && isRestoredEpoch(status.epoch) ? status.epoch : undefined;
+}
+
+/** Opens a group for a room, which takes over the replica. Copies are compared with a restored state, so it waits for that. */
+export function openForRoom<Room>(
+  context: RouteContext,
+  id: GroupId,
+  typeName: string,
+  create: (replica: AnyReplica, restoredIn: number | undefined) => Room,
+): Promise<Room> {
+  const { node, types, waitMsMax } = context;
+  return withDeadline(context, waitMsMax, async (signal) => {
+    const replica = await node.open(id, types.get(typeName), { signal });
+    try {
+      if (restoredEpoch(node, id) !== undefined) await replica.synced({ signal });
+      return create(replica, restoredEpoch(node, id));
+    } catch (error) {
+      replica.close();
+      throw error;
+    }
+  });
+}
+
+/** An update with one garbage-collected item, whose client id is the epoch. It shows only in the state vector. */
+export function yjsMark(epoch: number): Uint8Array {
+  const [clients, structs, clock, collected, length, deletions] = [1, 1, 0, 0, 1, 0];
+  return wire(clients, structs, epoch, clock, collected, length, deletions);
+}
+
+/** An empty change without dependencies, whose actor is the epoch. */
+export function automergeMark(automerge: typeof Automerge, epoch: number): Uint8Array {
+  const actor = epoch.toString(16).padStart(32, "0");
+  return automerge.encodeChange({ actor, seq: 1, startOp: 1, time: 0, message: null, author: null, deps: [], ops: [] });
+}
+
+/** Whether the author of each of these changes of a document had the mark. */
+export function followMark(
+  automerge: typeof Automerge,
+  doc: Automerge.Doc<unknown>,
+  changes: readonly Uint8Array[],
+  mark: Uint8Array,
+): boolean {
+  const decoded = changes.map((change) => automerge.decodeChange(change));
+  const hashes = new Set(decoded.map(({ hash }) => hash));
+  const oldest = decoded.filter(({ deps }) => !deps.some((hash) => hashes.has(hash)));
+  return oldest.every(({ deps }) =>
+    automerge.getChangesSince(doc, deps).every((later) => Buffer.compare(later, mark) !== 0),
+  );
+}
+
+export function outdatedCopy(): ServerError {
+  const message =
+    "an editor's copy has edits from before the document was restored; discard it, and load the document again";
+  return new ServerError("GROUP_RESTORED", message);
+}

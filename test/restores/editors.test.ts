@@ -1,0 +1,136 @@
+// Editors of y-websocket and automerge-repo, whose server follows another member's restore.
+import { type PeerId, Repo } from "@automerge/automerge-repo";
+import { WebSocketClientAdapter } from "@automerge/automerge-repo-network-websocket";
+import { automergeDoc } from "coppice/automerge";
+import { startGateway } from "coppice/http";
+import { yjsDoc } from "coppice/yjs";
+import { expect, onTestFinished, test } from "vitest";
+import { WebSocket } from "ws";
+import { WebsocketProvider } from "y-websocket";
+import * as Y from "yjs";
+import { Stage } from "../acknowledgements/roles.ts";
+import { SOON, backupOf, newStorage, restored } from "./restored.ts";
+
+const TOKEN = "t".repeat(43);
+const [note, card] = [yjsDoc({ body: "text" }), automergeDoc<{ title: string }>()];
+const types = [note, card];
+
+async function serve() {
+  const [stage, storage] = [new Stage(), newStorage()];
+  const node = await stage.node("member", { types, storage });
+  const gateway = await startGateway({ node, types, tokens: new Map([[TOKEN, "admin"]]) });
+  onTestFinished(() => gateway.close());
+  let restores = 0;
+  /** Takes a backup, and returns how to restore it. */
+  const backUp = async () => {
+    const backup = await backupOf(node, storage);
+    return async () => {
+      const transport = stage.network.transport(`restored-${++restores}`);
+      const other = await stage.start({
+        types,
+        transport,
+        storage: await restored(backup, Date.now() + restores * 10_000),
+      });
+      await other.connect("memory:/near");
+    };
+  };
+  return { node, url: gateway.url.replace("http", "ws"), backUp };
+}
+
+function edit(url: string, typed = "") {
+  const doc = new Y.Doc();
+  const [text, closes] = [doc.getText("body"), [] as string[]];
+  text.insert(0, typed);
+  const provider = new WebsocketProvider(`${url}/v1/yjs`, "note", doc, {
+    WebSocketPolyfill: WebSocket as never,
+    protocols: ["coppice", `bearer.${TOKEN}`],
+    disableBc: true,
+  });
+  provider.on("connection-close", (event) => closes.push(`${event?.code} ${event?.reason}`));
+  onTestFinished(() => [provider, doc].forEach((each) => each.destroy()));
+  return { text, provider, closes };
+}
+
+test.each([
+  ["an insertion", (text: Y.Text) => text.insert(0, "wrong ")],
+  ["a deletion", (text: Y.Text) => text.delete(0, 2)],
+])("a Yjs editor does not repeat %s that a restore has dropped, twice", async (_, mistake) => {
+  const { node, url, backUp } = await serve();
+  const replica = await node.open("note", note);
+  await replica.mutate(({ doc }) => doc.getText("body").insert(0, "good"));
+  for (let round = 0; round < 2; round++) {
+    const { text, closes } = edit(url);
+    await expect.poll(() => text.toJSON(), SOON).toBe("good");
+    const restore = await backUp();
+    mistake(text);
+    await expect.poll(() => replica.value().body, SOON).not.toBe("good");
+    await restore();
+    await expect.poll(() => closes, SOON).toContain("4410 GROUP_RESTORED");
+    expect(replica.value().body).toBe("good");
+  }
+});
+
+test("Yjs editors without dropped edits continue after a restore, also offline", async () => {
+  const { node, url, backUp } = await serve();
+  const replica = await node.open("note", note);
+  const old = edit(url, "xa");
+  old.text.delete(0, 1);
+  await expect.poll(() => replica.value().body, SOON).toBe("a");
+  await (
+    await backUp()
+  )();
+  await expect.poll(() => old.closes.length > 0 && old.provider.synced, SOON).toBe(true);
+  const fresh = edit(url, "a");
+  await expect.poll(() => [old.text.toJSON(), fresh.text.toJSON()], SOON).toEqual(["aa", "aa"]);
+  for (const { provider, text } of [old, fresh]) {
+    provider.disconnect();
+    text.insert(0, "b");
+    provider.connect();
+  }
+  await expect.poll(() => replica.value().body, SOON).toBe("bbaa");
+});
+
+/** The library's adapter may dial again after its shutdown. */
+class Adapter extends WebSocketClientAdapter {
+  isOver = false;
+
+  override connect(...args: Parameters<WebSocketClientAdapter["connect"]>) {
+    if (this.isOver) return;
+    super.connect(...args);
+    this.socket?.addEventListener("error", () => {});
+  }
+}
+
+function repoAt(url: string, name: string) {
+  const [adapter, reasons] = [new Adapter(`${url}/v1/automerge-repo?token=${TOKEN}`, 500), [] as unknown[]];
+  adapter.on("message", (message) => reasons.push(Reflect.get(message, "reason")));
+  const repo = new Repo({ peerId: name as PeerId, network: [adapter] });
+  onTestFinished(() => {
+    adapter.isOver = true;
+    void repo.shutdown();
+  });
+  return { repo, adapter, reasons };
+}
+
+test("neither an Automerge editor nor its room repeats a dropped change, and other editors work", async () => {
+  const { node, url, backUp } = await serve();
+  const old = repoAt(url, "old");
+  const handle = old.repo.create({ title: "good" });
+  const replica = await node.open(["automerge", handle.documentId], card);
+  await expect.poll(() => replica.value(), SOON).toEqual({ title: "good" });
+  const restore = await backUp();
+  handle.change((doc) => void (doc.title = "wrong"));
+  await expect.poll(() => replica.value(), SOON).toEqual({ title: "wrong" });
+  await restore();
+  await expect.poll(() => old.reasons, SOON).toContain("GROUP_RESTORED");
+  expect(replica.value()).toEqual({ title: "good" });
+
+  const fresh = repoAt(url, "fresh");
+  const copy = await fresh.repo.find<{ title: string }>(handle.url);
+  expect(copy.doc()).toEqual({ title: "good" });
+  const offline = new Promise((resolve) => fresh.adapter.once("peer-disconnected", resolve));
+  fresh.adapter.socket?.close();
+  await offline;
+  copy.change((doc) => void (doc.title = "written offline"));
+  await expect.poll(() => replica.value(), SOON).toEqual({ title: "written offline" });
+});
