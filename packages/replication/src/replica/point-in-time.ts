@@ -20,6 +20,7 @@ import {
 } from "@coppice/storage";
 import { AHEAD_MS_MAX } from "../core/group/arrival.ts";
 import { groupSeed, vectorDigest } from "../core/group/digest.ts";
+import { restoredAt } from "../core/group/restored-epoch.ts";
 import { ReplicationError } from "../error.ts";
 import { checkNames } from "../option-checks.ts";
 import { type Run, decodeRuns, encodeRuns } from "../core/events/run.ts";
@@ -53,6 +54,8 @@ export interface RestoreStep {
   readonly kind: PointInTime["kind"] | "deleted";
   /** The earliest time to which it can be restored, in Unix milliseconds; 0 for any time. */
   readonly sinceMs: number;
+  /** Set if the group was restored after that time. Only a backup from before that restore has the writes that it dropped. */
+  readonly wasRestoredSince?: true;
 }
 
 export interface RestoreOptions {
@@ -63,7 +66,7 @@ export interface RestoreOptions {
 }
 
 /** A plan takes the options of the restore that it is for. */
-const OPTIONS = { at: true, prefix: true, skipUnreachable: true };
+const OPTIONS = { at: true, prefix: true, skipUnreachable: true, emptyNewer: true };
 
 /** Reports for each group of a backup whether it can be restored to a time. Fails with `CORRUPT` or `MALFORMED`. */
 export async function* planRestore(
@@ -78,7 +81,8 @@ export async function* planRestore(
       const { history } = group;
       const found = groupAt(history, at);
       const sinceMs = found.kind === "unreachable" ? found.sinceMs : reachOf(history);
-      yield { id: history.meta.id, kind: found.kind, sinceMs };
+      const { id, epoch } = history.meta;
+      yield { id, kind: found.kind, sinceMs, ...(restoredAt(epoch) > at && { wasRestoredSince: true }) };
     }
   }
 }
@@ -86,32 +90,34 @@ export async function* planRestore(
 /**
  * Converts a backup into an export of its groups as of a time, without tombstones and groups that did not exist yet.
  * Import it with `renew: { digest: digestOf }`, which starts a new epoch, so that peers replace their copies instead of
- * merging.
+ * merging. With `emptyNewer`, the groups that did not exist yet are exported as empty ones, which a table with partitions needs.
  *
  * Fails with `OUT_OF_REACH` for a group whose journal does not go back far enough, or would lose writes that are stamped in
  * the future and have no arrival time, unless `skipUnreachable` is set.
  */
 export async function* restoreAt(
   chunks: AsyncIterable<Uint8Array>,
-  options: RestoreOptions & { readonly skipUnreachable?: boolean },
+  options: RestoreOptions & { readonly skipUnreachable?: boolean; readonly emptyNewer?: boolean },
 ): AsyncGenerator<Uint8Array> {
   checkNames("restoreAt", options, OPTIONS);
-  const { at, prefix, skipUnreachable = false } = options;
-  yield* writeExport(restored(matching(chunks, prefix), at, skipUnreachable));
+  const { at, prefix, skipUnreachable = false, emptyNewer = false } = options;
+  yield* writeExport(restored(matching(chunks, prefix), at, skipUnreachable, emptyNewer));
 }
 
 async function* restored(
   groups: AsyncIterable<BackedUp>,
   atMs: number,
   skipUnreachable: boolean,
+  emptyNewer: boolean,
 ): AsyncGenerator<ExportedGroup> {
   for await (const group of groups) {
     if (group.kind === "deleted") continue;
     const { history } = group;
     const found = groupAt(history, atMs);
     if (found.kind === "unreachable" && !skipUnreachable) throw outOfReach(history.meta.id, atMs, found.sinceMs);
-    if (found.kind !== "state") continue;
-    const { snapshot, repeated, records } = found;
+    if (found.kind === "unreachable" || (found.kind === "absent" && !emptyNewer)) continue;
+    const { snapshot, repeated, records } =
+      found.kind === "state" ? found : { snapshot: undefined, repeated: 0, records: [] };
     const { id, type, epoch } = history.meta;
     const { vector, frontier, time } = snapshot ?? { vector: new VersionVector(), frontier: [], time: 0 };
     const meta = { id, type, epoch, vector, frontier, time };
@@ -161,9 +167,16 @@ export function groupAt(history: GroupHistory, atMs: number): PointInTime {
   // Such a stamp is wrong, so its event may be older than the time.
   const [doubtfulMs, futureMs] = [latestUndated(journal, vector), Date.now() + AHEAD_MS_MAX];
   if (doubtfulMs > futureMs && atMs <= futureMs) return { kind: "unreachable", sinceMs: doubtfulMs };
+  // The restored writes came from a peer while some were stamped in the future, so their first arrival times are gone.
+  const restoredMs = restoredAt(history.meta.epoch);
+  if (atMs < restoredMs && (history.records[0]?.arrivedAt ?? 0) >= restoredMs)
+    return { kind: "unreachable", sinceMs: restoredMs };
   if (snapshot === undefined && records.length === 0) {
-    // What an earlier epoch held went with its deletion.
-    return history.meta.epoch === 1 ? { kind: "absent" } : { kind: "unreachable", sinceMs: bornMs(history) };
+    // What an earlier epoch held went with its deletion. The time of a restore that has emptied the group is known.
+    const { epoch } = history.meta;
+    return epoch === 1 || (restoredMs > 0 && restoredMs <= atMs)
+      ? { kind: "absent" }
+      : { kind: "unreachable", sinceMs: bornMs(history) };
   }
   const repeated = snapshot === undefined || first === undefined ? 0 : snapshot.journalPosition - first.position;
   return { kind: "state", snapshot, repeated: records.length === 0 ? 0 : Math.max(0, repeated), records };

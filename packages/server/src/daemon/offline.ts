@@ -54,6 +54,8 @@ interface ImportDirectoryOptions extends TransferOptions {
   readonly overwrite?: boolean;
   /** What is imported is older than what peers may have: it begins new epochs. */
   readonly renew?: boolean;
+  /** See `ImportOptions.emptyNewer`. */
+  readonly emptyNewer?: boolean;
 }
 
 interface CheckDirectoryOptions extends StorageOption {

@@ -6,13 +6,15 @@ import { StorageError, throwIfAborted } from "../error.ts";
 import { EpochClock } from "./epoch-clock.ts";
 import { readBlocks, type TransferProgress } from "./export.ts";
 import { type Block, HEADER_BYTES } from "./export-format.ts";
+import { withNewerEmptied } from "./newer-groups.ts";
 import { decodeGroupKey, encodeGroupPrefix, formatGroupId, type GroupId } from "../group-id.ts";
 import type { CatalogueRow, Digest, GroupCommit, GroupMeta, GroupStorage } from "../store/storage-types.ts";
 import { unpackBody } from "../store/formats/packed-body.ts";
 import { untilAborted } from "../until-aborted.ts";
 
 /** What an import needs of a storage. */
-export type ImportTarget = Pick<GroupStorage, "row" | "load" | "commit" | "sync">;
+export type ImportTarget = Pick<GroupStorage, "row" | "load" | "commit" | "sync"> &
+  Partial<Pick<GroupStorage, "loadGroups">>;
 
 export interface ImportOptions {
   /** Only groups that match (see `encodeGroupPrefix`). */
@@ -29,6 +31,11 @@ export interface ImportOptions {
    * Default: off.
    */
   readonly renew?: { readonly digest: (meta: Omit<GroupMeta, "digest">) => Digest };
+  /**
+   * Also empties the stored groups with the prefix that the export lacks, such as a table's newer partitions. It needs
+   * `prefix`, `overwrite` and `renew`, and an export that was made with that prefix or a shorter one. Default false.
+   */
+  readonly emptyNewer?: boolean;
   /** Leave groups alone that are stored with other content, instead of refusing. Default false. */
   readonly skipExisting?: boolean;
   /**
@@ -77,13 +84,13 @@ export async function importGroups(
   chunks: AsyncIterable<Uint8Array>,
   options: ImportOptions = {},
 ): Promise<ImportReport> {
-  const names = ["prefix", "overwrite", "renew", "skipExisting", "now", "onProgress", "signal"];
+  const names = ["prefix", "overwrite", "renew", "emptyNewer", "skipExisting", "now", "onProgress", "signal"];
   checkOptions("importGroups", options, names);
   const { signal, onProgress, now = Date.now } = options;
   const clock = new EpochClock(now);
   const report = { groups: 0, bytes: HEADER_BYTES, imported: 0, deleted: 0, present: 0, skipped: 0, overwritten: 0 };
   const blocks = selected(readBlocks(untilAborted(chunks, signal)), options.prefix, (bytes) => (report.bytes += bytes));
-  for await (const group of together(blocks)) {
+  for await (const group of together(completed(blocks, storage, options))) {
     throwIfAborted(signal);
     for (const outcome of await importBlocks(storage, group, { ...options, clock })) report[outcome]++;
     report.groups += group.length;
@@ -92,6 +99,19 @@ export async function importGroups(
   await storage.sync();
   await clock.passed(signal);
   return clock.ahead === 0 ? report : { ...report, aheadOfClock: clock.ahead };
+}
+
+function completed(
+  blocks: AsyncIterable<GroupBlock>,
+  storage: ImportTarget,
+  { emptyNewer, prefix, overwrite, renew }: ImportOptions,
+): AsyncIterable<GroupBlock> {
+  if (emptyNewer !== true) return blocks;
+  const loadGroups = storage.loadGroups?.bind(storage);
+  if (loadGroups === undefined) throw new TypeError("emptyNewer needs a storage with loadGroups");
+  if (prefix === undefined || overwrite === undefined || renew === undefined)
+    throw new StorageError("INVALID_OPTIONS", "emptying newer groups needs the options prefix, overwrite and renew");
+  return withNewerEmptied(blocks, { loadGroups }, prefix);
 }
 
 /** The blocks of groups that match; tells of the bytes of all. */

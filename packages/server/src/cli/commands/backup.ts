@@ -1,5 +1,5 @@
 /** Backups of whole nodes, and going back to how things were. */
-import { type Command, InvalidArgumentError } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import type { RestoreOptions as PlanOptions, RestoreStep } from "@coppice/replication";
 import { formatGroupId, parseGroupId } from "@coppice/storage/basics";
 import { isInBucket, readBackupFile } from "../../daemon/backups/location.ts";
@@ -9,7 +9,7 @@ import { interruptible } from "../interrupt.ts";
 import { counted, tally } from "../../amounts.ts";
 import { type Streams, table } from "../output.ts";
 import { type Progress, withProgress } from "../progress.ts";
-import { type OfflineOptions, RENEW_HELP, offline, warnOfEpochs, withStorage } from "./storage.ts";
+import { EMPTY_NEWER_HELP, type OfflineOptions, RENEW_HELP, offline, warnOfEpochs, withStorage } from "./storage.ts";
 import { jsonLine } from "../../printable.ts";
 
 interface RestoreOptions extends OfflineOptions {
@@ -18,6 +18,7 @@ interface RestoreOptions extends OfflineOptions {
   readonly dryRun?: true;
   readonly overwrite?: true;
   readonly renew?: true;
+  readonly emptyNewer?: true;
   readonly skipExisting?: true;
   readonly skipUnreachable?: true;
 }
@@ -77,6 +78,7 @@ function restoreCommand(program: Command, { streams }: CliContext): void {
     .option("--overwrite", "replace groups that exist with other content")
     .option("--skip-existing", "skip such groups")
     .option("--renew", `${RENEW_HELP}; --at implies it`)
+    .addOption(new Option("--empty-newer", EMPTY_NEWER_HELP).conflicts("skipUnreachable"))
     .option("--skip-unreachable", "skip groups whose journal does not go back that far")
     .addHelpText(
       "after",
@@ -95,18 +97,36 @@ function restoreCommand(program: Command, { streams }: CliContext): void {
 }
 
 async function restore({ streams, file, options, progress, size, signal }: Restoring): Promise<void> {
-  const { data, at, overwrite = false, skipExisting = false, skipUnreachable = false, json } = options;
+  const {
+    data,
+    at,
+    overwrite = false,
+    skipExisting = false,
+    skipUnreachable = false,
+    emptyNewer = false,
+    json,
+  } = options;
   const selection = selectionOf(options);
   const { restoreAt } = await import("@coppice/replication");
   let left: Record<string, number> = {};
   if (at !== undefined) {
     // Before anything is written.
-    const { absent, unreachable } = await planned(
+    const { absent, unreachable, restoredSince } = await planned(
       told(readBackupFile(file, signal), progress, size),
       { ...selection, at },
       signal,
     );
-    left = { "not there yet": absent, "out of reach": unreachable };
+    if (restoredSince > 0) {
+      const remedy = "To get back the writes that it dropped, use a backup from before that restore";
+      streams.err(
+        `warning: another restore has replaced ${counted(restoredSince, "group")} since that time. ${remedy}.\n`,
+      );
+    }
+    if (absent > 0 && !emptyNewer) {
+      const remedy = "If they are partitions of a table, run the restore with --prefix and --empty-newer";
+      streams.err(`warning: groups that did not exist at that time are left as they are (${absent}). ${remedy}.\n`);
+    }
+    left = { "not there yet": emptyNewer ? 0 : absent, "out of reach": unreachable };
     if (unreachable > 0 && !skipUnreachable) {
       // Fails at the first of them.
       for await (const _ of restoreAt(readBackupFile(file, signal), { ...selection, at })) signal.throwIfAborted();
@@ -114,12 +134,13 @@ async function restore({ streams, file, options, progress, size, signal }: Resto
   }
   const { importDirectory } = await import("../../daemon/offline.ts");
   const source = told(readBackupFile(file, signal), progress, size);
-  const chunks = at === undefined ? source : restoreAt(source, { ...selection, at, skipUnreachable });
+  const chunks = at === undefined ? source : restoreAt(source, { ...selection, at, skipUnreachable, emptyNewer });
   const report = await importDirectory(data, chunks, {
     ...selection,
     overwrite,
     storage: options.storage,
     renew: at !== undefined || options.renew === true,
+    emptyNewer,
     skipExisting,
     signal,
   });
@@ -136,12 +157,13 @@ async function planned(
   chunks: AsyncIterable<Uint8Array>,
   options: PlanOptions,
   signal: AbortSignal,
-): Promise<typeof NONE> {
-  const counts = { ...NONE };
+): Promise<typeof NONE & { restoredSince: number }> {
+  const counts = { ...NONE, restoredSince: 0 };
   const { planRestore } = await import("@coppice/replication");
-  for await (const { kind } of planRestore(chunks, options)) {
+  for await (const { kind, wasRestoredSince } of planRestore(chunks, options)) {
     signal.throwIfAborted();
     counts[kind]++;
+    if (wasRestoredSince === true) counts.restoredSince++;
   }
   return counts;
 }

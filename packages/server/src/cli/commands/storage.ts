@@ -28,9 +28,12 @@ interface ImportOptions extends CheckOptions {
   readonly prefix?: string;
   readonly overwrite?: true;
   readonly renew?: true;
+  readonly emptyNewer?: true;
   readonly skipExisting?: true;
 }
 
+export const EMPTY_NEWER_HELP =
+  "empty the groups with the prefix that were created later, such as a table's partitions";
 export const RENEW_HELP = "start a new epoch for every group, so that peers and clients replace their copies";
 
 export function storageCommands(program: Command, context: CliContext): void {
@@ -148,6 +151,7 @@ function importCommand(program: Command, { streams }: CliContext): void {
     .option("--overwrite", "replace groups that exist with other content, here and on peers")
     .option("--skip-existing", "skip such groups")
     .option("--renew", RENEW_HELP)
+    .option("--empty-newer", EMPTY_NEWER_HELP)
     .option("--credentials-from <source>", "also copy the tokens and sharing links of this data directory or fleet")
     .addHelpText("after", "\nExample:\n  $ coppice import words.coppice --data ./b");
   withFleet(withStorage(offline(command))).action(async (file: string, options: ImportOptions) => {
@@ -176,7 +180,7 @@ export function warnOfEpochs(streams: Streams, { aheadOfClock }: ImportReport): 
 
 async function importFile(
   file: string,
-  { data, storage, fleet, prefix, overwrite, renew, skipExisting }: ImportOptions,
+  { data, storage, fleet, prefix, overwrite, renew, emptyNewer, skipExisting }: ImportOptions,
   onProgress: (progress: TransferProgress) => void,
   signal: AbortSignal,
 ): Promise<ImportReport> {
@@ -185,6 +189,7 @@ async function importFile(
     ...selection,
     overwrite: overwrite === true,
     renew: renew === true,
+    emptyNewer: emptyNewer === true,
     skipExisting: skipExisting === true,
     onProgress,
     signal,

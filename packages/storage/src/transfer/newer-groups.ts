@@ -1,0 +1,35 @@
+// Completes a restore with the groups that were created after its export, such as a table's new partitions.
+import { VersionVector } from "@coppice/crdt";
+import { StorageError } from "../error.ts";
+import { type GroupId, formatGroupId } from "../group-id.ts";
+import type { GroupStorage } from "../store/storage-types.ts";
+import type { Block } from "./export-format.ts";
+
+type GroupBlock = Exclude<Block, { kind: "end" }>;
+
+/**
+ * The blocks of a whole export, and then an empty one for each other stored group with the prefix. A deletion would make
+ * every program fail that opens such a group.
+ */
+export async function* withNewerEmptied(
+  blocks: AsyncIterable<GroupBlock>,
+  storage: Pick<GroupStorage, "loadGroups">,
+  prefix: GroupId,
+): AsyncGenerator<GroupBlock> {
+  const exported = new Set<string>();
+  for await (const block of blocks) {
+    exported.add(block.key);
+    yield block;
+  }
+  if (exported.size === 0) {
+    const message = `the file has no group with the prefix ${formatGroupId(prefix)}, so none was emptied: check the file and the prefix`;
+    throw new StorageError("INVALID_OPTIONS", message);
+  }
+  for await (const page of storage.loadGroups({ prefix })) {
+    for (const { key, type, epoch, digest } of page.map(({ row }) => row)) {
+      const meta = { type, epoch, digest, vector: new VersionVector(), frontier: [], time: 0 };
+      if (!exported.has(key))
+        yield { kind: "group", key, meta, degraded: false, body: undefined, repeated: 0, records: [] };
+    }
+  }
+}
