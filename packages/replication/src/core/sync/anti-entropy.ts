@@ -8,8 +8,20 @@ import { ZERO_DIGEST, equalDigest } from "../group/digest.ts";
 import { type DomainIndex, HASH_MAX } from "../directory/domain-index.ts";
 import { type Group, refOf } from "../directory/group.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
-import type { DomainSum, List, State, Summary, Sums, Vector, VectorIntent, Sketch } from "../wire/messages.ts";
+import type {
+  DomainSum,
+  Events,
+  GroupRef,
+  List,
+  State,
+  Summary,
+  Sums,
+  Vector,
+  VectorIntent,
+  Sketch,
+} from "../wire/messages.ts";
 import type { Peer, PeerSketch } from "../peers/peer.ts";
+import { emptiedBy } from "./restored-groups.ts";
 import { Requests } from "./requests.ts";
 import { CELL_WORDS, type Difference } from "../wire/sketch.ts";
 import type { Section } from "../directory/section.ts";
@@ -42,7 +54,11 @@ export class AntiEntropy {
     this.#core = core;
     this.#admission = admission;
     this.sections = new Sections(core);
-    this.#requests = new Requests(core, (peer, group) => this.tell(peer, group, "ask"));
+    this.#requests = new Requests(core, (peer, group) => {
+      const restored = peer.requests.restored.get(group.key);
+      if (restored !== undefined && restored.epoch > group.epoch) this.#askWhole(peer, group, restored);
+      else this.tell(peer, group, "ask");
+    });
     this.#missing = new MissingGroups(core, (peer) => this.begin(peer));
     this.#large = new LargeStates(core, {
       join: (peer, group, state, decoded) => this.#join(peer, group, state, decoded),
@@ -227,9 +243,31 @@ export class AntiEntropy {
     this.#spreadLearnt(group);
   }
 
+  /** Whether a message is left aside, and the restored state is requested instead; see `emptiedBy`. */
+  awaitsRestore(peer: Peer, message: Events | State | Vector, again: () => void): boolean {
+    const group = emptiedBy(this.#core, message);
+    if (group === undefined) return false;
+    // The beginning of the response may be waiting for the group, too.
+    if (group.phase === "loading") {
+      this.#core.load(group, again);
+      return true;
+    }
+    const { restored } = peer.requests;
+    const isNews = restored.get(group.key)?.epoch !== message.group.epoch;
+    const intent = message.kind === "vector" ? message.intent : undefined;
+    restored.set(group.key, message.group);
+    group.isCompared = false;
+    if (intent === "ask") this.tell(peer, group, "answer");
+    // An open request was for the former epoch.
+    if (isNews) this.#requests.answered(peer, group, true);
+    this.request(peer, group);
+    return true;
+  }
+
   onVector(peer: Peer, message: Vector): void {
     const { group: ref, intent, vector } = message;
     if (intent !== "ask") this.#missing.answered(peer, ref.key);
+    if (this.awaitsRestore(peer, message, () => this.onVector(peer, message))) return;
     const group = this.#admission.find(ref, vector.size > 0 || ref.epoch > 1);
     if (group === undefined) return this.tellUnknown(peer, message);
     const isNewEpoch = group.epoch < ref.epoch;
@@ -249,6 +287,7 @@ export class AntiEntropy {
     }
     if (group.hasJournalTail) return this.#core.load(group, () => this.onVector(peer, message));
     if (this.isJoining(group)) return this.#large.postpone(group, () => this.onVector(peer, message));
+    peer.requests.restored.delete(ref.key);
     this.#core.watch.told(peer, group, vector);
     this.#core.unseen.told(group, vector);
     this.#core.selection.heard(peer, group, vector);
@@ -266,7 +305,9 @@ export class AntiEntropy {
   }
 
   onState(peer: Peer, message: State): void {
-    const group = this.#admission.groupFor(peer, message.group, () => this.onState(peer, message));
+    const again = (): void => this.onState(peer, message);
+    if (this.awaitsRestore(peer, message, again)) return;
+    const group = this.#admission.groupFor(peer, message.group, again);
     if (group === undefined) return;
     const fresh = [...message.vector].filter(([actor]) => group.vector.get(actor) === 0).length;
     if (fresh > 0 && this.#admission.isFull(group, group.vector.size + fresh)) return;
@@ -277,7 +318,9 @@ export class AntiEntropy {
         return this.#askWhole(peer, group);
       }
       this.#core.watch.received(group, message.body.length);
-      if (!this.#large.receive(peer, group, message)) this.#join(peer, group, message);
+      // The group would be empty during the steps.
+      const isRestored = peer.requests.restored.has(group.key) && group.isEmpty;
+      if (isRestored || !this.#large.receive(peer, group, message)) this.#join(peer, group, message);
     });
   }
 
@@ -314,9 +357,9 @@ export class AntiEntropy {
   }
 
   /** A partial state cannot be joined: requests the complete one, with an empty vector. */
-  #askWhole(peer: Peer, group: Group): void {
+  #askWhole(peer: Peer, group: Group, ref: GroupRef = refOf(group)): void {
     const vector = new VersionVector();
-    peer.post(encodeMessage({ kind: "vector", group: refOf(group), intent: "ask", vector }), group.key);
+    peer.post(encodeMessage({ kind: "vector", group: ref, intent: "ask", vector }), group.key);
   }
 
   /** A repair from `source` brought something new: the other neighbours are told once its response is complete. */

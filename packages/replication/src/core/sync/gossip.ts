@@ -51,7 +51,9 @@ export class Gossip {
   onEvents(peer: Peer, message: Events): void {
     // The run may be kept for long. Its bytes are a view of the message, not of the whole frame.
     const run = Run.decode(message.run);
-    const group = this.#admission.groupFor(peer, message.group, () => this.onEvents(peer, message));
+    const again = (): void => this.onEvents(peer, message);
+    if (this.#antiEntropy.awaitsRestore(peer, message, again)) return;
+    const group = this.#admission.groupFor(peer, message.group, again);
     if (group === undefined) return;
     if (!this.#admits(peer, group, run)) return;
     this.#core.load(group, () => this.#receive(peer, group, message, run));

@@ -6,6 +6,8 @@ import { Responses } from "./responses.ts";
 import { type SentResponse, SentResponses } from "./sent-responses.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { equalDigest } from "../group/digest.ts";
+import { isRestoredEpoch } from "../group/restored-epoch.ts";
+import type { Run } from "../events/run.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import { listPages } from "../directory/list-pages.ts";
 import { type Group, refOf } from "../directory/group.ts";
@@ -40,6 +42,15 @@ const OWED_MANY = 256;
 const LACKS_MUCH = 1 / 4;
 /** A response is large from this part of a fragment on. Sending a smaller one twice costs less than tracking it. */
 const LARGE_PART = 1 / 4;
+/** More runs than this take several frames, between which a peer would show an early part of a restored group. */
+const RESTORED_RUN_BYTES_MAX = 8 * 1024;
+
+/** The runs that answer a request; undefined if it takes a state. */
+function runsFor(server: ReplicationServer, { vector, needsState }: WaitingRequest): Run[] | undefined {
+  const isRestore = vector.size === 0 && isRestoredEpoch(server.epoch) && !server.hasUnknownType;
+  if (needsState === true || (isRestore && server.recentBytes > RESTORED_RUN_BYTES_MAX)) return undefined;
+  return server.runsSince(vector);
+}
 
 export class Responder {
   readonly sent: SentResponses;
@@ -217,14 +228,14 @@ export class Responder {
   }
 
   /** What a replica at `vector` lacks, as messages: events, or the state. */
-  #missing(group: Group, { vector, needsState }: WaitingRequest, summary: Uint8Array | undefined): Uint8Array[] {
+  #missing(group: Group, request: WaitingRequest, summary: Uint8Array | undefined): Uint8Array[] {
     const server = group.server;
     if (server === undefined) return [];
-    const runs = needsState === true ? undefined : server.runsSince(vector);
+    const runs = runsFor(server, request);
     if (runs !== undefined) {
       return runs.map((run) => encodeEvents(group, run, true, this.#acknowledgements.wanted(group, run)));
     }
-    const state = differenceFor(server, summary) ?? server.stateFor(vector);
+    const state = differenceFor(server, summary) ?? server.stateFor(request.vector);
     if (state === undefined) return [];
     // Without the type's code the stored state cannot be brought up to date: the newer events follow it.
     const since = server.runsSince(state.vector) ?? [];
@@ -236,9 +247,9 @@ export class Responder {
 
   /** Answers the request of a peer at `vector`; false when that needs no large state. */
   #sendLarge(peer: Peer, group: Group, request: WaitingRequest): boolean {
-    const { vector, needsState } = request;
+    const { needsState } = request;
     const { server, key, epoch } = group;
-    if (server?.isLarge !== true || (needsState !== true && server.runsSince(vector) !== undefined)) return false;
+    if (server?.isLarge !== true || runsFor(server, request) !== undefined) return false;
     peer.responses.isEncoding = true;
     peer.responses.coming = { key, epoch, vector: server.vector.clone(), needsState };
     this.#core.steps.add(this.#encode(peer, group, server, request));
