@@ -157,11 +157,14 @@ export class CollectionWorld {
     const stage = this.#stage;
     const { random } = stage;
     const hosts = [...this.#members, ...this.#clients];
+    // A copy does harm only if its member continues one of its own rows there.
+    const copied = this.#hasCopies ? this.#members.slice(-1) : [];
+    const writers = [...hosts, ...hosts.flatMap(() => copied)];
     for (let left = ACTIONS; left > 0 && stage.violation === undefined; left--) {
       this.#relink(0.15);
       if (random.chance(0.25) && this.#links.size > 0) random.pick([...this.#links.values()]).cut();
       else if (this.#hasCopies && random.chance(0.1)) this.#switchCopy();
-      else this.#write(random.pick(hosts));
+      else this.#write(random.pick(writers));
       stage.run(random.pick([0, 20, 100, 300]));
     }
     stage.isCalm = true;

@@ -141,11 +141,13 @@ test("the rows of clients stay while a copy that served them may return, until a
   await ann.connect("memory:/b-clients");
   await count(ann, "again");
   await expect.poll(async () => (await a.open(ID, TRIES)).value()["again-1"], SOON).toBe(10);
+  await (await ann.open(ID, TRIES)).mutate((map) => keysOf("again").forEach((key) => map.delete(key)), ACK);
+  await expectOnly([a], { "ann-1": 1 });
   await deleteWithOwn(a, "again");
   await expect.poll(() => collected(a) - before, SOON).toBeGreaterThanOrEqual(2000);
 });
 
-test("a member that starts on an old copy corrects the rows that a client continues there", async () => {
+test("a cluster keeps the rows that a client may continue on a copy that no member knows", async () => {
   await using app = new Application();
   app.users.set("ann", { id: "ann", rules: { write: [[]] } });
   const storage = newStorage();
@@ -159,12 +161,13 @@ test("a member that starts on an old copy corrects the rows that a client contin
   await first.snapshot();
   const copy = await copyOf(storage);
   await deleteWithOwn(a, "ann");
-  await expect.poll(() => collected(a), SOON).toBe(2000);
+  await expect.poll(() => collected(a), SOON).toBe(1000);
   await app.stop("b");
 
-  const b = await app.server({ types: [TRIES], redialKnownPeers: false, storage: copy }, "b");
+  const b = await app.server({ ...OPTIONS, storage: copy }, "b");
   await ann.connect("memory:/b-clients");
   await own.mutate((map) => map.at("ann-1").increment(1), ACK);
   await b.connect("memory:/a");
   await expectOnly([a, b, ann], { "ann-1": 1 });
+  expect(await a.collect(ID, { force: true })).toMatchObject({ collected: 999 });
 });

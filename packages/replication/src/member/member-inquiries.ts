@@ -47,7 +47,9 @@ export class MemberInquiries implements Inquiries {
     const before = garbageOf(group, stable);
     if (dryRun) return { collected: 0, before, after: before, stable: stable.toJSON() };
     if (force) collection.lineage.dismiss(copies);
-    const mayDrop = usesRoster ? (actor: Actor): boolean => force || isAccounted(actor) : collection.knownWriters();
+    const mayDrop = usesRoster
+      ? (actor: Actor, isOwnRemoval: boolean): boolean => force || isAccounted(actor, isOwnRemoval)
+      : collection.knownWriters();
     const { server } = group;
     const dead = server?.inspect((type, state) => deadRows(type, state, mayDrop));
     // A type that collects by itself cannot spare an actor, so it needs a roster, and no sign of a copy.

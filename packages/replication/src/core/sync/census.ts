@@ -21,7 +21,7 @@ export interface CensusReport extends StabilityReport {
   /** Processes that a member has met and that are in no lineage. They ran on a copy of a member's directory, which may return. */
   readonly copies: readonly string[];
   /** Whether no storage that was not asked can hold an event of an actor that continues one of its dead rows. */
-  readonly isAccounted: (actor: Actor) => boolean;
+  readonly isAccounted: (actor: Actor, isOwnRemoval: boolean) => boolean;
 }
 
 export interface CensusEnvironment {
@@ -120,8 +120,9 @@ export class Census {
 }
 
 /**
- * A member's actor is accounted for if its storage vouches for it. A client's actor is if there is no sign of a copy, since the
- * client may have written to any storage.
+ * A member's actor is accounted for if its storage vouches for it. A client may continue its row on a copy that no member knows
+ * of, and the join of that copy with another member would count the row again. So in a cluster, the client must have made the
+ * removal itself.
  */
 function account(lineages: ReadonlyMap<PeerId, Processes>): Pick<CensusReport, "copies" | "isAccounted"> {
   const all = [...lineages.values()];
@@ -129,8 +130,10 @@ function account(lineages: ReadonlyMap<PeerId, Processes>): Pick<CensusReport, "
   const listed = new Set(all.flatMap((lineage) => [...lineage.vouched, ...lineage.doubtful]));
   const met = [...new Set(all.flatMap((lineage) => lineage.met))];
   const copies = [...vouched.keys()].flatMap((node) => metOf(met, node)).filter((process) => !listed.has(process));
-  const isAccounted = (actor: Actor): boolean =>
-    isRecounting(actor) ? copies.length === 0 : vouched.get(actorNode(actor))?.has(processOf(actor)) === true;
+  const isAccounted = (actor: Actor, isOwnRemoval: boolean): boolean =>
+    isRecounting(actor)
+      ? copies.length === 0 && (isOwnRemoval || lineages.size === 1)
+      : vouched.get(actorNode(actor))?.has(processOf(actor)) === true;
   return { copies, isAccounted };
 }
 
