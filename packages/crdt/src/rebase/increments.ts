@@ -7,7 +7,7 @@ import { appendToLog } from "../kernel/log.ts";
 import { UNDONE } from "../kernel/recorder.ts";
 import { reveal } from "../kernel/register.ts";
 import type { CounterStore } from "../kernel/store.ts";
-import { ADDED, BoundedCounterCursor, RECLAIMED } from "../types/bounded-counter.ts";
+import { ADDED, RECLAIMED, holdersAt } from "../types/bounded-rights.ts";
 import { CAPPED } from "../types/capped-format.ts";
 import { lowerOwn } from "../undo/own-operations.ts";
 import type { Operation } from "./operation.ts";
@@ -42,10 +42,10 @@ function lower(cursor: Cursor, amount: number): boolean {
 function takeRights({ cursor, details, at, context }: Operation): boolean {
   const map = cursor.parent as Cursor;
   if (cursor.key.startsWith(RECLAIMED) || map.find() === undefined) return false;
-  const counter = new BoundedCounterCursor(map);
-  const lacking = details.amount - counter.rights(cursor.begin().actor);
+  const rights = holdersAt(map);
+  const lacking = details.amount - (rights.get(cursor.begin().actor) ?? 0);
   if (lacking <= 0) return true;
-  if (!context.isRetired(at.actor) || counter.rights(at.actor) < lacking) return false;
+  if (!context.isRetired(at.actor) || (rights.get(at.actor) ?? 0) < lacking) return false;
   addToCounter(map.child(RECLAIMED + at.actor, KIND_GCOUNTER), lacking);
   return true;
 }

@@ -7,21 +7,7 @@ import { KIND_GCOUNTER, KIND_MAP } from "../kernel/kinds.ts";
 import type { KernelState } from "../kernel/state.ts";
 import { type CounterStore, type MapStore, type Store, inChain } from "../kernel/store.ts";
 import type { CrdtType } from "../type.ts";
-
-/**
- * How a bounded counter is kept: a map of grow-only counters, of which each actor writes its own rows only.
- *
- * | key          | the row of actor a counts                      |
- * |--------------|------------------------------------------------|
- * | `+`          | what a added                                   |
- * | `-`          | what a took                                    |
- * | `>` actor b  | what a handed over to b                        |
- * | `!` actor d  | what a reclaimed from d, which is gone         |
- */
-export const ADDED = "+";
-export const TAKEN = "-";
-const HANDED = ">";
-export const RECLAIMED = "!";
+import { ADDED, HANDED, RECLAIMED, TAKEN, holdersAt } from "./bounded-rights.ts";
 
 /** Reads a bounded counter. */
 export interface BoundedCounterView {
@@ -70,19 +56,7 @@ export class BoundedCounterCursor implements BoundedCounterMutator {
   }
 
   holders(): ReadonlyMap<Actor, number> {
-    const { actors } = this.#cursor.state;
-    const rights = new Map<Actor, number>();
-    const change = (actor: Actor, by: number): void => void rights.set(actor, (rights.get(actor) ?? 0) + by);
-    for (const [key, first] of (this.#cursor.find() as MapStore).children) {
-      const counter = inChain(first, KIND_GCOUNTER) as CounterStore | undefined;
-      for (const row of counter?.rows ?? []) {
-        const writer = actors.name(row.actor);
-        change(writer, key === ADDED || key.startsWith(RECLAIMED) ? row.total : -row.total);
-        const other = otherActor(key);
-        if (other !== undefined) change(other, key.startsWith(HANDED) ? row.total : -row.total);
-      }
-    }
-    return new Map([...rights].filter(([, amount]) => amount !== 0));
+    return holdersAt(this.#cursor);
   }
 
   increment(amount = 1): void {
@@ -129,16 +103,6 @@ export class BoundedCounterCursor implements BoundedCounterMutator {
 export function checkAmount(amount: number): void {
   checkInteger(amount);
   if (amount < 0) throw new RangeError(`an amount must not be negative: ${amount}`);
-}
-
-function otherActor(key: string): Actor | undefined {
-  if (!key.startsWith(HANDED) && !key.startsWith(RECLAIMED)) return undefined;
-  try {
-    return parseActor(key.slice(1));
-  } catch {
-    // A key that no replica of this type writes counts for nobody.
-    return undefined;
-  }
 }
 
 function sum(root: Store, key: string): number {

@@ -40,7 +40,11 @@ export function readRegister(store: Store | undefined): Value | undefined {
   return stored === UNDONE ? undefined : reveal(stored);
 }
 
-const dynamic: NestableType<unknown, LwwRegisterMutator<unknown>, LwwRegisterView<unknown>> = kernelType(
+const dynamic: NestableType<
+  unknown,
+  LwwRegisterMutator<unknown>,
+  LwwRegisterView<unknown>
+> = /* @__PURE__ */ kernelType(
   "lww",
   { kind: KIND_LWW, bind: (cursor) => new LwwRegisterCursor(cursor), read: readRegister },
   ["set", "get"],

@@ -1,10 +1,10 @@
 import { unpackFrame } from "../core/wire/frames.ts";
-import { decodeMessage } from "../core/wire/message-codec.ts";
+import { decodeAnyMessage } from "../core/wire/member-codec.ts";
 import type { Message } from "../core/wire/messages.ts";
 import type { Link, Transport } from "../transport.ts";
 
 function messagesOf(frame: Uint8Array): Message[] {
-  return unpackFrame(frame).flatMap((bytes) => decodeMessage(bytes) ?? []);
+  return unpackFrame(frame).flatMap((bytes) => decodeAnyMessage(bytes) ?? []);
 }
 
 /** What a node sends on its links. It counts the bytes of fragments, and can delay frames or break the link. */

@@ -3,7 +3,7 @@ import { type GroupId, createGroupStore, memoryStorage } from "@coppice/storage"
 import { expect, test } from "vitest";
 import { FormerSelections } from "../core/access/former-selections.ts";
 import { unpackFrame } from "../core/wire/frames.ts";
-import { decodeMessage } from "../core/wire/message-codec.ts";
+import { decodeAnyMessage } from "../core/wire/member-codec.ts";
 import type { Message } from "../core/wire/messages.ts";
 import { decodeList, encodeList, listHash } from "../core/wire/selection-list.ts";
 import type { Node } from "../member/node.ts";
@@ -26,7 +26,7 @@ async function tapped(app: Application) {
   const send = transport.send.bind(transport);
   const tap = { frames: [] as Message[][], isLosing: false };
   transport.send = (link, frame) => {
-    tap.frames.push(unpackFrame(frame).flatMap((bytes) => decodeMessage(bytes) ?? []));
+    tap.frames.push(unpackFrame(frame).flatMap((bytes) => decodeAnyMessage(bytes) ?? []));
     return tap.isLosing || send(link, frame);
   };
   const start = Date.now();

@@ -6,7 +6,7 @@ import { Reader, Writer } from "@coppice/crdt";
 import type { SharedChanges, SharedNote } from "@coppice/storage/fleet";
 import { Peer } from "../core/peers/peer.ts";
 import { PeerMeter } from "../core/peers/peer-meter.ts";
-import { decodeMessage, encodeMessage } from "../core/wire/message-codec.ts";
+import { decodeAnyMessage, encodeAnyMessage } from "../core/wire/member-codec.ts";
 import type { Broadcast, Message, Presence } from "../core/wire/messages.ts";
 import type { Link } from "../transport.ts";
 import { type FleetEnvironment, isFatal } from "./environment.ts";
@@ -143,7 +143,7 @@ export class Notes {
         if (performance.now() - at < PRESENCE_MS) this.#queue(message, message.origin);
     }
     for (const reader = new Reader(body); reader.left > 0;) {
-      const message = decodeMessage(reader.bytes());
+      const message = decodeAnyMessage(reader.bytes());
       if (message?.kind === "presence") core.presence.accept(this.#others, message);
       else if (message?.kind === "broadcast") core.broadcasts.onBroadcast(this.#others, message);
       else if (message?.kind === "recheck") this.recheckHere(message.user, message.prefix);
@@ -153,6 +153,6 @@ export class Notes {
 
 function noteOf(key: string, messages: Iterable<Message>): SharedNote {
   const writer = new Writer();
-  for (const message of messages) writer.bytes(encodeMessage(message));
+  for (const message of messages) writer.bytes(encodeAnyMessage(message));
   return { key, body: writer.take() };
 }

@@ -12,7 +12,7 @@ import { nextTurn } from "@coppice/storage/basics";
 import type { Core } from "../core/core.ts";
 import { groupHash } from "../core/group/digest.ts";
 import type { Peer } from "../core/peers/peer.ts";
-import { encodeMessage } from "../core/wire/message-codec.ts";
+import { encodeAnyMessage } from "../core/wire/member-codec.ts";
 import { CHECKSUM_BUCKETS_MAX, CHECKSUM_BYTES, type Checksums } from "../core/wire/messages.ts";
 import { closed } from "../error.ts";
 
@@ -209,7 +209,7 @@ export class ContentChecksums {
 
   #send(peer: Peer, message: Omit<Checksums, "kind">): void {
     if (!this.#isLinked(peer)) return;
-    peer.post(encodeMessage({ kind: "checksums", ...message }));
+    peer.post(encodeAnyMessage({ kind: "checksums", ...message }));
     this.#environment.core.flush();
   }
 }

@@ -3,7 +3,7 @@ import { type GroupId, type GroupStorage, encodeGroupId } from "@coppice/storage
 import { expect } from "vitest";
 import { packFrames, unpackFrame } from "../core/wire/frames.ts";
 import { GroupTransaction } from "../core/events/group-transaction.ts";
-import { decodeMessage, encodeMessage } from "../core/wire/message-codec.ts";
+import { decodeAnyMessage, encodeAnyMessage } from "../core/wire/member-codec.ts";
 import { type Message, PROTOCOL_VERSION } from "../core/wire/messages.ts";
 import type { Dependency, Run } from "../core/events/run.ts";
 import { RunBuilder } from "../core/events/run-builder.ts";
@@ -135,7 +135,7 @@ export class Ghost {
         linkUp: (link) => void this.#links.push(link),
         linkDown: nothing,
         frame: (_link, bytes) => {
-          this.#heard.push(...unpackFrame(bytes).flatMap((message) => decodeMessage(message) ?? []));
+          this.#heard.push(...unpackFrame(bytes).flatMap((message) => decodeAnyMessage(message) ?? []));
         },
         drained: nothing,
         notice: nothing,
@@ -151,7 +151,7 @@ export class Ghost {
   }
 
   say(...messages: readonly Message[]): void {
-    for (const frame of packFrames(messages.map(encodeMessage), () => this.#fragments++)) {
+    for (const frame of packFrames(messages.map(encodeAnyMessage), () => this.#fragments++)) {
       for (const link of this.#links) this.#transport.send(link, frame);
     }
   }

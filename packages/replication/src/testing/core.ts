@@ -9,7 +9,7 @@ export { addDigest, equalDigest, formatDigest } from "../core/group/digest.ts";
 export type { Group, GroupPhase } from "../core/directory/group.ts";
 export { GroupHost, type HostEnvironment } from "./simulated-host.ts";
 export { packFrames, Reassembly, RESUMABLE_ID_MIN, unpackFrame } from "../core/wire/frames.ts";
-export { decodeMessage, encodeMessage } from "../core/wire/message-codec.ts";
+export { decodeAnyMessage as decodeMessage, encodeAnyMessage as encodeMessage } from "../core/wire/member-codec.ts";
 export { encodeList } from "../core/wire/selection-list.ts";
 export type { Message } from "../core/wire/messages.ts";
 export type { ReplicationServer } from "../core/group/replication-server.ts";

@@ -5,7 +5,7 @@ import type { PresenceTable } from "../peers/presence.ts";
 import type { Rosters } from "../sync/closed-membership.ts";
 import { SERVER_HELLO } from "../sync/peer-protocol.ts";
 import type { Responder } from "../sync/responder.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
+import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { AllSelections, Level, Message, Select } from "../wire/messages.ts";
 import { decodeList } from "../wire/selection-list.ts";
 import type { ClientPresence } from "./client-presence.ts";
@@ -123,12 +123,12 @@ export class ClientLevels {
   /** Tells a client the time, and how many messages about its rights it should have had. It names nobody. */
   heartbeat(client: Client): void {
     client.post(
-      encodeMessage({ kind: "heartbeat", now: this.#core.wallNow(), hash: client.told >>> 0, hears: undefined }),
+      encodeAnyMessage({ kind: "heartbeat", now: this.#core.wallNow(), hash: client.told >>> 0, hears: undefined }),
     );
   }
 
   greet(client: Client): void {
-    client.post(encodeMessage(SERVER_HELLO));
+    client.post(encodeAnyMessage(SERVER_HELLO));
     this.heartbeat(client);
   }
 
@@ -145,7 +145,7 @@ export class ClientLevels {
         .map((word) => word.toString(36))
         .join("."),
     );
-    if (users.length > 0) client.post(encodeMessage({ kind: "users", users }));
+    if (users.length > 0) client.post(encodeAnyMessage({ kind: "users", users }));
     client.tell({
       kind: "credential",
       isReply: true,

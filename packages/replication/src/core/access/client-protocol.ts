@@ -13,7 +13,7 @@ import type { Responder } from "../sync/responder.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import { featureBits, sharedFeatures } from "../wire/features.ts";
 import { unpackFrame } from "../wire/frames.ts";
-import { decodeMessage, encodeMessage } from "../wire/message-codec.ts";
+import { decodeAnyMessage, encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Message } from "../wire/messages.ts";
 import { ClientGate } from "./client-gate.ts";
 import { ClientLevels, type ClientLookups } from "./client-levels.ts";
@@ -260,7 +260,7 @@ export class ClientProtocol {
   #receive(client: Client, encoded: Uint8Array): void {
     if (client.dropped > DROPPED_MAX) throw new ReplicationError("LIMIT_EXCEEDED", "it keeps sending more than it may");
     if (!client.work.take(1, this.#core.now())) return void client.dropped++;
-    const message = decodeMessage(encoded);
+    const message = decodeAnyMessage(encoded);
     if (message !== undefined) this.#take(client, message, encoded.length);
   }
 
@@ -274,7 +274,7 @@ export class ClientProtocol {
       case "features":
         client.features = sharedFeatures(this.#core.features, message.bits);
         this.uploads.offer(client);
-        return client.post(encodeMessage({ kind: "features", bits: featureBits(this.#core.features) }));
+        return client.post(encodeAnyMessage({ kind: "features", bits: featureBits(this.#core.features) }));
       case "credential":
         if (message.isReply) return;
         if (message.serial === client.login.serial) return this.#levels.tellLogin(client);
@@ -358,7 +358,7 @@ export class ClientProtocol {
       for (const group of client.loading) if (group.phase !== "loading") client.loading.delete(group);
       this.#ready.add(client);
     }
-    if (client.dropped > 0) client.post(encodeMessage({ kind: "sums", isReply: false, sums: [] }));
+    if (client.dropped > 0) client.post(encodeAnyMessage({ kind: "sums", isReply: false, sums: [] }));
     client.dropped = 0;
   }
 

@@ -17,7 +17,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Bucket, PeerMeter } from "../peers/peer-meter.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
+import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Events, GroupRef, Refusal, Vector } from "../wire/messages.ts";
 import { ClientChecks } from "./client-checks.ts";
 import type { Client } from "./client.ts";
@@ -178,7 +178,10 @@ export class ClientWrites {
   }
 
   #refuseEvent(client: Client, ref: GroupRef, { actor, seq }: Dot, objection: Objection): void {
-    client.reply(encodeMessage({ kind: "refusal", key: ref.key, epoch: ref.epoch, actor, seq, ...objection }), ref.key);
+    client.reply(
+      encodeAnyMessage({ kind: "refusal", key: ref.key, epoch: ref.epoch, actor, seq, ...objection }),
+      ref.key,
+    );
     this.#refuse(client, ref, objection.reason);
   }
 

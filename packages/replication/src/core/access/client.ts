@@ -8,7 +8,7 @@ import { nodeBytes } from "../node-name.ts";
 import { Bucket, PeerMeter } from "../peers/peer-meter.ts";
 import { Peer } from "../peers/peer.ts";
 import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
+import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Access, CredentialReply, Level, Levels, Message, Sums } from "../wire/messages.ts";
 import { Login } from "./login.ts";
 import type { Identity, RightsEnvironment } from "./rights.ts";
@@ -155,7 +155,7 @@ export class Client extends Peer {
   /** Queues a message about its rights. */
   tell(message: Access | Levels | CredentialReply): void {
     this.told++;
-    this.post(encodeMessage(message));
+    this.post(encodeAnyMessage(message));
   }
 
   get waiting(): readonly WaitingMessage[] {

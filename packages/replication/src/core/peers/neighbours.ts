@@ -1,6 +1,6 @@
 import { hashText } from "@coppice/storage";
 import type { PeerId } from "../../transport.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
+import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Heartbeat, Links } from "../wire/messages.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import type { Peer } from "./peer.ts";
@@ -64,7 +64,7 @@ export class Neighbours {
     const former = this.#hash;
     const change = this.#announce(cause);
     const beat = { kind: "heartbeat", now: this.#core.wallNow(), hash: this.#hash } as const;
-    const short = encodeMessage({ ...beat, hears: undefined });
+    const short = encodeAnyMessage({ ...beat, hears: undefined });
     let named: Uint8Array | undefined;
     const turns = turnsFor(this.#announced.size);
     const isPeriodic = cause === "interval" || turns === 1;
@@ -78,7 +78,7 @@ export class Neighbours {
       if (sent === this.#hash && !isDue) continue;
       this.#sent.set(peer, this.#hash);
       if (isReleased ? sent !== this.#hash || this.#beats % NAMED_BEATS === 0 : sent !== former) {
-        peer.post((named ??= encodeMessage({ ...beat, hears: [...this.#announced] })));
+        peer.post((named ??= encodeAnyMessage({ ...beat, hears: [...this.#announced] })));
         continue;
       }
       if (change !== undefined && !isReleased) peer.post(change);
@@ -101,7 +101,7 @@ export class Neighbours {
     if (added.length + removed.length === 0) return undefined;
     this.#announced = names;
     for (const name of [...added, ...removed]) this.#hash = toggle(this.#hash, name);
-    return encodeMessage({ kind: "links", added, removed });
+    return encodeAnyMessage({ kind: "links", added, removed });
   }
 
   onHeartbeat(peer: Peer, { hears, hash }: Heartbeat): void {
@@ -110,7 +110,7 @@ export class Neighbours {
     if (hears !== undefined || hash === 0) [report.names, report.hash] = [new Set(hears), hash];
     report.confirmedAt = hash === report.hash ? this.#core.now() : Number.NEGATIVE_INFINITY;
     if (hash !== report.hash && peer.features.has("sparse-relay")) {
-      peer.post(encodeMessage({ kind: "links", added: [], removed: [] }));
+      peer.post(encodeAnyMessage({ kind: "links", added: [], removed: [] }));
     }
   }
 

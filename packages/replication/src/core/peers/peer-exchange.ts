@@ -1,6 +1,6 @@
 import type { Link, PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
+import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Member, Members } from "../wire/messages.ts";
 import type { Neighbours } from "./neighbours.ts";
 import type { Peer } from "./peer.ts";
@@ -61,7 +61,7 @@ export class PeerExchange {
     const members = peers
       .flatMap((peer) => (links.has(peer.id) ? [] : (memberOf(peer, receiver) ?? [])))
       .filter(({ domains }) => links.size < LINKS_WANTED || domains.length > 0);
-    if (members.length > 0) receiver.post(encodeMessage({ kind: "members", members }));
+    if (members.length > 0) receiver.post(encodeAnyMessage({ kind: "members", members }));
   }
 
   onMembers({ link }: Peer, { members }: Members): void {

@@ -21,15 +21,4 @@ export class PeerResponses {
   isEncoding = false;
   /** What that state holds, until the transport has taken all of it. */
   coming: (WaitingRequest & { readonly key: string }) | undefined;
-
-  /** Lets a request wait. A large state takes longer than a peer waits, and is not to be sent for each repetition. */
-  wait(key: string, request: WaitingRequest): void {
-    const { epoch, vector } = request;
-    const coming = this.coming?.key === key && this.coming.epoch === epoch ? this.coming : undefined;
-    if (this.waiting.get(key)?.needsState === true && this.waiting.get(key)?.epoch === epoch) return;
-    if (request.needsState === true && coming?.needsState !== true) return void this.waiting.set(key, request);
-    const known = coming?.vector.clone();
-    known?.merge(vector);
-    this.waiting.set(key, { epoch, vector: known ?? vector });
-  }
 }

@@ -1,6 +1,6 @@
 // Tells every member that rights have changed.
 import type { PeerId } from "../../transport.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
+import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Recheck } from "../wire/messages.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import type { Peer } from "./peer.ts";
@@ -35,7 +35,7 @@ export class Rechecks {
     const id = `${recheck.clock} ${recheck.origin}`;
     if (this.#seen.has(id)) return;
     this.#expire();
-    const message = encodeMessage(recheck);
+    const message = encodeAnyMessage(recheck);
     this.#seen.set(id, { message, at: this.#core.now() });
     for (const peer of this.#core.peers.members.values()) {
       if (peer !== from && peer.id !== recheck.origin && peer.hello !== undefined) peer.post(message);

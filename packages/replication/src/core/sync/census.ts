@@ -9,7 +9,7 @@ import { isRecounting, processOf } from "../group/actor-layout.ts";
 import { nodeDigits } from "../node-name.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
+import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Known } from "../wire/messages.ts";
 import type { KnownMembers } from "./known-members.ts";
 import { type Lineage, type Processes, metOf } from "./lineage.ts";
@@ -94,7 +94,7 @@ export class Census {
         members: [...known.ids],
         processes: [vouched, doubtful, met],
       };
-      if (known.isComplete && isVouching(peer)) peer.post(encodeMessage(reply));
+      if (known.isComplete && isVouching(peer)) peer.post(encodeAnyMessage(reply));
       return;
     }
     const [vouched = [], doubtful = [], met = []] = processes;
@@ -142,5 +142,5 @@ function isVouching(peer: Peer): boolean {
 }
 
 function question(peer: Peer): void {
-  peer.post(encodeMessage({ kind: "known", isReply: false, members: [] }));
+  peer.post(encodeAnyMessage({ kind: "known", isReply: false, members: [] }));
 }

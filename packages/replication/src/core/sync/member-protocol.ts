@@ -11,6 +11,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Neighbours } from "../peers/neighbours.ts";
 import { PeerDifferences } from "../peers/peer-differences.ts";
 import { PeerExchange, type PeerExchangeEnvironment } from "../peers/peer-exchange.ts";
+import { decodeAnyMessage } from "../wire/member-codec.ts";
 import type { Peer } from "../peers/peer.ts";
 import { Rechecks } from "../peers/rechecks.ts";
 import { encoderFor } from "../peers/relay.ts";
@@ -47,6 +48,7 @@ export type CreateMembers = (environment: MemberProtocolEnvironment) => MemberPr
 
 /** Responses, heartbeats, rosters, peer exchange, rechecks and an operator's questions; `PeerProtocol` hands them over. */
 export class MemberProtocol {
+  readonly decode: typeof decodeAnyMessage = decodeAnyMessage;
   readonly responder: Responder;
   readonly confirmations: Confirmations;
   readonly differences: PeerDifferences;

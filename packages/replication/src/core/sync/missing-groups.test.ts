@@ -3,7 +3,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { groupHash } from "../group/digest.ts";
 import { unpackFrame } from "../wire/frames.ts";
 import { DEFAULT_LIMITS } from "../limits.ts";
-import { decodeMessage } from "../wire/message-codec.ts";
+import { decodeAnyMessage } from "../wire/member-codec.ts";
 import { Peer } from "../peers/peer.ts";
 import { PeerTable } from "../peers/peer-table.ts";
 import { LISTED_MAX, MissingGroups } from "./missing-groups.ts";
@@ -39,7 +39,7 @@ class Bench {
   asked(peer: Peer): number[] {
     const frames: Uint8Array[] = [];
     peer.flush((_link, frame) => frames.push(frame) > 0);
-    const messages = frames.flatMap((frame) => unpackFrame(frame).map(decodeMessage));
+    const messages = frames.flatMap((frame) => unpackFrame(frame).map(decodeAnyMessage));
     return messages.flatMap((message) => (message?.kind === "want" ? message.hashes : []));
   }
 

@@ -57,6 +57,7 @@ interface Probe {
 /** Links, hellos and the dispatch of messages: hands each message of a peer to the module that handles it. */
 export class PeerProtocol {
   readonly #members: MemberProtocol | undefined;
+  readonly #decode: typeof decodeMessage;
   readonly #core: CoreEnvironment;
   readonly #peers: PeerTable;
   readonly #environment: PeerProtocolEnvironment;
@@ -72,6 +73,7 @@ export class PeerProtocol {
     this.#peers = peers;
     this.#environment = environment;
     this.#members = environment.members;
+    this.#decode = environment.members?.decode ?? decodeMessage;
   }
 
   linkUp(link: Link): void {
@@ -176,7 +178,7 @@ export class PeerProtocol {
     peer.counts.bytesIn += bytes.length;
     try {
       // The whole frame is decoded before any message is handled.
-      const messages = unpackFrame(bytes).map((encoded) => decodeMessage(encoded));
+      const messages = unpackFrame(bytes).map((encoded) => this.#decode(encoded));
       for (const message of messages) this.#message(peer, message);
     } catch (error) {
       if (!isPeersFault(error)) throw error;
@@ -235,7 +237,7 @@ export class PeerProtocol {
       case "fragment": {
         antiEntropy.progress(peer);
         const whole = peer.reassembly.add(message);
-        return whole === undefined ? undefined : this.#message(peer, decodeMessage(whole));
+        return whole === undefined ? undefined : this.#message(peer, this.#decode(whole));
       }
       default:
         return this.#members?.take(peer, message);

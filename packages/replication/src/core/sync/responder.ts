@@ -11,7 +11,7 @@ import type { Run } from "../events/run.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import { listPages } from "../directory/list-pages.ts";
 import { type Group, refOf } from "../directory/group.ts";
-import { encodeMessage, encodeStateHead } from "../wire/message-codec.ts";
+import { encodeAnyMessage, encodeStateHead } from "../wire/member-codec.ts";
 import type { DomainSum, Hello, Sums, Vector, Want, More } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { WaitingRequest } from "../peers/peer-responses.ts";
@@ -96,7 +96,7 @@ export class Responder {
       const [theirs] = message.sums;
       const isEqual = theirs?.groups === ours.groups && equalDigest(theirs.digest, ours.digest);
       if (!isEqual) this.compare(client, ours, Math.min(theirs?.groups ?? 0, ours.groups));
-      client.post(encodeMessage({ kind: "sums", isReply: true, sums: isEqual ? [ours] : [] }));
+      client.post(encodeAnyMessage({ kind: "sums", isReply: true, sums: isEqual ? [ours] : [] }));
     }
     return ours.groups;
   }
@@ -113,12 +113,12 @@ export class Responder {
     // groups at once. Sometimes the other side does: only a node that has two groups of the same hash sees that they
     // are two.
     if (ours >= theirs || ++this.#comparisons % TURNED_ROUND === 0) return this.#list(peer, domain);
-    peer.post(encodeMessage({ kind: "more", domain, version: 0, from: 0, upto: 0 }));
+    peer.post(encodeAnyMessage({ kind: "more", domain, version: 0, from: 0, upto: 0 }));
   }
 
   #sketch(peer: Peer, name: string, from: number, to: number): void {
     const sketch = this.#antiEntropy.sections.get(peer, name)?.index?.sketch(from, to);
-    if (sketch !== undefined) peer.post(encodeMessage(sketch));
+    if (sketch !== undefined) peer.post(encodeAnyMessage(sketch));
   }
 
   /** A peer has nothing of these groups: to ask it for them would bring nothing. */
@@ -151,9 +151,9 @@ export class Responder {
     if (!peer.takesList(name)) return;
     const index = this.#antiEntropy.sections.get(peer, name)?.index;
     if (index === undefined) {
-      return peer.post(encodeMessage({ kind: "list", domain: name, from: 0, to: HASH_MAX, entries: [] }));
+      return peer.post(encodeAnyMessage({ kind: "list", domain: name, from: 0, to: HASH_MAX, entries: [] }));
     }
-    for (const page of listPages(index)) peer.post(encodeMessage(page));
+    for (const page of listPages(index)) peer.post(encodeAnyMessage(page));
   }
 
   /** A peer does not know these groups: sends small ones at once, and the version vectors of the others. */
@@ -240,7 +240,7 @@ export class Responder {
     // Without the type's code the stored state cannot be brought up to date: the newer events follow it.
     const since = server.runsSince(state.vector) ?? [];
     return [
-      encodeMessage({ kind: "state", group: refOf(group), ...state }),
+      encodeAnyMessage({ kind: "state", group: refOf(group), ...state }),
       ...since.map((run) => encodeEvents(group, run, true, this.#acknowledgements.wanted(group, run))),
     ];
   }

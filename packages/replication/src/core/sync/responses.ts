@@ -40,7 +40,7 @@ export class Responses {
     const { waiting, urgent } = peer.responses;
     if (waiting.has(group.key)) urgent.add(group.key);
     else if (waiting.size >= WAITING_MAX) return;
-    peer.responses.wait(group.key, { epoch: group.epoch, vector, needsState });
+    wait(peer, group.key, { epoch: group.epoch, vector, needsState });
     this.resume(peer);
   }
 
@@ -88,9 +88,20 @@ export class Responses {
       else if (peer.hasRoom) this.#environment.send(peer, group, request);
       else {
         // Groups that were read at the same time have filled the queue. It goes first, before it is unloaded again.
-        peer.responses.wait(group.key, request);
+        wait(peer, group.key, request);
         urgent.add(group.key);
       }
     });
   }
+}
+
+/** Lets a request wait. A large state takes longer than a peer waits, and is not to be sent for each repetition. */
+function wait({ responses }: Peer, key: string, request: WaitingRequest): void {
+  const { epoch, vector } = request;
+  const coming = responses.coming?.key === key && responses.coming.epoch === epoch ? responses.coming : undefined;
+  if (responses.waiting.get(key)?.needsState === true && responses.waiting.get(key)?.epoch === epoch) return;
+  if (request.needsState === true && coming?.needsState !== true) return void responses.waiting.set(key, request);
+  const known = coming?.vector.clone();
+  known?.merge(vector);
+  responses.waiting.set(key, { epoch, vector: known ?? vector });
 }

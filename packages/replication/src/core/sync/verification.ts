@@ -3,7 +3,7 @@ import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { equalDigest } from "../group/digest.ts";
 import type { Group } from "../directory/group.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
+import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Check } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
 
@@ -36,7 +36,7 @@ export class Verification {
     const id = ++this.#lastId;
     const question = { group, left: new Set(peers.map((peer) => peer.id)), verdicts: new Map(), done };
     this.#questions.set(id, question);
-    for (const peer of peers) peer.post(encodeMessage({ ...NOTHING, key: group.key, id }));
+    for (const peer of peers) peer.post(encodeAnyMessage({ ...NOTHING, key: group.key, id }));
     if (peers.length === 0) this.#end(id);
     return () => this.#end(id);
   }
@@ -51,7 +51,7 @@ export class Verification {
 
   #answer(peer: Peer, { key, id }: Check): void {
     const group = this.#core.groups.get(key);
-    if (group === undefined) return peer.post(encodeMessage({ ...NOTHING, key, id, isReply: true }));
+    if (group === undefined) return peer.post(encodeAnyMessage({ ...NOTHING, key, id, isReply: true }));
     this.#core.load(group, () => {
       this.#core.respond(group, () => {
         const { epoch } = group;
@@ -64,7 +64,7 @@ export class Verification {
           digest: group.digest(),
           hash: hash(group),
         };
-        return () => peer.reply(encodeMessage(reply), key);
+        return () => peer.reply(encodeAnyMessage(reply), key);
       });
     });
   }

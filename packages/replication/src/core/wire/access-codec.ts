@@ -14,29 +14,33 @@ import {
   type Refusal,
 } from "./messages.ts";
 
-export function writeAccess(writer: Writer, message: AccessMessage): void {
-  if (message.kind === "credential") return writeCredential(writer, message);
-  if (message.kind === "selections") return writeSelections(writer, message);
+/** The messages that only a member writes. */
+export type ServerMessage = Extract<AccessMessage, { kind: "levels" | "refusal" | "users" | "recheck" }>;
+
+export function writeServerMessage(writer: Writer, message: ServerMessage): void {
   if (message.kind === "levels") {
     writer.uint(message.levels.length);
     for (const level of message.levels) writer.byte(level === undefined ? 0 : 1 + LEVELS.indexOf(level));
     return;
   }
   if (message.kind === "refusal") return writeRefusal(writer, message);
-  if (message.kind === "resume") {
-    writer.uint(message.id);
-    return writer.uint(message.fragments);
-  }
   if (message.kind === "users") {
     writer.uint(message.users.length);
     for (const user of message.users) writer.string(user);
     return;
   }
-  if (message.kind === "recheck") {
-    writer.string(message.origin);
-    writer.uint(message.clock);
-    writer.string(message.user);
-    return writer.string(message.prefix);
+  writer.string(message.origin);
+  writer.uint(message.clock);
+  writer.string(message.user);
+  return writer.string(message.prefix);
+}
+
+export function writeAccess(writer: Writer, message: Exclude<AccessMessage, ServerMessage>): void {
+  if (message.kind === "credential") return writeCredential(writer, message);
+  if (message.kind === "selections") return writeSelections(writer, message);
+  if (message.kind === "resume") {
+    writer.uint(message.id);
+    return writer.uint(message.fragments);
   }
   writer.byte(message.kind === "select" ? Number(message.isSelected) : ACCESS_ANSWERS.indexOf(message.level));
   writer.string(message.selection);
@@ -80,7 +84,8 @@ function writeCredential(writer: Writer, message: Credential | CredentialReply):
   for (const credential of message.credentials) writer.string(credential);
 }
 
-export function readAccess(reader: Reader, kind: AccessMessage["kind"]): AccessMessage {
+/** The messages that only a member reads. */
+export function readForServer(reader: Reader, kind: "selections" | "recheck"): AccessMessage {
   if (kind === "selections") {
     const hasSum = reader.uintMax(1, "the number of sums") === 1;
     const sum = hasSum ? { groups: reader.uint(), digest: [reader.uint32(), reader.uint32()] as const } : undefined;
@@ -88,6 +93,13 @@ export function readAccess(reader: Reader, kind: AccessMessage["kind"]): AccessM
     const list = reader.bytes();
     return { kind, sum, list: list.length > 0 ? list : reader.uint() };
   }
+  return { kind, origin: readName(reader), clock: reader.uint(), user: readName(reader), prefix: readName(reader) };
+}
+
+export function readAccess(
+  reader: Reader,
+  kind: Exclude<AccessMessage["kind"], "selections" | "recheck">,
+): AccessMessage {
   if (kind === "levels") {
     const levels = Array.from({ length: reader.count() }, () => LEVELS[reader.uintMax(LEVELS.length, "a level") - 1]);
     return { kind, levels };
@@ -97,9 +109,6 @@ export function readAccess(reader: Reader, kind: AccessMessage["kind"]): AccessM
   if (kind === "users") {
     const length = reader.uintMax(CREDENTIALS_MAX, "the number of users");
     return { kind, users: Array.from({ length }, () => reader.string()) };
-  }
-  if (kind === "recheck") {
-    return { kind, origin: readName(reader), clock: reader.uint(), user: readName(reader), prefix: readName(reader) };
   }
   const byte = reader.byte();
   const level = ACCESS_ANSWERS[byte];

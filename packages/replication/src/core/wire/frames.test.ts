@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { FRAME_BYTES_MAX } from "../../transport.ts";
 import { packFrames, unpackFrame } from "./frames.ts";
-import { decodeMessage, encodeMessage } from "./message-codec.ts";
+import { decodeAnyMessage, encodeAnyMessage } from "./member-codec.ts";
 import type { Message } from "./messages.ts";
 
 const bytes = (...parts: (string | number)[]): Uint8Array =>
@@ -52,8 +52,8 @@ describe("a frame", () => {
 
 it("a domain that no group could be of is refused", () => {
   const more = (domain: string): Message => ({ kind: "more", domain, version: 0, from: 0, upto: 0 });
-  expect(decodeMessage(encodeMessage(more("d".repeat(512))))).toEqual(more("d".repeat(512)));
-  expect(() => decodeMessage(encodeMessage(more("d".repeat(513))))).toThrow("too long");
+  expect(decodeAnyMessage(encodeAnyMessage(more("d".repeat(512))))).toEqual(more("d".repeat(512)));
+  expect(() => decodeAnyMessage(encodeAnyMessage(more("d".repeat(513))))).toThrow("too long");
 });
 
 it("a message alone is packed as it is before others, whatever its length", () => {

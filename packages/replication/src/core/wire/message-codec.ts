@@ -4,8 +4,6 @@ import { type Digest, GROUP_KEY_BYTES_MAX } from "@coppice/storage";
 import {
   type VectorIntent,
   type Ack,
-  type Check,
-  type Checksums,
   type DomainSum,
   type Events,
   type Fragment,
@@ -13,7 +11,6 @@ import {
   type Heartbeat,
   type Hello,
   type List,
-  type Member,
   type Message,
   type PointMessage,
   type Broadcast,
@@ -26,10 +23,9 @@ import {
   type Sums,
   type Vector,
   BROADCAST_BYTES_MAX,
-  CHECKSUM_BUCKETS_MAX,
   PRESENCE_BYTES_MAX,
 } from "./messages.ts";
-import { readAccess, writeAccess } from "./access-codec.ts";
+import { type ServerMessage, readAccess, writeAccess } from "./access-codec.ts";
 import { CELL_WORDS, SKETCH_CELLS_MAX } from "./sketch.ts";
 import { PARTS, VECTOR_CELLS_MAX, VECTOR_CELL_WORDS } from "./vector-sketch.ts";
 
@@ -82,26 +78,31 @@ const HASH_MAX = 2 ** 32 - 1;
 const KEPT_BYTES_MAX = 64 * 1024;
 let kept = new Writer(1024);
 
+/** A message that a client can encode; `member-codec.ts` has the others. */
+export type CommonMessage = Exclude<
+  Message,
+  | ServerMessage
+  | { kind: "heartbeat" | "links" | "list" | "state" | "check" | "checksums" | "sketch" | "members" | "known" }
+>;
+
 /** Encodes one message: `byte kind, body`. */
-export function encodeMessage(message: Message): Uint8Array {
+export function encodeMessage(message: CommonMessage): Uint8Array {
+  return encodeWith(writeBody, message);
+}
+
+export function encodeWith<Given extends Message>(
+  write: (writer: Writer, message: Given) => void,
+  message: Given,
+): Uint8Array {
   const writer = kept;
   writer.reset();
   writer.byte(KINDS.indexOf(message.kind) + 1);
-  writeBody(writer, message);
+  write(writer, message);
   if (writer.capacity > KEPT_BYTES_MAX) kept = new Writer(1024);
   return writer.take();
 }
 
-/** A state message up to its body of `bodyBytes`, for the caller to append that. */
-export function encodeStateHead(state: Omit<State, "kind" | "body">, bodyBytes: number): Uint8Array {
-  const writer = new Writer();
-  // The last byte is the length of the empty body.
-  writer.raw(encodeMessage({ ...state, kind: "state", body: new Uint8Array() }).subarray(0, -1));
-  writer.uint(bodyBytes);
-  return writer.take();
-}
-
-function writeBody(writer: Writer, message: Message): void {
+export function writeBody(writer: Writer, message: CommonMessage): void {
   switch (message.kind) {
     case "hello":
       return writeHello(writer, message);
@@ -111,17 +112,10 @@ function writeBody(writer: Writer, message: Message): void {
       return writeSummary(writer, message);
     case "features":
       return writer.uint(message.bits);
-    case "heartbeat":
-      return writeHeartbeat(writer, message);
-    case "links":
-      writeStrings(writer, message.added);
-      return writeStrings(writer, message.removed);
     case "events":
       return writeEvents(writer, message);
     case "sums":
       return writeSums(writer, message);
-    case "list":
-      return writeList(writer, message);
     case "want":
       writer.uint(message.hashes.length);
       for (const hash of message.hashes) writer.uint(hash);
@@ -130,29 +124,16 @@ function writeBody(writer: Writer, message: Message): void {
       return writeVector(writer, message);
     case "short":
       return writeShort(writer, message);
-    case "state":
-      return writeState(writer, message);
     case "ack":
     case "remind":
       return writeAck(writer, message);
     case "conflict":
       return writeGroup(writer, message.group);
-    case "check":
-      return writeCheck(writer, message);
-    case "checksums":
-      return writeChecksums(writer, message);
-    case "sketch":
-      return writeSketch(writer, message);
     case "more":
       writer.string(message.domain);
       writer.uint(message.version);
       writer.uint(message.from);
       return writer.uint(message.upto);
-    case "members":
-      return writeMembers(writer, message.members);
-    case "known":
-      writer.byte(Number(message.isReply));
-      return [message.members, ...(message.processes ?? [])].forEach((list) => writeStrings(writer, list));
     case "point":
       return writePoint(writer, message);
     case "presence":
@@ -174,12 +155,6 @@ function writeEvents(writer: Writer, message: Events): void {
   writeGroup(writer, message.group);
   writer.bytes(message.run);
   writeVia(writer, message);
-}
-
-function writeHeartbeat(writer: Writer, message: Heartbeat): void {
-  writer.uint(Math.max(0, Math.floor(message.now)));
-  writer.uint(message.hash);
-  writeStrings(writer, message.hears ?? []);
 }
 
 function writeHello(writer: Writer, { protocol, heard, domains }: Hello): void {
@@ -238,42 +213,17 @@ function writeSummary(writer: Writer, { key, epoch, isReply, summary }: Summary)
   writer.bytes(summary);
 }
 
-function writeCheck(writer: Writer, check: Check): void {
-  writer.string(check.key);
-  writer.uint(check.epoch);
-  writer.uint(check.id);
-  writer.byte(check.isReply ? 1 : 0);
-  writeDigest(writer, check.digest);
-  writer.string(check.hash);
-}
-
-function writeChecksums(writer: Writer, { id, isReply, buckets, sums }: Checksums): void {
-  writer.uint(id);
-  writer.byte(isReply ? 1 : 0);
-  writer.uint(buckets);
-  writer.bytes(sums);
-}
-
 function wantsBits(wants: Events["wants"]): number {
   if (wants === "nothing") return 0;
   return wants === "applied" ? WANTS_APPLIED : WANTS_DURABLE;
 }
 
-function writeMembers(writer: Writer, members: readonly Member[]): void {
-  writer.uint(members.length);
-  for (const { peer, addresses, domains } of members) {
-    writer.string(peer);
-    writeStrings(writer, addresses);
-    writeStrings(writer, domains);
-  }
-}
-
-function writeStrings(writer: Writer, texts: readonly string[]): void {
+export function writeStrings(writer: Writer, texts: readonly string[]): void {
   writer.uint(texts.length);
   for (const text of texts) writer.string(text);
 }
 
-function writeGroup(writer: Writer, group: GroupRef): void {
+export function writeGroup(writer: Writer, group: GroupRef): void {
   writer.string(group.type);
   writer.uint(group.epoch);
   writer.string(group.key);
@@ -296,55 +246,28 @@ function writeShort(writer: Writer, { group, intent, size, table }: ShortVector)
   for (const word of table) writeWord(writer, word);
 }
 
-function writeDigest(writer: Writer, [high, low]: Digest): void {
+export function writeDigest(writer: Writer, [high, low]: Digest): void {
   writeWord(writer, high);
   writeWord(writer, low);
 }
 
-function writeWord(writer: Writer, word: number): void {
+export function writeWord(writer: Writer, word: number): void {
   for (let shift = 0; shift < 32; shift += 8) writer.byte((word >>> shift) & 255);
 }
 
-function writeSketch(writer: Writer, { domain, version, from, cells }: Sketch): void {
-  writer.string(domain);
-  writer.uint(version);
-  writer.uint(from);
-  writer.uint(cells.length / CELL_WORDS);
-  for (const word of cells) writeWord(writer, word);
-}
-
-function writeList(writer: Writer, list: List): void {
-  writer.string(list.domain);
-  writer.uint(list.from);
-  writer.uint(list.to);
-  writer.uint(list.entries.length);
-  let last = list.from - 1;
-  for (const { hash, digest } of list.entries) {
-    writer.uint(hash - last - 1);
-    writeDigest(writer, digest);
-    last = hash;
-  }
-}
-
-function writeState(writer: Writer, state: State): void {
-  writeGroup(writer, state.group);
-  writer.byte(state.whole ? 1 : 0);
-  state.vector.encode(writer);
-  writer.uint(state.frontier.length);
-  for (const actor of state.frontier) writer.actor(actor);
-  writer.uint(state.time);
-  writer.bytes(state.body);
-}
-
-/** Reads one message; undefined for a kind that this version does not know. Throws `CrdtError` `MALFORMED`. */
+/** Reads one message; undefined for a kind that is unknown, or only for members. Throws `CrdtError` `MALFORMED`. */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
+  return decodeWith(readMessage, bytes);
+}
+
+export function decodeWith(read: typeof readMessage, bytes: Uint8Array): Message | undefined {
   const reader = new Reader(bytes);
-  const message = readMessage(reader, KINDS[reader.byte() - 1]);
+  const message = read(reader, KINDS[reader.byte() - 1]);
   if (message !== undefined) reader.done();
   return message;
 }
 
-function readMessage(reader: Reader, kind: string | undefined): Message | undefined {
+export function readMessage(reader: Reader, kind: string | undefined): Message | undefined {
   switch (kind) {
     case "hello":
       return readHello(reader);
@@ -356,8 +279,6 @@ function readMessage(reader: Reader, kind: string | undefined): Message | undefi
       return { kind, bits: reader.uint() };
     case "heartbeat":
       return readHeartbeat(reader);
-    case "links":
-      return { kind, added: readStrings(reader), removed: readStrings(reader) };
     case "events":
       return readVia(reader, readEvents(reader));
     case "sums":
@@ -379,29 +300,19 @@ function readMessage(reader: Reader, kind: string | undefined): Message | undefi
       return { kind, group: readGroup(reader) };
     case "fragment":
       return readFragment(reader);
-    case "check":
-      return readCheck(reader);
-    case "checksums":
-      return readChecksums(reader);
     case "presence":
       return readVia(reader, readPresence(reader));
     case "broadcast":
       return readVia(reader, readBroadcast(reader));
-    case "known":
-      return readKnown(reader);
     case "point":
       return readPoint(reader);
     case "sketch":
       return readSketch(reader);
     case "more":
       return { kind, domain: readDomain(reader), version: reader.uint(), from: reader.uint(), upto: reader.uint() };
-    case "members":
-      return { kind, members: readMany(reader, 3, readMember) };
     case "select":
     case "access":
     case "credential":
-    case "recheck":
-    case "selections":
     case "levels":
     case "users":
     case "refusal":
@@ -415,10 +326,6 @@ function readMessage(reader: Reader, kind: string | undefined): Message | undefi
 function readHeartbeat(reader: Reader): Heartbeat {
   const [now, hash, hears] = [reader.uint(), readHash(reader), readStrings(reader)];
   return { kind: "heartbeat", now, hash, hears: hears.length === 0 ? undefined : hears };
-}
-
-function readMember(reader: Reader): Member {
-  return { peer: reader.string(), addresses: readStrings(reader), domains: readStrings(reader) };
 }
 
 function readHello(reader: Reader): Hello {
@@ -484,25 +391,6 @@ function readFragment(reader: Reader): Fragment {
   return { kind: "fragment", id, index, count, bytes: reader.bytes() };
 }
 
-function readCheck(reader: Reader): Check {
-  const [key, epoch, id] = [reader.string(), reader.uint(), reader.uint()];
-  return {
-    kind: "check",
-    key,
-    epoch,
-    id,
-    isReply: readFlag(reader),
-    digest: readDigest(reader),
-    hash: reader.string(),
-  };
-}
-
-function readChecksums(reader: Reader): Checksums {
-  const [id, isReply, buckets] = [reader.uint(), readFlag(reader), reader.uintMax(CHECKSUM_BUCKETS_MAX, "buckets")];
-  if (buckets === 0) throw malformed("checksums without a bucket");
-  return { kind: "checksums", id, isReply, buckets, sums: reader.bytes() };
-}
-
 function readSummary(reader: Reader): Summary {
   const key = reader.string();
   if (key.length > KEY_BYTES_MAX) throw malformed("a group key is too long");
@@ -533,18 +421,13 @@ function readBroadcast(reader: Reader): Broadcast {
   return { kind: "broadcast", key, origin, clock, message };
 }
 
-function readMany<Item>(reader: Reader, bytesEach: number, read: (reader: Reader) => Item): Item[] {
+export function readMany<Item>(reader: Reader, bytesEach: number, read: (reader: Reader) => Item): Item[] {
   const items: Item[] = [];
   for (let left = reader.count(bytesEach); left > 0; left--) items.push(read(reader));
   return items;
 }
 
-function readKnown(reader: Reader): Message {
-  const known = { kind: "known", isReply: readFlag(reader), members: readStrings(reader) } as const;
-  return reader.left === 0 ? known : { ...known, processes: [reader, reader, reader].map(readStrings) };
-}
-
-function readStrings(reader: Reader): string[] {
+export function readStrings(reader: Reader): string[] {
   return readMany(reader, 1, () => reader.string());
 }
 
@@ -555,7 +438,7 @@ function readDomain(reader: Reader): string {
   return domain;
 }
 
-function readFlag(reader: Reader): boolean {
+export function readFlag(reader: Reader): boolean {
   const byte = reader.byte();
   if (byte > 1) throw malformed("a flag is neither 0 nor 1");
   return byte === 1;
@@ -605,7 +488,7 @@ function readHash(reader: Reader): number {
   return reader.uintMax(HASH_MAX, "a hash");
 }
 
-function readDigest(reader: Reader): Digest {
+export function readDigest(reader: Reader): Digest {
   return [readWord(reader), readWord(reader)];
 }
 

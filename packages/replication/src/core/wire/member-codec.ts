@@ -1,0 +1,190 @@
+// Adds the messages that only members write or read to `message-codec.ts`, so that a client's page does not load them.
+import { type Reader, Writer, malformed } from "@coppice/crdt";
+import { readForServer, writeServerMessage } from "./access-codec.ts";
+import {
+  decodeWith,
+  encodeWith,
+  readDigest,
+  readFlag,
+  readMany,
+  readMessage,
+  readStrings,
+  writeBody,
+  writeDigest,
+  writeGroup,
+  writeStrings,
+  writeWord,
+} from "./message-codec.ts";
+import {
+  CHECKSUM_BUCKETS_MAX,
+  type Check,
+  type Checksums,
+  type Heartbeat,
+  type List,
+  type Member,
+  type Message,
+  type Sketch,
+  type State,
+} from "./messages.ts";
+import { CELL_WORDS } from "./sketch.ts";
+
+/** Encodes one message: `byte kind, body`. */
+export function encodeAnyMessage(message: Message): Uint8Array {
+  return encodeWith(writeAny, message);
+}
+
+/** Reads one message; undefined for a kind that this version does not know. Throws `CrdtError` `MALFORMED`. */
+export function decodeAnyMessage(bytes: Uint8Array): Message | undefined {
+  return decodeWith(readAny, bytes);
+}
+
+/** A state message up to its body of `bodyBytes`, for the caller to append that. */
+export function encodeStateHead(state: Omit<State, "kind" | "body">, bodyBytes: number): Uint8Array {
+  const writer = new Writer();
+  // The last byte is the length of the empty body.
+  writer.raw(encodeAnyMessage({ ...state, kind: "state", body: new Uint8Array() }).subarray(0, -1));
+  writer.uint(bodyBytes);
+  return writer.take();
+}
+
+function writeAny(writer: Writer, message: Message): void {
+  switch (message.kind) {
+    case "heartbeat":
+      return writeHeartbeat(writer, message);
+    case "links":
+      writeStrings(writer, message.added);
+      return writeStrings(writer, message.removed);
+    case "list":
+      return writeList(writer, message);
+    case "state":
+      return writeState(writer, message);
+    case "check":
+      return writeCheck(writer, message);
+    case "checksums":
+      return writeChecksums(writer, message);
+    case "sketch":
+      return writeSketch(writer, message);
+    case "members":
+      return writeMembers(writer, message.members);
+    case "known":
+      writer.byte(Number(message.isReply));
+      return [message.members, ...(message.processes ?? [])].forEach((list) => writeStrings(writer, list));
+    case "levels":
+    case "refusal":
+    case "users":
+    case "recheck":
+      return writeServerMessage(writer, message);
+    default:
+      return writeBody(writer, message);
+  }
+}
+
+function readAny(reader: Reader, kind: string | undefined): Message | undefined {
+  switch (kind) {
+    case "links":
+      return { kind, added: readStrings(reader), removed: readStrings(reader) };
+    case "check":
+      return readCheck(reader);
+    case "checksums":
+      return readChecksums(reader);
+    case "known":
+      return readKnown(reader);
+    case "members":
+      return { kind, members: readMany(reader, 3, readMember) };
+    case "selections":
+    case "recheck":
+      return readForServer(reader, kind);
+    default:
+      return readMessage(reader, kind);
+  }
+}
+
+function writeHeartbeat(writer: Writer, message: Heartbeat): void {
+  writer.uint(Math.max(0, Math.floor(message.now)));
+  writer.uint(message.hash);
+  writeStrings(writer, message.hears ?? []);
+}
+
+function writeList(writer: Writer, list: List): void {
+  writer.string(list.domain);
+  writer.uint(list.from);
+  writer.uint(list.to);
+  writer.uint(list.entries.length);
+  let last = list.from - 1;
+  for (const { hash, digest } of list.entries) {
+    writer.uint(hash - last - 1);
+    writeDigest(writer, digest);
+    last = hash;
+  }
+}
+
+function writeState(writer: Writer, state: State): void {
+  writeGroup(writer, state.group);
+  writer.byte(state.whole ? 1 : 0);
+  state.vector.encode(writer);
+  writer.uint(state.frontier.length);
+  for (const actor of state.frontier) writer.actor(actor);
+  writer.uint(state.time);
+  writer.bytes(state.body);
+}
+
+function writeCheck(writer: Writer, check: Check): void {
+  writer.string(check.key);
+  writer.uint(check.epoch);
+  writer.uint(check.id);
+  writer.byte(check.isReply ? 1 : 0);
+  writeDigest(writer, check.digest);
+  writer.string(check.hash);
+}
+
+function writeChecksums(writer: Writer, { id, isReply, buckets, sums }: Checksums): void {
+  writer.uint(id);
+  writer.byte(isReply ? 1 : 0);
+  writer.uint(buckets);
+  writer.bytes(sums);
+}
+
+function writeSketch(writer: Writer, { domain, version, from, cells }: Sketch): void {
+  writer.string(domain);
+  writer.uint(version);
+  writer.uint(from);
+  writer.uint(cells.length / CELL_WORDS);
+  for (const word of cells) writeWord(writer, word);
+}
+
+function writeMembers(writer: Writer, members: readonly Member[]): void {
+  writer.uint(members.length);
+  for (const { peer, addresses, domains } of members) {
+    writer.string(peer);
+    writeStrings(writer, addresses);
+    writeStrings(writer, domains);
+  }
+}
+
+function readCheck(reader: Reader): Check {
+  const [key, epoch, id] = [reader.string(), reader.uint(), reader.uint()];
+  return {
+    kind: "check",
+    key,
+    epoch,
+    id,
+    isReply: readFlag(reader),
+    digest: readDigest(reader),
+    hash: reader.string(),
+  };
+}
+
+function readChecksums(reader: Reader): Checksums {
+  const [id, isReply, buckets] = [reader.uint(), readFlag(reader), reader.uintMax(CHECKSUM_BUCKETS_MAX, "buckets")];
+  if (buckets === 0) throw malformed("checksums without a bucket");
+  return { kind: "checksums", id, isReply, buckets, sums: reader.bytes() };
+}
+
+function readKnown(reader: Reader): Message {
+  const known = { kind: "known", isReply: readFlag(reader), members: readStrings(reader) } as const;
+  return reader.left === 0 ? known : { ...known, processes: [reader, reader, reader].map(readStrings) };
+}
+
+function readMember(reader: Reader): Member {
+  return { peer: reader.string(), addresses: readStrings(reader), domains: readStrings(reader) };
+}
