@@ -145,6 +145,8 @@ async function restore({ streams, file, options, progress, size, signal }: Resto
     signal,
   });
   warnOfEpochs(streams, report);
+  if (report.groups === 0 && options.prefix !== undefined)
+    streams.err("warning: no group was restored. A prefix for the groups below an id ends with a slash.\n");
   const { groups, imported: restored, present, overwritten: replaced, skipped, deleted } = report;
   const counts = { restored, replaced, present, skipped, deleted, ...left };
   streams.out(json === true ? jsonLine(report) : `${counted(groups, "group")}: ${tally(counts)}\n`);
