@@ -109,6 +109,8 @@ test("a repetition after a restore waits for peers, or fails if the write was dr
   const backup = [];
   for await (const chunk of exportGroups(storage)) backup.push(chunk);
   await send(first, "dropped");
+  const unchanged = { ...INCREMENT, operations: [{ op: "increment", args: [0] }] };
+  await send(first, "unchanged", unchanged);
   await first.node.close();
   await storage.open();
   await importGroups(storage, Readable.from(backup), { renew: { digest: digestOf }, overwrite: { digest: digestOf } });
@@ -121,5 +123,6 @@ test("a repetition after a restore waits for peers, or fails if the write was dr
   await peer.connect(second.node.addresses()[0] ?? "");
   expect(await send(second, "k", replicated)).toMatchObject({ status: 200, headers: REPLAYED, body: { value: 1 } });
   expect(await send(second, "dropped")).toMatchObject({ status: 410, body: { code: "GROUP_DELETED", applied: false } });
+  expect(await send(second, "unchanged", unchanged)).toMatchObject({ status: 410 });
   expect(peer.group("a")?.events).toBe(1);
 });

@@ -1,0 +1,87 @@
+// Members and clients that hold a group, and follow its restore or re-creation.
+import { exportGroups, gSet, importGroups, lwwMap, planRestore } from "coppice";
+import { describe, expect, test } from "vitest";
+import { Stage } from "../acknowledgements/roles.ts";
+import { ACK, SOON, backupOf, newStorage, renewal, restored } from "./restored.ts";
+
+const map = lwwMap<number>();
+
+describe.each(["member", "client"] as const)("a %s", (role) => {
+  /** A node with a map of so many keys, whose peer has stopped after a backup and a mistake. */
+  async function beforeRestore(size = 1) {
+    const [stage, storage] = [new Stage(), newStorage()];
+    const far = await stage.peer(role, { storage });
+    if (far === undefined) throw new Error("the role has no peer");
+    const there = await far.open(["g", "a"], map);
+    await there.mutate((m) => Array.from({ length: size }, (_, n) => m.set(`k${n}`, n)));
+    const near = await stage.node(role, { limits: { stepBytesMax: 1024 } });
+    await near.connect("memory:/far");
+    const here = await near.open(["g", "a"], map);
+    await here.synced();
+    const backup = await backupOf(far, storage);
+    await here.mutate((m) => m.set("wrong", 1), ACK);
+    await (await near.open(["g", "newer"], map)).mutate((m) => m.set("wrong", 1), ACK);
+    await far.close();
+    return { stage, storage, near, here, backup };
+  }
+
+  test.each([1, 2000])("goes from the former state to a restored one of %i keys in one step", async (size) => {
+    const { stage, near, here, backup } = await beforeRestore(size);
+    const sizes = new Set([size + 1]);
+    await stage.peer(role, { storage: await restored(backup) });
+    const connecting = near.connect("memory:/far");
+    while (!sizes.has(size)) {
+      sizes.add(here.read((m) => m.size));
+      await new Promise(setImmediate);
+    }
+    await connecting;
+    expect([...sizes]).toEqual([size + 1, size]);
+  });
+
+  test("sets aside unsent writes without the code of their type", async () => {
+    const { stage, near, here, backup } = await beforeRestore();
+    await here.mutate((m) => m.set("unsent", 1));
+    await near.close();
+    await stage.peer(role, { storage: await restored(backup) });
+    const again = await stage.node(role, { types: [] });
+    await again.connect("memory:/far");
+    await expect.poll(() => again.superseded(), SOON).toMatchObject([{ id: ["g", "a"], type: map.name }]);
+    expect((await again.readSuperseded(["g", "a"], 1, undefined, map))?.value).toEqual({ k0: 0, wrong: 1, unsent: 1 });
+  });
+
+  test("stores that a restore has emptied a group", async () => {
+    const { stage, storage, near, backup } = await beforeRestore();
+    await storage.open();
+    await importGroups(storage, backup, { ...renewal(), prefix: ["g"], emptyNewer: true });
+    await storage.close();
+    const far = await stage.peer(role, { storage });
+    await near.connect("memory:/far");
+    await expect.poll(() => near.group(["g", "newer"])?.events, SOON).toBe(0);
+    await far?.close();
+    await near.close();
+    expect((await (await stage.node(role)).open(["g", "newer"], map)).value()).toEqual({});
+  });
+
+  test("acknowledges an unchanged write to a re-created group only when a peer has the deletion", async () => {
+    const { stage, storage, near } = await beforeRestore();
+    await near.delete(["g", "a"]);
+    const empty = await near.open(["g", "a"], map, { recreate: true });
+    const remove = (timeoutMs: number) => empty.mutate((m) => m.delete("k0"), { ...ACK, timeoutMs });
+    await expect(remove(20)).rejects.toMatchObject({ code: "TIMEOUT" });
+    const [removal, far] = [remove(60_000), await stage.peer(role, { storage })];
+    await near.connect("memory:/far");
+    await removal;
+    expect(far?.group(["g", "a"])).toMatchObject({ epoch: 3, events: 0 });
+  });
+});
+
+test("a plan says if a group was restored after the chosen time", async () => {
+  const [first, now] = [newStorage(), Date.now()];
+  const node = await new Stage().start({ storage: first });
+  await (await node.open("s", gSet())).mutate((set) => set.add(1));
+  await using storage = await restored(await backupOf(node, first), now + 3_600_000);
+  await storage.open();
+  const plan = async (at: number) => (await planRestore(exportGroups(storage, { history: true }), { at }).next()).value;
+  expect(await plan(now + 1_800_000)).toMatchObject({ kind: "state", wasRestoredSince: true });
+  expect(await plan(now + 7_200_000)).not.toHaveProperty("wasRestoredSince");
+});
