@@ -17,6 +17,7 @@ export const LAYERS = {
     types: ["columns", "sealed/sealed-log.ts"],
     "undo trial": ["types"],
     rebase: ["undo"],
+    loads: ["undo", "trial"],
     "documents sealed no-op.ts": ["rebase"],
     "index.ts testing": ["*"],
   },

@@ -31,3 +31,10 @@ test.for(Object.entries<{ like?: string; former?: object }>(CASES))("%s", ([name
   expect(rowsOf("checkout")).toEqual(rowsOf(like ?? "0.2.0"));
   expect(rowsOf("former")).toEqual(rowsOf(former === undefined ? "checkout" : "d1668e8"));
 });
+
+test.for(["d1668e8", "0.2.0"])("a member of %s reads a file once that two newer ones have loaded", async (release) => {
+  const args = [join(import.meta.dirname, "tables/mixed-loads.mjs"), CHECKOUT, await buildReleased(release)];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 60_000 });
+  const rows = (visits: number): unknown[] => Array.from({ length: 3 }, () => ({ id: "home", visits, steps: ["a"] }));
+  expect(JSON.parse(stdout)).toEqual({ loaded: rows(5), reset: rows(0) });
+});

@@ -141,7 +141,7 @@ const WARNING: Calls = {
   "- crash": (odd) => network.crash("a", odd),
   "OpenTableOptions openTable": (odd) => collections.openTable(node, collections.defineTable(definition), odd),
   "WriteAllOptions putAll": (odd) => table.putAll([], odd),
-  "WriteAllOptions replaceAll": (odd) => table.replaceAll([], odd),
+  "LoadOptions replaceAll": (odd) => table.replaceAll([], odd),
   "SignalOptions table.synced": (odd) => table.synced(odd),
   "ExportOptions exportRows": (odd) =>
     collections.exportRows(table, new WritableStream(), plus(odd, { format: "csv" })),

@@ -11,6 +11,7 @@ export {
   defineTable,
   unchecked,
 } from "./table/definition.ts";
+export type { LoadOptions } from "./table/load-source.ts";
 export { CollectionError, type CollectionErrorCode } from "./error.ts";
 export {
   type Model,

@@ -1,17 +1,12 @@
 // Runs the cases on a built checkout, and prints the stored rows of each, or "refused", as JSON.
 //   node run-cases.mjs BUILT_CHECKOUT [--former]
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
 import { CASES } from "./cases.mjs";
+import { entryOf } from "./entry.mjs";
 
 const [root, flag] = process.argv.slice(2);
-const folder = join(root, "packages/server");
-const { exports } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-const entry = (name) => import(pathToFileURL(join(folder, exports[name].default)).href);
-const { createNode, list, pnCounter } = await entry(".");
-const { defineTable, importRows, openTable, unchecked } = await entry("./collections");
+const { createNode, list, pnCounter } = await entryOf(root, ".");
+const { defineTable, importRows, openTable, unchecked } = await entryOf(root, "./collections");
 
 async function storedRows({ run, former = {} }) {
   const added = flag === "--former" ? former : {};

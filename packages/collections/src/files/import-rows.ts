@@ -4,6 +4,7 @@ import { type OptionNames, checkAborted, nextTurn, warnOfNames } from "@coppice/
 import type { RowPart } from "../table/checked-row.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { knownPart } from "../table/foreign-values.ts";
+import type { LoadOptions } from "../table/load-source.ts";
 import type { OpenTable } from "../table/open-table.ts";
 import { keyOf, rowKeyText } from "../order/row-key.ts";
 import type { Replacement } from "../table/replacement.ts";
@@ -17,14 +18,15 @@ import { CsvTrouble } from "./csv-cells.ts";
 import type { FileLine } from "./file-line.ts";
 import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, formatOf } from "./format.ts";
+import { type HashedFile, openHashed } from "./hashed-file.ts";
 import { mergedCells } from "./merged-cells.ts";
-import { type OpenedFile, invalidFile } from "./opened-file.ts";
+import { invalidFile } from "./opened-file.ts";
 import { OptionalColumns } from "./optional-columns.ts";
 import { readCsv } from "./read-csv.ts";
 import { readJsonl } from "./read-jsonl.ts";
 import { ShortLines } from "./short-lines.ts";
 import { SparedRows } from "./spared-rows.ts";
-import { type FileSource, openSource, readText } from "./text-source.ts";
+import { type FileSource, readText } from "./text-source.ts";
 
 const ROWS_PER_TURN = 1000;
 /** Lines of JSON may have any number of different names. */
@@ -71,7 +73,7 @@ export interface ImportResult {
 }
 
 /** Options of {@link importRows}. */
-export interface ImportOptions<Input> extends DateOptions {
+export interface ImportOptions<Input> extends DateOptions, LoadOptions {
   /** The file format. Default: inferred from the extension, `.jsonl` or `.ndjson`, or else `.csv`, `.tsv` or `.txt`. */
   readonly format?: FileFormat;
   /** Builds a row from the cells by column name, or from a JSON object. Returns undefined to skip the line. */
@@ -125,6 +127,7 @@ const OPTIONS: OptionNames<ImportOptions<never>> = {
   timeZone: true,
   epoch: true,
   name: true,
+  sourceId: true,
 };
 
 /**
@@ -142,8 +145,9 @@ export async function importRows<Row, Input, Key, Fields extends StructFields, I
   warnOfNames("importRows", options, OPTIONS);
   checkCsvOptions(options);
   const style = styleOf(options);
-  const file = await openSource(source, options.name);
-  const reading = new Import(table as unknown as OpenTable, file, style, options as ImportOptions<AnyRow>);
+  const open = table as unknown as OpenTable;
+  const file = await openHashed(source, open.sourceOf(options), options);
+  const reading = new Import(open, file, style, options as ImportOptions<AnyRow>);
   await (options.replace === true ? reading.replace() : reading.put());
   return reading.result();
 }
@@ -165,7 +169,7 @@ class Import {
   readonly #table: OpenTable;
   readonly #definition: TableDefinition;
   readonly #fields: readonly string[];
-  readonly #file: OpenedFile;
+  readonly #file: HashedFile;
   readonly #style: FileStyle;
   readonly #options: ImportOptions<AnyRow>;
   readonly #spared: SparedRows;
@@ -178,7 +182,7 @@ class Import {
   #skipped = 0;
   #bytes = 0;
 
-  constructor(table: OpenTable, file: OpenedFile, style: FileStyle, options: ImportOptions<AnyRow>) {
+  constructor(table: OpenTable, file: HashedFile, style: FileStyle, options: ImportOptions<AnyRow>) {
     this.#table = table;
     this.#definition = table.definition;
     this.#fields = fieldsOf(table.definition);
@@ -195,7 +199,7 @@ class Import {
   }
 
   async put(): Promise<void> {
-    const put = this.#table.bulkPut();
+    const put = this.#table.bulkPut(false, this.#file.load);
     for await (const batch of this.#batches()) {
       await transactEach(batch, ({ line, row, key, part }) => {
         try {
@@ -234,7 +238,7 @@ class Import {
       }
       for (const line of this.#emptied(parts)) if (lineOf.get(line.key) === line.line) add(line);
     };
-    await this.#table.replaceWith(fill, {
+    await this.#table.replaceWith(this.#file.load, fill, {
       // A file that has bad lines only is probably the wrong file.
       isSpared: (row) => (this.#bad > 0 && this.#keys.size === 0) || this.#spared.has(row),
       onRefused: (key, error) => {
@@ -341,6 +345,9 @@ class Import {
       return [];
     }
     if (found.doubt !== undefined) return refused(found.doubt);
+    // Two functions may take different counts from one file.
+    const { keyFields, fieldNames } = this.#definition;
+    this.#file.load?.addValues([...keyFields, ...fieldNames].map((field) => row[field]));
     return { ...found, row: { ...row } };
   }
 

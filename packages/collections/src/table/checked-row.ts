@@ -18,8 +18,8 @@ export interface RowWrite {
   readonly merged: AnyRow | undefined;
   /** Whether `merged` replaces the initial values that an earlier row of the same call gave to this key. */
   readonly restarts?: boolean;
-  /** Whether the row comes from a source that other nodes may load too, so that equal initial counts are the same ones. */
-  readonly isLoaded?: boolean;
+  /** Identifies where the row comes from, if other members may load it too. */
+  readonly sourceId?: string | undefined;
 }
 
 /** How `put` treats a row that exists. */
@@ -92,8 +92,7 @@ export function planPart(
 ): RowWrite {
   const stored = part && find(part.keyed);
   const whole = part && stored && { ...without(shownOf(definition, stored), part.fields), ...input };
-  const write = planPut(definition, whole ?? input, part === undefined ? find : () => stored, LOADING);
-  return write.merged === undefined ? write : { ...write, isLoaded: true };
+  return planPut(definition, whole ?? input, part === undefined ? find : () => stored, LOADING);
 }
 
 /** The write that changes some fields of a stored row: `undefined` removes one. Throws `INVALID_VALUE`. */

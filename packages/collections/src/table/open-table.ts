@@ -13,6 +13,7 @@ import type { TableDefinition } from "./definition.ts";
 import { groupIdOf } from "./partitions.ts";
 import { type Query, type Reducer, ReducedQuery, RowsQuery } from "./query.ts";
 import type { Range } from "../order/range.ts";
+import { type LoadOptions, type LoadSource, sourceOf } from "./load-source.ts";
 import { type Leniency, Replacement } from "./replacement.ts";
 import { checkSameKey, keyText, rowKeyText } from "../order/row-key.ts";
 import { type TableStore, hasCode } from "./store.ts";
@@ -299,7 +300,7 @@ export class OpenTable {
    *
    * @param migrates whether an unchanged row stores its migration and the schema version, as with `put`
    */
-  bulkPut(migrates = false): (input: AnyRow, part?: RowPart) => unknown {
+  bulkPut(migrates: boolean, load?: LoadSource): (input: AnyRow, part?: RowPart) => unknown {
     const { definition, findStored } = this.#store;
     const writeBulk = migrates ? writeUnlessReadOnly : writeIfChanged;
     const isLatest = (row: AnyRow): boolean =>
@@ -333,7 +334,7 @@ export class OpenTable {
         this.#author,
         store.groupOfRow(text, write.row),
         text,
-        restarts ? { ...write, restarts } : write,
+        restarts || load !== undefined ? { ...write, restarts, sourceId: load?.id } : write,
       );
       if (result !== undefined && (held === undefined || restarts)) recent.push([text, result]);
     };
@@ -366,13 +367,15 @@ export class OpenTable {
     return rows;
   }
 
-  async replaceAll(source: RowSource<AnyRow>, options: WriteAllOptions = {}): Promise<void> {
-    warnOfNames("replaceAll", options, ["onProgress", "signal"]);
+  async replaceAll(source: RowSource<AnyRow>, options: WriteAllOptions & LoadOptions = {}): Promise<void> {
+    warnOfNames("replaceAll", options, ["onProgress", "signal", "sourceId"]);
+    const load = this.sourceOf(options);
     const { onProgress, signal } = options;
     let count = 0;
-    await this.replaceWith(async (replacement) => {
+    await this.replaceWith(load, async (replacement) => {
       for await (const input of source) {
         replacement.add(input);
+        load?.addValues(Object.entries(input).flat());
         if (++count % ROWS_PER_TURN > 0) continue;
         checkAborted(signal);
         onProgress?.({ rows: count });
@@ -383,12 +386,20 @@ export class OpenTable {
     onProgress?.({ rows: count });
   }
 
+  sourceOf(options: LoadOptions): LoadSource | undefined {
+    return sourceOf(this.#store, options);
+  }
+
   /** Makes the table hold the rows that `fill` adds, in one transaction. */
-  async replaceWith(fill: (replacement: Replacement) => Promise<void>, leniency?: Leniency): Promise<void> {
+  async replaceWith(
+    load: LoadSource | undefined,
+    fill: (replacement: Replacement) => Promise<void>,
+    leniency?: Leniency,
+  ): Promise<void> {
     const replacement = new Replacement(this.#store, leniency);
     await fill(replacement);
     this.#checkOpen();
-    await replacement.commit(this.#author);
+    await replacement.commit(this.#author, load?.id);
   }
 
   *conflicts(): Generator<readonly AnyRow[], undefined, undefined> {

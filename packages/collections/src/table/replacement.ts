@@ -50,7 +50,7 @@ export class Replacement {
     this.#wanted.set(rowKeyText(definition, write.row), { input, part, write, basis });
   }
 
-  commit(author: Author): TableWrite<void> {
+  commit(author: Author, sourceId: string | undefined): TableWrite<void> {
     const store = this.#store;
     const { rows: table, definition } = store;
     const planned = this.#plan();
@@ -64,7 +64,7 @@ export class Replacement {
       for (const [group, rows] of byGroup(planned, ([, row]) => row.group)) {
         writeRows(author, group, (mutator, wrote) => {
           for (const [key, row] of rows) {
-            if (!this.#write(mutator, key, row)) continue;
+            if (!this.#write(mutator, key, row, sourceId)) continue;
             if (definition.unique.size > 0) former.set(key, table.intact(table.rows.get(key)));
             wrote(key);
           }
@@ -116,9 +116,9 @@ export class Replacement {
   }
 
   /** Returns whether the row differed. */
-  #write(mutator: GroupMutator, key: string, { group, write }: Planned): boolean {
+  #write(mutator: GroupMutator, key: string, { group, write }: Planned, sourceId: string | undefined): boolean {
     try {
-      return storeRow(group, mutator, key, write, false);
+      return storeRow(group, mutator, key, sourceId === undefined ? write : { ...write, sourceId }, false);
     } catch (error) {
       this.#refuse(key, error);
       return false;

@@ -8,18 +8,18 @@ import {
   createActor,
   fromJSON,
   isEqualValue,
+  noteLoad,
 } from "@coppice/crdt";
 import { internalsOf } from "@coppice/replication/internal";
 import { CollectionError } from "../error.ts";
 import { keyOf } from "../order/row-key.ts";
 import type { RowWrite } from "./checked-row.ts";
 import type { TableDefinition } from "./definition.ts";
+import { enclosesEdits } from "./load-source.ts";
 import { readOrStored, without } from "./read-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { TableRows } from "./table-rows.ts";
-
-const COUNTERS = new Set<unknown>(["pncounter", "gcounter"]);
 
 /**
  * Writes a row, or throws without writing any of it; returns whether it differed.
@@ -35,7 +35,7 @@ export function storeRow(
 ): boolean {
   const { table } = group;
   const { definition } = table;
-  const { row, filled, merged, restarts = false } = write;
+  const { row, filled, merged, sourceId, restarts = false } = write;
   const initial = merged && initialValues(group, restarts ? undefined : mutator.get(key), merged);
   if (checksUnique && definition.unique.size > 0) {
     const held = table.intact(table.rows.get(key));
@@ -49,12 +49,10 @@ export function storeRow(
   }
   if (initial === undefined) return differs;
   const fields = mutator.at(key);
-  for (const [field, value] of initial) fromJSON(definition.fields[field] as AnyNestableType, fields[field], value);
-  // A server that checks rows refuses what its type does not declare.
-  if (write.isLoaded === true && !internalsOf(group.node).isClient) {
-    const loads = [...initial].filter(([field]) => COUNTERS.has(definition.fields[field]?.name));
-    if (loads.length > 0) mutator.noteLoaded?.(key, loads);
-  }
+  const typeOf = (field: string): AnyNestableType => definition.fields[field] as AnyNestableType;
+  for (const [field, value] of initial) fromJSON(typeOf(field), fields[field], value);
+  if (sourceId !== undefined && !Array.from(initial.keys(), typeOf).some(enclosesEdits))
+    noteLoad(mutator, key, sourceId, group.events);
   return differs;
 }
 

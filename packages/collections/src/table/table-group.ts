@@ -20,6 +20,8 @@ import type { RowMap } from "@coppice/crdt";
 import { hasMutablePart } from "../copy-of.ts";
 import { keyOf } from "../order/row-key.ts";
 import type { TableDefinition } from "./definition.ts";
+import { LoadRepair } from "./load-repair.ts";
+import { notesLoads } from "./load-source.ts";
 import { type Partition, partitionOfGroup, partitionOfRow } from "./partitions.ts";
 import { readRow } from "./read-row.ts";
 import type { AnyRow } from "./table-index.ts";
@@ -52,6 +54,7 @@ export class TableGroup {
   readonly #all: Set<TableGroup>;
   readonly #onConflict: (group: TableGroup, row: AnyRow, key: string) => void;
   readonly #stopWatching: () => void;
+  readonly #repair: LoadRepair | undefined;
   #isTold = true;
 
   constructor(
@@ -68,6 +71,7 @@ export class TableGroup {
     this.#definition = table.definition;
     this.#isMade = this.#definition.read !== undefined || Object.keys(this.#definition.fields).length > 0;
     this.#onConflict = onConflict;
+    this.#repair = notesLoads({ node, definition: this.#definition }) ? new LoadRepair(this) : undefined;
     const groups = groupsOf.get(node) ?? new Map<string, Set<TableGroup>>();
     groupsOf.set(node, groups);
     this.#all = groups.get(this.key) ?? new Set();
@@ -91,10 +95,18 @@ export class TableGroup {
     return this.#replica.read((view) => view.schemaVersion?.()) ?? Number.POSITIVE_INFINITY;
   }
 
+  /** How many events of the group this node has. */
+  get events(): number {
+    return this.node.group(this.id)?.events ?? 0;
+  }
+
   /** Shows every row that the group has. */
   #load(origin: Origin): void {
     const rows = this.#replica.read((view) => view.entries());
-    for (const [key, stored] of rows) this.table.set(key, this.#make(stored, key), origin);
+    for (const [key, stored] of rows) {
+      this.table.set(key, this.#make(stored, key), origin);
+      this.#repair?.check(key);
+    }
   }
 
   /** The group was deleted, and perhaps created anew; or a client has lost the right to read it, or has it back. */
@@ -123,7 +135,10 @@ export class TableGroup {
   }
 
   #changed(keys: Iterable<string>, origin: Origin): void {
-    for (const key of keys) this.refresh(key, origin);
+    for (const key of keys) {
+      this.refresh(key, origin);
+      this.#repair?.check(key);
+    }
     this.#tellLater();
   }
 

@@ -1,8 +1,9 @@
 // Undo and redo of what is written through one table handle, across its partitions.
 import "@coppice/storage/dispose-symbols";
-import { type AnyCrdtType, UndoHistory, type UndoOptions, type UndoStep } from "@coppice/crdt";
+import { type AnyCrdtType, UndoHistory, type UndoOptions, type UndoStep, revertLoads } from "@coppice/crdt";
 import type { MutateOptions } from "@coppice/replication";
 import { keyOfText } from "../order/row-key.ts";
+import { notesLoads } from "./load-source.ts";
 import type { TableStore } from "./store.ts";
 import { checkUnique } from "./store-row.ts";
 import type { TableGroup } from "./table-group.ts";
@@ -47,6 +48,8 @@ export class TableUndo implements TableUndoManager<unknown> {
   constructor(store: TableStore, options: UndoOptions, onClose: () => void) {
     this.#store = store;
     this.#history = new UndoHistory(store.definition.type, options, openTransaction);
+    if (notesLoads(store))
+      this.#history.revertPart = (reverting, changes, group) => revertLoads(reverting, changes, group.events);
     this.#stops = [onClose];
     this.author = { version: store.definition.version, recording: (group) => this.#typeFor(group) };
   }

@@ -3,6 +3,7 @@ import type { BaseNode, Layered, Level, Presence, SignalOptions } from "@coppice
 import type { StructFields } from "@coppice/crdt";
 import { warnOfNames } from "@coppice/storage/basics";
 import type { CompleteRow, FieldMutators, TableDefinition } from "./definition.ts";
+import type { LoadOptions } from "./load-source.ts";
 import { OpenTable } from "./open-table.ts";
 import type { Query, Reducer } from "./query.ts";
 import type { Range } from "../order/range.ts";
@@ -98,7 +99,7 @@ export interface Table<
    * atomically writes what differs. On a client, it rejects with `LIMIT_EXCEEDED` if that exceeds
    * `clientMessageBytesMax`.
    */
-  replaceAll(rows: RowSource<Input>, options?: WriteAllOptions): Promise<void>;
+  replaceAll(rows: RowSource<Input>, options?: WriteAllOptions & LoadOptions): Promise<void>;
   /** Returns the rows that share a unique value because they were written concurrently. */
   conflicts(): IterableIterator<readonly Row[]>;
   /**

@@ -17,12 +17,11 @@
  */
 import type { Cursor } from "../kernel/cursor.ts";
 import { type NestedMutator, type Nesting, type NestableType, kernelType } from "../kernel/kernel-type.ts";
-import { KIND_LWW, KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
+import { KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { freezeRecord, mapAt } from "../kernel/map-view.ts";
 import { liveDots, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
 import { type MapStore, type RegisterDot, type RegisterStore, Sealed, type Store, inChain } from "../kernel/store.ts";
-import { changeOnce, readOnce } from "./loaded-values.ts";
 import { STAMP, type Stamped, readStamp, writeStamp } from "./schema-stamp.ts";
 import { type StructFields, type StructMutator, type StructValue, struct } from "./struct.ts";
 import type { Value } from "../value.ts";
@@ -69,13 +68,6 @@ export interface RowMapMutator<Row, FieldMutator> extends RowMapView<Row> {
   set(key: string, row: StoredRow, filled?: readonly string[]): boolean;
   /** Returns the mutators of a row's merged fields, which are visible once the row exists. */
   at(key: string): FieldMutator;
-  /**
-   * Notes the counts that this event gives to a new row. If other replicas load the same ones concurrently, they are
-   * read once.
-   *
-   * @internal For the other packages of this project.
-   */
-  noteLoaded?(key: string, loads: readonly (readonly [field: string, load: unknown])[]): void;
   /** Removes a row, with all its known writes, and returns whether it existed. */
   delete(key: string): boolean;
   /** Removes every row seen here. */
@@ -202,13 +194,12 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
   }
 
   at(key: string): FieldMutator {
-    const fields = this.#fields.bind(this.#cursor.child(key, KIND_MAP));
-    changeOnce(fields, mapAt(this.#cursor)?.children.get(key));
-    return fields;
+    return this.#fields.bind(this.#cursor.child(key, KIND_MAP));
   }
 
-  noteLoaded(key: string, loads: readonly (readonly [string, unknown])[]): void {
-    writeChildRegister(this.#cursor, key, KIND_LWW, loads);
+  /** For the functions in `loads`, which only programs with tables include. */
+  get cursor(): Cursor {
+    return this.#cursor;
   }
 
   schemaVersion(): number {
@@ -239,8 +230,7 @@ function registerOf(first: Store | undefined): RegisterStore | undefined {
 function readChild(fields: RowFields<unknown>, first: Store | undefined): StoredRow | undefined {
   const register = registerOf(first);
   const row = register === undefined ? undefined : readRow(register);
-  if (row === undefined) return undefined;
-  return readOnce(fields.complete(row, inChain(first, KIND_MAP) as MapStore | undefined), first);
+  return row === undefined ? undefined : fields.complete(row, inChain(first, KIND_MAP) as MapStore | undefined);
 }
 
 function* readRows(

@@ -16,7 +16,6 @@ import {
 import type { Transaction } from "../type.ts";
 import { type Grant, readGrant } from "../types/capped-counter.ts";
 import { CAPPED } from "../types/capped-format.ts";
-import { noteOf } from "../types/loaded-values.ts";
 
 /** A register was written or removed: its live writes before and after. */
 export interface RegisterChange {
@@ -40,8 +39,6 @@ export interface CounterRemoval {
   readonly at: Cursor;
   readonly amount: number;
   readonly ownRow: CounterRow | undefined;
-  /** If it is a field of a row, the note of loaded counts that was removed with it. */
-  readonly note: readonly RegisterDot[];
 }
 
 export interface LogChange {
@@ -92,27 +89,26 @@ export class ChangeRecorder implements Recorder {
     this.add({ what: "appended", at, value });
   }
 
-  removed(map: Cursor, key: string, first: Store, note: readonly RegisterDot[] = []): void {
+  removed(map: Cursor, key: string, first: Store): void {
     for (let store: Store | undefined = first; store !== undefined; store = store.sibling) {
-      if (!isAlive(store)) continue;
-      this.#removedStore(map.child(key, store.kind), store, store.shape === SHAPE_COUNTER ? note : noteOf(first));
+      if (isAlive(store)) this.#removedStore(map.child(key, store.kind), store);
     }
   }
 
   // Last to first, because changes are undone in reverse.
-  #removedStore(at: Cursor, store: Store, note: readonly RegisterDot[]): void {
+  #removedStore(at: Cursor, store: Store): void {
     if (store.shape === SHAPE_REGISTER) {
       this.add({ what: "register", at, before: liveDots(store), after: [] });
     } else if (store.shape === SHAPE_COUNTER) {
       const row = findRow(store, ownActor(at));
-      this.add({ what: "counter removed", at, amount: counterValue(store), ownRow: row && { ...row }, note });
+      this.add({ what: "counter removed", at, amount: counterValue(store), ownRow: row && { ...row } });
     } else if (store.shape === SHAPE_LOG) {
       for (const { value } of visibleEntries(store).toReversed()) this.add({ what: "entry removed", at, value });
     } else if (isBody(at.parent, CAPPED)) {
       const grant = readGrant(store);
       if (grant !== undefined) this.add({ what: "grant removed", at, grant });
     } else {
-      for (const [key, first] of [...store.children].toReversed()) this.removed(at, key, first, note);
+      for (const [key, first] of [...store.children].toReversed()) this.removed(at, key, first);
     }
   }
 }

@@ -2,7 +2,7 @@
 import { addToCounter, findRow } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import type { AnyNestableType } from "../kernel/kernel-type.ts";
-import { KIND_LWW, KIND_MAP, isSigned } from "../kernel/kinds.ts";
+import { KIND_MAP, isSigned } from "../kernel/kinds.ts";
 import { appendToLog, hiding, visibleEntries } from "../kernel/log.ts";
 import { mapAt } from "../kernel/map-view.ts";
 import { reveal } from "../kernel/register.ts";
@@ -18,7 +18,6 @@ import { checkStamp, readStamp } from "../types/schema-stamp.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type Change, type ChangeRecorder, type Increment, type LogChange, isBody, ownActor } from "./changes.ts";
 import { isRemovable, lowerOwn, remove } from "./own-operations.ts";
-import { revertNote, unnotedExcess } from "./revert-loads.ts";
 import { isMarker, isStamp, removeIfUnused, revertRegister, revertRow } from "./revert-register.ts";
 
 /** A cursor of the open event, and the type declared for it, if any. */
@@ -46,6 +45,10 @@ export class Reverting {
     this.#recorder = root.recorder as ChangeRecorder;
     this.#from = from;
     this.#to = to;
+  }
+
+  get root(): Cursor {
+    return this.#root.at;
   }
 
   revert(changes: readonly Change[]): void {
@@ -82,14 +85,12 @@ export class Reverting {
       case "register":
         if (parent?.type?.name !== "rowmap" || isStamp(at))
           return revertRegister(at, change, type?.name === "mvregister");
-        if (at.kind === KIND_LWW) return revertNote(at, change);
         return revertRow(at, change, parent.type.nesting.bind(parent.at) as RowMapMutator<unknown, unknown>);
       case "increment":
         return this.#revertIncrement(at, change);
       case "counter removed":
         if (change.ownRow !== undefined) this.#carryOver(at, change.ownRow, this.#from);
-        if (parent?.parent?.type?.name !== "rowmap") return addToCounter(at, change.amount);
-        return addToCounter(at, change.amount - unnotedExcess(at, change.note));
+        return addToCounter(at, change.amount);
       case "appended":
         return this.#revertAppend(at, change);
       case "entry removed":

@@ -59,6 +59,8 @@ interface Bound {
 export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   /** The given type, with mutators whose operations are remembered. */
   readonly type: Type;
+  /** Reverts the changes of one part. Tables replace it. */
+  revertPart = (reverting: Reverting, changes: readonly Change[], _part: Part): void => reverting.revert(changes);
   readonly #mergeMs: number;
   readonly #stepsMax: number;
   #undoable: Step[] = [];
@@ -170,7 +172,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       for (const [state, own] of byState) {
         const reverter = reverters.get(state) ?? this.#reverter(state, recorder, from, to);
         reverters.set(state, reverter);
-        reverter.revert(own);
+        this.revertPart(reverter, own, this.#parts.get(state) as Part);
       }
       from.pop();
       if (changes.length === 0) continue;

@@ -1,8 +1,16 @@
 // Several nodes load the same rows with their counters and lists.
-import { gCounter, list, pnCounter } from "@coppice/crdt";
+import { gCounter, list, orLog, orMap, pnCounter, struct } from "@coppice/crdt";
 import { createMemoryNetwork, createNode, createUndoManager } from "@coppice/replication";
 import { expect, it, onTestFinished } from "vitest";
-import { type TableOf, checkRows, defineTable, importRows, openTable, unchecked } from "../index.ts";
+import {
+  type ImportOptions,
+  type TableOf,
+  checkRows,
+  defineTable,
+  importRows,
+  openTable,
+  unchecked,
+} from "../index.ts";
 import { Pair } from "../nodes.test-support.ts";
 
 const pages = defineTable({
@@ -58,14 +66,97 @@ it.for([0, 1] as const)("a list stays if node %i undoes its load after the other
   for (const table of [a, b]) expect(table.get("p")).toEqual({ id: "p", visits: 6, steps: ["x", "y"] });
 });
 
-it("each node's list keeps its elements and its edits", async () => {
+it("a list has the loaded elements once, and what each node has written", async () => {
   const { pair, a, b } = await plansApart();
-  a.change("p", ({ steps }) => steps.delete(0));
-  b.change("p", ({ steps }) => steps.set(0, "X"));
+  a.change("p", ({ steps }) => steps.push("w"));
+  for (const table of [a, b]) table.change("p", ({ steps }) => steps.set(0, table === a ? "A" : "B"));
   b.change("p", ({ steps }) => steps.push("z"));
   await pair.heal();
-  expect(a.get("p")?.steps.toSorted()).toEqual(["X", "y", "y", "z"]);
+  expect(a.get("p")?.steps.toSorted()).toEqual(["A", "B", "w", "y", "z"]);
   expect(b.get("p")).toEqual(a.get("p"));
+});
+
+it("logs and nested counters are loaded once, and a list of CRDTs keeps every load", async () => {
+  const { pair } = await apart();
+  const fields = { log: orLog(), votes: orMap(pnCounter), items: list(struct({ n: pnCounter })) };
+  const polls = defineTable({ name: "polls", key: "id", schema: unchecked<{ id: string }>(), fields });
+  const [a, b] = [await openTable(pair.a, polls), await openTable(pair.b, polls)];
+  const rows = [
+    { id: "p", log: ["x"], votes: { yes: 2, no: -1 } },
+    { id: "q", items: [{ n: 1 }] },
+  ];
+  for (const table of [a, b]) {
+    await table.replaceAll(rows);
+    table.change("q", ({ items }) => items.at(0).n.increment());
+  }
+  await pair.heal();
+  expect([...a.rows()]).toMatchObject([rows[0], { items: [{ n: 2 }, { n: 2 }] }]);
+});
+
+const HEAD = `id,visits,east,west\nhome,1,1,1\n${Array.from({ length: 1100 }, (_, at) => `${at},,,\n`).join("")}`;
+const bytes = new TextEncoder().encode(HEAD);
+const column = (name: string): ImportOptions<never> => ({
+  row: (line) => ({ id: line["id"], visits: line[name] }) as never,
+});
+type Load = [file: string | Uint8Array[], options?: ImportOptions<never>];
+
+it.for<[string, Load, Load, number]>([
+  ["files that differ in their last line", [`${HEAD}a,,,\n`], [`${HEAD}b,,,\n`], 2],
+  ["such files under one sourceId", [`${HEAD}a,,,\n`, { sourceId: "s" }], [`${HEAD}b,,,\n`, { sourceId: "s" }], 1],
+  ["one file with sourceId: false", [HEAD, { sourceId: false }], [HEAD, { sourceId: false }], 2],
+  ["a file, and a stream with replace", [HEAD], [[bytes.slice(0, 7), bytes.slice(7)], { replace: true }], 1],
+  ["streams without replace", [[bytes]], [[bytes]], 2],
+  ["one column of a file", [HEAD, column("east")], [HEAD, column("east")], 1],
+  [
+    "two columns of a file",
+    [`${HEAD}a,,1,2\n`, { ...column("east"), replace: true }],
+    [`${HEAD}a,,1,2\n`, { ...column("west"), replace: true }],
+    2,
+  ],
+])("the count of %s", async ([, first, second, visits]) => {
+  const { pair, a, b } = await apart();
+  for (const [table, [file, options]] of [
+    [a, first],
+    [b, second],
+  ] as const)
+    await importRows(table, typeof file === "string" ? new Blob([file]) : file, { format: "csv", ...options });
+  await pair.heal();
+  for (const table of [a, b]) expect(table.get("home")?.visits).toBe(visits);
+});
+
+it("plain fields keep the later value, and subscribers never see the sum", async () => {
+  const { pair, a, b } = await apart();
+  a.put({ id: "first" });
+  await a.replaceAll([{ ...home, title: "old" }], { sourceId: "pages" });
+  await new Promise((resolve) => setTimeout(resolve, 5));
+  await b.replaceAll([{ ...home, title: "new" }], { sourceId: "pages" });
+  const seen = new Set<unknown>();
+  for (const table of [a, b]) table.query({}).subscribe(() => seen.add(table.get("home")?.visits));
+  await pair.heal();
+  for (const table of [a, b]) expect(table.get("home")).toEqual({ ...home, title: "new" });
+  expect([...seen]).toEqual([5]);
+});
+
+it("loads that met while the table was closed count once when it is opened", async () => {
+  const { pair, a, b } = await apart();
+  for (const table of [a, b]) {
+    await table.replaceAll([home]);
+    table.close();
+  }
+  await pair.heal();
+  expect((await openTable(pair.a, pages)).get("home")).toEqual(home);
+});
+
+it("an increment of a gCounter that was undone does not hide the load", async () => {
+  const { pair, a, b } = await apart();
+  for (const table of [a, b]) {
+    await table.replaceAll([home]);
+    const manager = createUndoManager(table);
+    for (const amount of [1, 10]) table.change("home", ({ likes }) => likes.increment(amount));
+    manager.undo();
+  }
+  await pair.heal();
+  expect(a.get("home")).toEqual({ ...home, likes: 4 });
 });
 
 it.for([true, false])("undo and redo of a load or a deletion count once; linked: %s", async (isLinked) => {
@@ -115,13 +206,13 @@ it("a load that is redone after the other node has restored the row takes nothin
   expect(a.get("home")).toEqual(home);
 });
 
-it("different counts add up, and so do those of put", async () => {
+it("different sources add up, and so do those of put", async () => {
   const { pair, a, b } = await apart();
   await a.replaceAll([home]);
   await b.replaceAll([{ ...home, visits: 3 }]);
   for (const table of [a, b]) table.put({ id: "other", visits: 1 });
   await pair.heal();
-  expect([...a.rows()]).toMatchObject([{ ...home, visits: 8 }, { visits: 2 }]);
+  expect([...a.rows()]).toMatchObject([{ visits: 8, likes: 4 }, { visits: 2 }]);
 });
 
 it.for(["deletes", "undoes"])("the count of one node stays if the other %s its row", async (how) => {
@@ -143,9 +234,9 @@ it("a server that checks rows accepts a client's load, and its undoing of a dele
     access: { identify: (id) => ({ id, rules: { write: [["pages"]] } }), checks: [checkRows(pages)] },
   });
   const there = await openTable(server, pages);
-  await there.replaceAll([home]);
+  await there.replaceAll([home], { sourceId: "pages" });
   await using other = await createNode({ transport: network.transport("other") });
-  await (await openTable(other, pages)).replaceAll([home, { id: "other" }]);
+  await (await openTable(other, pages)).replaceAll([home, { id: "other" }], { sourceId: "pages" });
   await other.connect("memory:/member");
   await expect.poll(() => there.size).toBe(2);
   await using client = await createNode({ transport: network.transport("client"), credential: "ann" });
@@ -156,6 +247,7 @@ it("a server that checks rows accepts a client's load, and its undoing of a dele
   table.delete("home");
   await manager.undo({ ack: { replicas: 1 } });
   expect(there.get("home")).toEqual(home);
+  await expect(table.replaceAll([], { sourceId: "pages" })).rejects.toThrow("clients");
   await table.replaceAll([home, { ...home, id: "new" }]);
   await expect.poll(() => [...there.rows()]).toEqual([home, { ...home, id: "new" }]);
 });

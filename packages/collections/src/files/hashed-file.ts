@@ -1,0 +1,31 @@
+// Adds the bytes of a file to the identity of a load before its first row is written.
+import { checkAborted } from "@coppice/storage/basics";
+import type { LoadSource } from "../table/load-source.ts";
+import type { OpenedFile } from "./opened-file.ts";
+import { type FileSource, openSource } from "./text-source.ts";
+
+export interface HashedFile extends OpenedFile {
+  readonly load?: LoadSource | undefined;
+}
+
+interface Terms {
+  readonly name?: string;
+  readonly replace?: boolean;
+  readonly signal?: AbortSignal;
+}
+
+/** Opens a source. A stream whose rows are written before its end has no identity, unless `load` has a name. */
+export async function openHashed(source: FileSource, load: LoadSource | undefined, terms: Terms): Promise<HashedFile> {
+  const file = await openSource(source, terms.name);
+  if (load?.needsContent !== true) return { ...file, load };
+  const isStream = file.size === undefined;
+  if (isStream && terms.replace !== true) return file;
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of file.chunks) {
+    checkAborted(terms.signal);
+    load.addBytes(chunk);
+    // `replace` holds all rows in memory anyway. A stream may reuse its buffer.
+    if (isStream) chunks.push(new Uint8Array(chunk));
+  }
+  return isStream ? { ...file, chunks, load } : { ...(await openSource(source, terms.name)), load };
+}

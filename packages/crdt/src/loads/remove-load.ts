@@ -1,0 +1,83 @@
+// Takes a load out of a row by an ordinary removal that observes nothing else. Every release applies it, and several
+// replicas may make the same one.
+import { amountMax } from "../kernel/counter.ts";
+import { type Cursor, noteChange, writeKey } from "../kernel/cursor.ts";
+import { OP_DELETE } from "../kernel/delta.ts";
+import { SHAPE_COUNTER, isSigned } from "../kernel/kinds.ts";
+import { type CancelledRow, applyRemoval, reattach, writeCancels, writeVector } from "../kernel/removal.ts";
+import type { CounterRow, MapStore, Store } from "../kernel/store.ts";
+import { copyChain } from "../trial/store-copy.ts";
+import { ownActor } from "../undo/changes.ts";
+import { type Load, leavesOf } from "./load-note.ts";
+
+/** The first `amount` of a run of the counter `at`. */
+export interface LoadedCount {
+  readonly at: Cursor;
+  readonly row: CounterRow;
+  readonly amount: number;
+}
+
+/** The counts of a load that no removal has cancelled. */
+export function liveCounts(note: Cursor, { actor, seq, counts = [] }: Load): LoadedCount[] {
+  const amounts = new Map(counts.map(([amount, ...path]) => [path.join("\0"), amount]));
+  return leavesOf(note).flatMap(({ at, store, path }) => {
+    const row = store.shape === SHAPE_COUNTER ? store.rows.find((each) => each.actor === actor) : undefined;
+    const amount = amounts.get(path.join("\0"));
+    if (row === undefined || amount === undefined || row.cancelled >= row.start) return [];
+    // Undoing an increment of a grow-only counter moves the rest into a new run. In a map, so does a removal of its key.
+    const isLoaded = isSigned(at.kind)
+      ? row.start === seq && Math.abs(amount) <= amountMax(at.kind)
+      : (row.start === seq || path.length === 1) && amount >= 0 && amount <= row.total;
+    return isLoaded ? { at, row, amount } : [];
+  });
+}
+
+/** Whether the run's only event has added more than the count. A removal cancels whole events. */
+export function isMixed({ row, amount }: LoadedCount): boolean {
+  return row.last === row.start && row.total !== amount;
+}
+
+interface Branch {
+  readonly kind: number;
+  readonly rows: CancelledRow[];
+  readonly children: Map<string, Branch[]>;
+}
+
+function cancelsOf(note: Cursor, counts: readonly LoadedCount[]): Branch[] {
+  const top: Branch = { kind: 0, rows: [], children: new Map() };
+  const branchAt = ({ parent, key, kind }: Cursor): Branch => {
+    const { children } = parent === note.parent ? top : branchAt(parent as Cursor);
+    const siblings = children.get(key) ?? [];
+    const branch = siblings.find((each) => each.kind === kind) ?? { kind, rows: [], children: new Map() };
+    if (!siblings.includes(branch)) children.set(key, [...siblings, branch]);
+    return branch;
+  };
+  for (const { at, row, amount } of counts)
+    branchAt(at).rows.push({ actor: row.actor, start: row.start, last: row.start, total: amount });
+  return top.children.get(note.key) ?? [];
+}
+
+/** Cancels counts in the row of a note, and removes all other writes of `load` if it is given. Later increments stay. */
+export function removeLoad(note: Cursor, counts: readonly LoadedCount[], load?: Load): void {
+  const { key, state } = note;
+  const rows = note.parent as Cursor;
+  const transaction = rows.begin();
+  const { delta, seq } = transaction;
+  const actor = ownActor(rows);
+  const vector = new Map(load && [[load.actor, load.seq]]);
+  const cancels = cancelsOf(note, counts);
+  rows.writeMapPath(delta);
+  delta.byte(OP_DELETE);
+  writeKey(delta, key);
+  writeVector(rows, delta, vector, actor);
+  writeCancels(rows, delta, cancels, actor);
+  const map = rows.find() as MapStore;
+  const first = map.children.get(key) as Store;
+  const copy = copyChain(first, map, (same) => same);
+  transaction.onRollback(() => reattach(map, key, first));
+  noteChange(transaction, map, key);
+  map.children.set(key, copy);
+  applyRemoval(state.actors, map, key, { vector, cancels }, { actor, seq });
+  rows.open.endOperation(delta, map);
+  note.touch(transaction);
+}

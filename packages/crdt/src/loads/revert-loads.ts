@@ -1,0 +1,106 @@
+// Keeps the notes of loads true while a step of a table is undone or redone.
+import type { Cursor } from "../kernel/cursor.ts";
+import { KIND_EWFLAG, KIND_LWW } from "../kernel/kinds.ts";
+import type { RegisterDot } from "../kernel/store.ts";
+import { type Change, type ChangeRecorder, dotsAt } from "../undo/changes.ts";
+import { writeOwn } from "../undo/own-operations.ts";
+import type { Reverting } from "../undo/revert.ts";
+import { isEqualValue } from "../value-equality.ts";
+import { type Count, type Load, addShared, loadsOf, newCounts, ownLoad, sharedAt, sharedSources } from "./load-note.ts";
+import { isMixed, liveCounts, removeLoad } from "./remove-load.ts";
+
+/** What a step did to one row. */
+class RowStep {
+  readonly changes: Change[] = [];
+  /** How many of them lead up to the last change of the note. */
+  loading = 0;
+  written: Load[] = [];
+  readonly removed: Load[] = [];
+  readonly sharedBefore: unknown[] = [];
+  /** Whether it has restored a deleted row that was shared. Reverting that deletes the row again. */
+  restoresShared = false;
+
+  add(change: Change): void {
+    this.changes.push(change);
+    if (change.what !== "register" || isOfField(change.at)) return;
+    if (change.at.kind === KIND_EWFLAG) {
+      this.sharedBefore.push(...sharedSources(change.before));
+      this.restoresShared = sharedSources(change.after).length > 0;
+    } else if (change.at.kind === KIND_LWW) {
+      const [before, after] = [loadsOf(change.before), loadsOf(change.after)];
+      this.removed.push(...without(before, [...after, ...this.written]));
+      this.written = without(after, before);
+      this.loading = this.changes.length;
+    }
+  }
+}
+
+/**
+ * Reverts changes of a map of rows, except for loads that now stand for those of other replicas too.
+ *
+ * @param known how many events of the group this replica has
+ * @internal For the other packages of this project.
+ */
+export function revertLoads(reverting: Reverting, changes: readonly Change[], known: number): void {
+  const rows = new Map<string, RowStep>();
+  for (const change of changes) {
+    const key = rowKey(change.at);
+    const step = rows.get(key) ?? new RowStep();
+    rows.set(key, step);
+    step.add(change);
+  }
+  const kept = new Set<Change>();
+  for (const [key, step] of rows) {
+    if (step.written.length === 0) continue;
+    const note = reverting.root.child(key, KIND_LWW);
+    const shared = step.restoresShared ? [] : sharedSources(dotsAt(sharedAt(note)));
+    if (!step.written.some(({ sources }) => sources.some((each) => shared.includes(each))))
+      withdraw(note, step.written);
+    else {
+      for (const change of step.changes.slice(0, step.loading)) kept.add(change);
+      rows.delete(key);
+    }
+  }
+  reverting.revert(changes.filter((change) => !kept.has(change)));
+  for (const [key, step] of rows)
+    if (step.removed.length > 0) restore(reverting.root.child(key, KIND_LWW), step, known);
+}
+
+function isOfField(at: Cursor): boolean {
+  return at.parent?.parent !== undefined;
+}
+
+function rowKey(at: Cursor): string {
+  return isOfField(at) ? rowKey(at.parent as Cursor) : at.key;
+}
+
+function without<Dot extends RegisterDot>(dots: readonly Dot[], others: readonly RegisterDot[]): Dot[] {
+  return dots.filter(({ actor, seq }) => !others.some((other) => other.actor === actor && other.seq === seq));
+}
+
+/** Cancels the counts. Subtracting them would count twice if a peer concurrently removes the load as a repeated one. */
+function withdraw(note: Cursor, written: readonly Load[]): void {
+  const load = ownLoad(note);
+  if (load === undefined || !written.some(({ sources }) => sources.some((each) => load.sources.includes(each)))) return;
+  const counts = liveCounts(note, load).filter((count) => count.row.start === load.seq && !isMixed(count));
+  for (const { at, row, amount } of counts)
+    (note.recorder as ChangeRecorder).add({ what: "counter removed", at, amount, ownRow: { ...row, last: row.start } });
+  if (counts.length > 0) removeLoad(note, counts);
+  writeOwn(note, null);
+}
+
+/** A row comes back as one write of this actor, which may be removed as a repeated load only if it is nothing more. */
+function restore(note: Cursor, { removed, changes, sharedBefore }: RowStep, known: number): void {
+  const counts = newCounts(note);
+  const isOfLoad = (change: Change): boolean =>
+    change.what === "register" ? without(change.before, removed).length === 0 : change.what !== "entry removed";
+  const ofFields = changes.filter(({ at }) => isOfField(at));
+  const isUnchanged =
+    removed.length === 1 && isEqualValue(sorted(counts), sorted(removed[0]?.counts)) && ofFields.every(isOfLoad);
+  writeOwn(note, [removed.flatMap(({ sources }) => sources), known, isUnchanged ? (counts ?? null) : null]);
+  addShared(note, sharedBefore);
+}
+
+function sorted(counts: readonly Count[] | undefined): string[] | undefined {
+  return counts?.map((count) => count.join("\0")).sort();
+}
