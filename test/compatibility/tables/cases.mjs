@@ -81,7 +81,18 @@ const whole = { like: SECOND, former: { file: { wholeRows: true } } };
 const LINES = {
   "row skips a footer": { like: FIRST, run: imports(item, ["id,name\n1,Nut\nTotal: 1"], numbered) },
   "row skips a second header": { like: FIRST, run: imports(item, ["id,name\n1,Nut\nid,name\n2,Bolt\n"], numbered) },
-  "row gets a short line": { like: FIRST, run: imports(item, [NOTED, "id,name,note\n1,Nut\n2,Bolt,\n"], numbered) },
+  "row gets a short line of a new row": { like: FIRST, run: imports(item, ["id,note,name\n1,a\n"], numbered) },
+  "row gets a short line that has a default": {
+    run: imports(item.extend({ note: id.nullable().default("none") }), ["id,name,note\n1,Nut\n"], numbered),
+  },
+  "row clones its line": {
+    run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: (line) => structuredClone(line), replace: true }),
+  },
+  "row omits a field to keep it": {
+    ...whole,
+    run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: optional, replace: true, keepOmitted: true }),
+  },
+  "row gets a short line": { ...whole, run: imports(item, [NOTED, "id,name,note\n1,Nut\n2,Bolt,\n"], numbered) },
   "a feed loses a note": {
     like: FIRST,
     run: imports(item, [[{ id: "1", name: "Nut", note: "old", rev: 1 }], [{ id: "1", name: "Nut", rev: 2 }]]),
@@ -108,8 +119,12 @@ const LINES = {
     like: FIRST,
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: optional, replace: true }),
   },
-  "row omits a field whose column has another name": {
+  "row omits a field whose column has another name and no values": {
     ...whole,
+    run: imports(item, [german("a"), german("")], { row: sparse, replace: true }),
+  },
+  "row omits a field whose column has another name": {
+    like: FIRST,
     run: imports(item, [german("a", "b"), german("", "b")], { row: sparse, replace: true }),
   },
   "row omits a field for a filled cell": {

@@ -150,3 +150,5 @@ export const EMPTY_NOT_NULL: readonly Reading[] = [() => ABSENT, () => "", () =>
 export const NULL: readonly Reading[] = [() => null, () => ABSENT];
 /** For a cell after the end of a short line. */
 export const MISSING: readonly Reading[] = [() => ABSENT];
+/** The same where it counts as empty. A default still goes before null. */
+export const OMITTED: readonly Reading[] = [...EMPTY];

@@ -17,6 +17,7 @@ import {
   type FileStyle,
   MISSING,
   NULL,
+  OMITTED,
   QUOTED_EMPTY,
   type Reading,
 } from "./cell-readings.ts";
@@ -214,7 +215,10 @@ export class CellValues {
   #readingsOf({ quoted, missing, omitsEmpty = false }: ReadLine, field: string, content: unknown): readonly Reading[] {
     if (content === null) return NULL;
     if (content !== "" || this.#empty === undefined) return FILLED;
-    if (!omitsEmpty && missing?.includes(field) === true) return MISSING;
+    if (missing?.includes(field) === true) {
+      if (!omitsEmpty) return MISSING;
+      if (this.#empty === EMPTY) return OMITTED;
+    }
     return quoted?.has(field) === true && !this.#trustsSchema ? QUOTED_EMPTY : this.#empty;
   }
 

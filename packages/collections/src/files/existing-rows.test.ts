@@ -135,6 +135,7 @@ describe("replace", () => {
       ...(Note !== "" && { note: Note as string }),
     });
     await load(`Nr,Note\n${lines}`, { row });
+    await load(`Nr,Note\n${lines}`, { replace: true, row, keepOmitted: true });
     expect(table.get(1)?.note).toBe("keep");
     await load(`Nr,Note\n${lines}`, { replace: true, row });
     expect([...table.rows()].map(({ note, plan }) => [note, plan])).toEqual(notes.map((note) => [note, "pro"]));
@@ -167,6 +168,46 @@ describe("replace", () => {
     await load("id,note\n1,\n", { replace: true, row: ({ note: _note, ...rest }) => rest });
     expect([...table.rows()]).toEqual([first]);
   });
+
+  it.each(["id,note\n1,\n2,\n", "id,note\n1,\n2,x\n"])("lets the option row clone a line: %j", async (text) => {
+    const { table, load, first } = await start();
+    await load(text, { replace: true, row: (line) => ({ id: Number(structuredClone(line)["id"]) }) });
+    expect(table.get(1)).toEqual(first);
+  });
+
+  it.each([
+    ["removes a field that has the values of a column", (cell: string) => cell, undefined],
+    ["keeps a field that only appears together with a cell", () => "seen", "keep"],
+  ])("%s of another name", async (_name, noteOf, note) => {
+    const { table, load } = await start();
+    await load("Nr,Text\n1,\n2,new\n", {
+      replace: true,
+      row: ({ Nr, Text }) => ({ id: Number(Nr), ...(Text !== "" && { note: noteOf(Text as string) }) }),
+    });
+    expect(table.get(1)?.note).toBe(note);
+  });
+
+  it.each(["note", "email", "plan"])(
+    "keeps the %s that a short line lacks, also under the option row",
+    async (field) => {
+      const { table, bad, load, first } = await start();
+      await load("Nr,Text\n1\n2,x\n", { replace: true, row: ({ Nr, Text }) => ({ id: Number(Nr), [field]: Text }) });
+      expect(bad).toEqual([expect.stringContaining("too few cells")]);
+      expect(table.get(1)).toEqual(first);
+    },
+  );
+
+  it.each(["1,\n2,x\n", "2,x\n1,\n"])(
+    "keeps a field if the option row filters out all empty cells: %j",
+    async (lines) => {
+      const { table, load, first } = await start();
+      await load(`id,note\n${lines}`, {
+        replace: true,
+        row: (line) => Object.fromEntries(Object.entries(line).filter(([, cell]) => cell !== "")),
+      });
+      expect(table.get(1)).toEqual(first);
+    },
+  );
 
   it("keeps an edit of another field that was made while the file was read", async () => {
     const { table, load } = await start();

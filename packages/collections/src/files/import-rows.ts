@@ -88,6 +88,11 @@ export interface ImportOptions<Input> extends DateOptions, LoadOptions {
    */
   readonly wholeRows?: boolean;
   /**
+   * Whether a field that `row` leaves out of a line of CSV always keeps its stored value. Default false: with `replace`, it
+   * is removed if it is left out because its cell is empty. No effect with `wholeRows`.
+   */
+  readonly keepOmitted?: boolean;
+  /**
    * Whether the first form of a cell that the schema accepts is final, so that `z.coerce` and `.catch()` receive the
    * string, an empty cell gets the default rather than null, and `""` is an empty cell. Default false.
    */
@@ -115,6 +120,7 @@ const OPTIONS: OptionNames<ImportOptions<never>> = {
   row: true,
   replace: true,
   wholeRows: true,
+  keepOmitted: true,
   trustSchema: true,
   onBad: true,
   onProgress: true,
@@ -213,9 +219,10 @@ class Import {
   }
 
   async replace(): Promise<void> {
-    const { format, row: make, wholeRows = false } = this.#options;
+    const { format, row: make, wholeRows = false, keepOmitted = false } = this.#options;
     const isPartial = !wholeRows && formatOf(this.#file.name, format) === "csv";
-    if (make !== undefined && isPartial) this.#optional = new OptionalColumns(this.#fields);
+    if (make !== undefined && isPartial && !keepOmitted)
+      this.#optional = new OptionalColumns(this.#fields, (field) => this.#isStored(field));
     const lineOf = new Map<string, number>();
     const fill = async (replacement: Replacement): Promise<void> => {
       const parts: CheckedLine[] = [];
@@ -233,7 +240,7 @@ class Import {
         for (const line of batch) {
           if (!add(line)) continue;
           this.#count(line.key);
-          if ((this.#optional?.emptied(line.line).length ?? 0) > 0) parts.push(line);
+          if (this.#optional?.mayEmpty(line.line) === true) parts.push(line);
         }
       }
       for (const line of this.#emptied(parts)) if (lineOf.get(line.key) === line.line) add(line);
@@ -261,6 +268,11 @@ class Import {
       if (emptied.length > 0) yield { ...line, part: { ...part, fields: [...part.fields, ...emptied] } };
     }
     return undefined;
+  }
+
+  #isStored(field: string): boolean {
+    for (const row of this.#table.rows()) if (row[field] !== undefined) return true;
+    return false;
   }
 
   #count(key: string): void {
@@ -294,6 +306,7 @@ class Import {
     });
     const shortLines = new ShortLines({ areComplete: wholeRows, areMapped: this.#options.row !== undefined });
     for await (const found of inBatches(this.#lines(isCsv))) {
+      this.#optional?.preview(found);
       const mapped = found.flatMap((line) => this.#mapped(line));
       const lines = isCsv ? shortLines.judge(mapped) : mapped;
       if (isCsv) values.learn(lines.filter(isRead));
@@ -329,13 +342,12 @@ class Import {
   #mapped(found: FileLine): FileLine | [] {
     const { row: make } = this.#options;
     const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
-    if (make === undefined || found.row === undefined) return found.doubt === undefined ? found : refused(found.doubt);
+    if (make === undefined || !isRead(found)) return found.doubt === undefined ? found : refused(found.doubt);
     const call = (cells: AnyRow): AnyRow | undefined => make(cells, { file: this.#file.name, line: found.line });
     const doubt = found.doubt ?? found.cut;
     let row: AnyRow | undefined;
     try {
-      const { line, row: cells, missing } = found;
-      row = this.#optional === undefined ? call(cells) : this.#optional.watch({ line, cells, missing }, call);
+      row = this.#optional === undefined ? call(found.row) : this.#optional.watch(found, call);
     } catch (error) {
       if (doubt === undefined) throw error;
       return refused(doubt);
@@ -359,7 +371,7 @@ class Import {
       const { given, output, borrowed } = read;
       const key = rowKeyText(this.#definition, output);
       this.#checkColumns(found.row, read, isCsv);
-      if (found.missing !== undefined) this.#checkShortLine(found.missing, read);
+      if (found.missing !== undefined) this.#checkShortLine(found, read);
       const isPart = isCsv && this.#options.wholeRows !== true;
       const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
       if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues)
@@ -391,9 +403,11 @@ class Import {
   }
 
   /** Throws `CellError` if a cell that the line lacks would remove a stored value: the line may be broken, not empty. */
-  #checkShortLine(missing: readonly string[], { output }: LineValues): void {
+  #checkShortLine({ row, missing = [] }: ReadLine, { given, output }: LineValues): void {
     const held = this.#held(output);
-    const isLost = (field: string): boolean => held?.[field] !== undefined && !isEqualValue(held[field], output[field]);
+    const isMeant = (field: string): boolean => row[field] === null && given[field] === null;
+    const isLost = (field: string): boolean =>
+      !isMeant(field) && held?.[field] !== undefined && !isEqualValue(held[field], output[field]);
     const lost = missing.find((field) => !this.#definition.fieldNames.includes(field) && isLost(field));
     if (lost === undefined) return;
     throw new CellError(

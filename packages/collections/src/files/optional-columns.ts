@@ -1,55 +1,105 @@
 /**
- * Finds the fields that the option `row` leaves out because their cells are empty. Such a field has a column of its name, in
- * any letter case. The function reads that cell by name, and returns the field for exactly those lines that fill it.
+ * Finds the fields that the option `row` leaves out because their cells are empty. The function reads such a cell, and
+ * returns the field for exactly those lines that fill it. The column has the field's name, in any letter case, or its values.
+ * A function that copies its line reads all cells, whatever it needs, and so removes nothing.
  */
 import type { AnyRow } from "../table/table-index.ts";
+import type { ReadLine } from "./cell-values.ts";
+import type { FileLine } from "./file-line.ts";
+import { type MakeRow, watchCopying, watchedLine } from "./watched-line.ts";
+
+/** A column from which a field may come. */
+interface Origin {
+  readonly field: string;
+  readonly column: string;
+  readonly isNamesake: boolean;
+  /** Whether a line has filled the cell. */
+  isFilled?: boolean;
+}
 
 export class OptionalColumns {
-  /** The fields of the schema, by their names in lower case. */
-  readonly #fields: ReadonlyMap<string, string>;
-  /** Fields for which a line has shown that something other than their cell decides. */
-  readonly #independent = new Set<string>();
-  readonly #omitted = new Map<number, readonly string[]>();
+  readonly #fields: readonly string[];
+  readonly #isStored: (field: string) => boolean;
+  /** Those that no line has ruled out. */
+  #origins: Origin[] | undefined;
+  /** Columns with the name of a field that are empty in some, and in all lines of this batch. */
+  #sparse: Origin[] = [];
+  #blank: Origin[] = [];
+  /** Whether the last row had all filled cells under their own names. */
+  #seemsCopied = false;
+  /** Observed for one line at most, and only if it decides the result. */
+  #isCopied: boolean | undefined;
+  /** The empty cells that the function has read, by line. */
+  readonly #read = new Map<number, readonly string[]>();
 
-  constructor(fields: readonly string[]) {
-    this.#fields = new Map(fields.map((field) => [field.toLowerCase(), field]));
+  /** @param isStored whether any row of the table has a field */
+  constructor(fields: readonly string[], isStored: (field: string) => boolean) {
+    this.#fields = fields;
+    this.#isStored = isStored;
   }
 
-  /**
-   * Calls `make` once, and notes what it does with the cells of a line.
-   *
-   * @param missing the columns after the end of a short line
-   */
-  watch(
-    { line, cells, missing = [] }: { line: number; cells: AnyRow; missing: readonly string[] | undefined },
-    make: (cells: AnyRow) => AnyRow | undefined,
-  ): AnyRow | undefined {
-    const columns = Object.keys(cells).flatMap((name) => {
-      const field = this.#fields.get(name.toLowerCase());
-      const isEmpty = cells[name] === "" || cells[name] === null;
-      return field === undefined || missing.includes(name) ? [] : [{ name, field, isEmpty }];
-    });
-    const read = new Set<PropertyKey>();
-    let isCopied = false;
-    const watcher: ProxyHandler<AnyRow> = {
-      get: (target, name) => (read.add(name), Reflect.get(target, name) as unknown),
-      // `({ note, ...rest }) => rest` reads a cell only to drop it.
-      ownKeys: (target) => ((isCopied = true), Reflect.ownKeys(target)),
-    };
-    const row = make(columns.some(({ isEmpty }) => isEmpty) ? new Proxy(cells, watcher) : cells);
+  /** Call with each batch before its lines are watched. */
+  preview(lines: readonly FileLine[]): void {
+    const rows = lines.flatMap(({ row, doubt }) => (row !== undefined && doubt === undefined ? [row] : []));
+    const [first] = rows;
+    if (first === undefined) return;
+    this.#origins ??= this.#fields.filter(this.#isStored).flatMap((field) =>
+      Object.keys(first).map((column) => ({
+        field,
+        column,
+        isNamesake: column.toLowerCase() === field.toLowerCase(),
+      })),
+    );
+    this.#sparse = this.#origins.filter(
+      ({ column, isNamesake }) => isNamesake && rows.some((row) => isEmpty(row[column])),
+    );
+    this.#blank = this.#sparse.filter(({ column }) => rows.every((row) => isEmpty(row[column])));
+  }
+
+  /** Calls `make`, and notes what it does with the cells of a line. */
+  watch({ line, row: cells, missing = [] }: ReadLine, make: MakeRow): AnyRow | undefined {
+    if (this.#isCopied === true) return make(cells);
+    const empty = (this.#origins ?? []).filter(({ column }) => isEmpty(cells[column]) && !missing.includes(column));
+    const read = new Set<string>();
+    const watched = watchedLine(cells, [...new Set(empty.map(({ column }) => column))], read);
+    const row = this.#call(watched, make);
     if (row === undefined) return undefined;
-    for (const { field, isEmpty } of columns) if (Object.hasOwn(row, field) === isEmpty) this.#independent.add(field);
-    const omitted = columns.filter(({ name, isEmpty }) => isEmpty && read.has(name) && !isCopied);
-    if (omitted.length > 0)
-      this.#omitted.set(
-        line,
-        omitted.map(({ field }) => field),
-      );
+    this.#origins = this.#origins?.filter((origin) => fits(origin, cells[origin.column], row));
+    for (const origin of this.#origins ?? []) if (Object.hasOwn(row, origin.field)) origin.isFilled = true;
+    this.#seemsCopied = Object.keys(cells).every((name) => isEmpty(cells[name]) || Object.hasOwn(row, name));
+    if (read.size > 0) this.#read.set(line, [...read]);
     return row;
+  }
+
+  #call(line: AnyRow, make: MakeRow): AnyRow | undefined {
+    const open = this.#seemsCopied ? this.#sparse : this.#blank;
+    if (this.#isCopied !== undefined || !open.some((origin) => this.#origins?.includes(origin))) return make(line);
+    const { row, isCopied } = watchCopying(line, make);
+    if (row !== undefined || isCopied) this.#isCopied = isCopied;
+    return row;
+  }
+
+  mayEmpty(line: number): boolean {
+    return this.#read.has(line);
   }
 
   /** The fields that a line empties. Known only when the whole file has been read. */
   emptied(line: number): string[] {
-    return this.#omitted.get(line)?.filter((field) => !this.#independent.has(field)) ?? [];
+    if (this.#isCopied === true) return [];
+    const read = this.#read.get(line) ?? [];
+    const origins = this.#origins?.filter(
+      ({ column, isFilled, isNamesake }) =>
+        (isFilled ?? (isNamesake && this.#isCopied === false)) && read.includes(column),
+    );
+    return origins?.map(({ field }) => field) ?? [];
   }
+}
+
+function isEmpty(cell: unknown): boolean {
+  return cell === "" || cell === null;
+}
+
+function fits({ field, isNamesake }: Origin, cell: unknown, row: AnyRow): boolean {
+  if (!Object.hasOwn(row, field)) return isEmpty(cell);
+  return !isEmpty(cell) && (isNamesake || [cell, String(cell).trim(), Number(cell)].includes(row[field]));
 }

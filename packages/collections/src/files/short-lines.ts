@@ -4,7 +4,7 @@ import type { FileLine } from "./file-line.ts";
 interface ShortLineTerms {
   /** Whether the caller has said so. */
   readonly areComplete: boolean;
-  /** Whether the option `row` has made the rows. What it returns counts, whatever cells it was given. */
+  /** Whether the option `row` has made the rows. */
   readonly areMapped: boolean;
 }
 
@@ -27,7 +27,11 @@ export class ShortLines {
     return lines.map((found) => {
       if (found.missing === undefined) return found;
       if (!areComplete && found.cut !== undefined) return { line: found.line, row: undefined, trouble: found.cut };
-      return areComplete || areMapped ? { ...found, missing: undefined } : { ...found, omitsEmpty: isHabit };
+      if (areComplete) return { ...found, missing: undefined };
+      if (!areMapped) return { ...found, omitsEmpty: isHabit };
+      // Any empty field may come from a cell that the line lacks.
+      const { row = {} } = found;
+      return { ...found, missing: Object.keys(row).filter((field) => (row[field] ?? "") === ""), omitsEmpty: true };
     });
   }
 }
