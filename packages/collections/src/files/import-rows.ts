@@ -211,7 +211,10 @@ class Import {
         try {
           put(row, part);
         } catch (error) {
-          return this.#refuse(line, ofRow(error));
+          const trouble = ofRow(error);
+          const refuse = (): undefined => this.#refuse(line, trouble);
+          // What `onBad` writes within the event of a load would be removed with that load.
+          return this.#file.load === undefined || this.#options.onBad === undefined ? refuse() : refuse;
         }
         return this.#count(key);
       });

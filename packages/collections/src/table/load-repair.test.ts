@@ -251,3 +251,28 @@ it("a server that checks rows accepts a client's load, and its undoing of a dele
   await table.replaceAll([home, { ...home, id: "new" }]);
   await expect.poll(() => [...there.rows()]).toEqual([home, { ...home, id: "new" }]);
 });
+
+it("what onBad writes is no part of the load", async () => {
+  const { pair, a, b } = await plansApart();
+  const file = new Blob(['{"id":"q","steps":["x"]}\n{"id":"bad","steps":[],"visits":9007199254740991}\n{"id":"r"}\n']);
+  for (const table of [a, b]) {
+    const onBad = (): void => void table.change("q", ({ steps }) => steps.push(table === a ? "A" : "B"));
+    expect(await importRows(table, file, { format: "jsonl", onBad })).toMatchObject({ rows: 2, bad: 1 });
+  }
+  await pair.heal();
+  expect(a.get("q")?.steps.toSorted()).toEqual(["A", "B", "x"]);
+});
+
+it.for([
+  [2, 2],
+  [3, 5],
+])("values that are no plain data identify a source: 2 and %i count %i", async ([other, sum]) => {
+  const { pair } = await apart();
+  const schema = unchecked<{ id: string; votes?: object }>();
+  const polls = defineTable({ name: "polls", key: "id", schema, fields: { votes: orMap(pnCounter) } });
+  const [a, b] = [await openTable(pair.a, polls), await openTable(pair.b, polls)];
+  for (const table of [a, b])
+    await table.replaceAll([{ id: "p", votes: { no: undefined, yes: table === a ? 2 : other } }]);
+  await pair.heal();
+  expect(a.get("p")?.votes).toEqual({ yes: sum });
+});

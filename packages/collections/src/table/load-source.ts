@@ -55,9 +55,22 @@ export class LoadSource {
         writeValue(this.#writer, value ?? null);
       } catch {
         // The schema may still convert it to plain data.
+        this.#writer.string(textOf(value));
       }
     }
     this.addBytes(this.#writer.peek(0));
+  }
+}
+
+/** The content of a value that is no plain data; empty for a cyclic one. */
+function textOf(value: unknown): string {
+  try {
+    return JSON.stringify([value], (_key, part: unknown) => {
+      if (part instanceof Map || part instanceof Set) return [...part];
+      return typeof part === "bigint" ? String(part) : part;
+    });
+  } catch {
+    return "";
   }
 }
 

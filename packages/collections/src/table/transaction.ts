@@ -281,15 +281,25 @@ export function transact<Result>(fn: () => TableWrite<Result> | Result, options?
   }
 }
 
-/** Writes items in one transaction, or on a client in as many as it takes to keep each event small enough to be sent. */
+/**
+ * Writes items in one transaction, or on a client in as many as it takes to keep each event small enough to be sent. If
+ * `write` returns a function, the transaction ends there, and the function is called before the next one.
+ */
 export async function transactEach<Item>(items: readonly Item[], write: (item: Item) => unknown): Promise<void> {
   const isNested = current !== undefined;
+  const writes: TableWrite<void>[] = [];
   for (let next = 0; next < items.length;) {
-    await transact(() => {
-      do write(items[next++] as Item);
-      while (next < items.length && (isNested || current?.isLarge !== true));
+    let after: unknown;
+    const written = transact(() => {
+      do after = write(items[next++] as Item);
+      while (next < items.length && typeof after !== "function" && (isNested || current?.isLarge !== true));
     });
+    if (typeof after === "function") {
+      writes.push(written);
+      after();
+    } else await written;
   }
+  await Promise.all(writes);
 }
 
 function resultOf<Result>(returned: TableWrite<Result> | Result): Result {
