@@ -147,7 +147,7 @@ it("loads that met while the table was closed count once when it is opened", asy
   expect((await openTable(pair.a, pages)).get("home")).toEqual(home);
 });
 
-it("an increment of a gCounter that was undone does not hide the load", async () => {
+it("an increment of a gCounter that was undone makes that counter add up", async () => {
   const { pair, a, b } = await apart();
   for (const table of [a, b]) {
     await table.replaceAll([home]);
@@ -156,7 +156,7 @@ it("an increment of a gCounter that was undone does not hide the load", async ()
     manager.undo();
   }
   await pair.heal();
-  expect(a.get("home")).toEqual({ ...home, likes: 4 });
+  expect(a.get("home")).toEqual({ ...home, likes: 6 });
 });
 
 it.for([true, false])("undo and redo of a load or a deletion count once; linked: %s", async (isLinked) => {

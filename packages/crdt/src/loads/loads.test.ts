@@ -27,6 +27,8 @@ function member(number: number) {
         crdt.noteLoad(rows, "p", "file", replica.vector.total());
       }),
     count: () => unrecorded((rows) => [rows.at("p").visits.increment(), rows.at("p").likes.increment()]),
+    edit: (title: string) => unrecorded((rows) => rows.set("p", { title })),
+    like: () => replica.mutate((rows) => rows.at("p").likes.increment()),
     repair: () => unrecorded((rows) => crdt.removeRepeatedLoads(rows, "p")),
     delete: () => replica.mutate((rows) => rows.delete("p")),
     undo: () => replica.mutate(() => history.undo()),
@@ -97,4 +99,44 @@ it("a row that is restored with its increments displaces a later load", () => {
   const [a, b] = [member(1), member(2)];
   for (const act of [a.load, a.count, a.delete, a.undo, b.load]) act();
   expect(settled([a, b])).toEqual({ ...ROW, visits: 1001, likes: 1001 });
+});
+
+it("a repair does not bring back a deleted row", () => {
+  const [a, b] = [member(1), member(2)];
+  a.load();
+  a.edit("edited");
+  b.load();
+  syncAll([a, b]);
+  a.delete();
+  b.repair();
+  expect(settled([a, b])).toBeUndefined();
+});
+
+it.for(["undo", "delete"] as const)("a row in use outlives a concurrent %s of the load that stays", (how) => {
+  const [a, b] = [member(1), member(2)];
+  for (const act of [a.load, b.load, b.count]) act();
+  b.joinFrom(a);
+  b.repair();
+  a[how]();
+  expect(settled([a, b])).toEqual({ visits: 1, likes: 1, steps: [] });
+});
+
+it("replicas agree on a grow-only count that is lowered, and then deleted during a repair", () => {
+  const [a, b, c] = [member(1), member(2), member(3)];
+  for (const act of [a.load, b.load, b.count, b.like, b.undo]) act();
+  c.joinFrom(b);
+  c.delete();
+  b.joinFrom(a);
+  b.repair();
+  expect(settled([a, b, c])).toEqual(ROW);
+});
+
+it("replicas converge after any mix of writes", () => {
+  for (const seed of SEEDS) {
+    const random = new Random(seed);
+    run(seed, ({ load, count, like, undo, redo, edit, delete: remove }) => {
+      for (let step = 0; step < 3; step++)
+        random.pick([load, count, like, undo, redo, remove, () => edit(`${step}`)])();
+    });
+  }
 });

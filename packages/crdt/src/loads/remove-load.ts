@@ -3,9 +3,9 @@
 import { amountMax } from "../kernel/counter.ts";
 import { type Cursor, noteChange, writeKey } from "../kernel/cursor.ts";
 import { OP_DELETE } from "../kernel/delta.ts";
-import { SHAPE_COUNTER, isSigned } from "../kernel/kinds.ts";
+import { KIND_MAP, SHAPE_COUNTER, isSigned } from "../kernel/kinds.ts";
 import { type CancelledRow, applyRemoval, reattach, writeCancels, writeVector } from "../kernel/removal.ts";
-import type { CounterRow, MapStore, Store } from "../kernel/store.ts";
+import { type CounterRow, type MapStore, type Store, prune } from "../kernel/store.ts";
 import { copyChain } from "../trial/store-copy.ts";
 import { ownActor } from "../undo/changes.ts";
 import { type Load, leavesOf } from "./load-note.ts";
@@ -24,17 +24,11 @@ export function liveCounts(note: Cursor, { actor, seq, counts = [] }: Load): Loa
     const row = store.shape === SHAPE_COUNTER ? store.rows.find((each) => each.actor === actor) : undefined;
     const amount = amounts.get(path.join("\0"));
     if (row === undefined || amount === undefined || row.cancelled >= row.start) return [];
-    // Undoing an increment of a grow-only counter moves the rest into a new run. In a map, so does a removal of its key.
-    const isLoaded = isSigned(at.kind)
-      ? row.start === seq && Math.abs(amount) <= amountMax(at.kind)
-      : (row.start === seq || path.length === 1) && amount >= 0 && amount <= row.total;
-    return isLoaded ? { at, row, amount } : [];
+    // A removal cancels whole events: replicas would disagree if another one cancelled more of the same event.
+    const isWhole = row.start === seq && (row.last > seq || row.total === amount);
+    const isValid = isSigned(at.kind) ? Math.abs(amount) <= amountMax(at.kind) : amount >= 0 && amount <= row.total;
+    return isWhole && isValid ? { at, row, amount } : [];
   });
-}
-
-/** Whether the run's only event has added more than the count. A removal cancels whole events. */
-export function isMixed({ row, amount }: LoadedCount): boolean {
-  return row.last === row.start && row.total !== amount;
 }
 
 interface Branch {
@@ -59,25 +53,35 @@ function cancelsOf(note: Cursor, counts: readonly LoadedCount[]): Branch[] {
 
 /** Cancels counts in the row of a note, and removes all other writes of `load` if it is given. Later increments stay. */
 export function removeLoad(note: Cursor, counts: readonly LoadedCount[], load?: Load): void {
-  const { key, state } = note;
-  const rows = note.parent as Cursor;
-  const transaction = rows.begin();
+  removeUnder(note.parent as Cursor, note.key, cancelsOf(note, counts), load);
+}
+
+/** Removes a load from the merged fields alone. Its plain fields and its note stay. */
+export function removeInitialValues(note: Cursor, load: Load): void {
+  const fields = (note.parent as Cursor).child(note.key, KIND_MAP);
+  const [cancels] = cancelsOf(note, liveCounts(note, load));
+  for (const field of Array.from((fields.find() as MapStore).children.keys()))
+    removeUnder(fields, field, cancels?.children.get(field) ?? [], load);
+}
+
+function removeUnder(at: Cursor, key: string, cancels: readonly Branch[], load: Load | undefined): void {
+  const transaction = at.begin();
   const { delta, seq } = transaction;
-  const actor = ownActor(rows);
+  const actor = ownActor(at);
   const vector = new Map(load && [[load.actor, load.seq]]);
-  const cancels = cancelsOf(note, counts);
-  rows.writeMapPath(delta);
+  at.writeMapPath(delta);
   delta.byte(OP_DELETE);
   writeKey(delta, key);
-  writeVector(rows, delta, vector, actor);
-  writeCancels(rows, delta, cancels, actor);
-  const map = rows.find() as MapStore;
+  writeVector(at, delta, vector, actor);
+  writeCancels(at, delta, cancels, actor);
+  const map = at.find() as MapStore;
   const first = map.children.get(key) as Store;
   const copy = copyChain(first, map, (same) => same);
   transaction.onRollback(() => reattach(map, key, first));
   noteChange(transaction, map, key);
   map.children.set(key, copy);
-  applyRemoval(state.actors, map, key, { vector, cancels }, { actor, seq });
-  rows.open.endOperation(delta, map);
-  note.touch(transaction);
+  applyRemoval(at.state.actors, map, key, { vector, cancels }, { actor, seq });
+  prune(map);
+  at.open.endOperation(delta, map);
+  at.child(key, 0).touch(transaction);
 }

@@ -1,14 +1,41 @@
 // Of concurrent loads of one source into a row, one stays, as if the others had found the row and written nothing.
-import { addToCounter } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
-import { KIND_MVREGISTER } from "../kernel/kinds.ts";
-import { writeRegister } from "../kernel/register.ts";
+import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP } from "../kernel/kinds.ts";
+import { liveDots } from "../kernel/register.ts";
+import { isLiveRow } from "../kernel/store.ts";
 import type { RowMapView } from "../types/row-map.ts";
 import { merge } from "../types/row-version.ts";
-import { dotsAt, ownActor } from "../undo/changes.ts";
+import { dotsAt } from "../undo/changes.ts";
 import { isEqualValue } from "../value-equality.ts";
-import { type Load, addShared, loadsOf, noteAt } from "./load-note.ts";
-import { isMixed, liveCounts, removeLoad } from "./remove-load.ts";
+import { type Load, addShared, leavesOf, loadsOf, noteAt } from "./load-note.ts";
+import { liveCounts, removeInitialValues, removeLoad } from "./remove-load.ts";
+
+type Dot = Pick<Load, "actor" | "seq">;
+
+/** The writes that the merged fields hold; if `counts`, also the last increment of each actor. */
+function mergedDots(note: Cursor, counts: boolean): Dot[] {
+  return leavesOf(note).flatMap(({ store }): readonly Dot[] => {
+    if (store.shape === SHAPE_MAP) return [];
+    if (store.shape !== SHAPE_COUNTER) return store.shape === SHAPE_LOG ? store.entries : liveDots(store);
+    return counts ? store.rows.filter(isLiveRow).map(({ actor, last }) => ({ actor, seq: last })) : [];
+  });
+}
+
+function includes(dots: readonly Dot[], { actor, seq }: Dot): boolean {
+  return dots.some((dot) => dot.actor === actor && dot.seq === seq);
+}
+
+/** Whether a row consists of loads alone, with equal plain fields. */
+function isUntouched(note: Cursor): boolean {
+  const loads = loadsOf(dotsAt(note));
+  const plain = dotsAt((note.parent as Cursor).child(note.key, KIND_MVREGISTER));
+  const rows = plain.map((dot) => merge([dot])?.row);
+  return (
+    rows.every((row) => isEqualValue(row, rows[0])) &&
+    loads.every((load) => includes(plain, load)) &&
+    [...plain, ...mergedDots(note, true)].every((dot) => includes(loads, dot))
+  );
+}
 
 /**
  * The load whose writer knew most stays, and of those the oldest. Age alone would not do: if a row is deleted and loaded
@@ -17,7 +44,10 @@ import { isMixed, liveCounts, removeLoad } from "./remove-load.ts";
 function repeatedLoads(note: Cursor): Load[] {
   const dots = dotsAt(note);
   if (dots.length < 2) return [];
-  const loads = loadsOf(dots.toReversed()).sort((a, b) => b.known - a.known);
+  const held = mergedDots(note, false);
+  const loads = loadsOf(dots.toReversed())
+    .filter((load) => includes(held, load) || load.counts === undefined || liveCounts(note, load).length > 0)
+    .sort((a, b) => b.known - a.known);
   const isFirst = (load: Load): boolean =>
     load.sources.some((source) => loads.find(({ sources }) => sources.includes(source)) === load);
   return loads.filter((load) => load.counts !== undefined && !isFirst(load));
@@ -30,24 +60,18 @@ export function hasRepeatedLoads(rows: RowMapView<unknown>, key: string): boolea
 }
 
 /**
- * Removes the repeated loads of a row through a mutator. The plain fields read as before.
+ * Removes the repeated loads of a row through a mutator. A row in use keeps the plain fields of every load, so that it
+ * outlives a concurrent deletion of the load that stays. An untouched one then goes whole, and can be loaded again.
  *
  * @internal For the other packages of this project.
  */
 export function removeRepeatedLoads(rows: RowMapView<unknown>, key: string): void {
   const note = noteAt(rows, key);
   if (note === undefined) return;
-  const plain = (note.parent as Cursor).child(key, KIND_MVREGISTER);
-  const before = merge(dotsAt(plain));
+  const isWhole = isUntouched(note);
   for (const load of repeatedLoads(note)) {
-    const counts = liveCounts(note, load);
-    const mixed = counts.filter(isMixed);
-    // A further event of the run keeps the rest alive, and only its own actor can add one.
-    if (mixed.length > 0 && load.actor !== ownActor(note)) continue;
-    for (const { at } of mixed) addToCounter(at, 0);
-    removeLoad(note, counts, load);
+    if (isWhole) removeLoad(note, liveCounts(note, load), load);
+    else removeInitialValues(note, load);
     addShared(note, load.sources);
   }
-  if (before !== undefined && !isEqualValue(before.row, merge(dotsAt(plain))?.row))
-    writeRegister(plain, [before.row, before.base, ...before.times]);
 }

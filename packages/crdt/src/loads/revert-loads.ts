@@ -7,7 +7,7 @@ import { writeOwn } from "../undo/own-operations.ts";
 import type { Reverting } from "../undo/revert.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type Count, type Load, addShared, loadsOf, newCounts, ownLoad, sharedAt, sharedSources } from "./load-note.ts";
-import { isMixed, liveCounts, removeLoad } from "./remove-load.ts";
+import { liveCounts, removeLoad } from "./remove-load.ts";
 
 /** What a step did to one row. */
 class RowStep {
@@ -82,7 +82,7 @@ function without<Dot extends RegisterDot>(dots: readonly Dot[], others: readonly
 function withdraw(note: Cursor, written: readonly Load[]): void {
   const load = ownLoad(note);
   if (load === undefined || !written.some(({ sources }) => sources.some((each) => load.sources.includes(each)))) return;
-  const counts = liveCounts(note, load).filter((count) => count.row.start === load.seq && !isMixed(count));
+  const counts = liveCounts(note, load);
   for (const { at, row, amount } of counts)
     (note.recorder as ChangeRecorder).add({ what: "counter removed", at, amount, ownRow: { ...row, last: row.start } });
   if (counts.length > 0) removeLoad(note, counts);
