@@ -276,3 +276,14 @@ it.for([
   await pair.heal();
   expect(a.get("p")?.votes).toEqual({ yes: sum });
 });
+
+it("undo restores a row that the step of a shared load has deleted", async () => {
+  const { pair, a, b } = await apart();
+  a.put({ id: "home", title: "Mine", visits: 100 });
+  const manager = createUndoManager(a, { mergeMs: 60_000 });
+  a.delete("home");
+  for (const table of [a, b]) await table.replaceAll([home]);
+  await pair.heal();
+  manager.undo();
+  expect(a.get("home")).toEqual({ id: "home", title: "Mine", visits: 100, likes: 0 });
+});

@@ -19,6 +19,8 @@ class RowStep {
   readonly sharedBefore: unknown[] = [];
   /** Whether it has restored a deleted row that was shared. Reverting that deletes the row again. */
   restoresShared = false;
+  /** Whether the row existed before the step. Then a load has to give way to it. */
+  existed: boolean | undefined;
 
   add(change: Change): void {
     this.changes.push(change);
@@ -31,7 +33,7 @@ class RowStep {
       this.removed.push(...without(before, [...after, ...this.written]));
       this.written = without(after, before);
       this.loading = this.changes.length;
-    }
+    } else this.existed ??= change.before.length > 0;
   }
 }
 
@@ -53,7 +55,7 @@ export function revertLoads(reverting: Reverting, changes: readonly Change[], kn
   for (const [key, step] of rows) {
     if (step.written.length === 0) continue;
     const note = reverting.root.child(key, KIND_LWW);
-    const shared = step.restoresShared ? [] : sharedSources(dotsAt(sharedAt(note)));
+    const shared = step.restoresShared || step.existed === true ? [] : sharedSources(dotsAt(sharedAt(note)));
     if (!step.written.some(({ sources }) => sources.some((each) => shared.includes(each))))
       withdraw(note, step.written);
     else {
