@@ -163,6 +163,17 @@ describe("replace", () => {
     },
   );
 
+  it("keeps a field whose column only selects lines, or goes to another field", async () => {
+    const { table, load } = await start();
+    await load("id,note\n1,\n2,\n3,gone\n", {
+      replace: true,
+      row: ({ id, note }) => (note === "" ? { id: Number(id) } : undefined),
+    });
+    expect(table.get(1)?.note).toBe("keep");
+    await load("id,note\n1,\n", { replace: true, row: ({ id, note }) => ({ id: Number(id), email: note as string }) });
+    expect(table.get(1)).toMatchObject({ email: "", note: "keep" });
+  });
+
   it("keeps a field whose column the option row drops", async () => {
     const { table, load, first } = await start();
     await load("id,note\n1,\n", { replace: true, row: ({ note: _note, ...rest }) => rest });

@@ -29,6 +29,10 @@ export class OptionalColumns {
   #seemsCopied = false;
   /** Observed for one line at most, and only if it decides the result. */
   #isCopied: boolean | undefined;
+  /** Columns that a skipped line fills: the function may read them only to select lines. */
+  readonly #selecting = new Set<string>();
+  /** Fields without a column of their name that all rows have, but empty: an empty column may be meant for them. */
+  #unexplained: string[] | undefined;
   /** The empty cells that the function has read, by line. */
   readonly #read = new Map<number, readonly string[]>();
 
@@ -47,7 +51,7 @@ export class OptionalColumns {
       Object.keys(first).map((column) => ({
         field,
         column,
-        isNamesake: column.toLowerCase() === field.toLowerCase(),
+        isNamesake: isSameName(column, field),
       })),
     );
     this.#sparse = this.#origins.filter(
@@ -57,16 +61,22 @@ export class OptionalColumns {
   }
 
   /** Calls `make`, and notes what it does with the cells of a line. */
-  watch({ line, row: cells, missing = [] }: ReadLine, make: MakeRow): AnyRow | undefined {
+  watch({ line, row: cells, missing = [], doubt }: ReadLine, make: MakeRow): AnyRow | undefined {
     if (this.#isCopied === true) return make(cells);
     const empty = (this.#origins ?? []).filter(({ column }) => isEmpty(cells[column]) && !missing.includes(column));
     const read = new Set<string>();
     const watched = watchedLine(cells, [...new Set(empty.map(({ column }) => column))], read);
     const row = this.#call(watched, make);
-    if (row === undefined) return undefined;
+    const columns = Object.keys(cells);
+    if (row === undefined) {
+      for (const column of columns) if (doubt === undefined && !isEmpty(cells[column])) this.#selecting.add(column);
+      return undefined;
+    }
+    this.#unexplained ??= Object.keys(row).filter((field) => !columns.some((column) => isSameName(column, field)));
+    this.#unexplained = this.#unexplained.filter((field) => isEmpty(row[field] ?? ""));
     this.#origins = this.#origins?.filter((origin) => fits(origin, cells[origin.column], row));
     for (const origin of this.#origins ?? []) if (Object.hasOwn(row, origin.field)) origin.isFilled = true;
-    this.#seemsCopied = Object.keys(cells).every((name) => isEmpty(cells[name]) || Object.hasOwn(row, name));
+    this.#seemsCopied = columns.every((name) => isEmpty(cells[name]) || Object.hasOwn(row, name));
     if (read.size > 0) this.#read.set(line, [...read]);
     return row;
   }
@@ -87,12 +97,17 @@ export class OptionalColumns {
   emptied(line: number): string[] {
     if (this.#isCopied === true) return [];
     const read = this.#read.get(line) ?? [];
+    const trustsNames = this.#isCopied === false && this.#unexplained?.length === 0;
     const origins = this.#origins?.filter(
       ({ column, isFilled, isNamesake }) =>
-        (isFilled ?? (isNamesake && this.#isCopied === false)) && read.includes(column),
+        (isFilled ?? (isNamesake && trustsNames && !this.#selecting.has(column))) && read.includes(column),
     );
     return origins?.map(({ field }) => field) ?? [];
   }
+}
+
+function isSameName(column: string, field: string): boolean {
+  return column.toLowerCase() === field.toLowerCase();
 }
 
 function isEmpty(cell: unknown): boolean {
