@@ -18,9 +18,13 @@ export interface LoadedCount {
 }
 
 /** The counts of a load that no removal has cancelled. */
-export function liveCounts(note: Cursor, { actor, seq, counts = [] }: Load): LoadedCount[] {
+export function liveCounts(
+  note: Cursor,
+  { actor, seq, counts = [] }: Load,
+  leaves: ReturnType<typeof leavesOf> = leavesOf(note),
+): LoadedCount[] {
   const amounts = new Map(counts.map(([amount, ...path]) => [path.join("\0"), amount]));
-  return leavesOf(note).flatMap(({ at, store, path }) => {
+  return leaves.flatMap(({ at, store, path }) => {
     const row = store.shape === SHAPE_COUNTER ? store.rows.find((each) => each.actor === actor) : undefined;
     const amount = amounts.get(path.join("\0"));
     if (row === undefined || amount === undefined || row.cancelled >= row.start) return [];

@@ -45,8 +45,10 @@ function repeatedLoads(note: Cursor): Load[] {
   const dots = dotsAt(note);
   if (dots.length < 2) return [];
   const held = mergedDots(note, false);
+  const counters = leavesOf(note).filter(({ store }) => store.shape === SHAPE_COUNTER);
+  // The note of a load may outlive its values.
   const loads = loadsOf(dots.toReversed())
-    .filter((load) => includes(held, load) || load.counts === undefined || liveCounts(note, load).length > 0)
+    .filter((load) => includes(held, load) || load.counts === undefined || liveCounts(note, load, counters).length > 0)
     .sort((a, b) => b.known - a.known);
   const isFirst = (load: Load): boolean =>
     load.sources.some((source) => loads.find(({ sources }) => sources.includes(source)) === load);
