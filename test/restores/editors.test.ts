@@ -11,14 +11,21 @@ import * as Y from "yjs";
 import { Stage } from "../acknowledgements/roles.ts";
 import { SOON, backupOf, newStorage, restored } from "./restored.ts";
 
-const TOKEN = "t".repeat(43);
+const [TOKEN, READER] = ["t".repeat(43), "r".repeat(43)];
 const [note, card] = [yjsDoc({ body: "text" }), automergeDoc<{ title: string }>()];
 const types = [note, card];
 
 async function serve() {
   const [stage, storage] = [new Stage(), newStorage()];
   const node = await stage.node("member", { types, storage });
-  const gateway = await startGateway({ node, types, tokens: new Map([[TOKEN, "admin"]]) });
+  const gateway = await startGateway({
+    node,
+    types,
+    tokens: new Map([
+      [TOKEN, "admin"],
+      [READER, "read"],
+    ]),
+  });
   onTestFinished(() => gateway.close());
   let restores = 0;
   /** Takes a backup, and returns how to restore it. */
@@ -101,8 +108,8 @@ class Adapter extends WebSocketClientAdapter {
   }
 }
 
-function repoAt(url: string, name: string) {
-  const [adapter, reasons] = [new Adapter(`${url}/v1/automerge-repo?token=${TOKEN}`, 500), [] as unknown[]];
+function repoAt(url: string, name: string, token = TOKEN) {
+  const [adapter, reasons] = [new Adapter(`${url}/v1/automerge-repo?token=${token}`, 500), [] as unknown[]];
   adapter.on("message", (message) => reasons.push(Reflect.get(message, "reason")));
   const repo = new Repo({ peerId: name as PeerId, network: [adapter] });
   onTestFinished(() => {
@@ -121,8 +128,10 @@ test("neither an Automerge editor nor its room repeats a dropped change, and oth
   const restore = await backUp();
   handle.change((doc) => void (doc.title = "wrong"));
   await expect.poll(() => replica.value(), SOON).toEqual({ title: "wrong" });
+  const reader = repoAt(url, "reader", READER);
+  await reader.repo.find(handle.url);
   await restore();
-  await expect.poll(() => old.reasons, SOON).toContain("GROUP_RESTORED");
+  for (const { reasons } of [old, reader]) await expect.poll(() => reasons, SOON).toContain("GROUP_RESTORED");
   expect(replica.value()).toEqual({ title: "good" });
 
   const fresh = repoAt(url, "fresh");

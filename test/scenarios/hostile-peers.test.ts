@@ -82,9 +82,8 @@ test("a steady flood ends its link with the reason, although the rate allows a p
 
 test("a group in the last of all epochs is not deleted into one that every peer refuses", async () => {
   const { story, stranger } = await visited({});
-  // Such an epoch counts as a restore, which a node follows only with a response.
-  stranger.say(...increments(story, stranger, 1, SEQ_MAX).map((message) => ({ ...message, repaired: true })));
-  await story.wait(2000);
+  stranger.say(...increments(story, stranger, 1, SEQ_MAX));
+  await story.wait(500);
   expect(story.group("n1")?.epoch).toBe(SEQ_MAX);
   await expect(story.delete("n0")).rejects.toMatchObject({ code: "LIMIT_EXCEEDED" });
   await story.open("n0");

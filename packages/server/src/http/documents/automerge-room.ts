@@ -21,7 +21,7 @@ export interface AutomergeClient {
   relay(message: EphemeralMessage): void;
   /** The document is gone. */
   gone(): void;
-  /** Its copy has changes from before a restore. The room ignores it from now on. */
+  /** Its copy has changes from before a restore. The room ignores it until it has discarded that copy. */
   outdated(): void;
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
@@ -54,6 +54,7 @@ export class AutomergeRoom {
   readonly #mark: Uint8Array | undefined;
   /** Its clients whose copies had nothing that the document lacks. They may also write at heads without the mark. */
   readonly #current = new WeakSet<AutomergeClient>();
+  readonly #outdated = new WeakSet<AutomergeClient>();
 
   /** The replica is the room's from now on. */
   constructor(
@@ -89,6 +90,8 @@ export class AutomergeRoom {
 
   /** Throws for what is no sync message, and what `Replica.mutate` throws. */
   receive(client: AutomergeClient, message: Uint8Array): void {
+    if (this.#outdated.has(client) && this.#hasAllOf(message) && this.#outdated.delete(client))
+      this.#clients.set(client, this.#automerge.initSyncState());
     const state = this.#clients.get(client);
     if (state === undefined) return;
     if (this.isGone) return client.gone();
@@ -96,6 +99,7 @@ export class AutomergeRoom {
     if (this.#isOutdated(client, message, changes)) {
       this.#copy = this.#copied();
       this.leave(client);
+      this.#outdated.add(client);
       return client.outdated();
     }
     this.#clients.set(client, next);
@@ -111,8 +115,18 @@ export class AutomergeRoom {
     const automerge = this.#automerge;
     if (this.#mark === undefined || this.#current.has(client)) return false;
     if (!followMark(automerge, this.#copy, changes, this.#mark)) return true;
-    if (automerge.hasHeads(this.#copy, automerge.decodeSyncMessage(message).heads)) this.#current.add(client);
+    if (!this.#hasAllOf(message)) {
+      if (client.mayWrite() || automerge.decodeSyncMessage(message).changes.length === 0) return false;
+      // A reader's changes must not get into the copy, so they are judged on another one.
+      const [trial] = automerge.receiveSyncMessage(automerge.clone(this.#copy), automerge.initSyncState(), message);
+      if (!followMark(automerge, trial, automerge.getChanges(this.#copy, trial), this.#mark)) return true;
+    }
+    this.#current.add(client);
     return false;
+  }
+
+  #hasAllOf(message: Uint8Array): boolean {
+    return this.#automerge.hasHeads(this.#copy, this.#automerge.decodeSyncMessage(message).heads);
   }
 
   /** What a sync message brings into the copy. */

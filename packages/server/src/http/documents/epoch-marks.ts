@@ -11,10 +11,10 @@ import { ServerError } from "../../error.ts";
 import { type AnyReplica, type RouteContext, withDeadline } from "../groups/context.ts";
 import { wire } from "./yjs-wire.ts";
 
-/** The epoch of a group that exists and has been restored; undefined for all others. */
+/** The epoch of a group if a restore has started it. */
 export function restoredEpoch(node: Node, id: GroupId): number | undefined {
   const status = node.group(id);
-  return status !== undefined && status.phase !== "deleted" && isRestoredEpoch(status.epoch) ? status.epoch : undefined;
+  return status !== undefined && isRestoredEpoch(status.epoch) ? status.epoch : undefined;
 }
 
 /** Opens a group for a room, which takes over the replica. Copies are compared with a restored state, so it waits for that. */

@@ -32,15 +32,13 @@ export class YjsCopyCheck {
   readonly #environment: CopyCheckEnvironment;
   /** `marking`: the mark is on its way. Edits wait for the editor's next answer, or a broken link would leave it outdated. */
   #phase: "new" | "asked" | "marking" | "passed" = "new";
-  #sharesContent: boolean;
+  #sharesContent = false;
   /** The latest of the editor's messages that it does not repeat. */
   #question: Uint8Array | undefined;
   #awareness: Uint8Array | undefined;
 
   constructor(environment: CopyCheckEnvironment) {
     this.#environment = environment;
-    // A document with nothing but the mark may still be waiting for the restored state.
-    this.#sharesContent = environment.doc.store.clients.size <= 1;
   }
 
   /** Throws `GROUP_RESTORED`, `INVALID_REQUEST`, and what the room throws. */
