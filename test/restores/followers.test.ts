@@ -85,3 +85,18 @@ test("a plan says if a group was restored after the chosen time", async () => {
   expect(await plan(now + 1_800_000)).toMatchObject({ kind: "state", wasRestoredSince: true });
   expect(await plan(now + 7_200_000)).not.toHaveProperty("wasRestoredSince");
 });
+
+test("a re-creation after a restore is not taken for one, so the time before it is out of reach", async () => {
+  const [stage, first, at] = [new Stage(), newStorage(), Date.now() - 1];
+  const former = await stage.start({ storage: first });
+  await (await former.open("g", map)).mutate((m) => m.set("a", 1));
+  const storage = await restored(await backupOf(former, first));
+  const node = await stage.start({ storage });
+  for (let round = 0; round < 3; round++) {
+    await node.delete("g");
+    await (await node.open("g", map, { recreate: true })).mutate((m) => m.set("b", 1));
+    await node.snapshot();
+    const plan = planRestore(exportGroups(storage, { history: true }), { at });
+    expect([(node.group("g")?.epoch ?? 0) % 4, (await plan.next()).value]).toMatchObject([3, { kind: "unreachable" }]);
+  }
+});

@@ -38,16 +38,19 @@ describe.each(["member", "client", "tab of a client", "tab of a member"] as cons
     expect(await near.superseded()).toEqual([]);
   });
 
-  test.each(["", "a"])("keeps the Y.Doc to which its editor is bound, with the text '%s'", async (typed) => {
-    const { near, far } = await meet(role);
-    const [here, there] = [await near.open("note", note), await far.open("note", note)];
-    const text = here.read(({ doc }) => doc.getText("body"));
-    text.insert(0, typed);
-    await near.connect("memory:/far");
-    await expect.poll(() => text.toJSON(), SOON).toBe(`${typed}a`);
-    text.insert(0, "b");
-    await expect.poll(() => there.value(), SOON).toEqual({ body: `b${typed}a` });
-  });
+  test.each(role.endsWith("client") ? ["", "a"] : [""])(
+    "keeps the Y.Doc to which its editor is bound, with the text '%s'",
+    async (typed) => {
+      const { near, far } = await meet(role);
+      const [here, there] = [await near.open("note", note), await far.open("note", note)];
+      const text = here.read(({ doc }) => doc.getText("body"));
+      text.insert(0, typed);
+      await near.connect("memory:/far");
+      await expect.poll(() => text.toJSON(), SOON).toBe(`${typed}a`);
+      text.insert(0, "b");
+      await expect.poll(() => there.value(), SOON).toEqual({ body: `b${typed}a` });
+    },
+  );
 
   test("sets aside what it wrote before the restore, and rejects the write", async () => {
     const { near } = await meet(role, Date.now() + 3_600_000);
@@ -80,4 +83,23 @@ test("the only writer of a group does not bring back dropped writes, though its 
   await stage.peer("member", { types, storage: await restored(backup) });
   await near.connect("memory:/far");
   await expect.poll(() => here.value(), SOON).toBe(10);
+});
+
+test("a new member sets aside what it has confirmed to others after the restore", async () => {
+  const { stage, near } = await meet("member");
+  const other = await stage.start({ types, transport: stage.network.transport("other") });
+  await other.connect("memory:/near");
+  await (await other.open("n", gCounter)).mutate((n) => n.increment(), ACK);
+  await other.close();
+  await near.connect("memory:/far");
+  await expect.poll(() => near.readSuperseded("n", 1), SOON).toMatchObject({ value: 1 });
+});
+
+test("a new member sets a document aside, which may be an editor's former copy", async () => {
+  const { near } = await meet("member");
+  const here = await near.open("note", note);
+  await here.mutate(({ doc }) => doc.getText("body").insert(0, "b"));
+  await near.connect("memory:/far");
+  await expect.poll(() => here.value(), SOON).toEqual({ body: "a" });
+  expect(await near.readSuperseded("note", 1)).toMatchObject({ value: { body: "b" } });
 });

@@ -1,6 +1,7 @@
 // A restore of a table whose mistake has created partitions.
 import { createGroupStore, exportGroups, importGroups, restoreAt } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";
+import { yjsDoc } from "coppice/yjs";
 import { expect, test } from "vitest";
 import { Stage } from "../acknowledgements/roles.ts";
 import { SOON, backupOf, newStorage, renewal } from "./restored.ts";
@@ -50,4 +51,15 @@ test("nothing is emptied for the wrong file, or without a prefix", async () => {
   const wrong = await backupOf(node, storage);
   await expect(importGroups(storage, wrong, { ...renewal(), ...EXACT })).rejects.toThrow("check the file");
   await expect(importGroups(storage, wrong, { ...renewal(), emptyNewer: true })).rejects.toThrow("prefix");
+});
+
+test("a newer Yjs document is deleted, since its editors would fill an empty one again", async () => {
+  const storage = newStorage();
+  const node = await new Stage().start({ storage });
+  await (await openTable(node, orders)).put(ANN);
+  const backup = await backupOf(node, storage);
+  await (await node.open(["orders", "note"], yjsDoc())).mutate(({ doc }) => doc.getText("t").insert(0, "wrong"));
+  await node.close();
+  await storage.open();
+  expect(await importGroups(storage, backup, { ...renewal(), ...EXACT })).toMatchObject({ deleted: 1 });
 });

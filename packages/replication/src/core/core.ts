@@ -347,7 +347,8 @@ export class Core {
         this.#wake();
       },
       storage: this.pipeline,
-      enterEpoch: (group, ref, theirs) => this.#table.enterEpoch(group, ref, theirs),
+      enterEpoch: (group, ref, theirs) =>
+        this.#table.enterEpoch(group, ref, theirs, this.members?.hasLateWrites(group, ref)),
       unseen: this.unseen,
       watch: this.watch,
       counts: this.counts,

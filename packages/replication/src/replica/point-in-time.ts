@@ -171,7 +171,7 @@ export function groupAt(history: GroupHistory, atMs: number): PointInTime {
   const restoredMs = restoredAt(history.meta.epoch);
   if (atMs < restoredMs && (history.records[0]?.arrivedAt ?? 0) >= restoredMs)
     return { kind: "unreachable", sinceMs: restoredMs };
-  if (snapshot === undefined && records.length === 0) {
+  if (vector.size === 0) {
     // What an earlier epoch held went with its deletion. The time of a restore that has emptied the group is known.
     const { epoch } = history.meta;
     return epoch === 1 || (restoredMs > 0 && restoredMs <= atMs)

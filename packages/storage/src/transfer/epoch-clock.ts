@@ -5,7 +5,7 @@ import { onAbort } from "../waiting.ts";
 /** A clock that shows more is wrong until the year 2090, and would leave a group too few epochs. */
 const SECONDS_MAX = SEQ_MAX - 2 ** 26;
 /** An epoch that is further ahead of the clock is not waited for. */
-const AHEAD_SECONDS_MAX = 5;
+const AHEAD_SECONDS_MAX = 7;
 
 /**
  * Chooses the new epochs of one import: at least the seconds since 2024. The next epoch after the known one would not do,
@@ -25,10 +25,13 @@ export class EpochClock {
     this.#seconds = seconds <= SECONDS_MAX ? seconds : Number.NEGATIVE_INFINITY;
   }
 
-  /** An epoch above `known` with the parity of `like`, which says whether a group is deleted. */
+  /**
+   * An epoch above `known` with the parity of `like`, which says whether a group is deleted. That of a living group is 1
+   * modulo 4. Later re-creations skip such numbers, so every node can tell a restore from them.
+   */
   after(known: number, like: number): number {
     const least = Math.max(known + 1, this.#seconds);
-    const epoch = least + ((least + like) % 2);
+    const epoch = least + (like % 2 === 0 ? least % 2 : (5 - (least % 4)) % 4);
     if (epoch > this.#seconds + AHEAD_SECONDS_MAX) this.ahead++;
     else this.#highest = Math.max(this.#highest, epoch);
     return epoch;

@@ -32,7 +32,8 @@ export interface ImportOptions {
    */
   readonly renew?: { readonly digest: (meta: Omit<GroupMeta, "digest">) => Digest };
   /**
-   * Also empties the stored groups with the prefix that the export lacks, such as a table's newer partitions. It needs
+   * Also empties the stored groups with the prefix that the export lacks, such as a table's newer partitions, and
+   * deletes such Yjs documents. It needs
    * `prefix`, `overwrite` and `renew`, and an export that was made with that prefix or a shorter one. Default false.
    */
   readonly emptyNewer?: boolean;
@@ -76,7 +77,7 @@ const TOGETHER_MAX = 500;
 /**
  * Writes an export into a storage, and syncs at the end. Identical groups are skipped, so an interrupted import can be
  * run again. Fails with `EXISTS` at the first group with other content, unless an option allows that, and with
- * `CORRUPT` at the first damaged block. Earlier groups stay imported. An import that starts new epochs takes up to two
+ * `CORRUPT` at the first damaged block. Earlier groups stay imported. An import that starts new epochs takes up to four
  * seconds, until the clock has passed them.
  */
 export async function importGroups(

@@ -19,7 +19,7 @@ export async function* withNewerEmptied(
   const exported = new Set<string>();
   for await (const block of blocks) {
     exported.add(block.key);
-    yield block;
+    yield deletedIfYjs(block);
   }
   if (exported.size === 0) {
     const message = `the file has no group with the prefix ${formatGroupId(prefix)}, so none was emptied: check the file and the prefix`;
@@ -29,7 +29,15 @@ export async function* withNewerEmptied(
     for (const { key, type, epoch, digest } of page.map(({ row }) => row)) {
       const meta = { type, epoch, digest, vector: new VersionVector(), frontier: [], time: 0 };
       if (!exported.has(key))
-        yield { kind: "group", key, meta, degraded: false, body: undefined, repeated: 0, records: [] };
+        yield deletedIfYjs({ kind: "group", key, meta, degraded: false, body: undefined, repeated: 0, records: [] });
     }
   }
+}
+
+/** A server recognizes an editor's former copy by the content that it shares with the document, and an empty one has none. */
+function deletedIfYjs(block: GroupBlock): GroupBlock {
+  const { key, meta } = block;
+  const isEmpty = block.kind === "group" && block.body === undefined && block.records.length === 0;
+  if (!isEmpty || (meta.type !== "yjs" && meta.type !== "yjs-history")) return block;
+  return { kind: "deleted", key, meta: { ...meta, epoch: meta.epoch + 1 } };
 }

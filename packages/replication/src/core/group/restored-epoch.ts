@@ -4,9 +4,9 @@ import { CLOCK_EPOCH_MS } from "@coppice/crdt";
 /** The seconds from 2024 to the middle of 2025. Deletions alone never get so far. */
 const CLOCK_EPOCHS_FROM = 5e7;
 
-/** Whether a restore has started this epoch, or an earlier one of the group. */
+/** Whether a restore has started this epoch. */
 export function isRestoredEpoch(epoch: number): boolean {
-  return epoch > CLOCK_EPOCHS_FROM;
+  return epoch > CLOCK_EPOCHS_FROM && epoch % 4 === 1;
 }
 
 /** The time of that restore, in Unix milliseconds; 0 without one. */

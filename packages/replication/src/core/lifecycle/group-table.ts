@@ -15,6 +15,7 @@ import type { CommitPipeline } from "./commit-pipeline.ts";
 import { Run } from "../events/run.ts";
 import type { StateTransfer } from "../group/changes.ts";
 import { equalDigest } from "../group/digest.ts";
+import { isRestoredEpoch } from "../group/restored-epoch.ts";
 import { stateToKeep } from "../group/kept-state.ts";
 import type { Rebase } from "../group/rebase.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
@@ -387,14 +388,14 @@ export class GroupTable {
 
   /**
    * The group enters another epoch, as a peer has. `theirs`: the peer's vector, or what the deleting node knew. Own writes
-   * that may be nowhere else are moved aside; false when the group must be loaded for that first.
+   * that may be nowhere else are moved aside, with `keepsAll` any writes; false when the group must be loaded for that first.
    */
-  enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean {
+  enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector, keepsAll = false): boolean {
     // What a document holds that is no event yet must be counted, too.
     group.server?.settleType();
     // A tombstone tells of the epoch right before it.
     const known = ref.epoch % 2 === 0 && ref.epoch === group.epoch + 1 ? theirs : undefined;
-    const unseen = this.#environment.unseen.count(group, known);
+    const unseen = this.#environment.unseen.count(group, known) || (keepsAll ? group.vector.total() : 0);
     const isUnread = (group.phase === "stored" || group.phase === "loading") && group.isStored;
     if (isUnread && (unseen > 0 || group.hasJournalTail)) return false;
     const name = formatGroupId(group.id);
@@ -414,6 +415,7 @@ export class GroupTable {
   /** No event will store the new epoch, and the former content would return with the next start. */
   #storeEmpty(group: Group): void {
     this.load(group);
+    this.#environment.spread(group);
     if (group.server?.hasUnknownType !== false) return this.#environment.pipeline.remove(group, () => {});
     group.server.snapshotRequired = true;
     this.#environment.server.dirty(group.key);
@@ -425,8 +427,9 @@ export class GroupTable {
     const runs = this.#environment.unseen.firstWrites(group, ref);
     // A fast clock stamps earlier writes after the restore, too. The restored state then begins with their actor.
     if (server === undefined || !runs?.every(({ actor }) => theirs?.get(actor) === 0)) return false;
-    // An empty state proves nothing, and only a client knows that nobody has confirmed its writes.
-    if (theirs?.size === 0 && runs.length > server.ownRuns().length) return false;
+    // An empty state proves nothing, and only a client knows that nobody has confirmed its writes. A member's document may
+    // hold the former copy of an editor.
+    if ((theirs?.size === 0 || server.isDocument) && runs.length > server.ownRuns().length) return false;
     if (this.#environment.hasOtherAuthors?.(group) === true) return false;
     this.#restart(group, ref.epoch, ref.type);
     this.load(group);
@@ -439,7 +442,7 @@ export class GroupTable {
 
   #moveAside(group: Group, events: number): void {
     const { server } = group;
-    const about = `epoch ${group.epoch} of group ${formatGroupId(group.id)} had ${events} events of this node that no peer is known to have`;
+    const about = `epoch ${group.epoch} of group ${formatGroupId(group.id)} had ${events} events that may be nowhere else`;
     if (server !== undefined) this.#environment.pipeline.supersede(stateToKeep(server));
     const what = server === undefined ? "they cannot be read" : "its state is set aside";
     this.#environment.server.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
@@ -549,7 +552,7 @@ export class GroupTable {
 
 /** Throws `LIMIT_EXCEEDED` after the last one, which only a malicious peer can cause. */
 function nextEpoch(group: Group): number {
-  if (group.epoch < SEQ_MAX) return group.epoch + 1;
+  if (group.epoch < SEQ_MAX) return group.epoch + (isRestoredEpoch(group.epoch + 1) ? 3 : 1);
   const message = `group ${formatGroupId(group.id)} is in its last epoch (${group.epoch}): use another group`;
   throw new ReplicationError("LIMIT_EXCEEDED", message);
 }

@@ -1,4 +1,5 @@
 // What only members say to each other. A core without it can only be a client.
+import { unixMs } from "@coppice/crdt";
 import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
@@ -11,13 +12,14 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Neighbours } from "../peers/neighbours.ts";
 import { PeerDifferences } from "../peers/peer-differences.ts";
 import { PeerExchange, type PeerExchangeEnvironment } from "../peers/peer-exchange.ts";
+import { isRestoredEpoch, restoredAt } from "../group/restored-epoch.ts";
 import { decodeAnyMessage } from "../wire/member-codec.ts";
 import type { Peer } from "../peers/peer.ts";
 import { Rechecks } from "../peers/rechecks.ts";
 import { encoderFor } from "../peers/relay.ts";
 import { Router } from "../peers/router.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
-import type { Checksums, Heartbeat, Message } from "../wire/messages.ts";
+import type { GroupRef, Checksums, Heartbeat, Message } from "../wire/messages.ts";
 import { encodeEvents } from "./acknowledgements.ts";
 import { ActorWarnings } from "./actor-warnings.ts";
 import type { CensusReport } from "./census.ts";
@@ -91,6 +93,12 @@ export class MemberProtocol {
   changed(group: Group): void {
     this.#warnings.check(group);
     this.collection.check(group);
+  }
+
+  /** Whether a group has writes from after a restore. Its operator has not chosen to drop them, and every peer that has them will. */
+  hasLateWrites(group: Group, { epoch }: GroupRef): boolean {
+    const isClient = this.#environment.core.selection.isOfClient;
+    return !isClient && isRestoredEpoch(epoch) && unixMs(group.meta().time) >= restoredAt(epoch);
   }
 
   /** Sends committed runs to the peers that the gossip rule selects. */

@@ -12,7 +12,7 @@ import type { Events, State, Vector } from "../wire/messages.ts";
 /** The group that a message would empty without bringing the restored state, if any. */
 export function emptiedBy(core: CoreEnvironment, message: Events | State | Vector): Group | undefined {
   const ref = message.group;
-  const group = isRestoredEpoch(ref.epoch) && ref.epoch % 2 === 1 ? core.groups.get(ref.key) : undefined;
+  const group = isRestoredEpoch(ref.epoch) ? core.groups.get(ref.key) : undefined;
   if (group === undefined || group.epoch >= ref.epoch || !core.selection.replicates(ref.key)) return undefined;
   const hasContent = (group.hasJournalTail || !group.isEmpty) && core.unseen.firstWrites(group, ref) === undefined;
   return hasContent && !beginsState(message) ? group : undefined;

@@ -174,6 +174,7 @@ async function tellPlan({ streams, file, options, progress, size, signal }: Rest
   const at = options.at ?? Date.now();
   const counts = { ...NONE };
   const rows: string[][] = [];
+  const names = options.emptyNewer === true ? { ...WORDS, absent: "emptied" } : WORDS;
   const { planRestore } = await import("@coppice/replication");
   for await (const step of planRestore(told(readBackupFile(file, signal), progress, size), {
     ...selectionOf(options),
@@ -182,11 +183,11 @@ async function tellPlan({ streams, file, options, progress, size, signal }: Rest
     signal.throwIfAborted();
     counts[step.kind]++;
     if (options.json === true) streams.out(jsonLine(stepBody(step)));
-    else rows.push([formatGroupId(step.id), WORDS[step.kind], sinceOf(step)]);
+    else rows.push([formatGroupId(step.id), names[step.kind], sinceOf(step)]);
   }
   if (options.json === true) return;
   if (rows.length > 0) streams.out(table(["GROUP", "THEN", "REACHES BACK TO"], rows));
-  const words = Object.entries(counts).map(([kind, count]) => [WORDS[kind as keyof typeof WORDS], count] as const);
+  const words = Object.entries(counts).map(([kind, count]) => [names[kind as keyof typeof WORDS], count] as const);
   streams.out(`as of ${new Date(at).toISOString()}: ${tally(Object.fromEntries(words))}\n`);
 }
 
