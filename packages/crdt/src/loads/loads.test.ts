@@ -110,6 +110,7 @@ it("a repair does not bring back a deleted row", () => {
   a.delete();
   b.repair();
   expect(settled([a, b])).toBeUndefined();
+  a.mutate((rows) => expect(rows.delete("p"), "something is left under the key").toBe(false));
 });
 
 it.for(["undo", "delete"] as const)("a row in use outlives a concurrent %s of the load that stays", (how) => {

@@ -6,8 +6,9 @@ import { isLiveRow } from "../kernel/store.ts";
 import type { RowMapView } from "../types/row-map.ts";
 import { merge } from "../types/row-version.ts";
 import { dotsAt } from "../undo/changes.ts";
+import { isRemovable, remove } from "../undo/own-operations.ts";
 import { isEqualValue } from "../value-equality.ts";
-import { type Load, addShared, leavesOf, loadsOf, noteAt } from "./load-note.ts";
+import { type Load, addShared, leavesOf, loadsOf, noteAt, sharedAt } from "./load-note.ts";
 import { liveCounts, removeInitialValues, removeLoad } from "./remove-load.ts";
 
 type Dot = Pick<Load, "actor" | "seq">;
@@ -55,10 +56,16 @@ function repeatedLoads(note: Cursor): Load[] {
   return loads.filter((load) => load.counts !== undefined && !isFirst(load));
 }
 
+/** Whether only the list of shared sources is left of a row: a repair wrote it concurrently with the deletion. */
+function isLeftOver(note: Cursor): boolean {
+  const shared = sharedAt(note);
+  return dotsAt(shared).length > 0 && isRemovable(shared);
+}
+
 /** @internal For the other packages of this project. */
 export function hasRepeatedLoads(rows: RowMapView<unknown>, key: string): boolean {
   const note = noteAt(rows, key);
-  return note !== undefined && repeatedLoads(note).length > 0;
+  return note !== undefined && (repeatedLoads(note).length > 0 || isLeftOver(note));
 }
 
 /**
@@ -76,4 +83,5 @@ export function removeRepeatedLoads(rows: RowMapView<unknown>, key: string): voi
     else removeInitialValues(note, load);
     addShared(note, load.sources);
   }
+  if (isLeftOver(note)) remove(note);
 }
