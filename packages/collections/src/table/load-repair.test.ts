@@ -287,3 +287,18 @@ it("undo restores a row that the step of a shared load has deleted", async () =>
   manager.undo();
   expect(a.get("home")).toEqual({ id: "home", title: "Mine", visits: 100, likes: 0 });
 });
+
+it.for([0, 1])("a shared load is one step of undo and redo on node %i", async (undoer) => {
+  const { pair, a, b } = await apart();
+  const own = undoer === 0 ? a : b;
+  const manager = createUndoManager(own);
+  own.put({ id: "before" });
+  manager.startStep();
+  for (const table of [a, b]) await importRows(table, new Blob([JSON.stringify(home)]), { format: "jsonl" });
+  manager.startStep();
+  own.put({ id: "after" });
+  await pair.heal();
+  const ways = ["undo", "undo", "undo", "redo", "redo", "redo", "undo", "undo"] as const;
+  expect(ways.map((way) => (manager[way](), own.size))).toEqual([2, 2, 1, 2, 2, 3, 2, 2]);
+  expect(own.get("home")).toEqual(home);
+});

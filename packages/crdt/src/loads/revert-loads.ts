@@ -9,6 +9,8 @@ import { isEqualValue } from "../value-equality.ts";
 import { type Count, type Load, addShared, loadsOf, newCounts, ownLoad, sharedAt, sharedSources } from "./load-note.ts";
 import { liveCounts, removeLoad } from "./remove-load.ts";
 
+const NO_DOTS: readonly RegisterDot[] = [];
+
 /** What a step did to one row. */
 class RowStep {
   readonly changes: Change[] = [];
@@ -61,11 +63,22 @@ export function revertLoads(reverting: Reverting, changes: readonly Change[], kn
     else {
       for (const change of step.changes.slice(0, step.loading)) kept.add(change);
       rows.delete(key);
+      keepStep(note);
     }
   }
+  for (const { at } of changes.filter(isPlaceholder)) keepStep(reverting.root.child(at.key, KIND_LWW));
   reverting.revert(changes.filter((change) => !kept.has(change)));
   for (const [key, step] of rows)
     if (step.removed.length > 0) restore(reverting.root.child(key, KIND_LWW), step, known);
+}
+
+/** Records an empty change. A step without any is skipped, and the one before it would be reverted instead. */
+function keepStep(note: Cursor): void {
+  (note.recorder as ChangeRecorder).add({ what: "register", at: note, before: NO_DOTS, after: NO_DOTS });
+}
+
+function isPlaceholder(change: Change): boolean {
+  return change.what === "register" && change.after === NO_DOTS;
 }
 
 function isOfField(at: Cursor): boolean {
