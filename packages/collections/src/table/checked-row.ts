@@ -2,7 +2,7 @@
 import { type StandardSchema, type StoredRow, isEqualValue, validate } from "@coppice/crdt";
 import { rowKeyText } from "../order/row-key.ts";
 import type { TableDefinition } from "./definition.ts";
-import { erased, withOnly } from "./erased-fields.ts";
+import { type ErasingTerms, type VersionOf, erased, withOnly } from "./erased-fields.ts";
 import { knownPart, validateChange } from "./foreign-values.ts";
 import { differingFields, readOrStored, storedFor, without } from "./read-row.ts";
 import type { AnyRow } from "./table-index.ts";
@@ -23,15 +23,12 @@ export interface RowWrite {
 }
 
 /** How `put` treats a row that exists. */
-export interface PutTerms {
+export interface PutTerms extends ErasingTerms {
   /** Whether an unchanged row stores its defaults and the results of `read`. */
   readonly migrates: boolean;
-  /** Whether the call is a migration of a row to which no newer version has written. */
-  readonly isLatest?: (row: AnyRow) => boolean;
 }
 
 const MIGRATING: PutTerms = { migrates: true };
-const LOADING: PutTerms = { migrates: false };
 
 /** The stored row with the key of `row`, before `read`. */
 export type FindStored = (row: AnyRow) => AnyRow | undefined;
@@ -46,7 +43,7 @@ export function planPut(
   definition: TableDefinition,
   input: AnyRow,
   find: FindStored,
-  { migrates, isLatest }: PutTerms = MIGRATING,
+  terms: PutTerms = MIGRATING,
 ): RowWrite {
   if (typeof input !== "object" || input === null) throw new TypeError(`a row must be an object, not ${String(input)}`);
   const { schema, fieldNames, read } = definition;
@@ -64,10 +61,10 @@ export function planPut(
   const write = reconcile(schema, { held, given, checked }, merged);
   const isChanged = changedFields(held, write).length > 0;
   // Putting a row back unchanged is how a program stores its migration.
-  const storesAll = migrates && !isChanged;
-  const least = erased(definition, stored, held, () => isLatest?.(checked) === true);
+  const storesAll = terms.migrates && !isChanged;
+  const least = erased(definition, stored, held, terms);
   const kept = storesAll ? least : ifReadAlike(definition, least, stored, held);
-  if (migrates || kept !== stored || isChanged)
+  if (terms.migrates || kept !== stored || isChanged)
     return throughRead(definition, { stored, kept, shown: held }, write, storesAll);
   return { row: without(stored, fieldNames), filled: undefined, merged };
 }
@@ -89,14 +86,20 @@ export function planPart(
   input: AnyRow,
   part: RowPart | undefined,
   find: FindStored,
+  versionOf: VersionOf,
 ): RowWrite {
   const stored = part && find(part.keyed);
   const whole = part && stored && { ...without(shownOf(definition, stored), part.fields), ...input };
-  return planPut(definition, whole ?? input, part === undefined ? find : () => stored, LOADING);
+  return planPut(definition, whole ?? input, part === undefined ? find : () => stored, { migrates: false, versionOf });
 }
 
 /** The write that changes some fields of a stored row: `undefined` removes one. Throws `INVALID_VALUE`. */
-export function planUpdate(definition: TableDefinition, stored: AnyRow, input: AnyRow): RowWrite {
+export function planUpdate(
+  definition: TableDefinition,
+  stored: AnyRow,
+  input: AnyRow,
+  versionOf?: VersionOf,
+): RowWrite {
   const { schema, fieldNames } = definition;
   const held = shownOf(definition, stored);
   const changes = without(input, fieldNames);
@@ -109,7 +112,7 @@ export function planUpdate(definition: TableDefinition, stored: AnyRow, input: A
       ? { row: checked, filled: undefined, merged }
       : reconcile(schema, { held, given, checked, changes }, merged);
   if (!definition.keepsUnknownFields) return write;
-  const least = erased(definition, stored, held, () => false);
+  const least = erased(definition, stored, held, { versionOf });
   const kept = ifReadAlike(definition, least, stored, held);
   return throughRead(definition, { stored, kept, shown: held }, write, false);
 }
@@ -196,7 +199,13 @@ function throughRead(
 ): RowWrite {
   if (definition.read === undefined) return write;
   const changed = changedFields(shown, write);
-  const row = storedFor(definition, { stored: kept, shown, wanted: write.row }, storesAll);
+  const storedFrom = (basis: AnyRow): AnyRow =>
+    storedFor(definition, { stored: basis, shown, wanted: write.row }, storesAll);
+  const readBack = (plain: AnyRow): AnyRow => shownOf(definition, { ...plain, ...mergedOf(definition, stored) });
+  const full = storedFrom(stored);
+  const least = kept === stored ? full : storedFrom(kept);
+  // `read` may need a dropped field even after its results are stored.
+  const row = least === full || isEqualValue(readBack(least), readBack(full)) ? least : full;
   const filled = differingFields(without(stored, definition.fieldNames), row);
   return { row, filled: filled.filter((field) => !changed.includes(field)), merged: write.merged };
 }

@@ -39,9 +39,13 @@ describe.for<[string, (table: Rows) => unknown]>([
   ["replaceAll", (table) => table.replaceAll(table.rows())],
   ["update", (table) => table.update("a", {})],
 ])("%s", ([, write]) => {
-  it("erases what read drops by name once older versions are locked out, but no field of a newer one", async () => {
+  it("erases what read drops by name once older versions are locked out, but no unknown field", async () => {
     expect(await after(old, { ...locked, read: drop }, write)).toEqual(clean);
-    expect(await after({ ...old, phone: 1 }, { ...locked, read: drop }, write, 3)).toEqual({ ...clean, phone: 1 });
+    expect(await after({ ...old, phone: 1 }, { ...locked, read: drop }, write)).toEqual({ ...clean, phone: 1 });
+  });
+
+  it("erases nothing once a newer version has written, which may use the names again", async () => {
+    expect(await after(old, { ...locked, read: drop }, write, 3)).toEqual(old);
   });
 
   it("keeps it while older versions may write, unless keepUnknownFields is false", async () => {
@@ -84,4 +88,16 @@ describe.for<[string, (table: Rows) => unknown]>([
     await pair.heal();
     expect(second.get("a")?.["name"]).toBe("Bea");
   });
+});
+
+it.for([put, putAll])("a field stays if read needs it even after its result is stored: %#", async (write) => {
+  const { name, ...rest } = clean;
+  const read = ({ title, ...others }: Row): Row => ({ ...others, name: title });
+  expect(await after({ ...rest, title: name }, { ...locked, read }, write)).toMatchObject({ title: name });
+});
+
+it("the elements of an array that read reorders stay as they are", async () => {
+  const row = { id: "a", parts: [{ x: 1 }, { y: 2 }] };
+  const read = (stored: typeof row): Row => ({ ...stored, parts: stored.parts.toReversed() });
+  expect(await after(row, { ...locked, schema: unchecked(), read }, putAll)).toEqual(row);
 });

@@ -7,19 +7,32 @@ import type { AnyRow } from "./table-index.ts";
 /** A field that no program knows. */
 const UNKNOWN = "\0?";
 
+/** The highest schema version that has written to the group of a row, if its type tells. */
+export type VersionOf = (row: AnyRow) => number | undefined;
+
+export interface ErasingTerms {
+  readonly versionOf?: VersionOf | undefined;
+  /** Whether the write is part of a `putAll`, with which programs migrate a table. */
+  readonly isPutAll?: boolean;
+}
+
 /**
  * A stored row without the fields that `read` drops, once `writableFrom` has locked out all versions that wrote them. It is
  * the same object if there are none.
  *
  * A `read` that lets unknown fields pass drops the others on purpose. One that picks the fields that it knows also drops
- * those of newer programs, so its result counts only if `isLatest`.
+ * those of newer programs, so its result counts only in `putAll`. Nothing is erased once a higher version has written,
+ * which may use the names again.
  */
-export function erased(definition: TableDefinition, stored: AnyRow, shown: AnyRow, isLatest: () => boolean): AnyRow {
+export function erased(definition: TableDefinition, stored: AnyRow, shown: AnyRow, terms: ErasingTerms): AnyRow {
   const { read, version, fieldNames } = definition;
   if (read === undefined || version === undefined || version.writableFrom < Math.max(2, version.version)) return stored;
   const wanted = { ...Object.fromEntries(fieldNames.map((field) => [field, stored[field]])), ...shown };
   const least = withOnly(stored, wanted);
-  if (least === stored || isLatest()) return least;
+  if (least === stored) return stored;
+  const highest = terms.versionOf?.(shown);
+  if (highest !== undefined && highest > version.version) return stored;
+  if (highest !== undefined && terms.isPutAll === true) return least;
   return pruned(stored, wanted, { row: tryReadRow(definition, marked(stored) as AnyRow) }) as AnyRow;
 }
 

@@ -179,8 +179,8 @@ export class OpenTable {
   }
 
   put(input: AnyRow): TableWrite<AnyRow> {
-    const { definition, findStored } = this.#store;
-    return this.write(planPut(definition, input, findStored));
+    const { definition, findStored, versionOf } = this.#store;
+    return this.write(planPut(definition, input, findStored, { migrates: true, versionOf }));
   }
 
   /** Stores a row that was validated, perhaps by the schema of another process. */
@@ -204,7 +204,7 @@ export class OpenTable {
     const { group, held, stored, text } = this.#find(key);
     const given = typeof changes === "function" ? changes(held) : changes;
     if (typeof given !== "object" || given === null) throw new TypeError("update takes an object of fields");
-    const write = planUpdate(definition, stored, given);
+    const write = planUpdate(definition, stored, given, () => group.schemaVersion);
     checkSameKey(definition, key, write.row);
     return writeOne(this.#author, group, text, write);
   }
@@ -301,13 +301,13 @@ export class OpenTable {
    * @param migrates whether an unchanged row stores its migration and the schema version, as with `put`
    */
   bulkPut(migrates: boolean, load?: LoadSource): (input: AnyRow, part?: RowPart) => unknown {
-    const { definition, findStored } = this.#store;
+    const { definition, findStored, versionOf } = this.#store;
     const writeBulk = migrates ? writeUnlessReadOnly : writeIfChanged;
-    const isLatest = (row: AnyRow): boolean =>
-      this.#store.groupOfRow(rowKeyText(definition, row), row).schemaVersion <= (definition.version?.version ?? 1);
-    const terms = { migrates, isLatest };
+    const terms = { migrates, versionOf, isPutAll: true };
     const plan = (input: AnyRow, part: RowPart | undefined): RowWrite =>
-      migrates ? planPut(definition, input, findStored, terms) : planPart(definition, input, part, findStored);
+      migrates
+        ? planPut(definition, input, findStored, terms)
+        : planPart(definition, input, part, findStored, versionOf);
     if (definition.fieldNames.length === 0 || !definition.hasInitialValues) {
       return (input, part) => {
         const write = plan(input, part);

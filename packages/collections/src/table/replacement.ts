@@ -43,10 +43,16 @@ export class Replacement {
 
   /** Validates a row. It is copied, because a source may change one object again and again. */
   add(row: AnyRow, part?: RowPart): void {
-    const { definition, findStored } = this.#store;
+    const { definition, findStored, versionOf } = this.#store;
     const input = copyOf(row);
     let basis: WantedRow["basis"];
-    const write = planPart(definition, input, part, (checked) => (basis = { stored: findStored(checked) }).stored);
+    const write = planPart(
+      definition,
+      input,
+      part,
+      (checked) => (basis = { stored: findStored(checked) }).stored,
+      versionOf,
+    );
     this.#wanted.set(rowKeyText(definition, write.row), { input, part, write, basis });
   }
 
@@ -96,7 +102,7 @@ export class Replacement {
         const isCurrent = basis === undefined || isEqualValue(basis.stored, group.stored(key));
         planned.set(key, {
           group,
-          write: isCurrent ? write : planPart(store.definition, input, part, () => group.stored(key)),
+          write: isCurrent ? write : planPart(store.definition, input, part, () => group.stored(key), store.versionOf),
         });
       } catch (error) {
         this.#refuse(key, error);

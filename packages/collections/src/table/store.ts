@@ -238,6 +238,9 @@ export class TableStore implements Loading {
     return this.#groups.get(partitionOfRow(this.definition, text, row))?.stored(text);
   };
 
+  readonly versionOf = (row: AnyRow): number | undefined =>
+    this.#groups.get(partitionOfRow(this.definition, rowKeyText(this.definition, row), row))?.schemaVersion;
+
   /** The open group of a row; one that nobody knows yet begins to be. Throws `NOT_LOADED`. */
   groupOfRow(text: string, row: AnyRow): TableGroup {
     const partition = partitionOfRow(this.definition, text, row);

@@ -90,9 +90,9 @@ export class TableGroup {
     return this.#replica;
   }
 
-  /** The highest version of the schema that has written to the group; infinite if a wrapped type does not tell. */
-  get schemaVersion(): number {
-    return this.#replica.read((view) => view.schemaVersion?.()) ?? Number.POSITIVE_INFINITY;
+  /** The highest version of the schema that has written to the group; undefined if a wrapped type does not tell. */
+  get schemaVersion(): number | undefined {
+    return this.#replica.read((view) => view.schemaVersion?.());
   }
 
   /** How many events of the group this node has. */
