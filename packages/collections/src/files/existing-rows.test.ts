@@ -174,6 +174,37 @@ describe("replace", () => {
     expect(table.get(1)).toMatchObject({ email: "", note: "keep" });
   });
 
+  it("keeps a field whose empty column becomes the 0 of another", async () => {
+    const { table, load } = await start();
+    await load("id,note\n1,\n", { replace: true, row: ({ id, note }) => ({ id: Number(id), cents: Number(note) }) });
+    expect(table.get(1)).toMatchObject({ cents: 0, note: "keep" });
+  });
+
+  it.each([
+    ["a footer", "Total: 1", "1a", 0],
+    ["a truncated row", "2", "1a,2b,3c", 1],
+    ["a comment that a CR joins with a row", "#\r2,b\n", "1a,2b,3c", 1],
+  ])("the option row skips %s", async (_name, end, expected, bad) => {
+    const { load, emails } = await start();
+    const result = await load(`id,email\n1,a\n${end}`, {
+      replace: true,
+      row: (line) => (Number(line["id"]) > 0 && line["email"] !== "" ? line : undefined),
+    });
+    expect(result).toMatchObject({ bad, skipped: 1 - bad });
+    expect(emails()).toBe(expected);
+  });
+
+  it("a line is bad if the option row returns null", async () => {
+    const { load } = await start();
+    expect(await load("id\n1\n", { replace: true, row: () => null as never })).toMatchObject({ bad: 1 });
+  });
+
+  it.for([{ notes: ["keep"] }, { meta: { note: "keep" } }])("keeps a string that JSON has moved: %j", async (moved) => {
+    const { table, load, first } = await start();
+    await load(JSON.stringify({ ...first, note: undefined, ...moved }), { replace: true, format: "jsonl" });
+    expect(table.get(1)).toEqual(first);
+  });
+
   it("keeps a field whose column the option row drops", async () => {
     const { table, load, first } = await start();
     await load("id,note\n1,\n", { replace: true, row: ({ note: _note, ...rest }) => rest });

@@ -25,7 +25,7 @@ import { OptionalColumns } from "./optional-columns.ts";
 import { readCsv } from "./read-csv.ts";
 import { readJsonl } from "./read-jsonl.ts";
 import { ShortLines } from "./short-lines.ts";
-import { SparedRows } from "./spared-rows.ts";
+import { SparedRows, plainKey } from "./spared-rows.ts";
 import { type FileSource, readText } from "./text-source.ts";
 
 const ROWS_PER_TURN = 1000;
@@ -183,6 +183,8 @@ class Import {
   readonly #ignored = new Set<string>();
   /** Set if a field that the option `row` leaves out for an empty cell is removed. */
   #optional: OptionalColumns | undefined;
+  /** A short last line without a line end, which the option `row` has skipped. */
+  #footer: ReadLine | undefined;
   #written = 0;
   #bad = 0;
   #skipped = 0;
@@ -247,6 +249,7 @@ class Import {
         }
       }
       for (const line of this.#emptied(parts)) if (lineOf.get(line.key) === line.line) add(line);
+      this.#checkFooter();
     };
     await this.#table.replaceWith(this.#file.load, fill, {
       // A file that has bad lines only is probably the wrong file.
@@ -271,6 +274,22 @@ class Import {
       if (emptied.length > 0) yield { ...line, part: { ...part, fields: [...part.fields, ...emptied] } };
     }
     return undefined;
+  }
+
+  /** Refuses a skipped last line that may be the beginning of a row which the import would delete. */
+  #checkFooter(): void {
+    if (this.#footer?.cut === undefined) return;
+    const { line, row: cells, cut } = this.#footer;
+    const starts = Object.values(cells)
+      .map((cell) => (typeof cell === "string" ? plainKey(cell) : ""))
+      .filter((start) => start !== "");
+    const isNamed = (part: unknown): boolean => starts.some((start) => plainKey(String(part)).startsWith(start));
+    for (const row of this.#table.rows()) {
+      if (this.#keys.has(rowKeyText(this.#definition, row))) continue;
+      if (!this.#definition.keyFields.some((field) => isNamed(row[field]))) continue;
+      this.#skipped--;
+      return this.#refuse(line, cut);
+    }
   }
 
   #isStored(field: string): boolean {
@@ -346,7 +365,10 @@ class Import {
     const { row: make } = this.#options;
     const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
     if (make === undefined || !isRead(found)) return found.doubt === undefined ? found : refused(found.doubt);
-    const call = (cells: AnyRow): AnyRow | undefined => make(cells, { file: this.#file.name, line: found.line });
+    const call = (cells: AnyRow): AnyRow | undefined => {
+      const made = make(cells, { file: this.#file.name, line: found.line });
+      return made === null ? {} : made;
+    };
     const doubt = found.doubt ?? found.cut;
     let row: AnyRow | undefined;
     try {
@@ -356,6 +378,7 @@ class Import {
       return refused(doubt);
     }
     if (row === undefined) {
+      if (found.cut !== undefined && this.#options.wholeRows !== true) this.#footer = found;
       this.#skipped++;
       return [];
     }
@@ -439,11 +462,19 @@ class Import {
       const stored = held?.[field];
       if (stored === undefined || isEqualValue(stored, output[field])) continue;
       // The import converts values to many types, but none to a string.
-      const name = ignored.find((other) => typeof stored !== "string" || typeof cells[other] === "string");
+      const name = ignored.find(
+        (other) => typeof stored !== "string" || typeof cells[other] === "string" || contains(cells[other], stored),
+      );
       if (name !== undefined) return [name, field];
     }
     return undefined;
   }
+}
+
+/** Whether a value of JSON has a text at any depth, perhaps as a number. */
+function contains(value: unknown, text: string): boolean {
+  if (typeof value !== "object" || value === null) return String(value) === text;
+  return Object.values(value).some((part) => contains(part, text));
 }
 
 function isRead(line: FileLine): line is ReadLine {

@@ -3,6 +3,7 @@
  * returns the field for exactly those lines that fill it. The column has the field's name, in any letter case, or its values.
  * A function that copies its line reads all cells, whatever it needs, and so removes nothing.
  */
+import { isRecord } from "../copy-of.ts";
 import type { AnyRow } from "../table/table-index.ts";
 import type { ReadLine } from "./cell-values.ts";
 import type { FileLine } from "./file-line.ts";
@@ -73,7 +74,7 @@ export class OptionalColumns {
       return undefined;
     }
     this.#unexplained ??= Object.keys(row).filter((field) => !columns.some((column) => isSameName(column, field)));
-    this.#unexplained = this.#unexplained.filter((field) => isEmpty(row[field] ?? ""));
+    this.#unexplained = this.#unexplained.filter((field) => isBlank(row[field]));
     this.#origins = this.#origins?.filter((origin) => fits(origin, cells[origin.column], row));
     for (const origin of this.#origins ?? []) if (Object.hasOwn(row, origin.field)) origin.isFilled = true;
     this.#seemsCopied = columns.every((name) => isEmpty(cells[name]) || Object.hasOwn(row, name));
@@ -112,6 +113,11 @@ function isSameName(column: string, field: string): boolean {
 
 function isEmpty(cell: unknown): boolean {
   return cell === "" || cell === null;
+}
+
+/** Whether a function may have made a value of an empty cell. */
+function isBlank(value: unknown): boolean {
+  return Array.isArray(value) || isRecord(value) ? Object.values(value).every(isBlank) : !value;
 }
 
 function fits({ field, isNamesake }: Origin, cell: unknown, row: AnyRow): boolean {

@@ -102,7 +102,7 @@ class CsvReader {
     const { line, cells, source = "" } = row;
     const { wanted, nullValue } = this.#options;
     const columns = this.#columns;
-    const trouble = row.trouble ?? this.#strayCell(row);
+    const trouble = row.trouble ?? this.#strayReturn(row) ?? this.#strayCell(row);
     if (trouble !== undefined) return { line, row: undefined, trouble };
     const marks = source.includes('"') ? this.#cells.quotedCells(row) : undefined;
     // Only the option row can use a first column without a name, where data frames write row numbers.
@@ -126,7 +126,7 @@ class CsvReader {
     };
   }
 
-  #doubtOf(row: Cells): string | undefined {
+  #strayReturn(row: Cells): string | undefined {
     const { cells, source = "" } = row;
     if (
       source.includes("\r") &&
@@ -134,6 +134,10 @@ class CsvReader {
     ) {
       return "has a carriage return, which may end a line: save the file with one kind of line end, or quote the cell";
     }
+    return undefined;
+  }
+
+  #doubtOf({ cells, source = "" }: Cells): string | undefined {
     const isHeader = cells[0] === this.#header?.cells[0] && source.trimEnd() === this.#header?.source?.trimEnd();
     return isHeader ? "repeats the header" : undefined;
   }
