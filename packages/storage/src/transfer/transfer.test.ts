@@ -201,9 +201,9 @@ describe("export and import", () => {
   });
 
   it.each([
-    ["a known epoch that is ahead", 5001, 1000, 5003],
-    ["a clock of 1970", 1, -1e9, 3],
-    ["a clock of 2100", 1, 2.4e9, 3],
+    ["a known epoch that is ahead", 5001, 1000, 5005],
+    ["a clock of 1970", 1, -1e9, 5],
+    ["a clock of 2100", 1, 2.4e9, 5],
   ])("report new epochs that cannot come from the clock: %s", async (_, known, seconds, epoch) => {
     const bytes = await bytesOf(await stored(), { id: "x" });
     const { store } = await openStore();
