@@ -2,7 +2,7 @@
 import { createNode } from "@coppice/replication";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
-import { type Table, defineTable, openTable, unchecked } from "../index.ts";
+import { type Table, defineTable, importRows, model, openTable, unchecked } from "../index.ts";
 import { Pair } from "../nodes.test-support.ts";
 
 type Row = { readonly id: string; readonly [field: string]: unknown };
@@ -100,4 +100,60 @@ it("the elements of an array that read reorders stay as they are", async () => {
   const row = { id: "a", parts: [{ x: 1 }, { y: 2 }] };
   const read = (stored: typeof row): Row => ({ ...stored, parts: stored.parts.toReversed() });
   expect(await after(row, { ...locked, schema: unchecked(), read }, putAll)).toEqual(row);
+});
+
+it("a model erases nothing, because it cannot tell whether a newer version has written", async () => {
+  await using node = await createNode({});
+  const base = { name: "rows", key: "id", schema: unchecked<Row>() } as const;
+  const newer = await openTable(node, defineTable({ ...base, version: 3 }));
+  await newer.put(old);
+  const Person = model(defineTable({ ...base, ...({ ...locked, schema, read: drop } as object) }));
+  await using _store = await Person.open(node);
+  await new Person(clean).save();
+  await Person.update("a", () => ({ name: "Bea" }));
+  expect(newer.get("a")).toEqual({ ...old, name: "Bea" });
+});
+
+describe("fields that read hides in some rows", () => {
+  const text = z.string().optional();
+  const declaring = schema.extend({ card: text, pay: z.object({ bank: text, pin: text }) });
+  const read = (row: Row): Row => (row["name"] === "Ann" ? drop(row) : row);
+
+  it("stay in putAll if the schema has them", async () => {
+    expect(await after(old, { ...locked, schema: declaring, read }, putAll)).toEqual(old);
+  });
+
+  describe.for([declaring, unchecked()])("under schema %#", (each) => {
+    const options = { ...locked, schema: each, read };
+
+    it("stay while they are hidden", async () => {
+      expect(await after(old, options, put)).toEqual(old);
+      expect(await after(old, options, (table) => table.update("a", {}))).toEqual(old);
+      expect(await after(old, options, (table) => table.replaceAll(table.rows()))).toEqual(old);
+    });
+
+    it.for<(table: Rows) => unknown>([
+      (table) => table.update("a", { name: "Bea" }),
+      (table) => importRows(table, new Blob(["id,name\na,Bea\n"]), { format: "csv" }),
+    ])("stay when a change of other fields reveals them: %#", async (write) => {
+      expect(await after(old, options, write)).toEqual({ ...old, name: "Bea" });
+    });
+
+    it.for<(table: Rows) => unknown>([
+      (table) => table.update("a", { name: "Bea", card: undefined }),
+      (table) => table.put({ ...clean, name: "Bea" }),
+    ])("are not revealed by a write that removes them: %#", async (write) => {
+      expect(await after(old, options, write)).not.toHaveProperty("card");
+    });
+  });
+});
+
+it("putAll erases what read drops under a schema that accepts all fields", async () => {
+  expect(await after(old, { ...locked, schema: unchecked(), read: drop }, putAll)).toEqual(clean);
+});
+
+it("an update of a renamed field does not reveal its former name", async () => {
+  const options = { schema: unchecked(), read: (row: Row): Row => ("name" in row ? row : rename(row)) };
+  const stored = await after({ id: "a", title: "Ann" }, options, (table) => table.update("a", { name: "Bea" }));
+  expect(stored).toEqual({ id: "a", name: "Bea" });
 });
