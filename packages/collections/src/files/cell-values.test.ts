@@ -282,8 +282,17 @@ describe("lines", () => {
   });
 
   it("that end early are complete in a file that never writes its last cell empty", async () => {
-    expect(await importOver("id,price,name\nd,2\ne,2\nf,2,X\n", true)).toMatchObject({ bad: 0, names: "d,e,fX" });
+    expect(await importOver("id,price,name\nd,2\ne,2\nf,2,X\n", false)).toMatchObject({
+      bad: 0,
+      names: "aOld,bOld,cOld,d,e,fX",
+    });
+    expect(await importOver("id,price,name\nd,2\ne,2\nf,2,\n", false)).toMatchObject({ bad: 2 });
     expect(await importOver("id,price,name\nd,2\ne,2\nf,2,\n", true)).toMatchObject({ bad: 2 });
+    // Their keys may come from the wrong column, so they cause no deletion.
+    expect(await importOver("id,price,name\nd,2\ne,2\nf,2,X\n", true)).toMatchObject({
+      bad: 2,
+      names: "aOld,bOld,cOld,fX",
+    });
   });
 
   it("that end early remove no stored value, even if there are several", async () => {

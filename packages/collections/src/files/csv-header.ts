@@ -22,16 +22,21 @@ export function findHeader(rows: readonly Cells[], { wanted, fields }: HeaderNam
       first.find(
         ({ cells }, index) =>
           wanted.every((name) => cells.some((cell) => cell === name || matches(cell.trim(), name))) &&
-          // Without other fields to look for, the exact names of the key have to do.
-          (namesField(cells, others) ||
-            (others.length === 0 && matches === Object.is) ||
-            !continuesTable(first, index)),
+          (namesField(cells, others) || !continuesTable(first, index)),
       );
     return find(Object.is) ?? find(isAlike);
   }
   // A title fills one cell. So does the header of a data frame with one column, but that is the second of two.
   const isHeader = ({ cells }: Cells): boolean => widthOf(cells) > 1 || (cells.length === 2 && cells[0] === "");
   return first.find(isHeader) ?? first[0];
+}
+
+/** Without other fields to look for, the exact names of the key have to do, although their line may be data. */
+export function guessHeader(rows: readonly Cells[], { wanted = [], fields }: HeaderNames): Cells | undefined {
+  if (fields.some((field) => !wanted.includes(field))) return undefined;
+  return rows
+    .slice(0, HEAD_ROWS)
+    .find(({ cells }) => wanted.every((name) => cells.some((cell) => cell.trim() === name)));
 }
 
 function widthOf(cells: readonly string[]): number {

@@ -3,7 +3,7 @@ import { pnCounter } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
-import { type ImportOptions, defineTable, importRows, openTable } from "../index.ts";
+import { type ImportOptions, defineTable, importRows, openTable, unchecked } from "../index.ts";
 
 const schema = z.object({
   id: z.int(),
@@ -181,7 +181,9 @@ describe("replace", () => {
   });
 
   it.each([
-    ["a footer", "Total: 1", "1a", 0],
+    ["a footer with a line end", "Total: 1\n", "1a", 0],
+    ["a footer after all rows", "2,b\n3,c\nTotal: 3", "1a,2b,3c", 0],
+    ["a truncated row that is new", "9", "1a,2b,3c", 1],
     ["a truncated row", "2", "1a,2b,3c", 1],
     ["a comment that a CR joins with a row", "#\r2,b\n", "1a,2b,3c", 1],
   ])("the option row skips %s", async (_name, end, expected, bad) => {
@@ -192,6 +194,28 @@ describe("replace", () => {
     });
     expect(result).toMatchObject({ bad, skipped: 1 - bad });
     expect(emails()).toBe(expected);
+  });
+
+  it.for([{}, { row: (line: object) => line }])(
+    "deletes no row for lines that lack their key cell: %#",
+    async (more) => {
+      const { load, emails } = await start();
+      const result = await load("id,cents,email\n1,1,a\n20,7\n30,8\n", { replace: true, ...more });
+      expect([result.bad, emails()]).toEqual([2, "1a,2b,3c"]);
+    },
+  );
+
+  it("deletes no row because a line of data or of a title names the key", async () => {
+    await using node = await createNode({});
+    const table = await openTable(
+      node,
+      defineTable({ name: "languages", key: "id", schema: unchecked<{ id: string }>() }),
+    );
+    const load = (text: string) => importRows(table, new Blob([text]), { format: "csv", replace: true });
+    await load("Exported,today\nid,name\nen,English\n");
+    await load("Exported,today\nSorted by,id\n\nid,name\nen,English\n");
+    await expect(load("code,name\nen,English\nid,Indonesian\nit,Italian\n")).rejects.toThrow("seems to be a row");
+    expect([...table.rows()]).toEqual([{ id: "en", name: "English" }]);
   });
 
   it("a line is bad if the option row returns null", async () => {

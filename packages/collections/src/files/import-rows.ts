@@ -25,7 +25,7 @@ import { OptionalColumns } from "./optional-columns.ts";
 import { readCsv } from "./read-csv.ts";
 import { readJsonl } from "./read-jsonl.ts";
 import { ShortLines } from "./short-lines.ts";
-import { SparedRows, plainKey } from "./spared-rows.ts";
+import { SparedRows } from "./spared-rows.ts";
 import { type FileSource, readText } from "./text-source.ts";
 
 const ROWS_PER_TURN = 1000;
@@ -185,6 +185,8 @@ class Import {
   #optional: OptionalColumns | undefined;
   /** A short last line without a line end, which the option `row` has skipped. */
   #footer: ReadLine | undefined;
+  /** The line of a header that may be data. */
+  #guessedHeader: number | undefined;
   #written = 0;
   #bad = 0;
   #skipped = 0;
@@ -249,6 +251,7 @@ class Import {
         }
       }
       for (const line of this.#emptied(parts)) if (lineOf.get(line.key) === line.line) add(line);
+      this.#checkHeader();
       this.#checkFooter();
     };
     await this.#table.replaceWith(this.#file.load, fill, {
@@ -276,20 +279,28 @@ class Import {
     return undefined;
   }
 
-  /** Refuses a skipped last line that may be the beginning of a row which the import would delete. */
+  /** Throws if rows would be deleted that may be in the lines above the header. */
+  #checkHeader(): void {
+    if (this.#guessedHeader === undefined || !this.#lacksRows()) return;
+    const remedy = "if it is the header, put an empty line above it or set the option wholeRows";
+    throw invalidFile(this.#file.name, this.#guessedHeader, `names the key, but seems to be a row: ${remedy}`);
+  }
+
+  /** Refuses a skipped last line if rows would be deleted: nothing tells a footer from a cut before those rows. */
   #checkFooter(): void {
-    if (this.#footer?.cut === undefined) return;
-    const { line, row: cells, cut } = this.#footer;
-    const starts = Object.values(cells)
-      .map((cell) => (typeof cell === "string" ? plainKey(cell) : ""))
-      .filter((start) => start !== "");
-    const isNamed = (part: unknown): boolean => starts.some((start) => plainKey(String(part)).startsWith(start));
-    for (const row of this.#table.rows()) {
-      if (this.#keys.has(rowKeyText(this.#definition, row))) continue;
-      if (!this.#definition.keyFields.some((field) => isNamed(row[field]))) continue;
-      this.#skipped--;
-      return this.#refuse(line, cut);
-    }
+    if (this.#footer?.cut === undefined || !this.#lacksRows()) return;
+    this.#skipped--;
+    this.#refuse(
+      this.#footer.line,
+      `${this.#footer.cut}; if it is complete, add a line end or set the option wholeRows`,
+    );
+  }
+
+  /** Whether the table has rows that no line has named. */
+  #lacksRows(): boolean {
+    for (const row of this.#table.rows())
+      if (!this.#keys.has(rowKeyText(this.#definition, row)) && !this.#spared.has(row)) return true;
+    return false;
   }
 
   #isStored(field: string): boolean {
@@ -346,7 +357,8 @@ class Import {
     checkAborted(signal);
     const text = readText(this.#file, encoding, (count) => (this.#bytes += count));
     if (!isCsv) return yield* readJsonl(text);
-    const onHeader = (mark: string, skipped: number): void => {
+    const onHeader = (mark: string, skipped: number, guessedLine: number | undefined): void => {
+      if (this.#options.wholeRows !== true) this.#guessedHeader = guessedLine;
       this.#style.presumedMarks = mark.startsWith(",") ? /[.,]/ : undefined;
       this.#skipped += skipped;
     };
@@ -431,6 +443,12 @@ class Import {
   /** Throws `CellError` if a cell that the line lacks would remove a stored value: the line may be broken, not empty. */
   #checkShortLine({ row, missing = [] }: ReadLine, { given, output }: LineValues): void {
     const held = this.#held(output);
+    if (held === undefined && this.#options.replace === true && this.#table.size > 0) {
+      // If the line lacks a cell before its key, the key is wrong, and the row that it means would be deleted.
+      const required = missing.find((field) => row[field] === "" && given[field] !== undefined);
+      if (required !== undefined)
+        throw new CellError(`has too few cells, and none for ${required}: add the cell, or set the option wholeRows`);
+    }
     const isMeant = (field: string): boolean => row[field] === null && given[field] === null;
     const isLost = (field: string): boolean =>
       !isMeant(field) && held?.[field] !== undefined && !isEqualValue(held[field], output[field]);

@@ -21,23 +21,18 @@ export class SparedRows {
     return this.#sparesAll || (this.#keys.size > 0 && this.#keys.has(this.#keyOf(row) ?? ""));
   }
 
+  /** The schema has not normalized the key of a bad line, so letter case, punctuation and leading zeros are ignored. */
   #keyOf(row: AnyRow): string | undefined {
     const parts: string[] = [];
     for (const field of this.#keyFields) {
       const part = row[field];
       if ((typeof part !== "string" && typeof part !== "number") || part === "") return undefined;
-      parts.push(plainKey(String(part)));
+      const plain = String(part)
+        .trim()
+        .replace(/[.,]0{1,2}$/, "")
+        .replaceAll(/[^\p{L}\p{N}]/gu, "");
+      parts.push(plain.toLowerCase().replace(/^0+/, ""));
     }
     return parts.join(",");
   }
-}
-
-/** The schema has not normalized the key of a bad line, so letter case, punctuation and leading zeros are ignored. */
-export function plainKey(part: string): string {
-  return part
-    .trim()
-    .replace(/[.,]0{1,2}$/, "")
-    .replaceAll(/[^\p{L}\p{N}]/gu, "")
-    .toLowerCase()
-    .replace(/^0+/, "");
 }
