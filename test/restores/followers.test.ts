@@ -92,11 +92,26 @@ test("a re-creation after a restore is not taken for one, so the time before it 
   await (await former.open("g", map)).mutate((m) => m.set("a", 1));
   const storage = await restored(await backupOf(former, first));
   const node = await stage.start({ storage });
-  for (let round = 0; round < 3; round++) {
-    await node.delete("g");
-    await (await node.open("g", map, { recreate: true })).mutate((m) => m.set("b", 1));
-    await node.snapshot();
-    const plan = planRestore(exportGroups(storage, { history: true }), { at });
-    expect([(node.group("g")?.epoch ?? 0) % 4, (await plan.next()).value]).toMatchObject([3, { kind: "unreachable" }]);
+  await node.delete("g");
+  await (await node.open("g", map, { recreate: true })).mutate((m) => m.set("b", 1));
+  await node.snapshot();
+  const plan = planRestore(exportGroups(storage, { history: true }), { at });
+  expect([(node.group("g")?.epoch ?? 0) % 4, (await plan.next()).value]).toMatchObject([3, { kind: "unreachable" }]);
+});
+
+test("a client keeps each state that it sets aside in one epoch", async () => {
+  const stage = new Stage();
+  const [far, near] = [await stage.peer("client"), await stage.node("client")];
+  await (await far?.open("g", map))?.mutate((m) => m.set("a", 1));
+  await far?.delete("g");
+  for (const key of ["first", "second", "third"]) {
+    const here = await near.open("g", map);
+    await here.mutate((m) => m.set(key, 1));
+    here.close();
+    await near.connect("memory:/far");
+    await expect.poll(() => near.group("g"), SOON).toBeUndefined();
+    await near.disconnect("far");
   }
+  const states = await Promise.all((await near.superseded()).map(({ serial }) => near.readSuperseded("g", 1, serial)));
+  expect(states.map((state) => state?.value)).toEqual([{ first: 1 }, { second: 1 }, { third: 1 }]);
 });

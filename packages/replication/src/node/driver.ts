@@ -171,7 +171,7 @@ export class Driver {
           failed: () => this.core.locateFailed(group),
         }),
       commit: (commit, sync) => void this.#commit(commit, sync),
-      superseded: (state) => this.setAside.add(state),
+      superseded: (state) => this.setAside.addNew(state),
       rechecked: (user, prefix) => this.#hooks.rechecked?.(user, prefix),
       discovered: (addresses, teller) => {
         if (this.options.peerExchange) this.transport().discovered(addresses, "peers", teller);

@@ -27,6 +27,13 @@ export class SetAside {
     for await (const page of this.#storage.listSuperseded()) for (const state of page) this.add(state);
   }
 
+  /** Adds a state that is about to be stored. A client can be in one epoch twice, and the second state must not replace the first. */
+  addNew(state: StateName): void {
+    for (let serial = 1; this.#states.has(nameOf(state)) && (state.serial ?? 0) < serial; serial++)
+      Object.assign(state, { serial });
+    this.add(state);
+  }
+
   add(state: StateName): void {
     this.#states.set(nameOf(state), encodeGroupId(state.id));
   }

@@ -27,7 +27,7 @@ export class EpochClock {
 
   /**
    * An epoch above `known` with the parity of `like`, which says whether a group is deleted. That of a living group is 1
-   * modulo 4. Later re-creations skip such numbers, so every node can tell a restore from them.
+   * modulo 4, so every node can tell a restore from the re-creation that follows it.
    */
   after(known: number, like: number): number {
     const least = Math.max(known + 1, this.#seconds);

@@ -4,7 +4,7 @@ import { CLOCK_EPOCH_MS } from "@coppice/crdt";
 /** The seconds from 2024 to the middle of 2025. Deletions alone never get so far. */
 const CLOCK_EPOCHS_FROM = 5e7;
 
-/** Whether a restore has started this epoch. */
+/** Whether a restore has started this epoch. Every second re-creation of a restored group passes for one, too. */
 export function isRestoredEpoch(epoch: number): boolean {
   return epoch > CLOCK_EPOCHS_FROM && epoch % 4 === 1;
 }

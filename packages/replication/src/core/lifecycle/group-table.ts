@@ -15,7 +15,6 @@ import type { CommitPipeline } from "./commit-pipeline.ts";
 import { Run } from "../events/run.ts";
 import type { StateTransfer } from "../group/changes.ts";
 import { equalDigest } from "../group/digest.ts";
-import { isRestoredEpoch } from "../group/restored-epoch.ts";
 import { stateToKeep } from "../group/kept-state.ts";
 import type { Rebase } from "../group/rebase.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
@@ -552,7 +551,7 @@ export class GroupTable {
 
 /** Throws `LIMIT_EXCEEDED` after the last one, which only a malicious peer can cause. */
 function nextEpoch(group: Group): number {
-  if (group.epoch < SEQ_MAX) return group.epoch + (isRestoredEpoch(group.epoch + 1) ? 3 : 1);
+  if (group.epoch < SEQ_MAX) return group.epoch + 1;
   const message = `group ${formatGroupId(group.id)} is in its last epoch (${group.epoch}): use another group`;
   throw new ReplicationError("LIMIT_EXCEEDED", message);
 }

@@ -12,7 +12,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Neighbours } from "../peers/neighbours.ts";
 import { PeerDifferences } from "../peers/peer-differences.ts";
 import { PeerExchange, type PeerExchangeEnvironment } from "../peers/peer-exchange.ts";
-import { isRestoredEpoch, restoredAt } from "../group/restored-epoch.ts";
+import { restoredAt } from "../group/restored-epoch.ts";
 import { decodeAnyMessage } from "../wire/member-codec.ts";
 import type { Peer } from "../peers/peer.ts";
 import { Rechecks } from "../peers/rechecks.ts";
@@ -47,6 +47,9 @@ export interface MemberProtocolEnvironment extends SyncParts, CollectionEnvironm
 }
 
 export type CreateMembers = (environment: MemberProtocolEnvironment) => MemberProtocol;
+
+/** How far deletions and re-creations usually move an epoch while a member is away. */
+const DELETED_EPOCHS_MAX = 8;
 
 /** Responses, heartbeats, rosters, peer exchange, rechecks and an operator's questions; `PeerProtocol` hands them over. */
 export class MemberProtocol {
@@ -97,8 +100,11 @@ export class MemberProtocol {
 
   /** Whether a group has writes from after a restore. Its operator has not chosen to drop them, and every peer that has them will. */
   hasLateWrites(group: Group, { epoch }: GroupRef): boolean {
-    const isClient = this.#environment.core.selection.isOfClient;
-    return !isClient && isRestoredEpoch(epoch) && unixMs(group.meta().time) >= restoredAt(epoch);
+    const { selection, peers } = this.#environment.core;
+    // A restore that deletes a group shows only in the leap of its epoch.
+    const restoredMs = restoredAt(epoch > group.epoch + DELETED_EPOCHS_MAX ? epoch - ((epoch - 1) % 4) : epoch);
+    const behindMs = Math.max(0, ...peers.of(group).map(({ clockAheadMs = 0 }) => clockAheadMs));
+    return !selection.isOfClient && restoredMs > 0 && unixMs(group.meta().time) + behindMs >= restoredMs;
   }
 
   /** Sends committed runs to the peers that the gossip rule selects. */
