@@ -4,7 +4,7 @@ import { rowKeyText } from "../order/row-key.ts";
 import type { TableDefinition } from "./definition.ts";
 import { type ErasingTerms, type VersionOf, erased, withOnly } from "./erased-fields.ts";
 import { knownPart, validateChange } from "./foreign-values.ts";
-import { type WriteBasis, differingFields, readOrStored, storedFor, without } from "./read-row.ts";
+import { differingFields, readOrStored, storedFor, without } from "./read-row.ts";
 import type { AnyRow } from "./table-index.ts";
 import { withUnknown } from "./unknown-fields.ts";
 
@@ -26,8 +26,6 @@ export interface RowWrite {
 export interface PutTerms extends ErasingTerms {
   /** Whether an unchanged row stores its defaults and the results of `read`. */
   readonly migrates: boolean;
-  /** The fields that the caller has given, if the others come from the existing row. */
-  readonly named?: readonly string[] | undefined;
 }
 
 const MIGRATING: PutTerms = { migrates: true };
@@ -67,7 +65,7 @@ export function planPut(
   const least = erased(definition, stored, held, terms);
   const kept = storesAll ? least : ifReadAlike(definition, least, stored, held);
   if (terms.migrates || kept !== stored || isChanged)
-    return throughRead(definition, { stored, kept, shown: held, named: terms.named }, write, storesAll);
+    return throughRead(definition, { stored, kept, shown: held }, write, storesAll);
   return { row: without(stored, fieldNames), filled: undefined, merged };
 }
 
@@ -92,8 +90,7 @@ export function planPart(
 ): RowWrite {
   const stored = part && find(part.keyed);
   const whole = part && stored && { ...without(shownOf(definition, stored), part.fields), ...input };
-  const terms = { migrates: false, versionOf, named: part?.fields };
-  return planPut(definition, whole ?? input, part === undefined ? find : () => stored, terms);
+  return planPut(definition, whole ?? input, part === undefined ? find : () => stored, { migrates: false, versionOf });
 }
 
 /** The write that changes some fields of a stored row: `undefined` removes one. Throws `INVALID_VALUE`. */
@@ -117,7 +114,7 @@ export function planUpdate(
   if (!definition.keepsUnknownFields) return write;
   const least = erased(definition, stored, held, { versionOf });
   const kept = ifReadAlike(definition, least, stored, held);
-  return throughRead(definition, { stored, kept, shown: held, named: Object.keys(changes) }, write, false);
+  return throughRead(definition, { stored, kept, shown: held }, write, false);
 }
 
 /**
@@ -196,14 +193,14 @@ function changedFields(shown: AnyRow, { row, filled }: RowWrite): string[] {
 /** Translates a write to the row that `read` shows into a write to the stored row. */
 function throughRead(
   definition: TableDefinition,
-  { stored, kept, shown, named }: WriteBasis & { readonly kept: AnyRow },
+  { stored, kept, shown }: { readonly stored: AnyRow; readonly kept: AnyRow; readonly shown: AnyRow },
   write: RowWrite,
   storesAll: boolean,
 ): RowWrite {
   if (definition.read === undefined) return write;
   const changed = changedFields(shown, write);
   const storedFrom = (basis: AnyRow): AnyRow =>
-    storedFor(definition, { stored: basis, shown, named, wanted: write.row }, storesAll);
+    storedFor(definition, { stored: basis, shown, wanted: write.row }, storesAll);
   const readBack = (plain: AnyRow): AnyRow => shownOf(definition, { ...plain, ...mergedOf(definition, stored) });
   const full = storedFrom(stored);
   const least = kept === stored ? full : storedFrom(kept);

@@ -135,15 +135,11 @@ describe("fields that read hides in some rows", () => {
     it.for<(table: Rows) => unknown>([
       (table) => table.update("a", { name: "Bea" }),
       (table) => importRows(table, new Blob(["id,name\na,Bea\n"]), { format: "csv" }),
-    ])("stay when a change of other fields reveals them: %#", async (write) => {
-      expect(await after(old, options, write)).toEqual({ ...old, name: "Bea" });
-    });
-
-    it.for<(table: Rows) => unknown>([
+      (table) => table.update("a", { name: "Bea", pay: clean.pay }),
       (table) => table.update("a", { name: "Bea", card: undefined }),
       (table) => table.put({ ...clean, name: "Bea" }),
-    ])("are not revealed by a write that removes them: %#", async (write) => {
-      expect(await after(old, options, write)).not.toHaveProperty("card");
+    ])("are not revealed by a write that ends the condition: %#", async (write) => {
+      expect(await after(old, options, write)).toEqual({ ...clean, name: "Bea" });
     });
   });
 });

@@ -1,6 +1,5 @@
 // A table's `read` function in both directions: the row that a program sees, and what to store for a change to it.
 import { type StoredRow, isEqualValue } from "@coppice/crdt";
-import { isRecord } from "../copy-of.ts";
 import type { TableDefinition } from "./definition.ts";
 import type { AnyRow } from "./table-index.ts";
 import { withUnknown } from "./unknown-fields.ts";
@@ -38,22 +37,6 @@ export function without(row: AnyRow, fields: readonly string[]): AnyRow {
   return Object.fromEntries(Object.entries(row).filter(([field]) => !fields.includes(field)));
 }
 
-/** Whether a value equals `whole`, apart from fields that it lacks at any depth. */
-function isPartOf(part: unknown, whole: unknown): boolean {
-  if (Array.isArray(part) && Array.isArray(whole))
-    return part.length === whole.length && part.every((item, index) => isPartOf(item, whole[index]));
-  if (isRecord(part) && isRecord(whole)) return Object.keys(part).every((field) => isPartOf(part[field], whole[field]));
-  return part === undefined || isEqualValue(part, whole);
-}
-
-/** A row before a write. */
-export interface WriteBasis {
-  readonly stored: AnyRow;
-  readonly shown: AnyRow;
-  /** The fields that the write determines; undefined if it determines all. */
-  readonly named: readonly string[] | undefined;
-}
-
 /**
  * What to store so that `read` shows `wanted` in place of `shown`. That is the stored row with only the changed fields,
  * because a stored result of `read` would hide later edits of the fields it came from. More is stored only if `read`
@@ -63,7 +46,7 @@ export interface WriteBasis {
  */
 export function storedFor(
   definition: TableDefinition,
-  { stored, shown, named, wanted }: WriteBasis & { readonly wanted: AnyRow },
+  { stored, shown, wanted }: { readonly stored: AnyRow; readonly shown: AnyRow; readonly wanted: AnyRow },
   storesAll: boolean,
 ): AnyRow {
   const { fieldNames } = definition;
@@ -75,14 +58,6 @@ export function storedFor(
   const hidden = Object.keys(whole).filter((field) => !Object.hasOwn(wanted, field));
   const merged = without(stored, Object.keys(plain));
   const candidates = storesAll ? [whole, least] : [least, whole];
-  // The change may end the condition under which `read` hides a value.
-  const isRevealed = (field: string, value: unknown): boolean => {
-    if (named === undefined || (named.includes(field) && wanted[field] === undefined)) return false;
-    if (!isPartOf(wanted[field], value) || !isPartOf(value, whole[field])) return false;
-    // What a migration leaves behind would also appear without the change.
-    const migrated = withUnknown({ given: shown, value: shown, held: stored, known: shown }, false) as AnyRow;
-    return isEqualValue(readOrStored(definition, migrated)[field], shown[field]);
-  };
   let [best, fewest] = [least, Number.POSITIVE_INFINITY];
   for (const candidate of [...candidates, ...hidden.map((field) => without(whole, [field])), wanted]) {
     const row = tryReadRow(definition, { ...candidate, ...merged });
@@ -90,9 +65,7 @@ export function storedFor(
     // A field that only `read` supplies may follow the changes.
     const follows = (field: string): boolean =>
       !changed.includes(field) && plain[field] === undefined && row[field] !== undefined && field in wanted;
-    const wrong = differingFields(without(row, fieldNames), wanted).filter(
-      (field) => !follows(field) && !isRevealed(field, row[field]),
-    ).length;
+    const wrong = differingFields(without(row, fieldNames), wanted).filter((field) => !follows(field)).length;
     if (wrong < fewest) [best, fewest] = [candidate, wrong];
     if (fewest === 0) break;
   }
