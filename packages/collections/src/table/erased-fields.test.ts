@@ -119,15 +119,12 @@ describe("fields that read hides in some rows", () => {
   const declaring = schema.extend({ card: text, pay: z.object({ bank: text, pin: text }) });
   const read = (row: Row): Row => (row["name"] === "Ann" ? drop(row) : row);
 
-  it("stay in putAll if the schema has them", async () => {
-    expect(await after(old, { ...locked, schema: declaring, read }, putAll)).toEqual(old);
-  });
-
-  describe.for([declaring, unchecked()])("under schema %#", (each) => {
+  describe.for([declaring, declaring.loose(), unchecked()])("under schema %#", (each) => {
     const options = { ...locked, schema: each, read };
 
     it("stay while they are hidden", async () => {
       expect(await after(old, options, put)).toEqual(old);
+      expect(await after(old, options, putAll)).toEqual(old);
       expect(await after(old, options, (table) => table.update("a", {}))).toEqual(old);
       expect(await after(old, options, (table) => table.replaceAll(table.rows()))).toEqual(old);
     });
@@ -144,8 +141,8 @@ describe("fields that read hides in some rows", () => {
   });
 });
 
-it("putAll erases what read drops under a schema that accepts all fields", async () => {
-  expect(await after(old, { ...locked, schema: unchecked(), read: drop }, putAll)).toEqual(clean);
+it("keepUnknownFields: false erases what read drops under a schema that accepts all fields", async () => {
+  expect(await after(old, { keepUnknownFields: false, schema: unchecked(), read: drop }, putAll)).toEqual(clean);
 });
 
 it("an update of a renamed field does not reveal its former name", async () => {

@@ -25,8 +25,7 @@ export interface ErasingTerms {
  * those of newer programs, so its result counts only in `putAll`. Nothing is erased if a higher version may have written,
  * which may use the names again.
  *
- * A field that the schema keeps is still in use, and `read` may only hide it for now. A schema that keeps all fields does
- * not tell, so `putAll` then follows `read`.
+ * A field that the schema keeps is still in use, and `read` may only hide it for now.
  */
 export function erased(definition: TableDefinition, stored: AnyRow, shown: AnyRow, terms: ErasingTerms): AnyRow {
   const { read, schema, version, fieldNames } = definition;
@@ -35,8 +34,8 @@ export function erased(definition: TableDefinition, stored: AnyRow, shown: AnyRo
   if (withOnly(stored, wanted) === stored) return stored;
   const highest = terms.versionOf?.(shown);
   if (highest === undefined || highest > version.version) return stored;
-  const known = knownPart(schema, { ...shown, ...stored, [UNKNOWN]: true });
-  if (terms.isPutAll === true) return pruned(stored, wanted, UNKNOWN in known ? undefined : known) as AnyRow;
+  const known = knownPart(schema, { ...shown, ...stored });
+  if (terms.isPutAll === true) return pruned(stored, wanted, known) as AnyRow;
   return pruned(stored, wanted, known, { row: tryReadRow(definition, marked(stored) as AnyRow) }) as AnyRow;
 }
 
