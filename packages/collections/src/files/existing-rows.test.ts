@@ -205,6 +205,17 @@ describe("replace", () => {
     },
   );
 
+  it("changes no row for a short line that has the key of another row in its key column", async () => {
+    await using node = await createNode({});
+    const stock = z.object({ id: z.string(), name: z.string(), parent: z.string() });
+    const table = await openTable(node, defineTable({ name: "stock", key: "id", schema: stock }));
+    const load = (lines: string) =>
+      importRows(table, new Blob([`name,id,parent\n${lines}`]), { format: "csv", replace: true, onBad: () => {} });
+    await load("A,1,\nB,2,1\n");
+    expect(await load("A,1\n2,1\n")).toMatchObject({ rows: 1, bad: 1 });
+    expect(Array.from(table.rows(), ({ name }) => name)).toEqual(["A", "B"]);
+  });
+
   it("deletes no row because a line of data or of a title names the key", async () => {
     await using node = await createNode({});
     const table = await openTable(

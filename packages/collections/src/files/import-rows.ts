@@ -443,15 +443,15 @@ class Import {
   /** Throws `CellError` if a cell that the line lacks would remove a stored value: the line may be broken, not empty. */
   #checkShortLine({ row, missing = [] }: ReadLine, { given, output }: LineValues): void {
     const held = this.#held(output);
-    if (held === undefined && this.#options.replace === true && this.#table.size > 0) {
+    const differs = (field: string): boolean => !isEqualValue(held?.[field], output[field]);
+    if (this.#options.replace === true && this.#table.size > 0 && Object.keys(given).some(differs)) {
       // If the line lacks a cell before its key, the key is wrong, and the row that it means would be deleted.
       const required = missing.find((field) => row[field] === "" && given[field] !== undefined);
       if (required !== undefined)
         throw new CellError(`has too few cells, and none for ${required}: add the cell, or set the option wholeRows`);
     }
     const isMeant = (field: string): boolean => row[field] === null && given[field] === null;
-    const isLost = (field: string): boolean =>
-      !isMeant(field) && held?.[field] !== undefined && !isEqualValue(held[field], output[field]);
+    const isLost = (field: string): boolean => !isMeant(field) && held?.[field] !== undefined && differs(field);
     const lost = missing.find((field) => !this.#definition.fieldNames.includes(field) && isLost(field));
     if (lost === undefined) return;
     throw new CellError(
