@@ -20,7 +20,7 @@ async function meet(role: Role, restoredAt?: number) {
   return { stage, far, near: await stage.node(role, { types }) };
 }
 
-describe.each(["member", "client", "tab of a client", "tab of a member"] as const)("a new %s", (role) => {
+describe.each(["client", "tab of a client"] as const)("a new %s", (role) => {
   test("keeps what it writes after the restore, also while it connects", async () => {
     const { near, far } = await meet(role);
     const [here, there] = [await near.open("n", gCounter), await far.open("n", gCounter)];
@@ -38,19 +38,16 @@ describe.each(["member", "client", "tab of a client", "tab of a member"] as cons
     expect(await near.superseded()).toEqual([]);
   });
 
-  test.each(role.endsWith("client") ? ["", "a"] : [""])(
-    "keeps the Y.Doc to which its editor is bound, with the text '%s'",
-    async (typed) => {
-      const { near, far } = await meet(role);
-      const [here, there] = [await near.open("note", note), await far.open("note", note)];
-      const text = here.read(({ doc }) => doc.getText("body"));
-      text.insert(0, typed);
-      await near.connect("memory:/far");
-      await expect.poll(() => text.toJSON(), SOON).toBe(`${typed}a`);
-      text.insert(0, "b");
-      await expect.poll(() => there.value(), SOON).toEqual({ body: `b${typed}a` });
-    },
-  );
+  test.each(["", "a"])("keeps the Y.Doc to which its editor is bound, with the text '%s'", async (typed) => {
+    const { near, far } = await meet(role);
+    const [here, there] = [await near.open("note", note), await far.open("note", note)];
+    const text = here.read(({ doc }) => doc.getText("body"));
+    text.insert(0, typed);
+    await near.connect("memory:/far");
+    await expect.poll(() => text.toJSON(), SOON).toBe(`${typed}a`);
+    text.insert(0, "b");
+    await expect.poll(() => there.value(), SOON).toEqual({ body: `b${typed}a` });
+  });
 
   test("sets aside what it wrote before the restore, and rejects the write", async () => {
     const { near } = await meet(role, Date.now() + 3_600_000);
@@ -58,7 +55,7 @@ describe.each(["member", "client", "tab of a client", "tab of a member"] as cons
     const outcome = here.mutate((n) => n.increment(), ACK).catch((error: unknown) => error);
     await near.sync();
     await near.connect("memory:/far");
-    expect(await outcome).toMatchObject({ code: role.endsWith("client") ? "FORBIDDEN" : "GROUP_DELETED" });
+    expect(await outcome).toMatchObject({ code: "FORBIDDEN" });
     await expect.poll(() => here.value(), SOON).toBe(10);
     expect(await near.readSuperseded("n", 1)).toMatchObject({ value: 1 });
   });
@@ -85,8 +82,8 @@ test("the only writer of a group does not bring back dropped writes, though its 
   await expect.poll(() => here.value(), SOON).toBe(10);
 });
 
-test("a new member sets aside what it has confirmed to others after the restore", async () => {
-  const { stage, near } = await meet("member");
+test("a new member sets aside what it has confirmed to others, whatever the clocks say", async () => {
+  const { stage, near } = await meet("member", Date.now() + 3_600_000);
   const other = await stage.start({ types, transport: stage.network.transport("other") });
   await other.connect("memory:/near");
   await (await other.open("n", gCounter)).mutate((n) => n.increment(), ACK);

@@ -348,7 +348,7 @@ export class Core {
       },
       storage: this.pipeline,
       enterEpoch: (group, ref, theirs) =>
-        this.#table.enterEpoch(group, ref, theirs, this.members?.hasLateWrites(group, ref)),
+        this.#table.enterEpoch(group, ref, theirs, this.members?.isCutByRestore(group, ref)),
       unseen: this.unseen,
       watch: this.watch,
       counts: this.counts,

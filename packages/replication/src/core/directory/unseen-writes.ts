@@ -78,15 +78,10 @@ export class UnseenWrites {
     const { server } = group;
     if (server?.epoch !== 1 || epoch === 1 || epoch % 2 === 0 || type !== server.typeName) return undefined;
     server.settleType();
-    const unconfirmed = server.ownRuns();
-    const events = [...server.vector].reduce((sum, [, seq]) => sum + seq, 0);
-    const isAll = unconfirmed.reduce((sum, { count }) => sum + count, 0) === events;
-    const runs = isAll ? unconfirmed : server.runsSince(new VersionVector());
-    const isFirst = (run: Run): boolean =>
-      actorNode(run.actor) === this.#node &&
-      unixMs(run.timeOf(0)) >= (restoredAt(epoch) || Infinity) &&
-      !this.#wasSeen(group);
-    return runs?.every(isFirst) === true ? runs : undefined;
+    // Only a client knows that no peer has confirmed them.
+    const runs = server.ownRuns();
+    const isAll = runs.reduce((sum, { count }) => sum + count, 0) === server.vector.total();
+    return isAll && runs.every((run) => unixMs(run.timeOf(0)) >= (restoredAt(epoch) || Infinity)) ? runs : undefined;
   }
 
   #ownBeyond(ours: VersionVector, theirs: VersionVector | undefined): number {
@@ -100,10 +95,6 @@ export class UnseenWrites {
 
   #isSeen(group: Group): boolean {
     if (group.isUnseen || group.server?.incarnation.hasUnpublished === true) return false;
-    return this.#wasSeen(group);
-  }
-
-  #wasSeen(group: Group): boolean {
     return group.wasSeen || this.#seenDomains.has(group.domain);
   }
 }

@@ -426,9 +426,6 @@ export class GroupTable {
     const runs = this.#environment.unseen.firstWrites(group, ref);
     // A fast clock stamps earlier writes after the restore, too. The restored state then begins with their actor.
     if (server === undefined || !runs?.every(({ actor }) => theirs?.get(actor) === 0)) return false;
-    // An empty state proves nothing, and only a client knows that nobody has confirmed its writes. A member's document may
-    // hold the former copy of an editor.
-    if ((theirs?.size === 0 || server.isDocument) && runs.length > server.ownRuns().length) return false;
     if (this.#environment.hasOtherAuthors?.(group) === true) return false;
     this.#restart(group, ref.epoch, ref.type);
     this.load(group);

@@ -1,6 +1,6 @@
 import type { VersionVector } from "@coppice/crdt";
 import type { Section } from "../directory/section.ts";
-import type { GroupRef } from "../wire/messages.ts";
+import type { Events, State, Vector } from "../wire/messages.ts";
 
 /** The requests to one peer, and what it offers, by group key. */
 export class PeerRequests {
@@ -24,8 +24,8 @@ export class PeerRequests {
   readonly refused: Set<number> = new Set();
   /** Groups that were removed here while this link stood: a partial state may build on what is gone. */
   readonly forgotten: Set<string> = new Set();
-  /** Groups that it has in the epoch of a restore, whose state is still to come. */
-  readonly restored: Map<string, GroupRef> = new Map();
+  /** Groups that it has in the epoch of a restore, whose state is still to come, with the message that said so. */
+  readonly restored: Map<string, Events | State | Vector> = new Map();
   #round = this.listed.entries();
   /** Whether some listed groups were skipped: then the domain is compared again once the others have arrived. */
   hasSkipped = false;

@@ -122,8 +122,9 @@ export class Acknowledgements {
     }
   }
 
-  /** A write of an earlier epoch goes on waiting if the present one has it, and fails once it is known not to. */
+  /** A client's write of an earlier epoch goes on waiting if the present one has it, and fails once it is known not to. */
   #followEpoch(group: Group): void {
+    if (!this.#core.selection.isOfClient) return;
     for (const waiting of this.#waiting.get(group.key) ?? []) {
       if (waiting.epoch >= group.epoch) continue;
       if (group.vector.covers(waiting.actor, waiting.seq)) {
@@ -131,8 +132,7 @@ export class Acknowledgements {
         waiting.answered.clear();
       } else if (group.isCompared) {
         const message = `group ${formatGroupId(group.id)} was deleted or restored without the write; see node.superseded()`;
-        const code = this.#core.selection.isOfClient ? "FORBIDDEN" : "GROUP_DELETED";
-        this.#end(group.key, waiting, new ReplicationError(code, message));
+        this.#end(group.key, waiting, new ReplicationError("FORBIDDEN", message));
       }
     }
   }

@@ -55,7 +55,7 @@ export class AntiEntropy {
     this.#admission = admission;
     this.sections = new Sections(core);
     this.#requests = new Requests(core, (peer, group) => {
-      const restored = peer.requests.restored.get(group.key);
+      const restored = peer.requests.restored.get(group.key)?.group;
       if (restored !== undefined && restored.epoch > group.epoch) this.#askWhole(peer, group, restored);
       else this.tell(peer, group, "ask");
     });
@@ -253,9 +253,9 @@ export class AntiEntropy {
       return true;
     }
     const { restored } = peer.requests;
-    const isNews = restored.get(group.key)?.epoch !== message.group.epoch;
+    const isNews = restored.get(group.key)?.group.epoch !== message.group.epoch;
     const intent = message.kind === "vector" ? message.intent : undefined;
-    restored.set(group.key, message.group);
+    if (isNews) restored.set(group.key, message);
     group.isCompared = false;
     if (intent === "ask") this.tell(peer, group, "answer");
     // An open request was for the former epoch.

@@ -1,5 +1,4 @@
 // What only members say to each other. A core without it can only be a client.
-import { unixMs } from "@coppice/crdt";
 import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
@@ -12,7 +11,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Neighbours } from "../peers/neighbours.ts";
 import { PeerDifferences } from "../peers/peer-differences.ts";
 import { PeerExchange, type PeerExchangeEnvironment } from "../peers/peer-exchange.ts";
-import { restoredAt } from "../group/restored-epoch.ts";
+import { isRestoredEpoch } from "../group/restored-epoch.ts";
 import { decodeAnyMessage } from "../wire/member-codec.ts";
 import type { Peer } from "../peers/peer.ts";
 import { Rechecks } from "../peers/rechecks.ts";
@@ -98,13 +97,19 @@ export class MemberProtocol {
     this.collection.check(group);
   }
 
-  /** Whether a group has writes from after a restore. Its operator has not chosen to drop them, and every peer that has them will. */
-  hasLateWrites(group: Group, { epoch }: GroupRef): boolean {
+  /**
+   * Whether a restore drops events of a group. They may have arrived after it, which no clock can rule out, and every other
+   * node that has them drops them too.
+   */
+  isCutByRestore(group: Group, { key, epoch }: GroupRef): boolean {
     const { selection, peers } = this.#environment.core;
     // A restore that deletes a group shows only in the leap of its epoch.
-    const restoredMs = restoredAt(epoch > group.epoch + DELETED_EPOCHS_MAX ? epoch - ((epoch - 1) % 4) : epoch);
-    const behindMs = Math.max(0, ...peers.of(group).map(({ clockAheadMs = 0 }) => clockAheadMs));
-    return !selection.isOfClient && restoredMs > 0 && unixMs(group.meta().time) + behindMs >= restoredMs;
+    const isRestore = isRestoredEpoch(epoch > group.epoch + DELETED_EPOCHS_MAX ? epoch - ((epoch - 1) % 4) : epoch);
+    const keepsAll = ({ requests }: Peer): boolean => {
+      const heard = requests.restored.get(key);
+      return heard?.group.epoch === epoch && heard.kind === "vector" && heard.vector.includes(group.vector);
+    };
+    return isRestore && !selection.isOfClient && !peers.of(group).some(keepsAll);
   }
 
   /** Sends committed runs to the peers that the gossip rule selects. */
