@@ -1,14 +1,11 @@
 // A member's data directory, as far as collection needs it: the groups, the known members and the lineage.
-import type { Core } from "@coppice/replication/testing";
 import type { Host } from "./host.ts";
 import type { ModelStore } from "./model-store.ts";
-
-type Processes = ReturnType<Core["join"]>["collection"]["lineage"]["processes"];
 
 export class Directory {
   readonly store: ModelStore;
   members: readonly string[] = [];
-  processes: Processes = { vouched: [], doubtful: [], met: [] };
+  processes: readonly string[] = [];
   /** Whether the last process on it closed cleanly. */
   isClosed = false;
 
@@ -25,6 +22,6 @@ export class Directory {
   open({ core, incarnation }: Host): void {
     const { known, lineage } = core.join().collection;
     known.restore(this.members, (members) => (this.members = members));
-    lineage.restore(incarnation, { ...this.processes, isClosed: this.isClosed }, (all) => (this.processes = all));
+    lineage.restore(incarnation, { vouched: this.processes, isClosed: this.isClosed }, (all) => (this.processes = all));
   }
 }

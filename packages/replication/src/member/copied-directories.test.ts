@@ -115,7 +115,7 @@ test("the rows of a process that may still run elsewhere are collected only with
   expect(await a.collect(ID, { force: true })).toMatchObject({ collected: 1000, after: { tombstones: 0 } });
 });
 
-test("the rows of clients stay while a copy that served them may return, until an operator dismisses it", async () => {
+test("the rows of clients stay for a copy that served them, unless the client has removed them", async () => {
   await using app = new Application();
   app.users.set("ann", { id: "ann", rules: { write: [[]] } });
   const [original, copy] = await twoCopies(app);
@@ -132,7 +132,6 @@ test("the rows of clients stay while a copy that served them may return, until a
   await app.start("b", ["a"], { ...OPTIONS, storage: original });
   await deleteWithOwn(a, "ann");
   await expect.poll(() => collected(a), SOON).toBe(1000);
-  expect(app.codes()).toContain("COLLECTION_WAITS");
   await app.stop("b");
   await expectOnly([a, await app.server({ ...OPTIONS, storage: copy }, "b", ["a"])], { "ann-1": 1 });
 

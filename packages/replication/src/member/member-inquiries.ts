@@ -43,17 +43,17 @@ export class MemberInquiries implements Inquiries {
     const group = known(this.#driver, id);
     const knowsMembers = collection.known.isComplete && !core.selection.isPartial;
     const usesRoster = options.rosters.has(group.domain) || !force || !knowsMembers;
-    const { stable, copies, isAccounted } = await this.#census(group, usesRoster, deadline);
+    const { stable, isAccounted } = await this.#census(group, usesRoster, deadline);
     const before = garbageOf(group, stable);
     if (dryRun) return { collected: 0, before, after: before, stable: stable.toJSON() };
-    if (force) collection.lineage.dismiss(copies);
     const mayDrop = usesRoster
       ? (actor: Actor, isOwnRemoval: boolean): boolean => force || isAccounted(actor, isOwnRemoval)
       : collection.knownWriters();
     const { server } = group;
     const dead = server?.inspect((type, state) => deadRows(type, state, mayDrop));
-    // A type that collects by itself cannot spare an actor, so it needs a roster, and no sign of a copy.
-    const mayCollect = dead !== undefined || (usesRoster && (force || copies.length === 0));
+    // A type that collects by itself cannot spare an actor, so it needs a roster, and all must be accounted for.
+    const mayCollect =
+      dead !== undefined || (usesRoster && (force || [...group.vector].every(([actor]) => isAccounted(actor, false))));
     const collected = mayCollect ? (server?.collect(stable, dead && (() => dead.drop(stable, mayDrop))) ?? 0) : 0;
     return { collected, before, after: garbageOf(group, stable), stable: stable.toJSON() };
   }

@@ -1,13 +1,13 @@
 // What collection must remember across restarts, in two of a node's small files. Both are JSON.
 import type { NodeRecord } from "@coppice/storage";
 import type { Collection } from "../core/sync/collection.ts";
-import { type FormerLineage, NO_PROCESSES } from "../core/sync/lineage.ts";
+import type { FormerLineage } from "../core/sync/lineage.ts";
 import type { Driver } from "../node/driver.ts";
 import { announcedPeers } from "./known-peers.ts";
 
 /** A list of peer ids. */
 const MEMBERS_FILE = "known-members";
-/** The lists of `Processes`, and `starts`: that count of the node record while the last process ran. */
+/** The list `vouched`, and `starts`: that count of the node record while the last process ran. */
 const LINEAGE_FILE = "lineage";
 
 /**
@@ -26,21 +26,20 @@ export async function keepKnownMembers(
   if (ids !== undefined) known.restore(ids, (all) => members.write(all));
   const earlier = await processes.read((stored) => formerLineage(stored, former));
   const starts = (former?.starts ?? 0) + 1;
-  lineage.restore(driver.incarnation, earlier ?? NO_LINEAGE, (all) => processes.write({ ...all, starts }));
-  // A process that peers have met must be in the lineage after a crash, or it would look like a copy's.
+  lineage.restore(driver.incarnation, earlier ?? NO_LINEAGE, (vouched) => processes.write({ vouched, starts }));
+  // The file must be as new as the node record, or a crash would also end the vouching for the process before this one.
   await processes.flush();
   return async () => void (await Promise.all([members.flush(), processes.flush()]));
 }
 
-const NO_LINEAGE: FormerLineage = { ...NO_PROCESSES, isClosed: false };
+const NO_LINEAGE: FormerLineage = { vouched: [], isClosed: false };
 
 function formerLineage(stored: unknown, record: NodeRecord | undefined): FormerLineage {
   if (stored === undefined) return NO_LINEAGE;
-  const { starts, ...lists } = stored as Record<string, unknown>;
-  const [vouched, doubtful, met] = [strings(lists["vouched"]), strings(lists["doubtful"]), strings(lists["met"])];
+  const { starts, vouched } = stored as Record<string, unknown>;
   // The groups are older than this file if they were put back from a copy, or lost.
-  if (!((record?.starts ?? 0) >= Number(starts))) return { ...NO_LINEAGE, doubtful: [...doubtful, ...vouched], met };
-  return { vouched, doubtful, met, isClosed: record?.clean === true && record.starts === starts };
+  if (!((record?.starts ?? 0) >= Number(starts))) return NO_LINEAGE;
+  return { vouched: strings(vouched), isClosed: record?.clean === true && record.starts === starts };
 }
 
 function strings(list: unknown): string[] {

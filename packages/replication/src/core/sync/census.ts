@@ -12,14 +12,12 @@ import type { Peer } from "../peers/peer.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Known } from "../wire/messages.ts";
 import type { KnownMembers } from "./known-members.ts";
-import { type Lineage, type Processes, metOf } from "./lineage.ts";
+import type { Lineage } from "./lineage.ts";
 import type { Stability, StabilityReport } from "./stability.ts";
 
 export interface CensusReport extends StabilityReport {
   /** Members that only other members know. */
   readonly strangers: readonly PeerId[];
-  /** Processes that a member has met and that are in no lineage. They ran on a copy of a member's directory, which may return. */
-  readonly copies: readonly string[];
   /** Whether no storage that was not asked can hold an event of an actor that continues one of its dead rows. */
   readonly isAccounted: (actor: Actor, isOwnRemoval: boolean) => boolean;
 }
@@ -37,7 +35,7 @@ interface Round {
   /** The links of the round's start: a later one may lead to another copy than the one that sent its vector. */
   readonly peers: readonly Peer[];
   readonly unanswered: Set<Peer>;
-  readonly lineages: Map<PeerId, Processes>;
+  readonly lineages: Map<PeerId, readonly string[]>;
   readonly named: Set<PeerId>;
   vectors: StabilityReport | undefined;
 }
@@ -80,27 +78,20 @@ export class Census {
     if (round.unanswered.size === 0) this.#end(round);
   }
 
-  greet(peer: Peer): void {
-    if (isVouching(peer) && this.#environment.lineage.meet(peer.link)) question(peer);
-  }
-
   onKnown(peer: Peer, { isReply, members, processes = [] }: Known): void {
     const { known, lineage } = this.#environment;
     if (!isReply) {
-      const { vouched, doubtful, met } = lineage.processes;
       const reply: Known = {
         kind: "known",
         isReply: true,
         members: [...known.ids],
-        processes: [vouched, doubtful, met],
+        processes: lineage.vouched,
       };
       if (known.isComplete && isVouching(peer)) peer.post(encodeAnyMessage(reply));
       return;
     }
-    const [vouched = [], doubtful = [], met = []] = processes;
-    lineage.hear(peer.link, { vouched, doubtful, met });
     for (const round of [...this.#rounds].filter(({ unanswered }) => unanswered.delete(peer))) {
-      round.lineages.set(peer.id, { vouched, doubtful, met });
+      round.lineages.set(peer.id, processes);
       for (const id of members) round.named.add(id);
       if (round.unanswered.size === 0) this.#end(round);
     }
@@ -114,7 +105,7 @@ export class Census {
       stable: missing.length === 0 ? round.vectors?.stable : undefined,
       missing,
       strangers: [...round.named].filter((id) => id !== self && !known.ids.has(id)),
-      ...account(round.lineages.set(self, lineage.processes)),
+      isAccounted: account(round.lineages.set(self, lineage.vouched)),
     });
   }
 }
@@ -124,17 +115,12 @@ export class Census {
  * of, and the join of that copy with another member would count the row again. So in a cluster, the client must have made the
  * removal itself.
  */
-function account(lineages: ReadonlyMap<PeerId, Processes>): Pick<CensusReport, "copies" | "isAccounted"> {
-  const all = [...lineages.values()];
-  const vouched = new Map([...lineages].map(([id, lineage]) => [nodeDigits(id), new Set(lineage.vouched)]));
-  const listed = new Set(all.flatMap((lineage) => [...lineage.vouched, ...lineage.doubtful]));
-  const met = [...new Set(all.flatMap((lineage) => lineage.met))];
-  const copies = [...vouched.keys()].flatMap((node) => metOf(met, node)).filter((process) => !listed.has(process));
-  const isAccounted = (actor: Actor, isOwnRemoval: boolean): boolean =>
+function account(lineages: ReadonlyMap<PeerId, readonly string[]>): CensusReport["isAccounted"] {
+  const vouched = new Map([...lineages].map(([id, processes]) => [nodeDigits(id), new Set(processes)]));
+  return (actor, isOwnRemoval) =>
     isRecounting(actor)
-      ? copies.length === 0 && (isOwnRemoval || lineages.size === 1)
+      ? isOwnRemoval || lineages.size === 1
       : vouched.get(actorNode(actor))?.has(processOf(actor)) === true;
-  return { copies, isAccounted };
 }
 
 function isVouching(peer: Peer): boolean {

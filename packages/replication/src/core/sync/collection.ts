@@ -65,7 +65,6 @@ export class Collection {
   /** Members that only other members know. */
   #strangers: readonly PeerId[] = [];
   #waitedBeats = 0;
-  #hasToldCopies = false;
 
   constructor(environment: CollectionEnvironment, stability: Stability) {
     this.#environment = environment;
@@ -76,7 +75,6 @@ export class Collection {
 
   greet(peer: Peer): void {
     this.known.add(peer.id);
-    this.census.greet(peer);
   }
 
   /** A group was loaded, or has changed. */
@@ -158,7 +156,7 @@ export class Collection {
     if (members.length > 0) this.#begin();
   }
 
-  #collect({ group, server, members }: Round, stable: VersionVector, { isAccounted, copies }: CensusReport): void {
+  #collect({ group, server, members }: Round, stable: VersionVector, { isAccounted }: CensusReport): void {
     const { core, collectsEagerly = false } = this.#environment;
     const dead = server.inspect((type, state) => deadRows(type, state, isAccounted));
     const { count = 0, stores = 0 } = dead ?? {};
@@ -170,19 +168,11 @@ export class Collection {
     // The survey has counted rows that must stay. It would find them again after a few writes.
     if (!collectsEagerly && !isWorthwhile(count, stores))
       this.#surveyAt.set(server, server.appliedBytes + Math.max(SURVEY_BYTES, BYTES_PER_STORE * stores));
-    if (copies.length > 0) this.#noticeCopies(group);
     if (collected === 0) return;
     core.counts.rowsCollected += collected;
     // The value is the same, so no subscriber is called. The next snapshot must differ, though.
     server.version++;
     if (collected >= SNAPSHOT_ROWS_MIN && collected > group.journalBytes / 8) this.#environment.snapshot(group);
-  }
-
-  #noticeCopies({ id }: Group): void {
-    if (this.#hasToldCopies) return;
-    this.#hasToldCopies = true;
-    const message = `deleted counters of clients are not collected in group ${formatGroupId(id)} and others: a member has also run on another copy of its data directory; if that copy is gone for good, collect one group with force`;
-    this.#environment.core.notice("COLLECTION_WAITS", message, { group: id });
   }
 }
 

@@ -68,7 +68,8 @@ function writeAny(writer: Writer, message: Message): void {
       return writeMembers(writer, message.members);
     case "known":
       writer.byte(Number(message.isReply));
-      return [message.members, ...(message.processes ?? [])].forEach((list) => writeStrings(writer, list));
+      writeStrings(writer, message.members);
+      return message.processes && writeStrings(writer, message.processes);
     case "levels":
     case "refusal":
     case "users":
@@ -182,7 +183,7 @@ function readChecksums(reader: Reader): Checksums {
 
 function readKnown(reader: Reader): Message {
   const known = { kind: "known", isReply: readFlag(reader), members: readStrings(reader) } as const;
-  return reader.left === 0 ? known : { ...known, processes: [reader, reader, reader].map(readStrings) };
+  return reader.left === 0 ? known : { ...known, processes: readStrings(reader) };
 }
 
 function readMember(reader: Reader): Member {

@@ -40,7 +40,7 @@
  * | 32   | short     | group, byte intent, uint actors, uint n, n * cell (`vector-sketch.ts`); n = 0: send the vector again, in `actors` cells |
  * | 33   | summary   | string key, uint epoch, byte reply, bytes: `CrdtType.summary`; empty in a question (`summaries.ts`) |
  * | 34   | links     | strings added, strings removed: a change of whom this node hears; both empty: send me the names |
- * | 35   | known     | byte reply, uint n, n * string peer: every member that the sender has linked with; none in a question; after the feature `vouching`, three such lists of processes: vouched, doubtful, met |
+ * | 35   | known     | byte reply, uint n, n * string peer: every member that the sender has linked with; none in a question; after the feature `vouching`, such a list of the processes that it vouches for |
  *
  * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  *
@@ -277,8 +277,8 @@ export interface Known {
   readonly kind: "known";
   readonly isReply: boolean;
   readonly members: readonly PeerId[];
-  /** In an answer: the lists `vouched`, `doubtful` and `met` of the sender's `Lineage`. */
-  readonly processes?: readonly (readonly string[])[];
+  /** In an answer: the processes for which the sender's `Lineage` vouches. */
+  readonly processes?: readonly string[];
 }
 
 /** A question at which point of a group's history the receiver is, or the answer: its frontier. */
