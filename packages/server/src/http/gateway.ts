@@ -46,6 +46,7 @@ import { drainRoutes } from "./routes/drain.ts";
 import { documentRoutes } from "./routes/documents.ts";
 import { domainRoutes } from "./routes/domains.ts";
 import { exportRoutes } from "./routes/export.ts";
+import { supersededRoutes } from "./routes/superseded.ts";
 import { garbageRoutes } from "./routes/garbage.ts";
 import { groupRoutes } from "./routes/groups.ts";
 import { healthRoutes } from "./routes/health.ts";
@@ -409,6 +410,7 @@ function addRoutes(
   presenceRoutes(app, context);
   recoveryRoutes(app, context);
   garbageRoutes(app, context);
+  supersededRoutes(app, context);
   verificationRoutes(app, context);
   peerRoutes(app, context);
   snapshotRoutes(app, context);
