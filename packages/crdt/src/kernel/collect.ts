@@ -46,10 +46,10 @@ function isStable(row: CounterRow, actors: ActorTable, stable: VersionVector): b
   return row.remover >= 0 && stable.covers(actors.name(row.remover), row.removerSeq);
 }
 
-/** Drops the dead rows that every replica knows to be dead, all or those that pass a test; returns how many. */
-export function collect(state: KernelState, stable: VersionVector, mayDrop?: (row: CounterRow) => boolean): number {
+/** Drops the dead rows that every replica knows to be dead, of all actors or those that pass a test; returns how many. */
+export function collect(state: KernelState, stable: VersionVector, mayDrop?: (actor: number) => boolean): number {
   const isKept = (row: CounterRow): boolean =>
-    isLiveRow(row) || !isStable(row, state.actors, stable) || mayDrop?.(row) === false;
+    isLiveRow(row) || !isStable(row, state.actors, stable) || mayDrop?.(row.actor) === false;
   return collectStore(state.root, isKept);
 }
 

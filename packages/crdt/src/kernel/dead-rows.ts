@@ -1,14 +1,11 @@
 // Automatic collection of the counter rows that removals leave.
-import { type Actor, actorNode } from "../actor.ts";
+import type { Actor } from "../actor.ts";
 import type { AnyCrdtType } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
 import { collect } from "./collect.ts";
 import { SHAPE_COUNTER, SHAPE_MAP } from "./kinds.ts";
 import type { KernelState } from "./state.ts";
-import { type CounterRow, type Store, isLiveRow } from "./store.ts";
-
-/** Tests a dead row by its actor, and by whether that actor's own node has removed it. */
-type MayDrop = (actor: Actor, isOwnRemoval: boolean) => boolean;
+import { type Store, isLiveRow } from "./store.ts";
 
 /** @internal For the other packages of this project. */
 export interface DeadRows {
@@ -16,7 +13,7 @@ export interface DeadRows {
   /** How many stores the survey visited. */
   readonly stores: number;
   /** Drops the rows whose removal `stable` covers, and whose actor passes the test now; returns how many. */
-  drop(stable: VersionVector, mayDrop: MayDrop): number;
+  drop(stable: VersionVector, mayDrop: (actor: Actor) => boolean): number;
 }
 
 /**
@@ -24,14 +21,14 @@ export interface DeadRows {
  *
  * @internal For the other packages of this project.
  */
-export function deadRows(type: AnyCrdtType, state: unknown, mayDrop: MayDrop): DeadRows | undefined {
+export function deadRows(type: AnyCrdtType, state: unknown, mayDrop: (actor: Actor) => boolean): DeadRows | undefined {
   if (Reflect.get(type, "collect") !== collect) return undefined;
   const kernel = state as KernelState;
   const passes = byIndex(kernel, mayDrop);
   let [count, stores] = [0, 0];
   const visit = (store: Store): void => {
     stores++;
-    if (store.shape === SHAPE_COUNTER) for (const row of store.rows) if (!isLiveRow(row) && passes(row)) count++;
+    if (store.shape === SHAPE_COUNTER) for (const row of store.rows) if (!isLiveRow(row) && passes(row.actor)) count++;
     if (store.shape !== SHAPE_MAP || !store.irregular) return;
     for (const first of store.children.values()) {
       for (let child: Store | undefined = first; child !== undefined; child = child.sibling) visit(child);
@@ -41,12 +38,10 @@ export function deadRows(type: AnyCrdtType, state: unknown, mayDrop: MayDrop): D
   return { count, stores, drop: (stable, test) => collect(kernel, stable, byIndex(kernel, test)) };
 }
 
-function byIndex({ actors }: KernelState, test: MayDrop): (row: CounterRow) => boolean {
+function byIndex({ actors }: KernelState, test: (actor: Actor) => boolean): (index: number) => boolean {
   const results = new Map<number, boolean>();
-  return ({ actor, remover }) => {
-    const isOwn = actor === remover || (remover >= 0 && actors.name(remover).startsWith(actorNode(actors.name(actor))));
-    const index = 2 * actor + Number(isOwn);
-    if (!results.has(index)) results.set(index, test(actors.name(actor), isOwn));
+  return (index) => {
+    if (!results.has(index)) results.set(index, test(actors.name(index)));
     return results.get(index) === true;
   };
 }

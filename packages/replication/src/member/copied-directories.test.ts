@@ -115,7 +115,7 @@ test("the rows of a process that may still run elsewhere are collected only with
   expect(await a.collect(ID, { force: true })).toMatchObject({ collected: 1000, after: { tombstones: 0 } });
 });
 
-test("the rows of clients stay for a copy that served them, unless the client has removed them", async () => {
+test("the rows of clients stay for a copy that served them, also if the client has removed them", async () => {
   await using app = new Application();
   app.users.set("ann", { id: "ann", rules: { write: [[]] } });
   const [original, copy] = await twoCopies(app);
@@ -143,7 +143,8 @@ test("the rows of clients stay for a copy that served them, unless the client ha
   await (await ann.open(ID, TRIES)).mutate((map) => keysOf("again").forEach((key) => map.delete(key)), ACK);
   await expectOnly([a], { "ann-1": 1 });
   await deleteWithOwn(a, "again");
-  await expect.poll(() => collected(a) - before, SOON).toBeGreaterThanOrEqual(2000);
+  await expect.poll(() => collected(a) - before, SOON).toBe(1000);
+  expect(await a.collect(ID, { force: true })).toMatchObject({ collected: 1000 });
 });
 
 test("a cluster keeps the rows that a client may continue on a copy that no member knows", async () => {

@@ -19,7 +19,7 @@ export interface CensusReport extends StabilityReport {
   /** Members that only other members know. */
   readonly strangers: readonly PeerId[];
   /** Whether no storage that was not asked can hold an event of an actor that continues one of its dead rows. */
-  readonly isAccounted: (actor: Actor, isOwnRemoval: boolean) => boolean;
+  readonly isAccounted: (actor: Actor) => boolean;
 }
 
 export interface CensusEnvironment {
@@ -112,15 +112,12 @@ export class Census {
 
 /**
  * A member's actor is accounted for if its storage vouches for it. A client may continue its row on a copy that no member knows
- * of, and the join of that copy with another member would count the row again. So in a cluster, the client must have made the
- * removal itself.
+ * of, and the join of that copy with another member would count the row again. So only a sole member accounts for clients.
  */
 function account(lineages: ReadonlyMap<PeerId, readonly string[]>): CensusReport["isAccounted"] {
   const vouched = new Map([...lineages].map(([id, processes]) => [nodeDigits(id), new Set(processes)]));
-  return (actor, isOwnRemoval) =>
-    isRecounting(actor)
-      ? isOwnRemoval || lineages.size === 1
-      : vouched.get(actorNode(actor))?.has(processOf(actor)) === true;
+  return (actor) =>
+    isRecounting(actor) ? lineages.size === 1 : vouched.get(actorNode(actor))?.has(processOf(actor)) === true;
 }
 
 function isVouching(peer: Peer): boolean {
