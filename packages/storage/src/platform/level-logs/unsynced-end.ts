@@ -3,7 +3,7 @@
  * drop what the missing ones held and go on behind them. Nobody was promised any of it, but what follows a gap is of no use
  * without what was there: the logs are cut off at the first gap, as if the power had gone then.
  */
-import { open, truncate } from "node:fs/promises";
+import { type FileHandle, open, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { unlessMissing } from "../private-file.ts";
 import { withLevelLock } from "./level-lock.ts";
@@ -12,6 +12,7 @@ import { BLOCK_BYTES, blocksOf, endOfRecord, HEAD_BYTES, isRecord } from "./log-
 
 const WHOLE = 1;
 const FIRST = 2;
+const MIDDLE = 3;
 /** A write begins with the number of its first operation, and how many it has: 8 and 4 bytes, little-endian. */
 const WRITE_HEAD_BYTES = 12;
 /** What disks write at once. */
@@ -56,7 +57,8 @@ async function findGap(path: string): Promise<Gap | undefined> {
 class WriteChain {
   /** Number of the next operation, once one is known. */
   #next: number | undefined;
-  #head: number[] = [];
+  /** Undefined until a write has begun: the reading may start within one, whose data are no head. */
+  #head: number[] | undefined;
   /** Where the write began that is being read. */
   #writeAt = 0;
 
@@ -64,8 +66,7 @@ class WriteChain {
   async follow(path: string, synced: number): Promise<number | "rot" | undefined> {
     const file = await open(path);
     try {
-      // One block earlier, for the number of a write before.
-      let start = Math.max(0, Math.floor(synced / BLOCK_BYTES) - 1) * BLOCK_BYTES;
+      let start = await blockBefore(file, synced);
       for await (const block of blocksOf(file, start)) {
         for (let at = 0; at + HEAD_BYTES <= block.length; at = endOfRecord(block, at)) {
           // Turbopack miscompiles the update of a loop whose body ends with `return`.
@@ -90,7 +91,7 @@ class WriteChain {
     if (type === WHOLE || type === FIRST) {
       this.#head = [];
       this.#writeAt = place;
-    } else if (this.#head.length === WRITE_HEAD_BYTES) return true;
+    } else if (this.#head === undefined || this.#head.length === WRITE_HEAD_BYTES) return true;
     const data = block.subarray(at + HEAD_BYTES, endOfRecord(block, at));
     this.#head.push(...data.subarray(0, WRITE_HEAD_BYTES - this.#head.length));
     if (this.#head.length < WRITE_HEAD_BYTES) return true;
@@ -100,6 +101,16 @@ class WriteChain {
     this.#next = first + view.getUint32(8, true);
     return isNext;
   }
+}
+
+/** An earlier block in which a write begins, for the number of a write before `synced`. */
+async function blockBefore(file: FileHandle, synced: number): Promise<number> {
+  const type = new Uint8Array(1);
+  for (let start = (Math.floor(synced / BLOCK_BYTES) - 1) * BLOCK_BYTES; start > 0; start -= BLOCK_BYTES) {
+    await file.read(type, 0, 1, start + HEAD_BYTES - 1);
+    if (type[0] !== MIDDLE) return start;
+  }
+  return 0;
 }
 
 /** Whether the rest of a whole block is too short for a record. */
