@@ -37,9 +37,10 @@ export const LAYERS = {
     "core/wire": ["core/group/digest.ts"],
     "core/group": ["core/events", "core/wire"],
     "core/directory": ["core/group"],
-    "core/lifecycle core/peers": ["core/directory"],
+    "core/lifecycle core/peers core/permissions": ["core/directory"],
     "core/sync": ["core/peers"],
-    "core/access": ["core/sync", "core/lifecycle"],
+    // The two ends of a client's link. Neither imports the other.
+    "core/client core/serving": ["core/sync", "core/lifecycle", "core/permissions"],
     "core/core.ts core/core-options.ts": ["core"],
     "access replica": ["core"],
     node: ["access", "replica"],

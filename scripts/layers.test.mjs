@@ -26,6 +26,8 @@ test.each([
   ["replication/src/libp2p/pairing/a.ts", "../../core/limits.ts", "libp2p may not import core"],
   ["replication/src/core/sync/a.ts", "../lifecycle/group-table.ts", "core/sync may not import core/lifecycle"],
   ["replication/src/core/sync/a.ts", "../core.ts", "core/sync may not import core/core.ts"],
+  ["replication/src/core/client/writes/a.ts", "../../serving/gate.ts", "core/client may not import core/serving"],
+  ["replication/src/core/serving/a.ts", "../client/link.ts", "core/serving may not import core/client"],
   ["replication/src/error.ts", "./node/driver.ts", ". may not import node"],
   ["replication/src/unlisted/a.ts", "../error.ts", "the folder of unlisted/a.ts is not in scripts/layers.mjs"],
   ["server/src/doctor/a.ts", "../cli/output.ts", "doctor may not import cli"],

@@ -13,7 +13,7 @@ const LEVEL_CHECK = "if (!allows(level, needed))";
 const unchecked = (kind: string): PlantedBug =>
   bug(
     `${kind} needs no right`,
-    "access/client-gate",
+    "serving/gate",
     LEVEL_CHECK,
     `if (message.kind !== "${kind}" && !allows(level, needed))`,
   );
@@ -22,7 +22,7 @@ const unchecked = (kind: string): PlantedBug =>
 const passed = (kind: string, handler: string): PlantedBug =>
   bug(
     `${kind} passes as from a member`,
-    "access/client-gate",
+    "serving/gate",
     'case "sums":',
     `case "${kind}": return this.#environment.${handler}; case "sums":`,
   );
@@ -41,20 +41,20 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     ...passed(kind, "members.take(client, message)"),
     also: bug("the gate has the handlers of members", "core", "isKnownType:", "members: this.members, isKnownType:"),
   })),
-  bug("a later epoch needs no right to delete", "access/client-gate", 'if (level !== "delete")', "if (false)"),
-  bug("any epoch counts", "access/client-writes", "EPOCH_STEP_MAX = 64", "EPOCH_STEP_MAX = Infinity"),
-  bug("any actor counts", "access/client-writes", "actorNode(run.actor) !== client.node", "false"),
-  bug("any time counts", "access/client-writes", "run.timeOf(run.count - 1)", "0"),
-  bug("any type counts", "access/client-writes", "if (!this.#environment.isKnownType(ref.type))", "if (false)"),
-  bug("a client names its origin", "access/client-presence", "client.origin + suffix", "message.origin"),
+  bug("a later epoch needs no right to delete", "serving/gate", 'if (level !== "delete")', "if (false)"),
+  bug("any epoch counts", "serving/writes", "EPOCH_STEP_MAX = 64", "EPOCH_STEP_MAX = Infinity"),
+  bug("any actor counts", "serving/writes", "actorNode(run.actor) !== client.node", "false"),
+  bug("any time counts", "serving/writes", "run.timeOf(run.count - 1)", "0"),
+  bug("any type counts", "serving/writes", "if (!this.#environment.isKnownType(ref.type))", "if (false)"),
+  bug("a client names its origin", "serving/presence", "client.origin + suffix", "message.origin"),
   bug("sums and lists cover what is selected", "sync/sections", "peer.replicates(group)", "true"),
-  bug("a prefix needs no rule", "access/client", 'this.login.ruledLevelOf(key) !== "none"', "true"),
+  bug("a prefix needs no rule", "serving/client", 'this.login.ruledLevelOf(key) !== "none"', "true"),
   // Rights over time
-  bug("a level is cached for ever", "access/rights", "key.startsWith(prefix) || ", ""),
-  bug("a credential never ends", "access/client-protocol", "client.login.expiresAt > this.#core.wallNow()", "true"),
-  bug("a revoked credential counts", "access/rights", "this.isRevoked = true", "void 0"),
-  bug("a queue outlives the right", "access/client-levels", "client.discardQueue()", "false"),
-  bug("a late reply is not checked", "access/client", "if (this.replicates({ key }))", "if (true)"),
+  bug("a level is cached for ever", "permissions/rights", "key.startsWith(prefix) || ", ""),
+  bug("a credential never ends", "serving/protocol", "client.login.expiresAt > this.#core.wallNow()", "true"),
+  bug("a revoked credential counts", "permissions/rights", "this.isRevoked = true", "void 0"),
+  bug("a queue outlives the right", "serving/levels", "client.discardQueue()", "false"),
+  bug("a late reply is not checked", "serving/client", "if (this.replicates({ key }))", "if (true)"),
   // Own writes
   bug(
     "a join drops own events",
@@ -65,21 +65,21 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   bug("a snapshot drops own events", "lifecycle/commit-pipeline", "[...server.unacknowledged.runs]", "[]"),
   bug(
     "refused writes are not kept",
-    "access/own-writes",
+    "client/writes/own-writes",
     "{ state, rebase, movesAside,",
     "{ state, rebase, movesAside: false,",
   ),
-  bug("refused writes are not told", "access/own-writes", "if (!isRefused)", "if (true)"),
+  bug("refused writes are not told", "client/writes/own-writes", "if (!isRefused)", "if (true)"),
   ...noticedBy("delivery", [
     bug(
       "a batch above the size limit is not divided",
-      "access/uploads",
+      "client/writes/uploads",
       "Math.min(RUN_BYTES_MAX, bytesMax)",
       "Infinity",
     ),
     bug(
       "the times of a fast clock are not corrected",
-      "access/own-writes",
+      "client/writes/own-writes",
       "shift: this.#link.clock.shiftFor(",
       "unused: this.#link.clock.shiftFor(",
     ),
@@ -122,21 +122,21 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   ]),
   ...[
     ...noticedBy("acceptance", [
-      bug("the refused event of a run is applied", "access/client-writes", "refused.seq - 1", "refused.seq"),
-      bug("a check that throws accepts", "access/write-guard", "return FAILED;", "return undefined;"),
+      bug("the refused event of a run is applied", "serving/writes", "refused.seq - 1", "refused.seq"),
+      bug("a check that throws accepts", "serving/write-guard", "return FAILED;", "return undefined;"),
     ]),
     ...noticedBy("delivery", [
       bug(
         "a refusal takes the later writes with it",
-        "access/own-writes",
+        "client/writes/own-writes",
         "invalid.has(actor + seq)",
         "invalid.has(actor + seq) || invalid.has(actor + (seq - 1))",
       ),
     ]),
   ].map((each) => ({ ...each, hasChecks: true })),
   // Selections and bounds
-  bug("a selection outlives its link", "access/client-protocol", "this.#core.peers.deselect(client);", ""),
+  bug("a selection outlives its link", "serving/protocol", "this.#core.peers.deselect(client);", ""),
   bug("a tombstone is in a section", "directory/group-directory", " || rows.has(row, DELETED)", ""),
-  bug("any number of selections", "access/client-levels", "this.#core.limits.clientSelectionsMax", "Infinity"),
-  bug("any number of messages wait", "access/client", "WAITING_MAX = 256", "WAITING_MAX = Infinity"),
+  bug("any number of selections", "serving/levels", "this.#core.limits.clientSelectionsMax", "Infinity"),
+  bug("any number of messages wait", "serving/client", "WAITING_MAX = 256", "WAITING_MAX = Infinity"),
 ];

@@ -7,11 +7,11 @@ export type {
   RecheckOptions,
 } from "./access/access-options.ts";
 export { checkEntries, checkValue } from "./access/checks.ts";
-export type { Check, CheckFunction, CheckedChange, CheckedEntry, UserWrite } from "./core/access/check.ts";
+export type { Check, CheckFunction, CheckedChange, CheckedEntry, UserWrite } from "./core/permissions/check.ts";
 export { type PrecheckOptions, precheck } from "./node/precheck.ts";
-export type { LoginStatus } from "./core/access/own-credentials.ts";
+export type { LoginStatus } from "./core/client/own-credentials.ts";
 export type { ClientStatus } from "./member/client-status.ts";
-export { CompiledRules, type Rules, type User, allows } from "./core/access/rules.ts";
+export { CompiledRules, type Rules, type User, allows } from "./core/permissions/rules.ts";
 export { BROADCAST_BYTES_MAX, CREDENTIAL_BYTES_MAX, type Level } from "./core/wire/messages.ts";
 export type { Durability, Publish } from "./core/lifecycle/commit-pipeline.ts";
 export { DEFAULT_LIMITS, type Limits } from "./core/limits.ts";

@@ -14,7 +14,7 @@ import { automergeDoc } from "@coppice/crdt/automerge";
 import { yjsDoc } from "@coppice/crdt/yjs";
 import { expect, test } from "vitest";
 import { Application } from "../client/clients.test-support.ts";
-import type { UserWrite } from "../core/access/check.ts";
+import type { UserWrite } from "../core/permissions/check.ts";
 import { createNode } from "../create-node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
 import { precheck } from "../node/precheck.ts";

@@ -1,8 +1,8 @@
 // The role of a node with the option `credential`: it links to one server, which decides its permissions.
 import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@coppice/storage";
 import type { CredentialSource } from "../access/access-options.ts";
-import type { LoginStatus } from "../core/access/own-credentials.ts";
-import type { ServerLink } from "../core/access/server-link.ts";
+import type { LoginStatus } from "../core/client/own-credentials.ts";
+import type { ServerLink } from "../core/client/link.ts";
 import type { Group } from "../core/directory/group.ts";
 import { ReplicationError } from "../error.ts";
 import { known } from "../node/groups.ts";

@@ -1,9 +1,9 @@
 // The I/O that a client's core needs: its credentials and its small files.
 import { type CredentialSource, checkCredentials } from "../access/access-options.ts";
 import { callWithin } from "../access/deadline.ts";
-import type { OutboxRecord } from "../core/access/outbox.ts";
-import type { LoginStatus } from "../core/access/own-credentials.ts";
-import type { OwnLevel } from "../core/access/own-levels.ts";
+import type { OutboxRecord } from "../core/client/writes/outbox.ts";
+import type { LoginStatus } from "../core/client/own-credentials.ts";
+import type { OwnLevel } from "../core/client/own-levels.ts";
 import type { ClientRoleEnvironment } from "../core/core-options.ts";
 import { Driver, type DriverHooks } from "../node/driver.ts";
 import type { NodeParts } from "../node/start-node.ts";

@@ -9,7 +9,7 @@ import { levelStorage } from "@coppice/storage/level";
 import { lmdbStorage } from "@coppice/storage/lmdb";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { ClientGate } from "../core/access/client-gate.ts";
+import { ClientGate } from "../core/serving/gate.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Node } from "../member/node.ts";
 import { gate, notes } from "../node/nodes.test-support.ts";

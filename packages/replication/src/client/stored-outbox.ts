@@ -1,6 +1,6 @@
 // A client's outbox record, kept beside its other small files: JSON, the record with the number of the start that wrote it.
 import type { BaseGroupStorage } from "@coppice/storage";
-import type { OutboxRecord } from "../core/access/outbox.ts";
+import type { OutboxRecord } from "../core/client/writes/outbox.ts";
 
 const FILE = "outbox";
 

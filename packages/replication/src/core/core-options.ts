@@ -1,9 +1,9 @@
 import type { Actor, AnyCrdtType } from "@coppice/crdt";
 import type { GroupCommit, GroupId } from "@coppice/storage";
 import type { Link, PeerId } from "../transport.ts";
-import type { OwnCredentialsEnvironment } from "./access/own-credentials.ts";
-import type { OutboxEnvironment } from "./access/outbox.ts";
-import type { OwnLevel } from "./access/own-levels.ts";
+import type { OwnCredentialsEnvironment } from "./client/own-credentials.ts";
+import type { OutboxEnvironment } from "./client/writes/outbox.ts";
+import type { OwnLevel } from "./client/own-levels.ts";
 import type { Durability, Superseded } from "./lifecycle/commit-pipeline.ts";
 import type { Rosters } from "./sync/closed-membership.ts";
 import type { Peer } from "./peers/peer.ts";

@@ -1,6 +1,6 @@
 // Makes a client's messages wait until the groups that it has selected were looked up.
-import type { ClientLookups } from "../core/access/client-levels.ts";
-import type { Client } from "../core/access/client.ts";
+import type { ClientLookups } from "../core/serving/levels.ts";
+import type { Client } from "../core/serving/client.ts";
 import type { Message } from "../core/wire/messages.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import type { Notes } from "./notes.ts";

@@ -2,9 +2,9 @@
 import type { AnyCrdtType, Transaction } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { callBack } from "../callbacks.ts";
-import type { UserWrite } from "../core/access/check.ts";
-import type { User } from "../core/access/rules.ts";
-import { type Objection, WriteGuard, type WrittenEvent, retried } from "../core/access/write-guard.ts";
+import type { UserWrite } from "../core/permissions/check.ts";
+import type { User } from "../core/permissions/rules.ts";
+import { type Objection, WriteGuard, type WrittenEvent, retried } from "../core/serving/write-guard.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { ReplicationServer } from "../core/group/replication-server.ts";
 import { Bucket } from "../core/peers/peer-meter.ts";

@@ -2,7 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, type NodeRecord, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { abortable, checkAborted } from "@coppice/storage/basics";
-import type { LoginStatus } from "../core/access/own-credentials.ts";
+import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { SignalOptions } from "../option-checks.ts";
 import { GroupHost, checkLoaded } from "../replica/group-host.ts";

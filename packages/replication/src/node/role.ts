@@ -1,7 +1,7 @@
 // What differs between a member, a client and a tab. `createNode` and `createClient` choose one role for each node.
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
-import type { LoginStatus } from "../core/access/own-credentials.ts";
+import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { SignalOptions } from "../option-checks.ts";
 import type { GroupHost, HostEnvironment } from "../replica/group-host.ts";

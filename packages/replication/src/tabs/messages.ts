@@ -12,7 +12,7 @@
  */
 import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
-import type { LoginStatus } from "../core/access/own-credentials.ts";
+import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Rename } from "../core/group/renames.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";

@@ -2,7 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
-import type { LoginStatus } from "../core/access/own-credentials.ts";
+import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import { LocalRole } from "../node/local-role.ts";
 import type { CollectionReport, Lag, PeerStatus, VerificationReport } from "../node/node-reports.ts";

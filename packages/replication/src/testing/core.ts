@@ -1,7 +1,7 @@
 // The core without a node around it, for simulations that drive it themselves.
-export { ClientProtocol } from "../core/access/client-protocol.ts";
-export { WriteGuard } from "../core/access/write-guard.ts";
-export type { OwnLevel } from "../core/access/own-levels.ts";
+export { ClientProtocol } from "../core/serving/protocol.ts";
+export { WriteGuard } from "../core/serving/write-guard.ts";
+export type { OwnLevel } from "../core/client/own-levels.ts";
 export { nodeBytes } from "../core/node-name.ts";
 export { Core } from "./joined-core.ts";
 export type { CoreEffects, CoreOptions } from "../core/core-options.ts";

@@ -1,7 +1,6 @@
 // The answering side of anti-entropy: sends sketches, lists, and what a peer lacks.
 import { VersionVector } from "@coppice/crdt";
 import { type Acknowledgements, encodeEvents } from "./acknowledgements.ts";
-import type { Downloads } from "./downloads.ts";
 import { Responses } from "./responses.ts";
 import { type SentResponse, SentResponses } from "./sent-responses.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
@@ -52,10 +51,22 @@ function runsFor(server: ReplicationServer, { vector, needsState }: WaitingReque
   return server.runsSince(vector);
 }
 
+/** Lets a peer continue a large response on its next link. */
+export interface ResumableResponses {
+  /** The kept message that the peer has a part of, if it still answers this request. */
+  find(peer: Peer, group: Group, request: WaitingRequest): (SentResponse & { message: Uint8Array }) | undefined;
+  /** Computes the id of a message in steps. Otherwise `add` does that at once. */
+  hash(peer: Peer, message: Uint8Array): Steps;
+  /** The messages of a large response were queued. */
+  add(peer: Peer, messages: readonly Uint8Array[], response: SentResponse): void;
+  /** The peer has received the response about a group. */
+  arrived(peer: Peer, key: string): void;
+}
+
 export class Responder {
   readonly sent: SentResponses;
   /** Of a member that serves clients. */
-  downloads: Downloads | undefined;
+  downloads: ResumableResponses | undefined;
   readonly summaries: Summaries;
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;

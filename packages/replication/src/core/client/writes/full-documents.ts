@@ -1,6 +1,6 @@
 import { rebaserOf } from "@coppice/crdt";
-import type { Group } from "../directory/group.ts";
-import { condensedCopy } from "../group/rebase.ts";
+import type { Group } from "../../directory/group.ts";
+import { condensedCopy } from "../../group/rebase.ts";
 
 /**
  * Finds out when a rebase can release the edits of a document that has reached the server's size limit. The edit that does not

@@ -1,7 +1,7 @@
-import type { Run } from "../events/run.ts";
-import type { Peer } from "../peers/peer.ts";
-import { RESUMABLE_ID_MIN, RESUMED_MAX } from "../wire/frames.ts";
-import type { Resume } from "../wire/messages.ts";
+import type { Run } from "../../events/run.ts";
+import type { Peer } from "../../peers/peer.ts";
+import { RESUMABLE_ID_MIN, RESUMED_MAX } from "../../wire/frames.ts";
+import type { Resume } from "../../wire/messages.ts";
 
 /**
  * Lets a client continue the upload of a large write on its next link; see `InterruptedUploads` for the server's side. The

@@ -2,7 +2,7 @@
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
 import type { Level } from "../wire/messages.ts";
-import { allows } from "./rules.ts";
+import { allows } from "../permissions/rules.ts";
 
 export interface OwnLevel {
   readonly level: Level;

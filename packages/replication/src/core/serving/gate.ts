@@ -36,10 +36,10 @@ import type {
   ShortVector,
   Vector,
 } from "../wire/messages.ts";
-import type { ClientPresence } from "./client-presence.ts";
-import { type ClientWrites, commonPart } from "./client-writes.ts";
+import type { ClientPresence } from "./presence.ts";
+import { type ClientWrites, commonPart } from "./writes.ts";
 import type { Client } from "./client.ts";
-import { allows } from "./rules.ts";
+import { allows } from "../permissions/rules.ts";
 
 type GroupMessage = Events | Vector | Check | PointMessage | Ack | Presence | Broadcast;
 

@@ -1,18 +1,18 @@
 // Sends a client's runs to its server: in order, within a window, and only those that the server can accept.
 import { VersionVector } from "@coppice/crdt";
-import type { Group } from "../directory/group.ts";
-import type { Run } from "../events/run.ts";
-import type { FreshRun } from "../group/changes.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
-import type { CoreEnvironment } from "../peers/core-environment.ts";
-import type { Peer } from "../peers/peer.ts";
-import { encodeEvents } from "../sync/acknowledgements.ts";
-import type { SyncParts } from "../sync/sync-parts.ts";
+import type { Group } from "../../directory/group.ts";
+import type { Run } from "../../events/run.ts";
+import type { FreshRun } from "../../group/changes.ts";
+import type { ReplicationServer } from "../../group/replication-server.ts";
+import type { CoreEnvironment } from "../../peers/core-environment.ts";
+import type { Peer } from "../../peers/peer.ts";
+import { encodeEvents } from "../../sync/acknowledgements.ts";
+import type { SyncParts } from "../../sync/sync-parts.ts";
 import type { Authors } from "./authors.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
 import type { SentEvents } from "./sent-events.ts";
-import type { ServerClock } from "./server-clock.ts";
+import type { ServerClock } from "../server-clock.ts";
 
 /** Runs of one group that are sent and not acknowledged. */
 const WINDOW_RUNS = 200;

@@ -1,6 +1,6 @@
 // What a client stores beside its journal about writes that the server has not confirmed: one small record.
 import type { Actor } from "@coppice/crdt";
-import type { Group } from "../directory/group.ts";
+import type { Group } from "../../directory/group.ts";
 
 /** About one group in one epoch. */
 export interface GroupNotes {

@@ -1,14 +1,14 @@
 // Decides what happens to a client's unconfirmed writes: they are sent, wait, are rebased, or are set aside.
 import { type Actor, type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
-import { type Group, refOf } from "../directory/group.ts";
-import type { Run } from "../events/run.ts";
-import { type Rebase, type RebaseRequest, hasRebased } from "../group/rebase.ts";
-import type { GroupTable } from "../lifecycle/group-table.ts";
-import type { CoreEnvironment } from "../peers/core-environment.ts";
-import type { Peer } from "../peers/peer.ts";
-import type { SyncParts } from "../sync/sync-parts.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
+import { type Group, refOf } from "../../directory/group.ts";
+import type { Run } from "../../events/run.ts";
+import { type Rebase, type RebaseRequest, hasRebased } from "../../group/rebase.ts";
+import type { GroupTable } from "../../lifecycle/group-table.ts";
+import type { CoreEnvironment } from "../../peers/core-environment.ts";
+import type { Peer } from "../../peers/peer.ts";
+import type { SyncParts } from "../../sync/sync-parts.ts";
+import { encodeMessage } from "../../wire/message-codec.ts";
 import {
   type GroupRef,
   PROTOCOL_VERSION,
@@ -16,17 +16,17 @@ import {
   type Refusal,
   type State,
   type Vector,
-} from "../wire/messages.ts";
+} from "../../wire/messages.ts";
 import { Authors } from "./authors.ts";
 import { confirmedVector, followsMissing, takeBackOwnRuns } from "./confirmed-runs.ts";
 import { FullDocuments } from "./full-documents.ts";
 import { LostEvents } from "./lost-events.ts";
 import type { Outbox } from "./outbox.ts";
 import { OwnEpochs } from "./own-epochs.ts";
-import type { OwnLevels } from "./own-levels.ts";
-import { allows } from "./rules.ts";
+import type { OwnLevels } from "../own-levels.ts";
+import { allows } from "../../permissions/rules.ts";
 import { SentEvents } from "./sent-events.ts";
-import type { ServerClock } from "./server-clock.ts";
+import type { ServerClock } from "../server-clock.ts";
 import { Uploads } from "./uploads.ts";
 
 export interface OwnWritesEnvironment extends SyncParts {

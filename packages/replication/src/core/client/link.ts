@@ -8,10 +8,10 @@ import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
 import type { Access, CredentialReply, GroupRef, Heartbeat, Level, Levels, Message } from "../wire/messages.ts";
 import { Backoff } from "./backoff.ts";
 import { Greeting, type GreetingCheck } from "./greeting.ts";
-import { Outbox, type OutboxEnvironment } from "./outbox.ts";
+import { Outbox, type OutboxEnvironment } from "./writes/outbox.ts";
 import { OwnCredentials, type OwnCredentialsEnvironment } from "./own-credentials.ts";
-import { OwnWrites, type OwnWritesEnvironment } from "./own-writes.ts";
-import { PartialMessages } from "./partial-messages.ts";
+import { OwnWrites, type OwnWritesEnvironment } from "./writes/own-writes.ts";
+import { PartialMessages } from "../wire/partial-messages.ts";
 import { ServerClock } from "./server-clock.ts";
 
 export interface ServerLinkEnvironment extends OwnWritesEnvironment, OwnCredentialsEnvironment {

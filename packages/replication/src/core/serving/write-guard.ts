@@ -5,9 +5,9 @@ import type { Group } from "../directory/group.ts";
 import { selectionOf } from "../directory/selections.ts";
 import type { ReplicationServer } from "../group/replication-server.ts";
 import { Bucket } from "../peers/peer-meter.ts";
-import { type Check, type CheckedEntry, type UserWrite, reasonOf } from "./check.ts";
+import { type Check, type CheckedEntry, type UserWrite, reasonOf } from "../permissions/check.ts";
 import { GroupSizes, isBuiltIn } from "./group-sizes.ts";
-import type { User } from "./rules.ts";
+import type { User } from "../permissions/rules.ts";
 
 export interface WriteGuardEnvironment {
   readonly checks: readonly Check[];

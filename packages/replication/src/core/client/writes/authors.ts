@@ -1,7 +1,7 @@
 // Knows whose writes a client's store holds, so that they are not sent under the login of another user.
 import type { Dot } from "@coppice/crdt";
-import type { Group } from "../directory/group.ts";
-import type { Run } from "../events/run.ts";
+import type { Group } from "../../directory/group.ts";
+import type { Run } from "../../events/run.ts";
 import type { Outbox } from "./outbox.ts";
 
 /**

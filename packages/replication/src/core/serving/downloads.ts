@@ -6,7 +6,8 @@ import type { WaitingRequest } from "../peers/peer-responses.ts";
 import type { Steps } from "../steps.ts";
 import { type FragmentStart, RESUMABLE_ID_MIN, RESUMED_MAX } from "../wire/frames.ts";
 import type { Resume } from "../wire/messages.ts";
-import type { SentResponse } from "./sent-responses.ts";
+import type { ResumableResponses } from "../sync/responder.ts";
+import type { SentResponse } from "../sync/sent-responses.ts";
 
 /** How long a message is kept after the link that carried it has ended. */
 export const KEPT_MS: number = 5 * 60_000;
@@ -43,7 +44,7 @@ interface LinkDownloads {
  * differently each time, so the message of a broken link is also kept for a while; the client requests the newer events
  * afterwards. A kept message is only ever sent in response to a request, which has passed the new link's permission check.
  */
-export class Downloads {
+export class Downloads implements ResumableResponses {
   readonly #core: CoreEnvironment;
   readonly #createHash: () => Hash;
   readonly #links = new WeakMap<Peer, LinkDownloads>();
@@ -76,7 +77,6 @@ export class Downloads {
     if (held.size < RESUMED_MAX) held.set(id, fragments);
   }
 
-  /** The kept message that the client has a part of, if it still answers this request. */
   find(client: Peer, group: Group, request: WaitingRequest): Download | undefined {
     // A client that replaces its state needs the current one.
     if (request.needsState === true) return undefined;
@@ -94,7 +94,6 @@ export class Downloads {
     return message.length > peer.fragmentBytes && isClient && peer.features.has("resume");
   }
 
-  /** Computes the id of a message in steps. Otherwise `add` does that at once. */
   *hash(peer: Peer, message: Uint8Array): Steps {
     if (!this.#isResumable(peer, message) || this.#ids.has(message)) return;
     const hash = this.#createHash();
@@ -109,7 +108,6 @@ export class Downloads {
     this.#ids.set(message, RESUMABLE_ID_MIN + bits);
   }
 
-  /** Call when the messages of a large response are queued. */
   add(peer: Peer, messages: readonly Uint8Array[], response: SentResponse): void {
     for (const message of messages) if (this.#isResumable(peer, message)) this.#add(peer, message, response);
   }
@@ -127,7 +125,6 @@ export class Downloads {
     sent.push({ ...response, id, message });
   }
 
-  /** The client has received the response about a group. */
   arrived(client: Peer, key: string): void {
     const link = this.#links.get(client);
     if (link === undefined) return;

@@ -2,7 +2,7 @@
 import { CLOCK_STEPS_PER_MS, type HybridTime, type TimeShift, hybridTime } from "@coppice/crdt";
 import { eventsOf } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
-import type { Outbox } from "./outbox.ts";
+import type { Outbox } from "./writes/outbox.ts";
 
 /** A smaller difference to the server's clock may be the delay of the link. */
 const TOLERANCE_MS = 5000;

@@ -8,10 +8,10 @@ import type { Responder } from "../sync/responder.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { AllSelections, Level, Message, Select } from "../wire/messages.ts";
 import { decodeList } from "../wire/selection-list.ts";
-import type { ClientPresence } from "./client-presence.ts";
+import type { ClientPresence } from "./presence.ts";
 import type { Client } from "./client.ts";
 import { FormerSelections } from "./former-selections.ts";
-import { allows } from "./rules.ts";
+import { allows } from "../permissions/rules.ts";
 
 /** For a server whose directory may lack stored groups. */
 export interface ClientLookups {

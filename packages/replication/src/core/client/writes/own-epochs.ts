@@ -1,8 +1,8 @@
 // Tracks which of a client's deletions its server has.
-import type { Group } from "../directory/group.ts";
-import type { GroupTable } from "../lifecycle/group-table.ts";
-import type { CoreEnvironment } from "../peers/core-environment.ts";
-import type { GroupRef } from "../wire/messages.ts";
+import type { Group } from "../../directory/group.ts";
+import type { GroupTable } from "../../lifecycle/group-table.ts";
+import type { CoreEnvironment } from "../../peers/core-environment.ts";
+import type { GroupRef } from "../../wire/messages.ts";
 
 export class OwnEpochs {
   readonly #core: CoreEnvironment;

@@ -1,8 +1,8 @@
 // Separates the own events that a client's server has confirmed from those that it has not.
 import type { Dot, VersionVector } from "@coppice/crdt";
-import { eventsOf, prefixOf } from "../events/run-parts.ts";
-import type { Run } from "../events/run.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import { eventsOf, prefixOf } from "../../events/run-parts.ts";
+import type { Run } from "../../events/run.ts";
+import type { ReplicationServer } from "../../group/replication-server.ts";
 
 /** The version vector without the own runs that are not acknowledged. */
 export function confirmedVector(engine: ReplicationServer): VersionVector {

@@ -1,7 +1,7 @@
 // Finds the groups in which a client holds events that its server lacks, and that it cannot send.
 import type { VersionVector } from "@coppice/crdt";
-import type { Group } from "../directory/group.ts";
-import type { Peer } from "../peers/peer.ts";
+import type { Group } from "../../directory/group.ts";
+import type { Peer } from "../../peers/peer.ts";
 import type { Outbox } from "./outbox.ts";
 
 /** What the server was first seen to lack some of, and its last answer. */

@@ -1,8 +1,8 @@
 // Knows which of a client's events no member can hold. Only those may be rebased if they would count twice.
 import type { Actor, Dot } from "@coppice/crdt";
-import type { Link } from "../../transport.ts";
-import type { Group } from "../directory/group.ts";
-import type { Run } from "../events/run.ts";
+import type { Link } from "../../../transport.ts";
+import type { Group } from "../../directory/group.ts";
+import type { Run } from "../../events/run.ts";
 import type { Outbox } from "./outbox.ts";
 
 /** Of one actor: the last event that may have been sent, and the last that may have gone to another than the recipient. */

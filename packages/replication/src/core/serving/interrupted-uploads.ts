@@ -1,7 +1,7 @@
 import type { PeerId } from "../../transport.ts";
 import type { Peer } from "../peers/peer.ts";
-import { KEPT_MS } from "../sync/downloads.ts";
-import { PartialMessages } from "./partial-messages.ts";
+import { KEPT_MS } from "./downloads.ts";
+import { PartialMessages } from "../wire/partial-messages.ts";
 
 /**
  * A server's part of the large writes whose link broke. Nothing of a write is decoded before its last fragment, so it is

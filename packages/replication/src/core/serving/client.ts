@@ -11,7 +11,7 @@ import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Access, CredentialReply, Level, Levels, Message, Sums } from "../wire/messages.ts";
 import { Login } from "./login.ts";
-import type { Identity, RightsEnvironment } from "./rights.ts";
+import type { Identity, RightsEnvironment } from "../permissions/rights.ts";
 
 /** What all clients of a node share. */
 export interface ClientEnvironment {

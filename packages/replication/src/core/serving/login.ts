@@ -1,7 +1,7 @@
 // The credentials that a client has presented on its link, and the rights that they add up to.
 import type { Credential, Level } from "../wire/messages.ts";
-import { type Identity, Rights, type RightsEnvironment } from "./rights.ts";
-import { higher } from "./rules.ts";
+import { type Identity, Rights, type RightsEnvironment } from "../permissions/rights.ts";
+import { higher } from "../permissions/rules.ts";
 
 /** A client presents all its credentials together. They replace the former ones once each is identified. */
 export class Login {

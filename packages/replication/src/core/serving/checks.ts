@@ -5,7 +5,7 @@ import { type Run, RunWalk } from "../events/run.ts";
 import type { ReplicationServer } from "../group/replication-server.ts";
 import type { Client } from "./client.ts";
 import { isBuiltIn } from "./group-sizes.ts";
-import type { User } from "./rules.ts";
+import type { User } from "../permissions/rules.ts";
 import { ATTEMPTS_MAX, type Objection, type WriteGuard, type WrittenEvent } from "./write-guard.ts";
 
 export interface RefusedEvent extends Dot, Objection {}
