@@ -58,11 +58,11 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   // Own writes
   bug(
     "a join drops own events",
-    "group/replication-server",
+    "group/engine",
     "this.#past.join(",
     "this.unacknowledged.acknowledge(this.vector); this.#past.join(",
   ),
-  bug("a snapshot drops own events", "lifecycle/commit-pipeline", "[...server.unacknowledged.runs]", "[]"),
+  bug("a snapshot drops own events", "lifecycle/commit-pipeline", "[...engine.unacknowledged.runs]", "[]"),
   bug(
     "refused writes are not kept",
     "client/writes/own-writes",
@@ -116,7 +116,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     bug(
       "a long journal of an unknown type is snapshotted without end",
       "lifecycle/commit-pipeline",
-      "isLong && snapshot === undefined && !server.hasUnknownType",
+      "isLong && snapshot === undefined && !engine.hasUnknownType",
       "isLong && snapshot === undefined",
     ),
   ]),

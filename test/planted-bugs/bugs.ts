@@ -63,7 +63,7 @@ const READS: PlanOptions = { kinds: ["partition", "loss", "delay", "kill"], fixe
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   // Sequence and causality
   core("dependencies are not checked", "group/causal-past", "if (index >= from && !this.covers(list))", "if (false)"),
-  core("a gap in the sequence is ignored", "group/replication-server", "if (first < 0)", "if (first < -2)"),
+  core("a gap in the sequence is ignored", "group/engine", "if (first < 0)", "if (first < -2)"),
   core(
     "events carry no dependencies",
     "group/causal-past",
@@ -78,18 +78,13 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   core(
     "a stored frontier is empty",
-    "group/replication-server",
+    "group/engine",
     "frontier: this.#past.frontier,\n            time",
     "frontier: [],\n            time",
     { kinds: ["restart", "loss", "partition"] },
   ),
-  core("observed times do not move the clock", "group/replication-server", "this.#clock.observe(time);", ";"),
-  core(
-    "the time of a joined state is not observed",
-    "group/replication-server",
-    "this.#clock.observe(theirs.time);",
-    ";",
-  ),
+  core("observed times do not move the clock", "group/engine", "this.#clock.observe(time);", ";"),
+  core("the time of a joined state is not observed", "group/engine", "this.#clock.observe(theirs.time);", ";"),
   crdt("the clock may stand still", "clock", "physical : this.#last + 1", "physical : this.#last"),
   crdt("an actor is the same after a restart", "actor", "bytes.set(incarnation, 8);", ";"),
   core(
@@ -121,13 +116,13 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   core("the tail forgets its floor", "group/recent-runs", "if (!vector.includes(this.#floor))", "if (false)"),
   core(
     "a state join leaves the tail as it was",
-    "group/replication-server",
+    "group/engine",
     "this.#recent.reset(this.#past.vector);\n        this.snapshotRequired",
     "this.snapshotRequired",
   ),
   core(
     "a state is encoded for the wrong vector",
-    "group/replication-server",
+    "group/engine",
     "this.#type.encodeSince?.(this.#state, vector)",
     "this.#type.encodeSince?.(this.#state, this.#past.vector)",
   ),
@@ -151,8 +146,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   core(
     "events are published before their commit",
     "lifecycle/commit-pipeline",
-    "const positionBefore = server.position;",
-    "const positionBefore = server.position; this.#environment.publish(group, fresh);",
+    "const positionBefore = engine.position;",
+    "const positionBefore = engine.position; this.#environment.publish(group, fresh);",
   ),
   core(
     "answers do not wait for what is dirty",
@@ -189,18 +184,18 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   core(
     "after a failure the journal's end is guessed",
     "lifecycle/commit-pipeline",
-    "server.position = this.#isForgotten(group.key) ? 0 : position;",
+    "engine.position = this.#isForgotten(group.key) ? 0 : position;",
     ";",
   ),
-  core("after a failure no snapshot is taken", "lifecycle/commit-pipeline", "server.snapshotRequired = true;", ";"),
-  core("what failed is not put back", "lifecycle/commit-pipeline", "server.putBack(fresh);", ";", {
+  core("after a failure no snapshot is taken", "lifecycle/commit-pipeline", "engine.snapshotRequired = true;", ";"),
+  core("what failed is not put back", "lifecycle/commit-pipeline", "engine.putBack(fresh);", ";", {
     hasOpaque: true,
     kinds: ["write-error", "full-disk", "kill"],
   }),
   core("what a failed commit held is confirmed", "lifecycle/commit-pipeline", "part.afterwards.length = 0;", ";", {
     kinds: ["write-error", "full-disk"],
   }),
-  core("a joined state is not stored", "group/replication-server", "this.snapshotRequired = true;", ";"),
+  core("a joined state is not stored", "group/engine", "this.snapshotRequired = true;", ";"),
   core(
     "a group is unloaded before it is stored",
     "lifecycle/commit-pipeline",

@@ -123,6 +123,6 @@ export function replicasOf(source: unknown): Replica<unknown, unknown>[] | undef
 /** The state of a replica's type. Throws as `Replica.value` does. */
 export function stateOf(replica: Replica<unknown, unknown>): unknown {
   return Replica.host(replica)
-    .server()
+    .engine()
     .value({ ...replica.type, value: (state: unknown) => state });
 }

@@ -215,8 +215,8 @@ export class Core {
       },
       durabilityOf: (group) => this.durabilityOf(group),
       smallStateBytes: options.smallStateBytes,
-      earlierRuns: (server) => this.members?.earlierRuns(server, options.now()),
-      arrivalOf: (server) => this.members?.arrivalOf(server),
+      earlierRuns: (engine) => this.members?.earlierRuns(engine, options.now()),
+      arrivalOf: (engine) => this.members?.arrivalOf(engine),
       publishesAtOnce: (group) => options.publishesAtOnce?.(group.domain, group.key) === true,
       hasClients: (group) => this.#peers.audience(group).some(({ id }) => !this.#peers.members.has(id)),
       commit: (commit, sync) => {
@@ -251,7 +251,7 @@ export class Core {
       unseen: this.unseen,
       changes: this.changes,
       steps: this.#steps,
-      server: {
+      engine: {
         limits: options.limits,
         unacknowledgedMax: options.client === undefined ? Number(this.selection.isPartial) : Number.POSITIVE_INFINITY,
         sentBytesMax: () => this.serverLink?.messageBytesMax ?? options.sentBytesMax?.() ?? Number.POSITIVE_INFINITY,
@@ -274,7 +274,7 @@ export class Core {
       },
       hasOtherAuthors: (group) => this.serverLink?.outbox.notesOf(group)?.authors !== undefined,
       read: (group) => this.#effects.load(group),
-      restored: (server, stored) => this.members?.restoreEarlierRuns(server, stored),
+      restored: (engine, stored) => this.members?.restoreEarlierRuns(engine, stored),
       moved: (group) => {
         if (group.phase !== "active") this.watch.forget(group);
         if (group.phase === "deleted") this.presence.forget(group);
@@ -377,7 +377,7 @@ export class Core {
   hasUnsent(group: Group): boolean {
     if (group.hasJournalTail || this.serverLink?.writes.isLacking(group) === true) return true;
     if (!this.selection.isPartial) return this.unseen.count(group, undefined) > 0;
-    return this.serverLink?.writes.owes(group) ?? (group.server?.ownRuns().length ?? 0) > 0;
+    return this.serverLink?.writes.owes(group) ?? (group.engine?.ownRuns().length ?? 0) > 0;
   }
 
   /** The groups whose state is in memory. */
@@ -492,10 +492,10 @@ export class Core {
 
   /** Waits for peers to have an own event, by default the latest; see `Acknowledgements.expect`. */
   expectAcks(group: Group, level: PeerAckLevel, done: (refusal?: Error) => void, event?: Issued): AckHandle {
-    const issued = event ?? group.server?.issued;
+    const issued = event ?? group.engine?.issued;
     if (issued === undefined) throw new TypeError("nothing was written");
     // A tab may ask about an event that was rebased since.
-    const current = group.server?.rebased?.renames.successorOf(issued) ?? issued;
+    const current = group.engine?.rebased?.renames.successorOf(issued) ?? issued;
     return this.#sync.acknowledgements.expect(group, { ...current, ...level }, done);
   }
 
@@ -674,13 +674,13 @@ export class Core {
 
   /** Tells those who want to hear at once what was written here. */
   tellWritten(group: Group): void {
-    const keys = group.server?.takeWritten();
+    const keys = group.engine?.takeWritten();
     if (keys !== undefined) this.#effects.written(group, keys);
   }
 
   #tell(group: Group, onlyRemote: boolean): void {
     this.tellWritten(group);
-    const changes = group.server?.takeChanges(onlyRemote);
+    const changes = group.engine?.takeChanges(onlyRemote);
     if (changes !== undefined && changes.size > 0) this.#effects.changed(group, changes);
   }
 

@@ -105,7 +105,7 @@ export class Committer {
       const runs = followed.unstored(epoch, all);
       // The state of an epoch that the journal has left was moved aside then.
       if (runs.length === 0 || epoch < followed.epoch || group === undefined) continue;
-      const issuer = group.server?.issued?.actor;
+      const issuer = group.engine?.issued?.actor;
       if (issuer !== undefined) this.#follower.intake.actors.set(issuer, group.epoch);
       const count = runs.reduce((sum, run) => sum + run.count, 0);
       const entry = encodeSharedEntry(

@@ -123,8 +123,8 @@ test("the events before a malformed one reach other servers", async () => {
   builder.add({ actor, seq: 1, time: 1 }, []);
   builder.deltas.raw(Uint8Array.of(255, 255));
   builder.add({ actor, seq: 2, time: 2 }, []);
-  const server = roleOf(a).driver.core.groups.get(encodeGroupId(ID))?.server;
-  expect(() => server?.receive(builder.take(), "client", false)).toThrow(
+  const engine = roleOf(a).driver.core.groups.get(encodeGroupId(ID))?.engine;
+  expect(() => engine?.receive(builder.take(), "client", false)).toThrow(
     expect.objectContaining({ code: "MALFORMED" }),
   );
   await a.sync();

@@ -51,12 +51,12 @@ export class FleetHost extends GroupHost {
   protected override committed(_sync: boolean, signal: AbortSignal | undefined): Acknowledgement | undefined {
     // Every commit of the database is on stable storage.
     const commit = super.committed(false, signal);
-    const { server } = this.#group;
-    if (commit === undefined || server === undefined) return commit;
-    const events = server.latest;
+    const { engine } = this.#group;
+    if (commit === undefined || engine === undefined) return commit;
+    const events = engine.latest;
     const wait = async (): Promise<void> => {
       await commit.wait();
-      const refusal = this.#pipeline.refusalOf?.(server, events);
+      const refusal = this.#pipeline.refusalOf?.(engine, events);
       if (refusal !== undefined) throw refusal;
     };
     return { wait };
@@ -69,10 +69,10 @@ export class FleetHost extends GroupHost {
     if (from !== "majority" && from !== "all" && !(Number.isSafeInteger(from) && from > 0))
       throw invalid('from must be a positive integer, "majority" or "all"');
     const timeoutMs = checkTimeout(options.timeoutMs);
-    this.server();
+    this.engine();
     const late = (): Error =>
       new ReplicationError("TIMEOUT", `the fleet's database did not respond within ${timeoutMs} ms`);
     await withTimeout(timeoutMs, late, [signal], (bounded) => this.#fleet.lookUp(this.#group.key, false, bounded));
-    this.server();
+    this.engine();
   }
 }

@@ -18,7 +18,7 @@ import { type Group, emptyMeta } from "../core/directory/group.ts";
 import { type Run, decodeRuns } from "../core/events/run.ts";
 import type { Issued } from "../core/group/incarnation.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
-import type { ReplicationServer } from "../core/group/replication-server.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
 import { ReplicationError } from "../error.ts";
 import type { FleetEnvironment } from "./environment.ts";
@@ -69,12 +69,12 @@ export class Intake {
   /** States that must be stored before the current commit counts. */
   readonly superseded: Set<Superseded> = new Set();
   /** For each state that was moved aside: its events that the journal has, and the error for the others. */
-  readonly #refused = new WeakMap<ReplicationServer, { readonly stored: VersionVector; readonly error: Error }>();
+  readonly #refused = new WeakMap<GroupEngine, { readonly stored: VersionVector; readonly error: Error }>();
 
   constructor(environment: FleetEnvironment) {
     this.#environment = environment;
-    environment.core.pipeline.refusalOf = (server, events: readonly Issued[]) => {
-      const refused = this.#refused.get(server);
+    environment.core.pipeline.refusalOf = (engine, events: readonly Issued[]) => {
+      const refused = this.#refused.get(engine);
       return refused && events.some(({ actor, seq }) => refused.stored.get(actor) < seq) ? refused.error : undefined;
     };
   }
@@ -166,7 +166,7 @@ export class Intake {
   #enter(followed: Followed, group: Group, { key, type, epoch }: SharedGroup): void {
     const { table } = this.#environment.core;
     if (epoch === group.epoch) table.load(group);
-    if (group.server !== undefined) this.#moveAside(followed, group, group.server, epoch);
+    if (group.engine !== undefined) this.#moveAside(followed, group, group.engine, epoch);
     if (epoch === group.epoch) {
       const message = `was created as ${type} by another server, and as ${group.typeName} here`;
       this.#notice("TYPE_CONFLICT", key, message);
@@ -181,26 +181,26 @@ export class Intake {
   }
 
   /** Keeps a state with events that have not reached the journal, and that it would refuse. */
-  #moveAside(followed: Followed, group: Group, server: ReplicationServer, epoch: number): void {
+  #moveAside(followed: Followed, group: Group, engine: GroupEngine, epoch: number): void {
     const { core } = this.#environment;
-    server.settleType();
-    const { issued } = server;
-    if (issued !== undefined) server.incarnation.published(issued.actor, issued.seq);
-    const stored = followed.epoch === server.epoch ? followed.stored : new VersionVector();
-    if (stored.includes(server.vector)) return;
-    const isDeleted = epoch > server.epoch;
+    engine.settleType();
+    const { issued } = engine;
+    if (issued !== undefined) engine.incarnation.published(issued.actor, issued.seq);
+    const stored = followed.epoch === engine.epoch ? followed.stored : new VersionVector();
+    if (stored.includes(engine.vector)) return;
+    const isDeleted = epoch > engine.epoch;
     const cause = isDeleted ? "was deleted" : "was created with another type";
     const message = `group ${formatGroupId(group.id)} ${cause} by another server; the write is kept only as a superseded state`;
     const error = new ReplicationError(isDeleted ? "GROUP_DELETED" : "TYPE_CONFLICT", message);
-    this.#refused.set(server, { stored: stored.clone(), error });
+    this.#refused.set(engine, { stored: stored.clone(), error });
     core.pipeline.withdraw(group);
-    const state = stateToKeep(server);
+    const state = stateToKeep(engine);
     // Several servers may move a state of the same epoch aside.
     const serial = Math.floor(this.#environment.now()) * 1000 + Math.floor(Math.random() * 1000);
     this.superseded.add({ ...state, serial });
     core.pipeline.ticket(true);
-    const what = `had writes in epoch ${server.epoch} that came too late for the journal; its state is set aside`;
-    this.#notice("MOVED_ASIDE", server.key, what);
+    const what = `had writes in epoch ${engine.epoch} that came too late for the journal; its state is set aside`;
+    this.#notice("MOVED_ASIDE", engine.key, what);
   }
 
   #load(followed: Followed, group: Group, decoded: Decoded, hasNews: boolean): void {
@@ -213,35 +213,35 @@ export class Intake {
     followed.isDamaged = false;
     core.loaded(group, storedGroupOf(group, decoded));
     // A large group is still being decoded.
-    core.load(group, ({ server }) => {
-      if (server !== undefined) this.#resume(server);
+    core.load(group, ({ engine }) => {
+      if (engine !== undefined) this.#resume(engine);
       if (hasNews) this.#tell(group);
     });
   }
 
   /** The journal has every event of this process, so an actor of it can continue. Otherwise each load would add one. */
-  #resume(server: ReplicationServer): void {
-    if (server.issued !== undefined || server.degraded || server.hasPending) return;
+  #resume(engine: GroupEngine): void {
+    if (engine.issued !== undefined || engine.degraded || engine.hasPending) return;
     for (const [actor, epoch] of this.actors) {
-      const seq = server.vector.get(actor);
+      const seq = engine.vector.get(actor);
       // A restored state holds only some of the events of an earlier epoch's actor.
-      if (seq > 0 && epoch === server.epoch) return server.incarnation.resume({ actor, seq }, server.vector);
+      if (seq > 0 && epoch === engine.epoch) return engine.incarnation.resume({ actor, seq }, engine.vector);
     }
   }
 
   #apply(followed: Followed, group: Group, { snapshot, runs, damage }: Decoded): void {
     this.#environment.core.table.load(group);
-    const { server } = group;
-    if (server === undefined) return;
+    const { engine } = group;
+    if (engine === undefined) return;
     group.isStored = true;
     try {
-      const { snapshotRequired } = server;
-      if (snapshot !== undefined && server.joinState({ ...snapshot, whole: true })) this.#tell(group);
-      server.snapshotRequired = snapshotRequired;
-      for (const run of runs) server.receive(run, SOURCE, false);
+      const { snapshotRequired } = engine;
+      if (snapshot !== undefined && engine.joinState({ ...snapshot, whole: true })) this.#tell(group);
+      engine.snapshotRequired = snapshotRequired;
+      for (const run of runs) engine.receive(run, SOURCE, false);
       if (damage !== undefined) throw damage;
     } catch (error) {
-      followed.isDamaged = server.degraded = true;
+      followed.isDamaged = engine.degraded = true;
       this.#notice(
         "GROUP_DEGRADED",
         group.key,

@@ -194,9 +194,9 @@ export class ContentChecksums {
         return type && domain;
       }
       const group = core.groups.view(key);
-      if (group?.server?.hasUnknownType !== false) return undefined;
+      if (group?.engine?.hasUnknownType !== false) return undefined;
       for (const lane of group.digest()) writer.uint32(lane);
-      writer.raw(group.server.canonical());
+      writer.raw(group.engine.canonical());
       return group.domain;
     } catch {
       return undefined;

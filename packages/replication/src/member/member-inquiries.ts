@@ -47,12 +47,12 @@ export class MemberInquiries implements Inquiries {
     const before = garbageOf(group, stable);
     if (dryRun) return { collected: 0, before, after: before, stable: stable.toJSON() };
     const mayDrop = usesRoster ? (actor: Actor): boolean => force || isAccounted(actor) : collection.knownWriters();
-    const { server } = group;
-    const dead = server?.inspect((type, state) => deadRows(type, state, mayDrop));
+    const { engine } = group;
+    const dead = engine?.inspect((type, state) => deadRows(type, state, mayDrop));
     // A type that collects by itself cannot spare an actor, so it needs a roster, and all must be accounted for.
     const mayCollect =
       dead !== undefined || (usesRoster && (force || [...group.vector].every(([actor]) => isAccounted(actor))));
-    const collected = mayCollect ? (server?.collect(stable, dead && (() => dead.drop(stable, mayDrop))) ?? 0) : 0;
+    const collected = mayCollect ? (engine?.collect(stable, dead && (() => dead.drop(stable, mayDrop))) ?? 0) : 0;
     return { collected, before, after: garbageOf(group, stable), stable: stable.toJSON() };
   }
 

@@ -188,10 +188,10 @@ function walkOver(driver: Driver): Walk {
     phases.set(group.phase, (phases.get(group.phase) ?? 0) + 1);
     sums.events += group.vector.total();
     sums.actors = Math.max(sums.actors, group.vector.size);
-    sums.pendingBytes += group.server?.pending.bytes ?? 0;
-    sums.pendingEvents += group.server?.pending.events ?? 0;
+    sums.pendingBytes += group.engine?.pending.bytes ?? 0;
+    sums.pendingEvents += group.engine?.pending.events ?? 0;
     // An unloaded group of a known type has a short journal at most, which no snapshot is due for.
-    if (group.server !== undefined || driver.core.type(group.typeName) === undefined)
+    if (group.engine !== undefined || driver.core.type(group.typeName) === undefined)
       sums.journalBytes += group.journalBytes;
     sums.snapshotBytes += group.snapshotBytes;
     if (group.snapshotBytes > 0) sums.snapshotAt = Math.max(sums.snapshotAt, group.snapshotAt);

@@ -72,14 +72,14 @@ export class Receipts {
   /** Keeps a receipt of a group's latest own event. Call it right after the write, before anything is awaited. */
   keep(id: GroupId, name: string, answer: string): void {
     const group = this.#core.groups.get(encodeGroupId(id));
-    const server = group?.server;
-    const issued = server?.issued;
-    if (group === undefined || server === undefined || issued === undefined) throw new TypeError("nothing was written");
+    const engine = group?.engine;
+    const issued = engine?.issued;
+    if (group === undefined || engine === undefined || issued === undefined) throw new TypeError("nothing was written");
     const waiting = this.#waiting.get(group.key) ?? new Map<string, WaitingReceipt>();
     const body = encode({ answer, event: { ...issued, epoch: group.epoch } });
     const { pipeline } = this.#core;
     const ticket = pipeline.ticket(false);
-    const isRefused = (): boolean => pipeline.refusalOf?.(server, [issued]) !== undefined;
+    const isRefused = (): boolean => pipeline.refusalOf?.(engine, [issued]) !== undefined;
     waiting.set(name, { id, name, body, ticket, isRefused });
     this.#waiting.set(group.key, waiting);
     const dropIfRefused = (): void => {

@@ -6,7 +6,7 @@ import type { UserWrite } from "../core/permissions/check.ts";
 import type { User } from "../core/permissions/rules.ts";
 import { type Objection, WriteGuard, type WrittenEvent, retried } from "../core/serving/write-guard.ts";
 import type { Group } from "../core/directory/group.ts";
-import type { ReplicationServer } from "../core/group/replication-server.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import { Bucket } from "../core/peers/peer-meter.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
@@ -74,13 +74,13 @@ export class UserWrites {
   ): Result {
     if (user === undefined) return write();
     const { guard } = this;
-    const server = this.#serverFor(user, replica);
+    const engine = this.#serverFor(user, replica);
     const { userGroupBytesMax, clientMessageBytesMax } = this.#driver.options.limits;
     // The mutators of a document change it for good, so its size is judged without the write.
-    if (server.isDocument) return this.edit(user, replica, 1, write);
-    const needsHearing = guard.covers(server.key) || server.bytes + clientMessageBytesMax > userGroupBytesMax;
-    const event = needsHearing ? rehearse(server, replica.type, fn) : undefined;
-    const objection = event && retried(() => guard.hear(user, server, true).judge(event));
+    if (engine.isDocument) return this.edit(user, replica, 1, write);
+    const needsHearing = guard.covers(engine.key) || engine.bytes + clientMessageBytesMax > userGroupBytesMax;
+    const event = needsHearing ? rehearse(engine, replica.type, fn) : undefined;
+    const objection = event && retried(() => guard.hear(user, engine, true).judge(event));
     this.#raise(user, replica.id, objection);
     return guard.record(user, known(this.#driver, replica.id), write);
   }
@@ -88,17 +88,17 @@ export class UserWrites {
   /** Calls `write`, which adds an update of so many bytes to a document, if there is room. */
   edit<Result>(user: User | undefined, replica: AnyReplica, bytes: number, write: () => Result): Result {
     if (user === undefined) return write();
-    const server = this.#serverFor(user, replica);
-    if (bytes > 0 && !this.guard.sizes.hasRoom(server, bytes)) this.#raise(user, replica.id, this.guard.full(server));
+    const engine = this.#serverFor(user, replica);
+    if (bytes > 0 && !this.guard.sizes.hasRoom(engine, bytes)) this.#raise(user, replica.id, this.guard.full(engine));
     return this.guard.record(user, known(this.#driver, replica.id), write);
   }
 
-  #serverFor(user: User, replica: AnyReplica): ReplicationServer {
+  #serverFor(user: User, replica: AnyReplica): GroupEngine {
     const host = Replica.host(replica);
-    const server = host.server();
+    const engine = host.engine();
     host.checkWritable();
-    this.checkType(user, replica.id, server.typeName);
-    return server;
+    this.checkType(user, replica.id, engine.typeName);
+    return engine;
   }
 
   /** Whether the deletion of a group has to be judged, for which it must be open. */
@@ -108,7 +108,7 @@ export class UserWrites {
 
   checkDeletion(user: User | undefined, replica: AnyReplica): void {
     if (user !== undefined)
-      this.#raise(user, replica.id, this.guard.judgeDeletion(user, Replica.host(replica).server()));
+      this.#raise(user, replica.id, this.guard.judgeDeletion(user, Replica.host(replica).engine()));
   }
 
   /** Reports the deletion of a group. */
@@ -129,13 +129,9 @@ export class UserWrites {
 }
 
 /** Runs `fn` and rolls it back. Returns the event that it would have made, if any. Throws what it throws. */
-function rehearse(
-  server: ReplicationServer,
-  type: AnyCrdtType,
-  fn: (mutator: unknown) => unknown,
-): WrittenEvent | undefined {
+function rehearse(engine: GroupEngine, type: AnyCrdtType, fn: (mutator: unknown) => unknown): WrittenEvent | undefined {
   let transaction: Transaction | undefined;
-  const mutator = server.begin({ ...type, mutator: (state, given) => type.mutator(state, (transaction = given)) });
+  const mutator = engine.begin({ ...type, mutator: (state, given) => type.mutator(state, (transaction = given)) });
   try {
     if (transaction === undefined) throw new TypeError("the engine has not asked for a mutator");
     const { actor, seq, time, delta } = transaction;
@@ -143,6 +139,6 @@ function rehearse(
     fn(mutator);
     return delta.length === start ? undefined : { actor, seq, time, delta: delta.peek(start).slice() };
   } finally {
-    server.end(false);
+    engine.end(false);
   }
 }

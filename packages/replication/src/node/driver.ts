@@ -227,7 +227,7 @@ export class Driver {
   /** From here on everything that waits for a group fails with `CLOSED`, and edits of documents are ignored. */
   stop(): void {
     this.#isStopped = true;
-    for (const group of this.core.active) group.server?.dispose();
+    for (const group of this.core.active) group.engine?.dispose();
     this.subscriptions.stop();
     for (const stop of this.#stopWatchers) stop();
   }

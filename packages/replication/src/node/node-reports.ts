@@ -137,6 +137,6 @@ function sumOf(lags: readonly Lag[]): Pick<PeerStatus, "differingGroups" | "lagE
 }
 
 /** What a group holds that nobody needs once every member knows `stable`. */
-export function garbageOf({ server }: Group, stable: VersionVector): GcInfo {
-  return server?.garbage(stable) ?? { collectable: 0, tombstones: 0 };
+export function garbageOf({ engine }: Group, stable: VersionVector): GcInfo {
+  return engine?.garbage(stable) ?? { collectable: 0, tombstones: 0 };
 }

@@ -4,7 +4,7 @@ import { validateChecks } from "../access/checks.ts";
 import { type Check, reasonOf } from "../core/permissions/check.ts";
 import type { User } from "../core/permissions/rules.ts";
 import { selectionOf } from "../core/directory/selections.ts";
-import type { ReplicationServer } from "../core/group/replication-server.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import { ReplicationError } from "../error.ts";
 import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
 import { type Precheck, prechecks } from "../replica/group-host.ts";
@@ -33,31 +33,31 @@ export function precheck(node: BaseNode, options: PrecheckOptions): () => void {
   if (typeof user?.id !== "string") throw invalid('precheck needs a user, such as { id: "ann" }');
   validateChecks(checks, "checks");
   const selections = checks.map(({ below }) => selectionOf(below));
-  const covering = ({ key }: ReplicationServer): Check[] =>
+  const covering = ({ key }: GroupEngine): Check[] =>
     checks.filter((_, index) => key.startsWith(selections[index] as string));
-  const judge = (check: Check, server: ReplicationServer, key: string, before: unknown, after: unknown): void => {
+  const judge = (check: Check, engine: GroupEngine, key: string, before: unknown, after: unknown): void => {
     const reason = isEqualValue(before, after)
       ? undefined
-      : reasonOf(check, { user, group: server.id, key, before, after });
+      : reasonOf(check, { user, group: engine.id, key, before, after });
     if (reason !== undefined) throw new ReplicationError("WRITE_REFUSED", reason);
   };
   const hooks: Precheck = {
-    row(server, key, before, after) {
-      for (const check of covering(server))
-        if (check.isKeyed) judge({ ...check, judge: check.judgeShown ?? check.judge }, server, key, before, after);
+    row(engine, key, before, after) {
+      for (const check of covering(engine))
+        if (check.isKeyed) judge({ ...check, judge: check.judgeShown ?? check.judge }, engine, key, before, after);
     },
-    wrap: (server, fn) => (mutator) => {
-      const found = covering(server);
-      const other = found.find(({ type }) => type.name !== server.typeName);
+    wrap: (engine, fn) => (mutator) => {
+      const found = covering(engine);
+      const other = found.find(({ type }) => type.name !== engine.typeName);
       if (other !== undefined) throw invalid(`a check covers this group as type ${other.type.name}`);
-      const values = found.map(({ type }) => server.value(type));
+      const values = found.map(({ type }) => engine.value(type));
       const result = fn(mutator);
       for (const [index, check] of found.entries()) {
-        const [before, after] = [values[index], server.value(check.type)];
+        const [before, after] = [values[index], engine.value(check.type)];
         if (check.isKeyed) {
           for (const key of Object.keys({ ...(before as Entries), ...(after as Entries) }))
-            judge(check, server, key, (before as Entries)[key], (after as Entries)[key]);
-        } else if (!isEqualValue(before, after)) judge(check, server, "", server.isEmpty ? undefined : before, after);
+            judge(check, engine, key, (before as Entries)[key], (after as Entries)[key]);
+        } else if (!isEqualValue(before, after)) judge(check, engine, "", engine.isEmpty ? undefined : before, after);
       }
       return result;
     },

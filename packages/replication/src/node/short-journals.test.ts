@@ -160,6 +160,6 @@ describe("a page with a save state", () => {
     await using last = await reload();
     using _open = await last.open(ID, map.type);
     expect(status(last).hasUnsent).toBe(true);
-    expect([...roleOf(last).driver.core.active].flatMap(({ server }) => server?.ownRuns())).toHaveLength(1);
+    expect([...roleOf(last).driver.core.active].flatMap(({ engine }) => engine?.ownRuns())).toHaveLength(1);
   });
 });

@@ -11,7 +11,7 @@ import { formatDigest } from "../core/group/digest.ts";
 import type { Issued } from "../core/group/incarnation.ts";
 import type { ReadHandle, ReadLevel } from "../core/sync/member-reads.ts";
 import type { Origin } from "../core/group/changes.ts";
-import type { ReplicationServer } from "../core/group/replication-server.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError, groupDeleted } from "../error.ts";
 import { type OptionNames, type SignalOptions, checkNames, checkSignal } from "../option-checks.ts";
@@ -64,8 +64,8 @@ export interface HostEnvironment {
 /** Runs checks on own writes while their event is open. Throws `WRITE_REFUSED`. */
 export interface Precheck {
   /** For a table, which knows what it has written. The rows are as the table returns them. */
-  row(server: ReplicationServer, key: string, before: unknown, after: unknown): void;
-  wrap<Mutator, Result>(server: ReplicationServer, fn: (mutator: Mutator) => Result): (mutator: Mutator) => Result;
+  row(engine: GroupEngine, key: string, before: unknown, after: unknown): void;
+  wrap<Mutator, Result>(engine: GroupEngine, fn: (mutator: Mutator) => Result): (mutator: Mutator) => Result;
 }
 
 /** Of the nodes for which `precheck` was called. */
@@ -132,7 +132,7 @@ export class GroupHost {
     return {
       set: (state, user) => {
         // Leaving needs no right.
-        if (state !== undefined || this.access !== "none") this.server();
+        if (state !== undefined || this.access !== "none") this.engine();
         this.#core.presence.set(this.#group, state, user);
       },
       states: () => {
@@ -140,14 +140,14 @@ export class GroupHost {
         return this.#core.presence.states(this.#group);
       },
       watch: (fn) => {
-        this.server();
+        this.engine();
         return this.#subscriptions.watchPresence(this.#group, fn);
       },
     };
   }
 
   broadcast(message: Uint8Array): boolean {
-    this.server();
+    this.engine();
     this.#core.levels.check(this.#group, "write");
     return this.#core.broadcasts.send(this.#group, message);
   }
@@ -170,11 +170,11 @@ export class GroupHost {
   }
 
   /** The group's engine. Throws `CLOSED`, `GROUP_DELETED` or `FORBIDDEN`. */
-  server(): ReplicationServer {
+  engine(): GroupEngine {
     this.#checkOpen();
     this.#core.levels.check(this.#group, "read");
-    const { server } = this.#group;
-    return server?.typeName === this.#type.name ? server : this.#restarted();
+    const { engine } = this.#group;
+    return engine?.typeName === this.#type.name ? engine : this.#restarted();
   }
 
   #checkOpen(): void {
@@ -185,7 +185,7 @@ export class GroupHost {
   }
 
   /** The group has entered another epoch under this handle. */
-  #restarted(): ReplicationServer {
+  #restarted(): GroupEngine {
     if (this.#group.phase === "deleted") throw groupDeleted(this.#group.id);
     const name = formatGroupId(this.#group.id);
     if (this.#group.typeName !== this.#type.name) {
@@ -195,9 +195,9 @@ export class GroupHost {
       );
     }
     this.#core.load(this.#group, () => {});
-    const { server } = this.#group;
-    if (server === undefined) throw new ReplicationError("UNKNOWN_GROUP", `group ${name} is not loaded; open it again`);
-    return server;
+    const { engine } = this.#group;
+    if (engine === undefined) throw new ReplicationError("UNKNOWN_GROUP", `group ${name} is not loaded; open it again`);
+    return engine;
   }
 
   checkWritable(): void {
@@ -240,30 +240,30 @@ export class GroupHost {
 
   /** Call right after a write. One that has changed nothing relies on the events that have made the state, whoever wrote them. */
   acknowledge<Result>(
-    server: ReplicationServer,
+    engine: GroupEngine,
     result: Result,
     hasWritten: boolean,
     options: MutateOptions | undefined,
   ): Write<Result> {
     // After an own event, that is the only one.
-    const events = server.latest;
+    const events = engine.latest;
     const level = options?.ack ?? this.#level;
     let acknowledgement: Acknowledgement | undefined;
     if (typeof level === "object") {
       // An empty group relies on the deletion or restore that has started its epoch.
-      const relied = events.length === 0 && server.epoch > 1 ? [{ actor: ALL_ACTORS, seq: 0 }] : events;
+      const relied = events.length === 0 && engine.epoch > 1 ? [{ actor: ALL_ACTORS, seq: 0 }] : events;
       const reached = relied.map((event) => this.acknowledgeAgain(event, { ...options, ack: level }, !hasWritten));
       acknowledgement = new PeerAcknowledgement(Promise.all(reached));
     } else if (level !== "memory") acknowledgement = this.committed(level === "sync", options?.signal);
-    const write = new Write(result, server, events, acknowledgement);
-    if (server.isWatchedClosely) this.#core.tellWritten(this.#group);
+    const write = new Write(result, engine, events, acknowledgement);
+    if (engine.isWatchedClosely) this.#core.tellWritten(this.#group);
     return write;
   }
 
   /** The same without an event, also for a group that cannot be read or written. */
   acknowledgeUnchanged(options: MutateOptions | undefined): Promise<unknown> | undefined {
-    const { server } = this.#group;
-    return server && this.acknowledge(server, undefined, false, options);
+    const { engine } = this.#group;
+    return engine && this.acknowledge(engine, undefined, false, options);
   }
 
   /** Waits for all that the group holds to be stored; undefined if it is. */
@@ -311,14 +311,14 @@ export class GroupHost {
   }
 
   sessionToken(): string {
-    const server = this.server();
-    server.settleType();
-    return replicaToken(server);
+    const engine = this.engine();
+    engine.settleType();
+    return replicaToken(engine);
   }
 
   async atLeast(token: string, options: WaitOptions = {}): Promise<void> {
     const { timeoutMs: limitMs, signal } = checkWait("atLeast", options);
-    this.server();
+    this.engine();
     const point = decodeSessionToken(token).get(this.#group.key);
     checkAborted(signal);
     const from = point?.vector.get(ALL_ACTORS) ? this.#core.peersOf(this.#group).length : 0;
@@ -330,7 +330,7 @@ export class GroupHost {
       (done) => this.#core.reach(this.#group, point, done),
       () => this.#behind(point, limitMs),
     );
-    this.server();
+    this.engine();
   }
 
   #behind({ epoch, vector }: Point, timeoutMs: number): ReplicationError {
@@ -352,7 +352,7 @@ export class GroupHost {
     checkNames("readBarrier", options, READ_BARRIER_OPTIONS);
     const { from, timeoutMs, signal } = options;
     const limitMs = checkTimeout(timeoutMs);
-    this.server();
+    this.engine();
     const level = this.#quorum(from);
     if (level === undefined) {
       throw new ReplicationError("INVALID_OPTIONS", 'from must be a positive integer, "majority" or "all"');
@@ -373,7 +373,7 @@ export class GroupHost {
         return new ReplicationError("TIMEOUT", message);
       },
     );
-    this.server();
+    this.engine();
   }
 
   #wait(
@@ -399,7 +399,7 @@ export class GroupHost {
   }
 
   contentHash(): string {
-    return bytesToHex(sha256(this.server().canonical()));
+    return bytesToHex(sha256(this.engine().canonical()));
   }
 
   async synced(options: SignalOptions = {}): Promise<void> {

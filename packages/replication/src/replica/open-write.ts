@@ -1,7 +1,7 @@
 // For a layer above that mirrors a group, as a table does: writes that stay open, and the keys that others change.
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { Origin } from "../core/group/changes.ts";
-import type { ReplicationServer } from "../core/group/replication-server.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import type { GroupHost } from "./group-host.ts";
 import { Presence } from "./presence.ts";
 import { Replica } from "./replica.ts";
@@ -53,24 +53,24 @@ export function unchangedWrite(
 export class OpenWrite<Mutator> {
   readonly mutator: Mutator;
   readonly #host: GroupHost;
-  readonly #server: ReplicationServer;
+  readonly #engine: GroupEngine;
   readonly #options: MutateOptions | undefined;
   readonly #version: number;
 
   /** Throws as `mutate` does. `type` replaces that of the replica, so that an undo history can record the write. */
   constructor(replica: Replica<unknown, Mutator, unknown>, options?: MutateOptions, type?: AnyCrdtType) {
     const host = (this.#host = Replica.host(replica));
-    const server = (this.#server = host.server());
+    const engine = (this.#engine = host.engine());
     host.checkWritable();
     if (options !== undefined) host.checkAck(options);
     this.#options = options;
-    this.#version = server.version;
-    this.mutator = this.#unwatched(() => server.begin(type ?? replica.type) as Mutator);
+    this.#version = engine.version;
+    this.mutator = this.#unwatched(() => engine.begin(type ?? replica.type) as Mutator);
   }
 
   /** Whether a writer that can divide its work should end this event. Never on a member. */
   get isLarge(): boolean {
-    return this.#server.isEventLarge;
+    return this.#engine.isEventLarge;
   }
 
   get isPrechecked(): boolean {
@@ -79,34 +79,34 @@ export class OpenWrite<Mutator> {
 
   /** Throws `WRITE_REFUSED` if a check of `precheck` refuses the change of a row. */
   checkRow(key: string, before: unknown, after: unknown): void {
-    this.#host.precheck?.row(this.#server, key, before, after);
+    this.#host.precheck?.row(this.#engine, key, before, after);
   }
 
   /** Throws `LIMIT_EXCEEDED` if `commit` would. */
   check(): void {
-    const oversize = this.#server.oversize();
+    const oversize = this.#engine.oversize();
     if (oversize !== undefined) throw oversize;
   }
 
   /** Keeps what was written, as one event. Takes it back and throws `LIMIT_EXCEEDED` if a client could never send it. */
   commit<Result>(result: Result): Write<Result> {
-    const server = this.#server;
-    this.#unwatched(() => server.end(true));
-    return this.#host.acknowledge(server, result, server.version !== this.#version, this.#options);
+    const engine = this.#engine;
+    this.#unwatched(() => engine.end(true));
+    return this.#host.acknowledge(engine, result, engine.version !== this.#version, this.#options);
   }
 
   /** Takes all of it back. */
   rollback(): void {
-    this.#server.end(false);
+    this.#engine.end(false);
   }
 
   /** Runs `fn` without counting the writer among the watchers. */
   #unwatched<Result>(fn: () => Result): Result {
-    this.#server.watchers--;
+    this.#engine.watchers--;
     try {
       return fn();
     } finally {
-      this.#server.watchers++;
+      this.#engine.watchers++;
     }
   }
 }

@@ -8,7 +8,7 @@ import { type GroupId, formatGroupId } from "@coppice/storage";
 import { ChangeStream } from "./change-stream.ts";
 import type { Origin } from "../core/group/changes.ts";
 import { BROADCAST_BYTES_MAX, type Level } from "../core/wire/messages.ts";
-import type { ReplicationServer } from "../core/group/replication-server.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import { checkFunction } from "../error.ts";
 import { type OptionNames, type SignalOptions, checkNames, checkSignal } from "../option-checks.ts";
 import type { GroupHost, ReadBarrierOptions } from "./group-host.ts";
@@ -42,7 +42,7 @@ const SUBSCRIBE_OPTIONS: OptionNames<SubscribeOptions> = { atOnce: true };
 
 /** A value that was worked out. */
 interface Known<Value> {
-  readonly server: ReplicationServer;
+  readonly engine: GroupEngine;
   readonly version: number;
   readonly value: Value;
 }
@@ -84,7 +84,7 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
    * start, and after the notice `INCARNATION_REUSED`, so do not cache it. Throws `CLOSED`, `GROUP_DELETED`.
    */
   get actor(): Actor {
-    const { incarnation, vector } = this.#host.server();
+    const { incarnation, vector } = this.#host.engine();
     return incarnation.actor(vector);
   }
 
@@ -125,17 +125,17 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
    * replicas: 1 }` rejects with `FORBIDDEN` if the server refuses the write.
    */
   mutate<Result, Then = unknown>(fn: Synchronous<Mutator, Result, Then>, options?: MutateOptions): Write<Result> {
-    const server = this.#host.server();
+    const engine = this.#host.engine();
     this.#host.checkWritable();
     if (options !== undefined) this.#host.checkAck(options);
-    const before = server.version;
-    const result = server.mutate(this.#writer, this.#host.precheck?.wrap<Mutator, Result>(server, fn) ?? fn);
-    return this.#host.acknowledge(server, result, server.version !== before, options);
+    const before = engine.version;
+    const result = engine.mutate(this.#writer, this.#host.precheck?.wrap<Mutator, Result>(engine, fn) ?? fn);
+    return this.#host.acknowledge(engine, result, engine.version !== before, options);
   }
 
   /** For `UndoManager`: makes a handle write with the mutators of another type; returns how to stop. */
   static writeThrough(replica: Replica<unknown, unknown>, type: AnyCrdtType): () => void {
-    replica.#host.server();
+    replica.#host.engine();
     if (replica.#writer !== replica.type)
       throw new TypeError("this replica has an undo manager already: close it, or open the group again");
     replica.#writer = type;
@@ -157,24 +157,24 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
    * includes the changes so far.
    */
   value(): Value {
-    const server = this.#host.server();
-    if (server.isMutating) return server.value(this.type) as Value;
-    if (this.#known?.server !== server || this.#known.version !== server.version) {
-      this.#known = { server, version: server.version, value: server.value(this.type) as Value };
+    const engine = this.#host.engine();
+    if (engine.isMutating) return engine.value(this.type) as Value;
+    if (this.#known?.engine !== engine || this.#known.version !== engine.version) {
+      this.#known = { engine, version: engine.version, value: engine.value(this.type) as Value };
     }
     return this.#known.value;
   }
 
   /** Calls `fn` with a consistent view, for point reads that do not build the whole value. */
   read<Result>(fn: (view: View) => Result): Result {
-    return fn(this.#host.server().view(this.type) as View);
+    return fn(this.#host.engine().view(this.type) as View);
   }
 
   /** Calls `fn` after each change, and returns a function that unsubscribes. An exception in `fn` becomes a notice. */
   subscribe(fn: (change: Change<Value>) => void, options: SubscribeOptions = {}): () => void {
     checkFunction(fn, "subscribe");
     checkNames("subscribe", options, SUBSCRIBE_OPTIONS);
-    this.#host.server();
+    this.#host.engine();
     const tell = (origin: Origin, keys: ReadonlySet<string>): unknown => fn(this.#change(origin, keys));
     if (options.atOnce !== true) return this.#untilClosed(this.#host.watch(tell));
     const stops = [
@@ -201,7 +201,7 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
    * replica or node is closed.
    */
   changes(options: SignalOptions = {}): AsyncIterableIterator<Change<Value>> {
-    this.#host.server();
+    this.#host.engine();
     const signal = checkSignal("changes", options);
     const stream: ChangeStream<Change<Value>> = new ChangeStream(
       (origin, keys) => this.#change(origin, keys),
@@ -247,7 +247,7 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
   /** Calls `fn` with the broadcasts of other nodes, and returns a function that unsubscribes. */
   onBroadcast(fn: (message: Uint8Array, from: PeerId) => void): () => void {
     checkFunction(fn, "onBroadcast");
-    this.#host.server();
+    this.#host.engine();
     const { messages } = this.type;
     const heard = (bytes: Uint8Array, from: PeerId): unknown => {
       const message = messages === undefined ? bytes : messages.open(bytes, "broadcast");
@@ -262,7 +262,7 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
    */
   onDelete(fn: () => void): () => void {
     checkFunction(fn, "onDelete");
-    this.#host.server();
+    this.#host.engine();
     return this.#untilClosed(this.#host.watchDeletion(fn));
   }
 
@@ -274,10 +274,10 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
    * the content.
    */
   async synced(options?: SignalOptions): Promise<void> {
-    this.#host.server();
+    this.#host.engine();
     await this.#host.synced(options);
     if (this.#allowsLocked) return;
-    const stateOf = (host: GroupHost): unknown => host.server().state;
+    const stateOf = (host: GroupHost): unknown => host.engine().state;
     this.type.encryption?.checkReadable(`group ${formatGroupId(this.id)}`, [this.#host], stateOf, undefined);
   }
 

@@ -10,7 +10,7 @@
 import { type Dot, Reader, SEQ_MAX, VersionVector, Writer, fromBase64, toBase64 } from "@coppice/crdt";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { ALL_ACTORS, type Point } from "../core/sync/catch-up.ts";
-import type { ReplicationServer } from "../core/group/replication-server.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import { ReplicationError } from "../error.ts";
 
 /** Longest session token, in characters. */
@@ -56,12 +56,12 @@ function encodeInOrder(points: readonly (readonly [string, Point])[]): string {
  * The token of some events and their past, by default of everything that a replica knows. Of a frontier that might not fit,
  * it names the latest entries and the number of events, and its reader also catches up with every linked peer.
  */
-export function replicaToken(server: ReplicationServer, latest: readonly Dot[] = server.latest): string {
+export function replicaToken(engine: GroupEngine, latest: readonly Dot[] = engine.latest): string {
   const vector = new VersionVector();
   const isLong = latest.length > FRONTIER_MAX;
   for (const { actor, seq } of isLong ? latest.slice(-NAMED_OF_LONG) : latest) vector.set(actor, seq);
-  if (isLong) vector.set(ALL_ACTORS, Math.min(SEQ_MAX, server.vector.total()));
-  return encodeSessionToken(new Map([[server.key, { epoch: server.epoch, vector }]]));
+  if (isLong) vector.set(ALL_ACTORS, Math.min(SEQ_MAX, engine.vector.total()));
+  return encodeSessionToken(new Map([[engine.key, { epoch: engine.epoch, vector }]]));
 }
 
 /** Throws `INVALID_TOKEN`. */

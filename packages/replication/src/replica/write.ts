@@ -2,7 +2,7 @@ import { abortable } from "@coppice/storage/basics";
 import type { AckHandle } from "../core/sync/acknowledgements.ts";
 import type { CommitPipeline } from "../core/lifecycle/commit-pipeline.ts";
 import type { Issued } from "../core/group/incarnation.ts";
-import type { ReplicationServer } from "../core/group/replication-server.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import { ReplicationError } from "../error.ts";
 import { Acknowledged } from "./acknowledged.ts";
 import { replicaToken } from "./session-token.ts";
@@ -45,18 +45,18 @@ export interface Acknowledgement {
  * callback. If it is not awaited, it never rejects.
  */
 export class Write<Result> extends Acknowledged<Result> {
-  readonly #server: ReplicationServer;
+  readonly #engine: GroupEngine;
   readonly #events: readonly Issued[];
   readonly #acknowledgement: Acknowledgement | undefined;
 
   constructor(
     result: Result,
-    server: ReplicationServer,
+    engine: GroupEngine,
     events: readonly Issued[],
     acknowledgement: Acknowledgement | undefined,
   ) {
     super(result);
-    this.#server = server;
+    this.#engine = engine;
     this.#events = events;
     this.#acknowledgement = acknowledgement;
   }
@@ -66,7 +66,7 @@ export class Write<Result> extends Acknowledged<Result> {
    * awaiting the write, because no node can satisfy the token of a write that was lost in a crash.
    */
   get sessionToken(): string {
-    return replicaToken(this.#server, this.#events);
+    return replicaToken(this.#engine, this.#events);
   }
 
   override get [Symbol.toStringTag](): string {

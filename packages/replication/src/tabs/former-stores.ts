@@ -67,8 +67,8 @@ async function merge(target: Driver, source: Driver, theirs: Group): Promise<voi
   if (here?.epoch === theirs.epoch && !theirs.hasJournalTail && here.vector.includes(theirs.vector)) return;
   await load(source, theirs);
   const name = formatGroupId(theirs.id);
-  if (theirs.server?.hasUnknownType === true) throw new Error(`types lacks ${theirs.typeName}, of group ${name}`);
-  const state = theirs.server?.stateFor(new VersionVector());
+  if (theirs.engine?.hasUnknownType === true) throw new Error(`types lacks ${theirs.typeName}, of group ${name}`);
+  const state = theirs.engine?.stateFor(new VersionVector());
   selection.add(theirs.key);
   const ours = table.groups.get(theirs.key) ?? table.addFromPeer(theirs.id, refOf(theirs));
   if (ours === undefined) throw new Error(`this node does not replicate group ${name}`);
@@ -76,7 +76,7 @@ async function merge(target: Driver, source: Driver, theirs: Group): Promise<voi
   if (ours.epoch < theirs.epoch) table.enterEpoch(ours, refOf(theirs));
   if (state === undefined || ours.epoch !== theirs.epoch) return;
   if (ours.typeName !== theirs.typeName) throw new Error(`group ${name} is of another type there`);
-  table.load(ours, ({ server }) => server?.joinState(state));
+  table.load(ours, ({ engine }) => engine?.joinState(state));
 }
 
 /** Rejects when the node closes or its storage fails, which the save state shows. */
@@ -111,7 +111,7 @@ async function compare(node: BaseNode, source: Driver, theirs: Group): Promise<v
   const events = source.core.unseen.count(theirs, served?.epoch === theirs.epoch ? served.vector : undefined);
   if (events === 0) return;
   await load(source, theirs);
-  const state = theirs.server && stateToKeep(theirs.server);
+  const state = theirs.engine && stateToKeep(theirs.engine);
   // The same serial each time, so that an interrupted run leaves no second copy.
   if (state !== undefined) driver.core.pipeline.supersede({ ...state, serial: theirs.digest()[0] + 1 });
   await driver.settled();

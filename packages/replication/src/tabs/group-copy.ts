@@ -50,14 +50,14 @@ export class GroupCopy {
   }
 
   get hasUnstored(): boolean {
-    return this.outbox.length + this.#rebased.size > 0 || this.group.server?.incarnation.hasUnpublished === true;
+    return this.outbox.length + this.#rebased.size > 0 || this.group.engine?.incarnation.hasUnpublished === true;
   }
 
   /** What the holder needs to know of the loaded group. */
   describe(): Copy {
-    const { id, typeName: type, epoch, vector, server } = this.group;
+    const { id, typeName: type, epoch, vector, engine } = this.group;
     // Loading can make events: Yjs tidies up.
-    this.#held ??= new VersionVector([...vector].filter(([actor]) => actor !== server?.incarnation.issuer));
+    this.#held ??= new VersionVector([...vector].filter(([actor]) => actor !== engine?.incarnation.issuer));
     return {
       id,
       type,
@@ -77,11 +77,11 @@ export class GroupCopy {
     const { group, level: former } = this;
     const { vector, frontier, time, level } = update;
     const state = update.state && { ...update.state, vector, frontier, time };
-    group.server?.settleType();
+    group.engine?.settleType();
     this.#driver.core.levels.set(group.key, level);
     if (update.isReset) this.#reset(update, state);
-    else if (state !== undefined) group.server?.joinState(state);
-    for (const bytes of update.runs) group.server?.receive(Run.decode(bytes), "holder", false);
+    else if (state !== undefined) group.engine?.joinState(state);
+    for (const bytes of update.runs) group.engine?.receive(Run.decode(bytes), "holder", false);
     this.#held = vector;
     group.isCompared = update.isCompared;
     if (level !== undefined && level !== former) {
@@ -98,7 +98,7 @@ export class GroupCopy {
   #reset(update: Update, state: StateTransfer | undefined): void {
     const { group } = this;
     const { table, levels } = this.#driver.core;
-    const own = group.server?.issued;
+    const own = group.engine?.issued;
     const isKept = own !== undefined && update.epoch === group.epoch && (state?.vector.get(own.actor) ?? 0) >= own.seq;
     const rebase = this.#rebase(update, state);
     const movesAside = rebase === undefined ? this.hasUnstored && !isKept : rebase.dropped > 0;
@@ -114,18 +114,18 @@ export class GroupCopy {
 
   /** Rebases the writes that no holder has stored; undefined if there are none, or if they cannot count. */
   #rebase({ epoch, type, level, rebase }: Update, base: StateTransfer | undefined): Rebase | undefined {
-    const { server } = this.group;
+    const { engine } = this.group;
     // The holder has taken the first writes of this device into a restored epoch.
     const isKept =
-      server?.epoch === 1 && isRestoredEpoch(epoch) && this.#held !== undefined && base?.vector.includes(this.#held);
-    if (server === undefined || (server.epoch !== epoch && isKept !== true)) return undefined;
-    if (server.typeName !== type || level === "read" || level === "none") return undefined;
-    const fresh = server.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : []));
+      engine?.epoch === 1 && isRestoredEpoch(epoch) && this.#held !== undefined && base?.vector.includes(this.#held);
+    if (engine === undefined || (engine.epoch !== epoch && isKept !== true)) return undefined;
+    if (engine.typeName !== type || level === "read" || level === "none") return undefined;
+    const fresh = engine.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : []));
     const runs = [...this.outbox, ...fresh];
     if (runs.length === 0) return undefined;
-    const taken = rebase === undefined ? server.vector : unpack(rebase).vector;
+    const taken = rebase === undefined ? engine.vector : unpack(rebase).vector;
     const isUnsent = ({ actor, seq }: Dot): boolean => !taken.covers(actor, seq);
-    return server.rebase({
+    return engine.rebase({
       base,
       runs,
       isUnsent,
@@ -138,7 +138,7 @@ export class GroupCopy {
 
   /** Takes the runs that this tab has made from those of a commit. */
   committed(runs: readonly Run[]): void {
-    const issuer = this.group.server?.incarnation.issuer;
+    const issuer = this.group.engine?.incarnation.issuer;
     for (const run of runs)
       if (this.#rebased.delete(run.actor + run.lastSeq) || run.actor === issuer) this.outbox.push(run);
   }

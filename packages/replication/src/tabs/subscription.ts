@@ -3,7 +3,7 @@ import { VersionVector } from "@coppice/crdt";
 import type { Core } from "../core/core.ts";
 import type { Group, GroupView } from "../core/directory/group.ts";
 import { Run } from "../core/events/run.ts";
-import type { ReplicationServer } from "../core/group/replication-server.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import type { Driver } from "../node/driver.ts";
 import type { GroupHost } from "../replica/group-host.ts";
 import type { PeerId } from "../transport.ts";
@@ -27,7 +27,7 @@ export class Subscription {
   #vector: VersionVector;
   /** The tab's runs that this holder has taken, or that an earlier one may have. */
   readonly #taken = new VersionVector();
-  #server: ReplicationServer | undefined;
+  #engine: GroupEngine | undefined;
   #version: number | undefined;
   #told: Row | undefined;
   #needsReset: boolean;
@@ -40,7 +40,7 @@ export class Subscription {
     this.#core = driver.core;
     this.#vector = copy.vector.clone();
     for (const { actor, lastSeq } of copy.runs.map((bytes) => Run.decode(bytes))) this.#taken.set(actor, lastSeq);
-    this.#server = group.server;
+    this.#engine = group.engine;
     this.#needsReset = copy.epoch !== group.epoch || copy.type !== group.typeName;
     this.#stops = [
       driver.subscriptions.watchPresence(group, () => void (this.#hasPresence = true)),
@@ -50,18 +50,18 @@ export class Subscription {
 
   /** Takes the tab's writes. Those that follow something that is no longer here are rebased by the tab, at its reset. */
   take({ epoch, type, runs, isAltered }: Copy): void {
-    const { server } = this.group;
-    if (server?.epoch !== epoch || server.typeName !== type) return;
+    const { engine } = this.group;
+    if (engine?.epoch !== epoch || engine.typeName !== type) return;
     if (isAltered) this.#needsReset = true;
     for (const run of runs.map((bytes) => Run.decode(bytes))) {
       const { actor, lastSeq } = run;
       const isNew = !this.#taken.covers(actor, lastSeq);
-      if (!server.adopt(run, isNew)) {
+      if (!engine.adopt(run, isNew)) {
         this.#needsReset = true;
         continue;
       }
       if (isNew) this.#taken.set(actor, lastSeq);
-      if (server === this.#server && this.#vector.get(actor) < lastSeq) this.#vector.set(actor, lastSeq);
+      if (engine === this.#engine && this.#vector.get(actor) < lastSeq) this.#vector.set(actor, lastSeq);
     }
   }
 
@@ -77,22 +77,22 @@ export class Subscription {
     // A new epoch has nothing stored, so it is there at once.
     if (group.phase === "stored") this.#core.load(group, () => {});
     if (!this.#hasNews()) return undefined;
-    const { server } = group;
-    server?.settleType();
-    const isReset = this.#needsReset || server !== this.#server || !group.vector.includes(this.#vector);
-    const runs = isReset ? undefined : server?.runsSince(this.#vector);
-    const state = runs === undefined ? server?.stateFor(isReset ? new VersionVector() : this.#vector) : undefined;
+    const { engine } = group;
+    engine?.settleType();
+    const isReset = this.#needsReset || engine !== this.#engine || !group.vector.includes(this.#vector);
+    const runs = isReset ? undefined : engine?.runsSince(this.#vector);
+    const state = runs === undefined ? engine?.stateFor(isReset ? new VersionVector() : this.#vector) : undefined;
     const presence = this.#hasPresence ? this.#core.presence.states(group) : undefined;
     this.#told = rowOf(this.#core, group);
     this.#vector = group.vector.clone();
-    this.#server = server;
-    this.#version = server?.version;
+    this.#engine = engine;
+    this.#version = engine?.version;
     this.#needsReset = this.#hasPresence = false;
     return {
       ...this.#told,
       isReset,
       rebase: isReset
-        ? { vector: [...this.#taken], renames: server?.rebased?.renames.list, shift: server?.rebased?.shift }
+        ? { vector: [...this.#taken], renames: engine?.rebased?.renames.list, shift: engine?.rebased?.shift }
         : undefined,
       // Of a view, the whole buffer would be cloned.
       runs: runs?.map(({ bytes }) => bytes.slice()) ?? [],
@@ -103,9 +103,9 @@ export class Subscription {
   }
 
   #hasNews(): boolean {
-    const { server, key, isCompared } = this.group;
+    const { engine, key, isCompared } = this.group;
     if (this.#needsReset || this.#hasPresence || this.broadcasts.length > 0) return true;
-    if (server !== this.#server || server?.version !== this.#version) return true;
+    if (engine !== this.#engine || engine?.version !== this.#version) return true;
     return isCompared !== this.#told?.isCompared || this.#core.levels.get(key) !== this.#told.level;
   }
 

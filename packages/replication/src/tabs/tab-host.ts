@@ -39,7 +39,7 @@ export class TabHost extends GroupHost {
   override presence(): PresenceEnvironment {
     return {
       set: (state, user) => {
-        if (state !== undefined) this.server();
+        if (state !== undefined) this.engine();
         this.#copy.setPresence(state, user);
       },
       states: () => this.#copy.presence(),
@@ -81,12 +81,12 @@ export class TabHost extends GroupHost {
   }
 
   override async atLeast(token: string, { signal, ...options }: WaitOptions = {}): Promise<void> {
-    this.server();
+    this.engine();
     await this.#subscribed(this.#driver.link.call("atLeast", [this.#key, token, options], signal));
   }
 
   override async readBarrier({ signal, ...options }: ReadBarrierOptions): Promise<void> {
-    this.server();
+    this.engine();
     await this.#subscribed(this.#driver.link.call("readBarrier", [this.#key, options], signal));
   }
 

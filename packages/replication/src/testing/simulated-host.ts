@@ -2,6 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { Core } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import { GroupHost as BaseHost, type HostEnvironment as BaseEnvironment } from "../replica/group-host.ts";
 import type { GroupSubscriptions } from "../replica/subscriptions.ts";
 
@@ -12,5 +13,10 @@ export class GroupHost extends BaseHost {
 
   constructor(group: Group, type: AnyCrdtType, core: Core, environment: HostEnvironment) {
     super(group, type, core, environment, environment);
+  }
+
+  /** The released name of `engine`. */
+  server(): GroupEngine {
+    return this.engine();
   }
 }

@@ -100,7 +100,7 @@ export class ServerLink {
 
   /** The application has another credential, which may be another user's. */
   renewCredential(): void {
-    for (const group of this.#environment.table.active) group.server?.ownRuns();
+    for (const group of this.#environment.table.active) group.engine?.ownRuns();
     this.writes.authors.expectLogin();
     this.#renewedSerial = this.credentials.renew();
   }
@@ -430,7 +430,7 @@ export class ServerLink {
     for (const group of new Set([...table.active, ...owed, ...this.writes.noted()])) {
       if (this.writes.isLacking(group)) this.#core.selection.add(group.key);
       if (!this.#isAnswered(group.key) || (group.isCompared && !this.writes.isUnsettled(group))) continue;
-      const oldest = group.server?.ownRuns()[0];
+      const oldest = group.engine?.ownRuns()[0];
       const known = former.get(group);
       const retry =
         known !== undefined && known.oldest === oldest ? known : { oldest, backoff: new Backoff(heartbeatMs, now) };

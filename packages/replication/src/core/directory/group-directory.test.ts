@@ -8,7 +8,7 @@ import { GroupDirectory } from "./group-directory.ts";
 import { listPages } from "./list-pages.ts";
 import { emptyMeta } from "./group.ts";
 import { DEFAULT_LIMITS } from "../limits.ts";
-import { ReplicationServer } from "../group/replication-server.ts";
+import { GroupEngine } from "../group/engine.ts";
 import { RunBuilders } from "../events/run-builder.ts";
 
 const actor = createActor(new Uint8Array(8), new Uint8Array(8).fill(7));
@@ -41,7 +41,7 @@ function directory(groups: number): GroupDirectory {
 
 const keyOf = (index: number): string => encodeGroupId(["words", `group-${index}`]);
 
-function serverFor(key: string, row: CatalogueRow): ReplicationServer {
+function serverFor(key: string, row: CatalogueRow): GroupEngine {
   const environment = {
     limits: DEFAULT_LIMITS,
     sentBytesMax: () => Infinity,
@@ -56,7 +56,7 @@ function serverFor(key: string, row: CatalogueRow): ReplicationServer {
     dirty: () => {},
     notice: () => {},
   };
-  return new ReplicationServer(environment, key, emptyMeta(row.id, key, row.type, 1), gCounter);
+  return new GroupEngine(environment, key, emptyMeta(row.id, key, row.type, 1), gCounter);
 }
 
 /** Once what is referred to weakly may go. */
@@ -95,15 +95,15 @@ describe("the directory of groups", () => {
     const key = keyOf(1);
     const group = groups.get(key);
     if (group === undefined) throw new Error("not found");
-    const server = serverFor(key, stored(1));
-    group.activate(server);
-    server.mutate(gCounter, (counter: { increment(): void }) => counter.increment());
+    const engine = serverFor(key, stored(1));
+    group.activate(engine);
+    engine.mutate(gCounter, (counter: { increment(): void }) => counter.increment());
     group.isCompared = true;
     group.isPaused = true;
     group.journalBytes = 77;
     groups.rest();
-    expect(groups.get(key)?.server).toBe(server);
-    const digest = server.digest();
+    expect(groups.get(key)?.engine).toBe(engine);
+    const digest = engine.digest();
     group.unload();
     groups.rest();
     const seen = [...groups.views()].find((view) => view.key === key);

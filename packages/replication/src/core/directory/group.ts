@@ -15,7 +15,7 @@ import {
   JOURNAL_TAIL,
 } from "./group-rows.ts";
 import type { Issued } from "../group/incarnation.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import type { RestingGroup } from "./resting-group.ts";
 
 /** Where a group stands: known from the catalogue, being loaded, in memory, a tombstone, or not readable. */
@@ -35,7 +35,7 @@ export type GroupView = Readonly<
     | "isEmpty"
     | "digest"
     | "meta"
-    | "server"
+    | "engine"
     | "isStored"
     | "isPaused"
     | "isCompared"
@@ -58,11 +58,11 @@ export class Group {
   readonly row: RowNumber;
   readonly #rows: GroupRows;
   #meta: GroupMeta;
-  #server: ReplicationServer | undefined;
+  #engine: GroupEngine | undefined;
   phase: GroupPhase;
   /** Why it could not be loaded. */
   failure: unknown;
-  /** When the newest snapshot was taken, in Unix milliseconds, and the server's version then. */
+  /** When the newest snapshot was taken, in Unix milliseconds, and the engine's version then. */
   snapshotAt: number;
   snapshotVersion = 0;
   /** Of the newest snapshot as it is stored. */
@@ -74,7 +74,7 @@ export class Group {
   /** While it is loaded: the time of the oldest of those events, and when this process journalled the first; Unix ms. */
   journalAt = 0;
   appendedAt: number | undefined;
-  /** The server's version when the last snapshot or end of the journal was stored. */
+  /** The engine's version when the last snapshot or end of the journal was stored. */
   checkpointVersion = 0;
   /** Open replicas; the group stays loaded while there is one. */
   handles = 0;
@@ -100,7 +100,7 @@ export class Group {
   }
 
   get id(): GroupId {
-    return this.#server?.id ?? this.#meta.id;
+    return this.#engine?.id ?? this.#meta.id;
   }
 
   /** Whether it is not in memory yet, and nothing has failed. */
@@ -165,29 +165,34 @@ export class Group {
 
   /** Whether something of it was lost in storage, or could not be read, and no peer has brought it back yet. */
   get isDegraded(): boolean {
-    return this.phase === "failed" || (this.#server?.degraded ?? this.#rows.has(this.row, DEGRADED));
+    return this.phase === "failed" || (this.#engine?.degraded ?? this.#rows.has(this.row, DEGRADED));
   }
 
-  get server(): ReplicationServer | undefined {
-    return this.#server;
+  get engine(): GroupEngine | undefined {
+    return this.#engine;
+  }
+
+  /** The released name of `engine`, for simulations. */
+  get server(): GroupEngine | undefined {
+    return this.#engine;
   }
 
   get typeName(): string {
-    return this.#server?.typeName ?? this.#meta.type;
+    return this.#engine?.typeName ?? this.#meta.type;
   }
 
   get epoch(): number {
-    return this.#server?.epoch ?? this.#meta.epoch;
+    return this.#engine?.epoch ?? this.#meta.epoch;
   }
 
   /** Not to be changed by callers. */
   get vector(): VersionVector {
-    return this.#server?.vector ?? this.#meta.vector;
+    return this.#engine?.vector ?? this.#meta.vector;
   }
 
   /** The actors whose latest event no known event follows. */
   get frontier(): readonly Actor[] {
-    return this.#server?.frontier ?? this.#meta.frontier;
+    return this.#engine?.frontier ?? this.#meta.frontier;
   }
 
   /** How many subscriptions want to hear of changes. */
@@ -197,44 +202,44 @@ export class Group {
 
   set watchers(count: number) {
     this.#watchers = count;
-    if (this.#server !== undefined) this.#server.watchers = count;
+    if (this.#engine !== undefined) this.#engine.watchers = count;
   }
 
   /** Whether any of them wants to hear at once of what is written here. */
   set isWatchedClosely(isWatched: boolean) {
     this.#isWatchedClosely = isWatched;
-    if (this.#server !== undefined) this.#server.isWatchedClosely = isWatched;
+    if (this.#engine !== undefined) this.#engine.isWatchedClosely = isWatched;
   }
 
   /** Whether no event of it is known. */
   get isEmpty(): boolean {
-    return this.#server?.isEmpty ?? this.#meta.vector.size === 0;
+    return this.#engine?.isEmpty ?? this.#meta.vector.size === 0;
   }
 
   /** About how long it is for peers: as stored, or what is newer. */
   get bytes(): number {
-    return Math.max(this.stateBytes + this.journalBytes, this.#server?.recentBytes ?? 0);
+    return Math.max(this.stateBytes + this.journalBytes, this.#engine?.recentBytes ?? 0);
   }
 
   /** Whether it is loaded, and nobody is known to have ever written to it: there is nothing of it but this object. */
   get isBlank(): boolean {
-    const server = this.#server;
-    if (server === undefined || !this.isEmpty || this.epoch > 1 || this.isStored || this.isPaused) return false;
-    return !server.hasPending && !server.degraded && server.incarnation.seq === 0;
+    const engine = this.#engine;
+    if (engine === undefined || !this.isEmpty || this.epoch > 1 || this.isStored || this.isPaused) return false;
+    return !engine.hasPending && !engine.degraded && engine.incarnation.seq === 0;
   }
 
   digest(): Digest {
-    return this.#server?.digest() ?? this.#meta.digest;
+    return this.#engine?.digest() ?? this.#meta.digest;
   }
 
   meta(): GroupMeta {
-    return this.#server?.meta() ?? this.#meta;
+    return this.#engine?.meta() ?? this.#meta;
   }
 
   /** Whether nobody needs more of it than its directory keeps. */
   get canRest(): boolean {
     const isQuiet = this.phase === "deleted" || (this.phase === "stored" && this.failure === undefined);
-    return isQuiet && this.#server === undefined && this.handles === 0 && this.#watchers === 0;
+    return isQuiet && this.#engine === undefined && this.handles === 0 && this.#watchers === 0;
   }
 
   /** What is left of it at rest. */
@@ -243,13 +248,13 @@ export class Group {
     return { key, meta: this.#meta, snapshotAt, snapshotBytes, journalBytes, issued: this.#issued };
   }
 
-  /** Puts a replication server behind the group. */
-  activate(server: ReplicationServer): void {
-    if (this.#issued !== undefined) server.incarnation.resume(this.#issued, server.vector);
-    this.#server = server;
-    this.#meta = KNOWN_BY_SERVER;
-    server.watchers = this.#watchers;
-    server.isWatchedClosely = this.#isWatchedClosely;
+  /** Puts an engine behind the group. */
+  activate(engine: GroupEngine): void {
+    if (this.#issued !== undefined) engine.incarnation.resume(this.#issued, engine.vector);
+    this.#engine = engine;
+    this.#meta = KNOWN_BY_ENGINE;
+    engine.watchers = this.#watchers;
+    engine.isWatchedClosely = this.#isWatchedClosely;
     this.phase = "active";
     this.#rows.set(this.row, JOURNAL_TAIL, false);
     this.#rows.set(this.row, DEGRADED, false);
@@ -262,13 +267,13 @@ export class Group {
     this.#rows.set(this.row, JOURNAL_TAIL, false);
   }
 
-  /** Releases the server; everything in it must be stored. The metadata stays. */
+  /** Releases the engine; everything in it must be stored. The metadata stays. */
   unload(): void {
-    if (this.#server === undefined) return;
-    this.#meta = this.#server.meta();
-    this.#issued = this.#server.issued ?? this.#issued;
-    this.#server.dispose();
-    this.#server = undefined;
+    if (this.#engine === undefined) return;
+    this.#meta = this.#engine.meta();
+    this.#issued = this.#engine.issued ?? this.#issued;
+    this.#engine.dispose();
+    this.#engine = undefined;
     this.phase = "stored";
   }
 
@@ -281,8 +286,8 @@ export class Group {
   /** Starts another epoch: what the former one held is forgotten. Even epochs are tombstones. */
   restart(epoch: number, type: string): void {
     this.#meta = emptyMeta(this.id, this.key, type, epoch);
-    this.#server?.dispose();
-    this.#server = undefined;
+    this.#engine?.dispose();
+    this.#engine = undefined;
     this.#issued = undefined;
     this.phase = epoch % 2 === 0 ? "deleted" : "stored";
     this.failure = undefined;
@@ -302,8 +307,8 @@ export class Group {
   }
 }
 
-/** While a group is loaded, its server knows what it is. */
-const KNOWN_BY_SERVER: GroupMeta = emptyMeta("-", "-", "-", 0);
+/** While a group is loaded, its engine knows what it is. */
+const KNOWN_BY_ENGINE: GroupMeta = emptyMeta("-", "-", "-", 0);
 
 /** The meta of a group without events. */
 export function emptyMeta(id: GroupId, key: string, type: string, epoch: number): GroupMeta {

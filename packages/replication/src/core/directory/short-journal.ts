@@ -28,9 +28,9 @@ export function hasShortJournal(group: Group, now: number): boolean {
 
 /** Whether storing the end of the journal can take the place of a snapshot. */
 export function needsNoSnapshot(group: Group, now: number, smallBytes: number = SMALL_STATE_BYTES): boolean {
-  const { server } = group;
-  if (server === undefined || server.hasPending || server.degraded || server.snapshotRequired) return false;
+  const { engine } = group;
+  if (engine === undefined || engine.hasPending || engine.degraded || engine.snapshotRequired) return false;
   if (group.typeName === "automerge" && group.journalBytes > AUTOMERGE_JOURNAL_BYTES_MAX) return false;
   const isLarge = Math.min(group.stateBytes, group.snapshotBytes) + vectorBytes(group) > smallBytes;
-  return isLarge && server.unjournalledVersion <= group.snapshotVersion && hasShortJournal(group, now);
+  return isLarge && engine.unjournalledVersion <= group.snapshotVersion && hasShortJournal(group, now);
 }

@@ -28,7 +28,7 @@ export class UnseenWrites {
   /** Own events of a group have left this node. */
   wrote(group: Group, run: Run): void {
     group.isUnseen = true;
-    group.server?.incarnation.published(run.actor, run.lastSeq);
+    group.engine?.incarnation.published(run.actor, run.lastSeq);
   }
 
   /** A peer told its vector of the group, in this epoch. */
@@ -38,7 +38,7 @@ export class UnseenWrites {
 
   /** A peer acknowledged an event of this process. */
   acknowledged(group: Group, seq: number): void {
-    if (seq >= (group.server?.incarnation.seq ?? Number.POSITIVE_INFINITY)) this.#saw(group);
+    if (seq >= (group.engine?.incarnation.seq ?? Number.POSITIVE_INFINITY)) this.#saw(group);
   }
 
   /** A peer has the same of all these groups. */
@@ -66,7 +66,7 @@ export class UnseenWrites {
 
   /** How many own writes of the group neither a peer is known to have, nor whoever superseded it knew (`theirs`). */
   count(group: Group, theirs: VersionVector | undefined): number {
-    if (this.#isSeen(group) && group.server?.unacknowledged.isEmpty !== false) return 0;
+    if (this.#isSeen(group) && group.engine?.unacknowledged.isEmpty !== false) return 0;
     return this.#ownBeyond(group.vector, theirs);
   }
 
@@ -75,12 +75,12 @@ export class UnseenWrites {
    * restore has dropped, and belongs to the restored epoch. Returns these runs, if they are all that a loaded group holds.
    */
   firstWrites(group: Group, { epoch, type }: GroupRef): readonly Run[] | undefined {
-    const { server } = group;
-    if (server?.epoch !== 1 || epoch === 1 || epoch % 2 === 0 || type !== server.typeName) return undefined;
-    server.settleType();
+    const { engine } = group;
+    if (engine?.epoch !== 1 || epoch === 1 || epoch % 2 === 0 || type !== engine.typeName) return undefined;
+    engine.settleType();
     // Only a client knows that no peer has confirmed them.
-    const runs = server.ownRuns();
-    const isAll = runs.reduce((sum, { count }) => sum + count, 0) === server.vector.total();
+    const runs = engine.ownRuns();
+    const isAll = runs.reduce((sum, { count }) => sum + count, 0) === engine.vector.total();
     return isAll && runs.every((run) => unixMs(run.timeOf(0)) >= (restoredAt(epoch) || Infinity)) ? runs : undefined;
   }
 
@@ -94,7 +94,7 @@ export class UnseenWrites {
   }
 
   #isSeen(group: Group): boolean {
-    if (group.isUnseen || group.server?.incarnation.hasUnpublished === true) return false;
+    if (group.isUnseen || group.engine?.incarnation.hasUnpublished === true) return false;
     return group.wasSeen || this.#seenDomains.has(group.domain);
   }
 }

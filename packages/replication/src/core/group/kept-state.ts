@@ -5,12 +5,12 @@
  */
 import { type AnyCrdtType, Reader, Writer } from "@coppice/crdt";
 import type { GroupSnapshot } from "@coppice/storage";
-import type { ReplicationServer } from "./replication-server.ts";
+import type { GroupEngine } from "./engine.ts";
 import { type UnknownState, reviveUnknown } from "./unknown-type.ts";
 
-export function stateToKeep(server: ReplicationServer): GroupSnapshot {
-  if (!server.hasUnknownType) return server.snapshot() as GroupSnapshot;
-  const { base, events } = server.inspect((_, state) => state as UnknownState);
+export function stateToKeep(engine: GroupEngine): GroupSnapshot {
+  if (!engine.hasUnknownType) return engine.snapshot() as GroupSnapshot;
+  const { base, events } = engine.inspect((_, state) => state as UnknownState);
   const writer = new Writer();
   writer.uint(events.length);
   for (const { delta, at } of events) {
@@ -20,7 +20,7 @@ export function stateToKeep(server: ReplicationServer): GroupSnapshot {
     writer.uint(at.time);
   }
   if (base !== undefined) writer.bytes(base);
-  return { ...server.meta(), type: `opaque:${server.typeName}`, journalPosition: 0, body: writer.take() };
+  return { ...engine.meta(), type: `opaque:${engine.typeName}`, journalPosition: 0, body: writer.take() };
 }
 
 /** The name of the group's own type. */

@@ -28,7 +28,7 @@ import { RunBuilders } from "../events/run-builder.ts";
 import { Run } from "../events/run.ts";
 import { DEFAULT_LIMITS } from "../limits.ts";
 import type { RebaseRequest } from "./rebase.ts";
-import { ReplicationServer } from "./replication-server.ts";
+import { GroupEngine } from "./engine.ts";
 
 export const START = 1_800_000_000_000;
 export const HOUR = 3_600_000;
@@ -46,7 +46,7 @@ export class Copies {
   }
 
   /** A copy on the node of this number, with the state of `from`. */
-  copy(node: number, from?: ReplicationServer, { aheadMs = 0, bytesMax = Infinity } = {}): ReplicationServer {
+  copy(node: number, from?: GroupEngine, { aheadMs = 0, bytesMax = Infinity } = {}): GroupEngine {
     const actorOf = (serial: number) =>
       createActor(new Uint8Array(8).fill(node), Uint8Array.of(0, 0, 0, 0, 0, 0, serial >> 8, serial));
     const actor = actorOf(++this.#actors);
@@ -64,24 +64,24 @@ export class Copies {
       dirty() {},
       notice() {},
     };
-    const copy = new ReplicationServer(environment, "k", emptyMeta("k", "k", this.#type.name, 1), this.#type);
+    const copy = new GroupEngine(environment, "k", emptyMeta("k", "k", this.#type.name, 1), this.#type);
     if (from !== undefined) join(copy, from);
     return copy;
   }
 }
 
-export function join(into: ReplicationServer, from: ReplicationServer): void {
+export function join(into: GroupEngine, from: GroupEngine): void {
   const state = from.stateFor(new VersionVector());
   if (state !== undefined) into.joinState(state);
 }
 
-export function deliver(into: ReplicationServer, runs: readonly Run[]): void {
+export function deliver(into: GroupEngine, runs: readonly Run[]): void {
   for (const { bytes } of runs) into.receive(Run.decode(bytes), "peer", false);
 }
 
 /** Rebases a client's runs on the server's state, and delivers the result. */
-export function rebase(client: ReplicationServer, server: ReplicationServer, more: Partial<RebaseRequest> = {}) {
-  const base = server.stateFor(new VersionVector());
+export function rebase(client: GroupEngine, engine: GroupEngine, more: Partial<RebaseRequest> = {}) {
+  const base = engine.stateFor(new VersionVector());
   const result = client.rebase({
     base,
     runs: client.ownRuns(),
@@ -90,7 +90,7 @@ export function rebase(client: ReplicationServer, server: ReplicationServer, mor
     isExcluded: () => false,
     ...more,
   });
-  deliver(server, result.runs);
+  deliver(engine, result.runs);
   return result;
 }
 

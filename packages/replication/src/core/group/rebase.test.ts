@@ -15,7 +15,7 @@ import { Random } from "@coppice/crdt/testing";
 import { applyYjsUpdate, encodeYjsState, yjsDoc } from "@coppice/crdt/yjs";
 import { describe, expect, test } from "vitest";
 import { Copies, HOUR, HOUR_BACK, deliver, edit, everything, join, rebase } from "./rebase.test-support.ts";
-import type { ReplicationServer } from "./replication-server.ts";
+import type { GroupEngine } from "./engine.ts";
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const SEEDS = Array.from(
@@ -25,28 +25,28 @@ const SEEDS = Array.from(
 /** Gives every event a new id, and keeps its time. */
 const RENAME_ALL = { from: 0, by: 0 };
 
-function edits(random: Random, count: number, ...copies: ReplicationServer[]): void {
+function edits(random: Random, count: number, ...copies: GroupEngine[]): void {
   for (let left = count; left > 0; left--) random.pick(copies).mutate(everything, (all: never) => edit(all, random));
 }
 
 /** A server and a client that have written concurrently, after a common history. */
 function diverged(seed: number, aheadMs: number) {
   const [random, copies] = [new Random(seed), new Copies(everything)];
-  const server = copies.copy(1);
-  edits(random, 25, server);
-  const client = copies.copy(2, server, { aheadMs });
-  edits(random, 50, server, client);
-  return { copies, server, client };
+  const engine = copies.copy(1);
+  edits(random, 25, engine);
+  const client = copies.copy(2, engine, { aheadMs });
+  edits(random, 50, engine, client);
+  return { copies, engine, client };
 }
 
 describe("with random edits of every built-in type", () => {
   test("a rebase has the value that the original events would have had", () => {
     for (const seed of SEEDS) {
-      const { copies, server, client } = diverged(seed, 0);
-      const merged = copies.copy(3, server);
+      const { copies, engine, client } = diverged(seed, 0);
+      const merged = copies.copy(3, engine);
       deliver(merged, client.ownRuns());
-      const { dropped, isComplete } = rebase(client, server, { shift: RENAME_ALL });
-      expect([dropped, isComplete, server.value(everything)], `seed ${seed}`).toEqual([
+      const { dropped, isComplete } = rebase(client, engine, { shift: RENAME_ALL });
+      expect([dropped, isComplete, engine.value(everything)], `seed ${seed}`).toEqual([
         0,
         true,
         merged.value(everything),
@@ -57,11 +57,11 @@ describe("with random edits of every built-in type", () => {
   test("a corrected clock gives the value that a right one would have", () => {
     for (const seed of SEEDS) {
       const [right, wrong] = [diverged(seed, 0), diverged(seed, HOUR)];
-      deliver(right.server, right.client.ownRuns());
-      rebase(wrong.client, wrong.server, { shift: HOUR_BACK });
+      deliver(right.engine, right.client.ownRuns());
+      rebase(wrong.client, wrong.engine, { shift: HOUR_BACK });
       // A position between two nodes is the midpoint of their times, so concurrent siblings may differ in order.
-      const values = [right, wrong].map(({ server }) => ({
-        ...(server.value(everything) as object),
+      const values = [right, wrong].map(({ engine }) => ({
+        ...(engine.value(everything) as object),
         nodes: undefined,
       }));
       expect(values[1], `seed ${seed}`).toEqual(values[0]);
@@ -71,23 +71,23 @@ describe("with random edits of every built-in type", () => {
   test("replicas converge when the lost events return, and no increment counts twice", () => {
     for (const seed of SEEDS) {
       const [random, copies] = [new Random(seed), new Copies(everything)];
-      const server = copies.copy(1);
-      edits(random, 20, server);
-      const lost = copies.copy(3, server);
+      const engine = copies.copy(1);
+      edits(random, 20, engine);
+      const lost = copies.copy(3, engine);
       edits(random, 15, lost);
       const client = copies.copy(2, lost);
-      const totalOf = (copy: ReplicationServer): number => (copy.value(everything) as { total: number }).total;
+      const totalOf = (copy: GroupEngine): number => (copy.value(everything) as { total: number }).total;
       const before = totalOf(client);
-      edits(random, 40, server, client);
-      const most = copies.copy(4, server);
+      edits(random, 40, engine, client);
+      const most = copies.copy(4, engine);
       join(most, client);
-      const { runs, dropped } = rebase(client, server);
+      const { runs, dropped } = rebase(client, engine);
       const byEvents = copies.copy(5, lost);
-      deliver(byEvents, [...server.ownRuns(), ...runs]);
-      join(server, lost);
-      expect(byEvents.canonical(), `seed ${seed}`).toEqual(server.canonical());
-      expect(totalOf(server)).toBeGreaterThanOrEqual(dropped === 0 ? totalOf(most) : before);
-      expect(totalOf(server)).toBeLessThanOrEqual(totalOf(most));
+      deliver(byEvents, [...engine.ownRuns(), ...runs]);
+      join(engine, lost);
+      expect(byEvents.canonical(), `seed ${seed}`).toEqual(engine.canonical());
+      expect(totalOf(engine)).toBeGreaterThanOrEqual(dropped === 0 ? totalOf(most) : before);
+      expect(totalOf(engine)).toBeLessThanOrEqual(totalOf(most));
     }
   });
 });
@@ -96,71 +96,71 @@ describe("with random edits of every built-in type", () => {
 function restored<Type extends AnyCrdtType>(type: Type, ...history: ((mutator: MutatorOf<Type>) => unknown)[]) {
   const [kept = () => {}, lost = () => {}] = history;
   const copies = new Copies(type);
-  const server = copies.copy(1);
-  server.mutate(type, kept);
-  const ahead = copies.copy(3, server);
+  const engine = copies.copy(1);
+  engine.mutate(type, kept);
+  const ahead = copies.copy(3, engine);
   ahead.mutate(type, lost);
   const client = copies.copy(2, ahead);
   const write = (change: (mutator: MutatorOf<Type>) => unknown, copy = client): unknown => copy.mutate(type, change);
-  return { copies, server, client, write, value: () => server.value(type) };
+  return { copies, engine, client, write, value: () => engine.value(type) };
 }
 
 describe("after the server has lost an event", () => {
   test("a deletion removes the value that the lost event had replaced, but not a concurrent one", () => {
-    const { server, client, write, value } = restored(
+    const { engine, client, write, value } = restored(
       lwwMap<string>(),
       (map) => [map.set("a", "old"), map.set("b", "old")],
       (map) => [map.set("a", "lost"), map.set("b", "lost")],
     );
-    write((map) => map.set("b", "concurrent"), server);
+    write((map) => map.set("b", "concurrent"), engine);
     write((map) => map.clear());
-    join(client, server);
-    expect(rebase(client, server).isComplete).toBe(false);
+    join(client, engine);
+    expect(rebase(client, engine).isComplete).toBe(false);
     expect(value()).toEqual({ b: "concurrent" });
   });
 
   test("an element keeps its place although its neighbour is lost", () => {
-    const { server, client, write, value } = restored(
+    const { engine, client, write, value } = restored(
       list<string>(),
       (items) => items.push("a", "z"),
       (items) => items.insert(1, "lost"),
     );
     write((items) => items.insert(2, "mine"));
-    rebase(client, server);
+    rebase(client, engine);
     expect(value()).toEqual(["a", "mine", "z"]);
   });
 
   test("only the increment of a lost row is dropped", () => {
-    const { server, client, write, value } = restored(
+    const { engine, client, write, value } = restored(
       rowMap({ visits: pnCounter }),
       (rows) => rows.set("kept", {}),
       (rows) => rows.set("lost", {}),
     );
     for (const key of ["lost", "kept"]) write((rows) => rows.at(key).visits.increment());
     write((rows) => rows.set("new", { n: 1 }));
-    expect(rebase(client, server).dropped).toBe(1);
+    expect(rebase(client, engine).dropped).toBe(1);
     expect(value()).toEqual({ kept: { visits: 1 }, new: { n: 1, visits: 0 } });
   });
 
   test("of events that may have been sent, increments are dropped and rows are not", () => {
-    const { server, client, write, value } = restored(
+    const { engine, client, write, value } = restored(
       rowMap({ visits: pnCounter }),
       (rows) => rows.set("a", {}),
       (rows) => rows.set("lost", {}),
     );
     write((rows) => rows.at("a").visits.increment());
     write((rows) => rows.set("b", {}));
-    expect(rebase(client, server, { isUnsent: () => false }).dropped).toBe(1);
+    expect(rebase(client, engine, { isUnsent: () => false }).dropped).toBe(1);
     expect(value()).toEqual({ a: { visits: 0 }, b: { visits: 0 } });
   });
 
   test("events that can follow keep their bytes, and an excluded one takes no other with it", () => {
-    const { server, client, write, value } = restored(lwwMap<number>());
+    const { engine, client, write, value } = restored(lwwMap<number>());
     for (const key of ["a", "refused", "c"]) {
       write((map) => map.set(key, 1));
       client.ownRuns();
     }
-    const { runs, dropped } = rebase(client, server, { isExcluded: ({ seq }) => seq === 2 });
+    const { runs, dropped } = rebase(client, engine, { isExcluded: ({ seq }) => seq === 2 });
     expect([runs[0]?.bytes, dropped, value()]).toEqual([client.ownRuns()[0]?.bytes, 1, { a: 1, c: 1 }]);
   });
 
@@ -169,7 +169,7 @@ describe("after the server has lost an event", () => {
       [gCounter, (counter: MutatorOf<typeof gCounter>, n: number) => counter.increment(n), 5],
       [orLog<number>(), (log: { append(n: number): void }, n: number) => log.append(n), [5]],
     ] as [AnyCrdtType, (mutator: unknown, n: number) => void, unknown][]) {
-      const { server, client, value } = restored(
+      const { engine, client, value } = restored(
         type,
         () => {},
         (mutator) => change(mutator, 100),
@@ -177,30 +177,30 @@ describe("after the server has lost an event", () => {
       const history = new UndoHistory(type);
       for (const n of [5, 3]) client.mutate(history.type, (mutator) => change(mutator, n));
       client.mutate(history.type, () => history.undo());
-      rebase(client, server);
+      rebase(client, engine);
       expect(value()).toEqual(expected);
     }
   });
 
   test("a bounded counter spends only rights that the server has", () => {
-    const { server, client, write, value } = restored(boundedCounter);
+    const { engine, client, write, value } = restored(boundedCounter);
     write((counter) => counter.increment(5));
-    deliver(server, client.ownRuns());
+    deliver(engine, client.ownRuns());
     write((counter) => counter.increment(10));
     client.ownRuns();
     client.unacknowledged.acknowledge(client.vector);
     for (const amount of [4, 4]) write((counter) => counter.decrement(amount));
-    expect([rebase(client, server).dropped, value()]).toEqual([1, 1]);
+    expect([rebase(client, engine).dropped, value()]).toEqual([1, 1]);
   });
 
   test("events of a custom type are dropped", () => {
-    const { server, client, write } = restored(
+    const { engine, client, write } = restored(
       { ...gCounter, name: "own" },
       () => {},
       (counter) => counter.increment(),
     );
     write((counter) => counter.increment());
-    expect(rebase(client, server)).toMatchObject({ dropped: 1, runs: [] });
+    expect(rebase(client, engine)).toMatchObject({ dropped: 1, runs: [] });
   });
 
   const texts = yjsDoc({ a: "text", b: "text" });
@@ -210,27 +210,27 @@ describe("after the server has lost an event", () => {
       doc.getText(name).insert(doc.getText(name).length, text);
 
   test.each(["a", "b"])("a Yjs edit of %s keeps its own id, and the lost text returns with it", (name) => {
-    const { server, client, write, value } = restored(texts, append("a", "kept"), append("a", " lost"));
+    const { engine, client, write, value } = restored(texts, append("a", "kept"), append("a", " lost"));
     write(append(name, " mine"));
-    expect(rebase(client, server, { isUnsent: () => false })).toMatchObject({ dropped: 0, isComplete: true });
+    expect(rebase(client, engine, { isUnsent: () => false })).toMatchObject({ dropped: 0, isComplete: true });
     expect(value()).toEqual(client.value(texts));
-    join(server, client);
+    join(engine, client);
     expect(value()).toEqual(client.value(texts));
   });
 
   test("a reader does not restore a document", () => {
-    const { server, client } = restored(texts, append("a", "kept"), append("a", " lost"));
-    expect(rebase(client, server, { mayWrite: false })).toMatchObject({ runs: [], isComplete: false });
+    const { engine, client } = restored(texts, append("a", "kept"), append("a", " lost"));
+    expect(rebase(client, engine, { mayWrite: false })).toMatchObject({ runs: [], isComplete: false });
   });
 
   test("an Automerge change brings the lost changes that it follows", () => {
     const type = automergeDoc<{ items?: string[] }>();
     const push = (item: string) => (doc: MutatorOf<typeof type>) =>
       doc.change((draft) => void (draft.items === undefined ? (draft.items = [item]) : draft.items.push(item)));
-    const { server, client, write, value } = restored(type, push("kept"), push("lost"));
+    const { engine, client, write, value } = restored(type, push("kept"), push("lost"));
     write(push("mine"));
-    expect(rebase(client, server).isComplete).toBe(true);
-    join(server, client);
+    expect(rebase(client, engine).isComplete).toBe(true);
+    join(engine, client);
     expect(value()).toEqual({ items: ["kept", "lost", "mine"] });
   });
 });
@@ -257,23 +257,23 @@ describe("a Yjs change above the limit", () => {
         });
       }
       const update = encodeYjsState((source.view(type) as MutatorOf<typeof type>).doc);
-      const [client, server] = [copies.copy(2, undefined, { bytesMax: 600 }), copies.copy(3)];
+      const [client, engine] = [copies.copy(2, undefined, { bytesMax: 600 }), copies.copy(3)];
       client.mutate(type, ({ doc }: MutatorOf<typeof type>) => applyYjsUpdate(doc, update));
-      deliver(server, client.ownRuns());
-      expect(server.vector.total()).toBeGreaterThan(update.length / 600);
-      expect(server.value(type)).toEqual(source.value(type));
+      deliver(engine, client.ownRuns());
+      expect(engine.vector.total()).toBeGreaterThan(update.length / 600);
+      expect(engine.value(type)).toEqual(source.value(type));
     }
   });
 
   test("throws if one value is too large, and later edits do not depend on it", () => {
     const copies = new Copies(type);
-    const [client, server] = [copies.copy(2, undefined, { bytesMax: 600 }), copies.copy(1)];
+    const [client, engine] = [copies.copy(2, undefined, { bytesMax: 600 }), copies.copy(1)];
     const write = (change: (mutator: MutatorOf<typeof type>) => void) => client.mutate(type, change);
     expect(() => write(({ doc }) => doc.getArray("items").push([new Uint8Array(1000)]))).toThrow(
       /clientMessageBytesMax/,
     );
     write(({ doc }) => doc.getText("text").insert(0, "later"));
-    rebase(client, server, { isExcluded: (event) => !client.fits(event, 600) });
-    expect(server.value(type)).toEqual({ text: "later", items: [] });
+    rebase(client, engine, { isExcluded: (event) => !client.fits(event, 600) });
+    expect(engine.value(type)).toEqual({ text: "later", items: [] });
   });
 });

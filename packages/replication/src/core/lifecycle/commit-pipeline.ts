@@ -13,7 +13,7 @@ import { ReplicationError, closed } from "../../error.ts";
 import type { NoticeSubject } from "../notice.ts";
 import { type Group, emptyMeta } from "../directory/group.ts";
 import type { Issued } from "../group/incarnation.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import { type Run, encodeRuns } from "../events/run.ts";
 import type { FreshRun } from "../group/changes.ts";
 import { type StepQueue, type Steps, concatInSteps } from "../steps.ts";
@@ -48,9 +48,9 @@ export interface PipelineEnvironment {
   durabilityOf(group: Group): Durability;
   readonly smallStateBytes: number | undefined;
   /** What to store with a snapshot that is taken now. */
-  earlierRuns(server: ReplicationServer): EarlierEvents | undefined;
+  earlierRuns(engine: GroupEngine): EarlierEvents | undefined;
   /** The arrival time to store with a group's new events, if they need one. */
-  arrivalOf(server: ReplicationServer): number | undefined;
+  arrivalOf(engine: GroupEngine): number | undefined;
   publishesAtOnce(group: Group): boolean;
   /** Whether a client hears of the group. */
   hasClients(group: Group): boolean;
@@ -75,7 +75,7 @@ export interface PipelineEnvironment {
 /** One group's part of a commit. */
 interface Part {
   readonly group: Group;
-  readonly server: ReplicationServer | undefined;
+  readonly engine: GroupEngine | undefined;
   readonly fresh: readonly FreshRun[];
   readonly afterwards: (() => void)[];
   readonly positionBefore: number;
@@ -87,7 +87,7 @@ interface Part {
   readonly end?: JournalEnd | undefined;
   /** Own runs that go into the journal once more, behind the snapshot: no peer is known to have them. */
   readonly repeated: readonly Run[];
-  /** The server's version when the snapshot was made. */
+  /** The engine's version when the snapshot was made. */
   readonly version: number;
   /** What the snapshot takes in the storage, once that has told. */
   packedBytes?: number;
@@ -170,7 +170,7 @@ export class CommitPipeline {
   /** Why the last commit failed; no own writes until one succeeds. */
   failure: unknown;
   /** Set in a fleet. Once the commit of some events is done: why the journal has refused one of them, if it has. */
-  refusalOf: ((server: ReplicationServer, events: readonly Issued[]) => Error | undefined) | undefined;
+  refusalOf: ((engine: GroupEngine, events: readonly Issued[]) => Error | undefined) | undefined;
   /** For a storage that other processes write too: returns the runs that it lacks. Only those are encoded for it. */
   unstoredRuns: ((group: Group, runs: Run[]) => Run[]) | undefined;
 
@@ -198,15 +198,15 @@ export class CommitPipeline {
   }
 
   /** The commit after which all that a group holds now is stored, or with `sync` on stable storage; 0 if it is already. */
-  ticketOf({ id, key, server }: Group, sync: boolean): number {
-    if (server === undefined) return 0;
+  ticketOf({ id, key, engine }: Group, sync: boolean): number {
+    if (engine === undefined) return 0;
     // A group that was created again is empty only once its deletion is stored.
-    if (!server.isSynced && (sync || this.#deleting.has(key))) {
-      server.isSynced = true;
-      server.ticket = this.ticket(true);
+    if (!engine.isSynced && (sync || this.#deleting.has(key))) {
+      engine.isSynced = true;
+      engine.ticket = this.ticket(true);
       this.#synced.push(id);
     }
-    return server.ticket > this.#committedTicket ? server.ticket : 0;
+    return engine.ticket > this.#committedTicket ? engine.ticket : 0;
   }
 
   /** Calls back once the commit of that number is done. */
@@ -246,14 +246,14 @@ export class CommitPipeline {
 
   /** Without the code of its type a group has no snapshot that could hold its events. */
   #keepsJournal(group: Group): boolean {
-    return this.#environment.durabilityOf(group) !== "snapshot" || group.server?.hasUnknownType === true;
+    return this.#environment.durabilityOf(group) !== "snapshot" || group.engine?.hasUnknownType === true;
   }
 
   dirty(group: Group): void {
-    const { server } = group;
-    if (server !== undefined) {
-      server.ticket = this.#lastTicket + 1;
-      server.isSynced = false;
+    const { engine } = group;
+    if (engine !== undefined) {
+      engine.ticket = this.#lastTicket + 1;
+      engine.isSynced = false;
     }
     this.#dirty.add(group);
     this.#published.delete(group);
@@ -273,14 +273,14 @@ export class CommitPipeline {
     // Their digests are brought up to date by `flush`, when the events have left.
     this.#unjournalled.forEach((group) => {
       if (this.#keepsJournal(group)) return;
-      const fresh = group.server?.takeFresh() ?? [];
+      const fresh = group.engine?.takeFresh() ?? [];
       if (fresh.length > 0) this.#environment.publish(group, fresh);
     });
     if (this.#unpublished.size === 0) return this.#unjournalled.size > 0;
     for (const group of this.#unpublished) {
       // After a crash a client could be alone with an event of this node, and may send only its own.
       const mustWait = ({ source }: FreshRun): boolean => source === undefined && this.#environment.hasClients(group);
-      const fresh = group.server?.takeUnpublished(mustWait) ?? [];
+      const fresh = group.engine?.takeUnpublished(mustWait) ?? [];
       this.#unpublished.delete(group);
       if (fresh.length === 0) continue;
       this.#published.add(group);
@@ -300,8 +300,8 @@ export class CommitPipeline {
     this.#ahead.clear();
     if (this.#inFlight === undefined || this.#inFlight.ticket === this.#concealedTicket) return;
     this.#concealedTicket = this.#inFlight.ticket;
-    for (const { group, server, hasNews } of this.#inFlight.parts.values())
-      if (hasNews && group.server === server) this.#conceal(group);
+    for (const { group, engine, hasNews } of this.#inFlight.parts.values())
+      if (hasNews && group.engine === engine) this.#conceal(group);
   }
 
   #conceal(group: Group): void {
@@ -337,14 +337,14 @@ export class CommitPipeline {
     this.#repaired.add(group);
   }
 
-  /** Whether everything in the group's server is stored, so that it can be loaded again as it is. */
+  /** Whether everything in the group's engine is stored, so that it can be loaded again as it is. */
   holds(group: Group): boolean {
     if (this.#dirty.has(group) || this.#due.has(group) || this.failure !== undefined) return false;
     if (this.#inFlight?.parts.has(group)) return false;
     // A group without events need not be stored.
     if (!group.isStored) return group.vector.size === 0;
     if (this.#keepsJournal(group)) return true;
-    return group.server?.version === group.snapshotVersion;
+    return group.engine?.version === group.snapshotVersion;
   }
 
   /** The group is gone or starts anew: nothing of it waits any more. */
@@ -450,11 +450,11 @@ export class CommitPipeline {
     // The group was deleted or created anew meanwhile.
     if (unlocated === undefined) return;
     this.#unlocated.delete(group);
-    const { server, fresh, positionBefore } = unlocated.part;
-    if (server !== undefined) {
-      server.position = this.#isForgotten(group.key) ? 0 : position;
+    const { engine, fresh, positionBefore } = unlocated.part;
+    if (engine !== undefined) {
+      engine.position = this.#isForgotten(group.key) ? 0 : position;
       // Without its type's code there is no snapshot that would hold them.
-      if (server.hasUnknownType && position <= positionBefore) server.putBack(fresh);
+      if (engine.hasUnknownType && position <= positionBefore) engine.putBack(fresh);
     }
     this.retry();
   }
@@ -537,14 +537,14 @@ export class CommitPipeline {
   }
 
   /** The state as of now. The body of a large one is filled in before the commit goes to the storage. */
-  #snapshot(server: ReplicationServer): GroupSnapshot | undefined {
-    const { isLarge, position } = server;
+  #snapshot(engine: GroupEngine): GroupSnapshot | undefined {
+    const { isLarge, position } = engine;
     const snapshot = isLarge
-      ? { ...server.meta(), journalPosition: position, body: new Uint8Array() }
-      : server.snapshot();
+      ? { ...engine.meta(), journalPosition: position, body: new Uint8Array() }
+      : engine.snapshot();
     if (snapshot === undefined) return undefined;
-    if (isLarge) this.#unencoded.push(fillBody(snapshot, server.encodeInSteps()));
-    const earlier = this.#environment.earlierRuns(server);
+    if (isLarge) this.#unencoded.push(fillBody(snapshot, engine.encodeInSteps()));
+    const earlier = this.#environment.earlierRuns(engine);
     return earlier === undefined ? snapshot : Object.assign(snapshot, { earlier });
   }
 
@@ -552,11 +552,11 @@ export class CommitPipeline {
   #part(group: Group, takesSnapshot: boolean): Part {
     const isCheckpoint = takesSnapshot && this.#checkpoints.has(group);
     if (takesSnapshot) this.#notDue(group);
-    const server = group.server;
-    if (server === undefined) {
+    const engine = group.engine;
+    if (engine === undefined) {
       return {
         group,
-        server,
+        engine,
         fresh: [],
         afterwards: [],
         positionBefore: 0,
@@ -567,48 +567,48 @@ export class CommitPipeline {
         version: 0,
       };
     }
-    const fresh = server.takeFresh();
-    server.settle();
+    const fresh = engine.takeFresh();
+    engine.settle();
     // A retry changes nothing, and leaves the group concealed.
     if (this.failure === undefined || fresh.length > 0 || !this.#concealed.has(group)) this.#environment.changed(group);
-    const positionBefore = server.position;
-    const { version } = server;
+    const positionBefore = engine.position;
+    const { version } = engine;
     if (!this.#keepsJournal(group)) {
       if (fresh.length > 0) this.#environment.publish(group, fresh);
-      const snapshot = takesSnapshot ? this.#snapshot(server) : undefined;
+      const snapshot = takesSnapshot ? this.#snapshot(engine) : undefined;
       const nothing = { fresh: [], afterwards: [], bytes: 0, hasNews: false, repeated: [] };
-      return { group, server, positionBefore, snapshot, version, ...nothing };
+      return { group, engine, positionBefore, snapshot, version, ...nothing };
     }
     let bytes = 0;
     for (const { run } of fresh) {
       bytes += run.bytes.length;
-      server.position += run.count;
+      engine.position += run.count;
     }
     if (bytes > 0) group.appendedAt ??= this.#environment.now();
     if (group.journalBytes === 0) group.journalAt = group.appendedAt ?? 0;
     group.journalBytes += bytes;
-    const hasNews = this.failure === undefined ? bytes > 0 || server.snapshotRequired : this.#unstored.has(group);
-    const { isKept, end } = isCheckpoint ? this.#checkpoint(group, server) : NOT_KEPT;
-    const snapshot = (takesSnapshot && !isKept) || server.snapshotRequired ? this.#snapshot(server) : undefined;
+    const hasNews = this.failure === undefined ? bytes > 0 || engine.snapshotRequired : this.#unstored.has(group);
+    const { isKept, end } = isCheckpoint ? this.#checkpoint(group, engine) : NOT_KEPT;
+    const snapshot = (takesSnapshot && !isKept) || engine.snapshotRequired ? this.#snapshot(engine) : undefined;
     const isLong =
       group.journalBytes > JOURNAL_BYTES_MIN && group.journalBytes > 2 * (group.stateBytes + vectorBytes(group));
     // Without the type's code no snapshot can shorten the journal.
-    if (isLong && snapshot === undefined && !server.hasUnknownType) this.#due.add(group);
-    if (snapshot !== undefined) server.snapshotRequired = false;
-    const repeated = snapshot === undefined || server.hasUnknownType ? [] : [...server.unacknowledged.runs];
-    for (const { count } of repeated) server.position += count;
+    if (isLong && snapshot === undefined && !engine.hasUnknownType) this.#due.add(group);
+    if (snapshot !== undefined) engine.snapshotRequired = false;
+    const repeated = snapshot === undefined || engine.hasUnknownType ? [] : [...engine.unacknowledged.runs];
+    for (const { count } of repeated) engine.position += count;
     const afterwards = (this.#deferred.get(group) ?? []).map((prepare) => prepare());
     this.#deferred.delete(group);
-    return { group, server, fresh, afterwards, positionBefore, bytes, hasNews, snapshot, end, repeated, version };
+    return { group, engine, fresh, afterwards, positionBefore, bytes, hasNews, snapshot, end, repeated, version };
   }
 
   /** Whether a checkpoint keeps the group's journal, and the end to store then. An end confirms all own runs before it. */
-  #checkpoint(group: Group, server: ReplicationServer): { readonly isKept: boolean; readonly end?: JournalEnd } {
-    const isConfirmed = server.unacknowledged.isEmpty;
-    if (!needsNoSnapshot(group, this.#environment.now(), this.#environment.smallStateBytes) || server.hasUnknownType)
-      return { isKept: !isConfirmed && server.version === group.snapshotVersion };
+  #checkpoint(group: Group, engine: GroupEngine): { readonly isKept: boolean; readonly end?: JournalEnd } {
+    const isConfirmed = engine.unacknowledged.isEmpty;
+    if (!needsNoSnapshot(group, this.#environment.now(), this.#environment.smallStateBytes) || engine.hasUnknownType)
+      return { isKept: !isConfirmed && engine.version === group.snapshotVersion };
     if (!isConfirmed) return { isKept: true };
-    return { isKept: true, end: { ...server.meta(), position: server.position, journalBytes: group.journalBytes } };
+    return { isKept: true, end: { ...engine.meta(), position: engine.position, journalBytes: group.journalBytes } };
   }
 
   /** All of a commit but its snapshots. */
@@ -616,8 +616,8 @@ export class CommitPipeline {
     const created: GroupMeta[] = [];
     const records: JournalRecord[] = [];
     const ends: JournalEnd[] = [];
-    for (const { group, server, fresh, positionBefore, bytes, snapshot, end, repeated } of commit.parts.values()) {
-      const arrivedAt = server && this.#environment.arrivalOf(server);
+    for (const { group, engine, fresh, positionBefore, bytes, snapshot, end, repeated } of commit.parts.values()) {
+      const arrivedAt = engine && this.#environment.arrivalOf(engine);
       if (end !== undefined) ends.push(end);
       if (bytes > 0 || repeated.length > 0) {
         if (!group.isStored) created.push(emptyMeta(group.id, group.key, group.typeName, group.epoch));
@@ -683,8 +683,8 @@ export class CommitPipeline {
       const key = encodeGroupId(meta.id);
       if (this.#deleting.get(key) === meta) this.#deleting.delete(key);
     }
-    for (const { group, server, snapshot, end, repeated, version, packedBytes } of commit.parts.values()) {
-      if (group.server !== server) continue;
+    for (const { group, engine, snapshot, end, repeated, version, packedBytes } of commit.parts.values()) {
+      if (group.engine !== engine) continue;
       group.isStored = true;
       if (end !== undefined) group.checkpointVersion = version;
       if (snapshot === undefined) continue;
@@ -711,10 +711,10 @@ export class CommitPipeline {
       this.#environment.notice("STORAGE_FAILED", message);
     }
     for (const part of commit.parts.values()) {
-      const { group, server, snapshot, hasNews } = part;
+      const { group, engine, snapshot, hasNews } = part;
       if (hasNews && !this.#environment.isClient) part.afterwards.length = 0;
-      if (server === undefined || group.server !== server) continue;
-      server.snapshotRequired = true;
+      if (engine === undefined || group.engine !== engine) continue;
+      engine.snapshotRequired = true;
       if (snapshot !== undefined) this.#due.add(group);
       const isStored = !hasNews && !this.#unstored.has(group);
       this.dirty(group);
@@ -733,7 +733,7 @@ export class CommitPipeline {
 
   #finish(part: Part): void {
     // Events of an epoch that has ended meanwhile must not be published into the next.
-    const isCurrent = part.group.server === part.server;
+    const isCurrent = part.group.engine === part.engine;
     if (isCurrent && part.fresh.some(isUnpublished)) {
       this.#environment.publish(part.group, part.fresh.filter(isUnpublished));
     }

@@ -24,7 +24,7 @@ import type { RowNumber } from "../directory/group-rows.ts";
 import type { StepQueue, Steps } from "../steps.ts";
 import { LoadQueue } from "./load-queue.ts";
 import type { GroupRef } from "../wire/messages.ts";
-import { ReplicationServer, type ServerEnvironment } from "../group/replication-server.ts";
+import { GroupEngine, type EngineEnvironment } from "../group/engine.ts";
 import type { UnseenWrites } from "../directory/unseen-writes.ts";
 import type { Section } from "../directory/section.ts";
 
@@ -39,11 +39,11 @@ export interface GroupTableEnvironment {
   readonly steps: StepQueue;
   readonly unseen: UnseenWrites;
   readonly changes: ChangeLog;
-  readonly server: ServerEnvironment;
+  readonly engine: EngineEnvironment;
   /** Read what is stored of a group, then call `loaded` or `loadFailed`. */
   read(group: Group): void;
-  /** A server holds what is stored of its group, and is not in use yet. */
-  restored(server: ReplicationServer, stored: StoredGroup): void;
+  /** An engine holds what is stored of its group, and is not in use yet. */
+  restored(engine: GroupEngine, stored: StoredGroup): void;
   /** The group's phase, or its comparison with peers, changed. */
   moved(group: Group): void;
   /** Ask every peer for what is missing here. */
@@ -86,12 +86,12 @@ export class GroupTable {
   #hasToldFull = false;
   #lastSerial = 0;
   readonly #loading = new Map<Group, ((group: Group) => void)[]>();
-  /** Large groups that were read and are being decoded, each with its server to be. */
-  readonly #restoring = new Map<Group, ReplicationServer>();
+  /** Large groups that were read and are being decoded, each with its engine to be. */
+  readonly #restoring = new Map<Group, GroupEngine>();
 
   constructor(environment: GroupTableEnvironment) {
     this.#environment = environment;
-    this.#queue = new LoadQueue((group) => environment.read(group), environment.server.limits.loadsMax);
+    this.#queue = new LoadQueue((group) => environment.read(group), environment.engine.limits.loadsMax);
     this.#directory = new GroupDirectory((domain) => this.isInterestedIn(domain));
     for (const type of environment.types) this.#types.set(type.name, type.encryption?.keyless ?? type);
   }
@@ -114,7 +114,7 @@ export class GroupTable {
     const type = given.encryption?.keyless ?? given;
     if (this.#types.has(type.name)) return;
     this.#types.set(type.name, type);
-    for (const group of this.#active) group.server?.register(type);
+    for (const group of this.#active) group.engine?.register(type);
   }
 
   /** The type of a group's engine: for an encrypted group that is open, the one with its keys. */
@@ -130,7 +130,7 @@ export class GroupTable {
     allowsLocked: boolean,
     isShared: boolean = this.#unlocked.has(group),
   ): void {
-    const type = encryption && group.server?.unlock(encryption, isShared, allowsLocked);
+    const type = encryption && group.engine?.unlock(encryption, isShared, allowsLocked);
     if (type !== undefined) this.#unlocked.set(group, type);
   }
 
@@ -166,7 +166,7 @@ export class GroupTable {
 
   /** Each new group may become a tombstone, and a deletion is never refused. So their limit applies to new groups. */
   #roomFor(epoch: number): number {
-    const { groupsMax, deletedGroupsMax } = this.#environment.server.limits;
+    const { groupsMax, deletedGroupsMax } = this.#environment.engine.limits;
     const { size, tombstones } = this.#directory;
     return Math.min(deletedGroupsMax - tombstones, epoch % 2 === 0 ? Infinity : groupsMax - size + tombstones);
   }
@@ -184,7 +184,7 @@ export class GroupTable {
     if (this.room(ref.epoch) === 0) return undefined;
     const group = this.#add(id, ref);
     if (this.#types.get(ref.type) === undefined && group.phase !== "deleted") {
-      this.#environment.server.notice(
+      this.#environment.engine.notice(
         "UNKNOWN_TYPE",
         `group ${formatGroupId(id)} is of type ${ref.type}, whose code this node does not have`,
         { group: id },
@@ -208,7 +208,7 @@ export class GroupTable {
     if (room > 0 || this.#hasToldFull) return room;
     this.#hasToldFull = true;
     const message = `${this.#fullness()}, and accepts no new ones from peers`;
-    this.#environment.server.notice("LIMIT_EXCEEDED", message, {});
+    this.#environment.engine.notice("LIMIT_EXCEEDED", message, {});
     return room;
   }
 
@@ -222,7 +222,7 @@ export class GroupTable {
    */
   load(group: Group, then?: (group: Group) => void, isAwaited: boolean = false): void {
     this.#directory.keepAwake(group);
-    group.usedAt = this.#environment.server.now();
+    group.usedAt = this.#environment.engine.now();
     if (group.phase === "active") return then?.(group);
     if (group.phase === "deleted" || group.phase === "failed") return;
     if (then !== undefined) {
@@ -242,18 +242,18 @@ export class GroupTable {
   loaded(group: Group, stored: StoredGroup | undefined): void {
     this.#queue.done(group);
     if (group.phase !== "loading") return;
-    const server = new ReplicationServer(
-      this.#environment.server,
+    const engine = new GroupEngine(
+      this.#environment.engine,
       group.key,
       group.meta(),
       this.typeOf(group, group.typeName),
     );
     if (stored !== undefined) {
-      const restoring = server.restore(stored);
+      const restoring = engine.restore(stored);
       try {
         if (restoring.next().done !== true) {
-          this.#restoring.set(group, server);
-          return this.#environment.steps.add(this.#restore(group, server, stored, restoring));
+          this.#restoring.set(group, engine);
+          return this.#environment.steps.add(this.#restore(group, engine, stored, restoring));
         }
       } catch (error) {
         return this.loadFailed(group, error);
@@ -261,47 +261,47 @@ export class GroupTable {
     } else if (group.isStored) {
       // Nothing readable was left in storage, and the rest is in quarantine.
       group.isStored = false;
-      server.degraded = true;
+      engine.degraded = true;
     }
-    this.#activate(group, server, stored);
+    this.#activate(group, engine, stored);
   }
 
-  *#restore(group: Group, server: ReplicationServer, stored: StoredGroup, restoring: Steps): Steps {
+  *#restore(group: Group, engine: GroupEngine, stored: StoredGroup, restoring: Steps): Steps {
     try {
       for (let isDone = false; !isDone; isDone = restoring.next().done === true) {
         yield;
         // It was deleted or created anew meanwhile.
-        if (this.#restoring.get(group) !== server) return;
+        if (this.#restoring.get(group) !== engine) return;
       }
       const type = this.#types.get(group.typeName);
-      if (type !== undefined) server.register(type);
+      if (type !== undefined) engine.register(type);
     } catch (error) {
       return this.loadFailed(group, error);
     }
     this.#restoring.delete(group);
-    // What it reported in earlier turns has found no server.
-    this.#environment.server.dirty(group.key);
-    this.#activate(group, server, stored);
+    // What it reported in earlier turns has found no engine.
+    this.#environment.engine.dirty(group.key);
+    this.#activate(group, engine, stored);
   }
 
-  #activate(group: Group, server: ReplicationServer, stored: StoredGroup | undefined): void {
-    if (stored !== undefined) this.#environment.restored(server, stored);
-    group.activate(server);
+  #activate(group: Group, engine: GroupEngine, stored: StoredGroup | undefined): void {
+    if (stored !== undefined) this.#environment.restored(engine, stored);
+    group.activate(engine);
     group.stateBytes = stored?.snapshot?.body.length ?? 0;
     group.journalBytes = stored?.records.reduce((sum, record) => sum + record.bytes.length, 0) ?? 0;
-    group.snapshotVersion = group.journalBytes > 0 ? -1 : server.version;
-    const isAtEnd = stored?.journalEnd?.position === server.position && server.unjournalledVersion < 0;
-    group.checkpointVersion = isAtEnd ? server.version : group.snapshotVersion;
-    group.journalAt = unixMs(server.oldestReplayed);
+    group.snapshotVersion = group.journalBytes > 0 ? -1 : engine.version;
+    const isAtEnd = stored?.journalEnd?.position === engine.position && engine.unjournalledVersion < 0;
+    group.checkpointVersion = isAtEnd ? engine.version : group.snapshotVersion;
+    group.journalAt = unixMs(engine.oldestReplayed);
     group.appendedAt = undefined;
-    group.snapshotAt = group.snapshotAt === 0 ? this.#environment.server.now() : group.snapshotAt;
-    if (server.degraded) {
-      server.snapshotRequired = true;
+    group.snapshotAt = group.snapshotAt === 0 ? this.#environment.engine.now() : group.snapshotAt;
+    if (engine.degraded) {
+      engine.snapshotRequired = true;
       this.#environment.pipeline.dirty(group);
     }
     this.#active.add(group);
     this.changed(group);
-    if (server.degraded || server.hasPending) this.#environment.repair(group);
+    if (engine.degraded || engine.hasPending) this.#environment.repair(group);
     this.#resume(group);
   }
 
@@ -317,7 +317,7 @@ export class GroupTable {
     const rests = group?.phase === "stored" && group.isStored && group.epoch === epoch;
     // It may have been loaded, written to, and unloaded again.
     if (!rests || !(group.hasJournalTail || equalDigest(group.digest(), digest))) return false;
-    group.usedAt = this.#environment.server.now();
+    group.usedAt = this.#environment.engine.now();
     group.phase = "loading";
     this.loaded(group, stored);
     return !this.#restoring.has(group);
@@ -336,7 +336,7 @@ export class GroupTable {
     this.#loading.delete(group);
     if (error instanceof StorageError && (error.code === "IO" || error.code === "FULL")) {
       group.phase = "stored";
-      this.#environment.server.notice(
+      this.#environment.engine.notice(
         "STORAGE_FAILED",
         `group ${formatGroupId(group.id)} was not read: ${error.message}`,
         {
@@ -346,7 +346,7 @@ export class GroupTable {
       return this.#environment.moved(group);
     }
     group.fail();
-    this.#environment.server.notice(
+    this.#environment.engine.notice(
       "GROUP_DEGRADED",
       `group ${formatGroupId(group.id)} cannot be loaded and stays untouched: ${String(error)}`,
       { group: group.id },
@@ -362,7 +362,7 @@ export class GroupTable {
       try {
         then(group);
       } catch (error) {
-        this.#environment.server.notice("MALFORMED_FRAME", `group ${formatGroupId(group.id)}: ${String(error)}`, {
+        this.#environment.engine.notice("MALFORMED_FRAME", `group ${formatGroupId(group.id)}: ${String(error)}`, {
           group: group.id,
         });
       }
@@ -391,7 +391,7 @@ export class GroupTable {
    */
   enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector, keepsAll = false): boolean {
     // What a document holds that is no event yet must be counted, too.
-    group.server?.settleType();
+    group.engine?.settleType();
     // A tombstone tells of the epoch right before it.
     const known = ref.epoch % 2 === 0 && ref.epoch === group.epoch + 1 ? theirs : undefined;
     const unseen = this.#environment.unseen.count(group, known) || (keepsAll ? group.vector.total() : 0);
@@ -399,7 +399,7 @@ export class GroupTable {
     if (isUnread && (unseen > 0 || group.hasJournalTail)) return false;
     const name = formatGroupId(group.id);
     const message = `group ${name} moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`;
-    this.#environment.server.notice("EPOCH_SUPERSEDED", message, { group: group.id });
+    this.#environment.engine.notice("EPOCH_SUPERSEDED", message, { group: group.id });
     if (this.#keepFirstWrites(group, ref, theirs)) return true;
     if (unseen > 0) this.#moveAside(group, unseen);
     const former = group.vector.clone();
@@ -415,33 +415,33 @@ export class GroupTable {
   #storeEmpty(group: Group): void {
     this.load(group);
     this.#environment.spread(group);
-    if (group.server?.hasUnknownType !== false) return this.#environment.pipeline.remove(group, () => {});
-    group.server.snapshotRequired = true;
-    this.#environment.server.dirty(group.key);
+    if (group.engine?.hasUnknownType !== false) return this.#environment.pipeline.remove(group, () => {});
+    group.engine.snapshotRequired = true;
+    this.#environment.engine.dirty(group.key);
   }
 
   /** Enters an epoch with all that the group holds, and with its live document; see `UnseenWrites.firstWrites`. */
   #keepFirstWrites(group: Group, ref: GroupRef, theirs: VersionVector | undefined): boolean {
-    const { server } = group;
+    const { engine } = group;
     const runs = this.#environment.unseen.firstWrites(group, ref);
     // A fast clock stamps earlier writes after the restore, too. The restored state then begins with their actor.
-    if (server === undefined || !runs?.every(({ actor }) => theirs?.get(actor) === 0)) return false;
+    if (engine === undefined || !runs?.every(({ actor }) => theirs?.get(actor) === 0)) return false;
     if (this.#environment.hasOtherAuthors?.(group) === true) return false;
     this.#restart(group, ref.epoch, ref.type);
     this.load(group);
     // A run remembers that it was journalled, so the new epoch gets copies.
-    for (const { bytes } of runs) group.server?.adopt(Run.decode(bytes), false);
-    group.server?.keepDocument(server);
+    for (const { bytes } of runs) group.engine?.adopt(Run.decode(bytes), false);
+    group.engine?.keepDocument(engine);
     group.isUnseen = runs.length > 0;
     return true;
   }
 
   #moveAside(group: Group, events: number): void {
-    const { server } = group;
+    const { engine } = group;
     const about = `epoch ${group.epoch} of group ${formatGroupId(group.id)} had ${events} events that may be nowhere else`;
-    if (server !== undefined) this.#environment.pipeline.supersede(stateToKeep(server));
-    const what = server === undefined ? "they cannot be read" : "its state is set aside";
-    this.#environment.server.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
+    if (engine !== undefined) this.#environment.pipeline.supersede(stateToKeep(engine));
+    const what = engine === undefined ? "they cannot be read" : "its state is set aside";
+    this.#environment.engine.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
   }
 
   #restart(group: Group, epoch: number, typeName: string, former?: VersionVector): void {
@@ -464,11 +464,11 @@ export class GroupTable {
    * here in storage has come back.
    */
   compared(group: Group, isHeld: boolean = false): void {
-    if (group.server?.hasPending) return;
-    if (isHeld && group.server?.degraded) {
-      group.server.degraded = false;
+    if (group.engine?.hasPending) return;
+    if (isHeld && group.engine?.degraded) {
+      group.engine.degraded = false;
       this.#environment.pipeline.repaired(group);
-      this.#environment.server.notice("GROUP_REPAIRED", `group ${formatGroupId(group.id)} was repaired from a peer`, {
+      this.#environment.engine.notice("GROUP_REPAIRED", `group ${formatGroupId(group.id)} was repaired from a peer`, {
         group: group.id,
       });
       this.#environment.wake();
@@ -493,7 +493,7 @@ export class GroupTable {
   /** Nobody has the group open any more: one that nobody ever wrote to is as if it had never been opened. */
   released(group: Group): void {
     // A document may have been written to behind our back just now.
-    group.server?.settleType();
+    group.engine?.settleType();
     this.#unlocked.delete(group);
     if (!group.isBlank) return;
     this.#environment.pipeline.forget(group);
@@ -518,18 +518,18 @@ export class GroupTable {
    */
   replace(group: Group, { key, type, epoch }: GroupRef, replacement: Replacement, then: () => void = () => {}): void {
     const { state, rebase, movesAside, tellsWatchers } = replacement;
-    const { pipeline, server, changes } = this.#environment;
-    const engine = group.server;
+    const { pipeline, changes } = this.#environment;
+    const engine = group.engine;
     const former = engine?.snapshot();
     if (movesAside && former !== undefined) {
-      this.#lastSerial = Math.max(this.#lastSerial + 1, Math.floor(server.now()));
+      this.#lastSerial = Math.max(this.#lastSerial + 1, Math.floor(this.#environment.engine.now()));
       pipeline.supersede({ ...former, serial: this.#lastSerial });
     }
     this.forget(group, then);
     this.#directory.add(group.id, key, type, epoch);
     changes.note(key);
     this.load(group);
-    const next = group.server;
+    const next = group.engine;
     if (state !== undefined) next?.joinState(state);
     for (const run of rebase?.runs ?? []) next?.adopt(run, former?.vector.get(run.actor) === 0);
     if (next !== undefined) next.rebased = rebase && { renames: rebase.renames, shift: rebase.shift };

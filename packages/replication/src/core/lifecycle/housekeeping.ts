@@ -47,9 +47,9 @@ export class Housekeeping {
     const { table } = this.#environment;
     const limits = { graceMs: this.#options.idleGraceMs, bytesMax: this.#options.limits.idleBytesMax };
     for (const group of idleGroups(table.active, this.#options.now(), limits, (idle) => this.#canUnload(idle))) {
-      const { server } = group;
+      const { engine } = group;
       // Without a checkpoint the group would have to be loaded again at the next start.
-      if (group.journalBytes > 0 && server?.hasUnknownType === false && server.version !== group.checkpointVersion) {
+      if (group.journalBytes > 0 && engine?.hasUnknownType === false && engine.version !== group.checkpointVersion) {
         this.checkpoint(group);
       } else {
         table.unload(group);
@@ -60,9 +60,9 @@ export class Housekeeping {
   }
 
   #canUnload(group: Group): boolean {
-    const { server } = group;
-    if (server === undefined || server.hasPending || server.degraded) return false;
-    if (!server.unacknowledged.isEmpty) return false;
+    const { engine } = group;
+    if (engine === undefined || engine.hasPending || engine.degraded) return false;
+    if (!engine.unacknowledged.isEmpty) return false;
     return !this.#environment.isBusy(group) && this.#environment.pipeline.holds(group);
   }
 
@@ -96,14 +96,14 @@ export class Housekeeping {
 
   /** See `Core.checkpoint`. */
   checkpoint(group: Group): void {
-    if (group.server === undefined || group.server.version === group.checkpointVersion) return;
+    if (group.engine === undefined || group.engine.version === group.checkpointVersion) return;
     this.#environment.pipeline.checkpointDue(group);
     this.#environment.wake();
   }
 
   /** A snapshot of the group, unless nothing changed since the last. */
   requestSnapshot(group: Group): void {
-    if (group.server === undefined || group.server.version === group.snapshotVersion) return;
+    if (group.engine === undefined || group.engine.version === group.snapshotVersion) return;
     this.#environment.pipeline.snapshotDue(group);
     this.#environment.wake();
   }

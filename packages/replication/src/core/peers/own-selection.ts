@@ -86,7 +86,7 @@ export class OwnSelection {
 
   /** A peer has told that it has these events of a group. One that may let go of the group itself does not count. */
   heard(peer: Peer, group: Group, vector: VersionVector): void {
-    if (peer.isPartial || group.server?.unacknowledged.acknowledge(vector) !== true) return;
+    if (peer.isPartial || group.engine?.unacknowledged.acknowledge(vector) !== true) return;
     // What was journalled once more behind the last snapshot goes with the next.
     group.snapshotVersion = -1;
     this.settle(group);
@@ -108,7 +108,7 @@ export class OwnSelection {
       // A client is the only one to have its events as such, so it waits for the answer about each group.
       if (this.#client !== undefined) this.#client.equal(group);
       // The sum does not hold a write that still waits for its commit.
-      else if (group.server?.incarnation.hasUnpublished !== true) this.heard(peer, group, group.vector);
+      else if (group.engine?.incarnation.hasUnpublished !== true) this.heard(peer, group, group.vector);
     }
   }
 
@@ -177,6 +177,6 @@ export class OwnSelection {
 }
 
 /** Whether a group has own writes that no peer is known to have, as far as this node keeps track of them. */
-function owes({ server }: Group): boolean {
-  return server !== undefined && server.ownRuns().length > 0;
+function owes({ engine }: Group): boolean {
+  return engine !== undefined && engine.ownRuns().length > 0;
 }

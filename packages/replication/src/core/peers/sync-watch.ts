@@ -98,8 +98,8 @@ export class SyncWatch {
 
   /** A heartbeat has passed while events of the group wait for others. */
   waits(group: Group): void {
-    const { server } = group;
-    if (server === undefined) return;
+    const { engine } = group;
+    if (engine === undefined) return;
     const facts = this.#factsOf(group);
     const known = group.vector.total();
     if (facts.waitedAt !== known) {
@@ -114,8 +114,8 @@ export class SyncWatch {
     if (facts.waits >= ORPHANED_HEARTBEATS && this.#giveUp(group, facts) > 0) return;
     if (facts.waits - facts.queuedUntil < STUCK_HEARTBEATS || facts.isStuck) return;
     facts.isStuck = true;
-    const missing = server.pending.missing(server.vector);
-    const message = `group ${formatGroupId(group.id)}: ${server.pending.events} events wait for ${describe(missing)}`;
+    const missing = engine.pending.missing(engine.vector);
+    const message = `group ${formatGroupId(group.id)}: ${engine.pending.events} events wait for ${describe(missing)}`;
     this.#environment.notice("STUCK", message, { group: group.id });
   }
 
@@ -150,8 +150,8 @@ export class SyncWatch {
     if (interested.length === 0 || !interested.every(({ id }) => answers.has(id))) return 0;
     const heard = [...answers.values()];
     const isNowhere = ({ actor, seq }: Dependency): boolean => heard.every((vector) => vector.get(actor) < seq);
-    const missing = group.server?.pending.missing(group.vector).filter(isNowhere) ?? [];
-    const events = group.server?.pending.giveUp(group.vector, isNowhere) ?? 0;
+    const missing = group.engine?.pending.missing(group.vector).filter(isNowhere) ?? [];
+    const events = group.engine?.pending.giveUp(group.vector, isNowhere) ?? 0;
     if (events === 0) return 0;
     facts.orphaned += events;
     this.orphaned += events;

@@ -2,7 +2,7 @@
 import type { Actor, Dot } from "@coppice/crdt";
 import type { Group } from "../directory/group.ts";
 import { type Run, RunWalk } from "../events/run.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import type { Client } from "./client.ts";
 import { isBuiltIn } from "./group-sizes.ts";
 import type { User } from "../permissions/rules.ts";
@@ -12,7 +12,7 @@ export interface RefusedEvent extends Dot, Objection {}
 
 /** What has followed a client's refused event in its actor's sequence. */
 interface Sequel {
-  readonly server: ReplicationServer;
+  readonly engine: GroupEngine;
   readonly actor: Actor;
   lastSeq: number;
   /** Keys on which an unapplied event has had an effect that later events may rely on. */
@@ -38,30 +38,30 @@ export class ClientChecks {
   }
 
   /** The first event of a run that must not be applied. With the cause `failed` the client is to send it again. */
-  judge(client: Client, user: User, server: ReplicationServer, run: Run): RefusedEvent | undefined {
+  judge(client: Client, user: User, engine: GroupEngine, run: Run): RefusedEvent | undefined {
     const guard = this.#guard;
-    const known = server.vector.get(run.actor);
+    const known = engine.vector.get(run.actor);
     if (known >= run.lastSeq) return undefined;
     const charge = (bytes: number): void => client.work.charge(bytes / BYTES_PER_MESSAGE);
     const { sizes } = guard;
-    const hasRoom = isBuiltIn(server.type)
-      ? sizes.seemsToFit(server, run.bytes.length)
-      : sizes.hasRoom(server, run.bytes.length, charge) || sizes.fitsAsCheckpoint(server, run, charge);
-    if (hasRoom && !guard.covers(server.key)) return undefined;
-    const hearing = guard.hear(user, server, !hasRoom, charge);
+    const hasRoom = isBuiltIn(engine.type)
+      ? sizes.seemsToFit(engine, run.bytes.length)
+      : sizes.hasRoom(engine, run.bytes.length, charge) || sizes.fitsAsCheckpoint(engine, run, charge);
+    if (hasRoom && !guard.covers(engine.key)) return undefined;
+    const hearing = guard.hear(user, engine, !hasRoom, charge);
     for (const walk = new RunWalk(run, known + 1 - run.firstSeq, run.count); walk.next();) {
       const objection = hearing.judge(eventAt(walk));
       if (objection === undefined) continue;
       const { actor, seq } = walk;
-      const isFinal = objection.cause === "failed" && this.#isLastAttempt(client, server, walk);
+      const isFinal = objection.cause === "failed" && this.#isLastAttempt(client, engine, walk);
       const cause = isFinal ? "invalid" : objection.cause;
-      if (cause === "invalid") this.#sequels.set(client, { server, actor, lastSeq: seq - 1, unsettled: new Set() });
+      if (cause === "invalid") this.#sequels.set(client, { engine, actor, lastSeq: seq - 1, unsettled: new Set() });
       return { ...objection, actor, seq, cause };
     }
     return undefined;
   }
 
-  #isLastAttempt(client: Client, { key, epoch }: ReplicationServer, { actor, seq }: Dot): boolean {
+  #isLastAttempt(client: Client, { key, epoch }: GroupEngine, { actor, seq }: Dot): boolean {
     const [name, event] = [client.id + key, `${epoch} ${actor} ${seq}`];
     const former = this.#failures.get(name);
     const count = former?.event === event ? former.count + 1 : 1;
@@ -77,10 +77,10 @@ export class ClientChecks {
    * them all in one rebase, instead of downloading the group once for each. Events that may depend on an unapplied one are
    * left to be judged when they are sent again.
    */
-  lookAhead(client: Client, user: User, { server }: Group, run: Run, now: number): RefusedEvent[] {
+  lookAhead(client: Client, user: User, { engine }: Group, run: Run, now: number): RefusedEvent[] {
     const sequel = this.#sequels.get(client);
-    if (sequel === undefined || sequel.server !== server || sequel.actor !== run.actor) return [];
-    const { vector } = sequel.server;
+    if (sequel === undefined || sequel.engine !== engine || sequel.actor !== run.actor) return [];
+    const { vector } = sequel.engine;
     const first = sequel.lastSeq + 1 - run.firstSeq;
     if (first < 0 || first >= run.count) return [];
     if (!run.dependencies.every(({ list }) => list.every(({ actor, seq }) => vector.covers(actor, seq)))) return [];
@@ -95,7 +95,7 @@ export class ClientChecks {
     };
     for (const walk = new RunWalk(run, first, run.count); walk.next();) {
       const isFirst = walk.seq === vector.get(run.actor) + 1;
-      const hearing = this.#guard.hear(user, sequel.server, true, charge);
+      const hearing = this.#guard.hear(user, sequel.engine, true, charge);
       const objection = hearing.judge(eventAt(walk), true);
       const keys = hearing.outcomes.flatMap((outcome) => outcome.keys);
       const isRefused = isFirst || (objection?.cause === "invalid" && !keys.some((key) => sequel.unsettled.has(key)));
@@ -106,7 +106,7 @@ export class ClientChecks {
       sequel.lastSeq = walk.seq;
       // An accepted event may make room for the ones after it.
       if (
-        (!isRefused && !this.#guard.sizes.hasRoom(sequel.server, run.bytes.length)) ||
+        (!isRefused && !this.#guard.sizes.hasRoom(sequel.engine, run.bytes.length)) ||
         sequel.unsettled.size > UNSETTLED_MAX ||
         encoded > LOOK_AHEAD_BYTES_MAX
       ) {

@@ -187,7 +187,7 @@ export class ClientGate {
   /** The whole state in one message, for a client that replaces its own. */
   #sendState(client: Client, group: Group, request: Vector): void {
     const { antiEntropy, responder } = this.#environment;
-    const hasState = group.server?.hasUnknownType !== true || group.server.snapshot() !== undefined;
+    const hasState = group.engine?.hasUnknownType !== true || group.engine.snapshot() !== undefined;
     if (hasState) responder.answerWithState(client, group);
     else antiEntropy.tellUnknown(client, request);
   }

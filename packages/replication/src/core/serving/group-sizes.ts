@@ -2,7 +2,7 @@
 import { type AnyCrdtType, type AnyNestableType, Growth, type Stamp, onlyRemoves, rebaserOf } from "@coppice/crdt";
 import { eventsOf } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 
 /** A group that was within the limit is not encoded again before writes of this fraction of the limit. */
 const TOLERANCE = 1 / 16;
@@ -21,17 +21,17 @@ export function isBuiltIn(type: AnyCrdtType): boolean {
 /** An engine's estimate counts overwritten values too, so a group that seems full is encoded to find its size. */
 export class GroupSizes {
   readonly #bytesMax: number;
-  readonly #measured = new WeakMap<ReplicationServer, { readonly version: number; readonly bytes: number }>();
+  readonly #measured = new WeakMap<GroupEngine, { readonly version: number; readonly bytes: number }>();
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
   /** An encrypted write may be a checkpoint, which replaces earlier writes. Only a copy of the state shows whether it does. */
-  fitsAsCheckpoint(server: ReplicationServer, run: Run, charge: (bytes: number) => void): boolean {
-    if (server.typeName !== "sealed" || server.hasUnknownType) return false;
-    const { type, vector } = server;
-    const before = type.encode(server.state);
+  fitsAsCheckpoint(engine: GroupEngine, run: Run, charge: (bytes: number) => void): boolean {
+    if (engine.typeName !== "sealed" || engine.hasUnknownType) return false;
+    const { type, vector } = engine;
+    const before = type.encode(engine.state);
     const copy: unknown = type.decode(before);
     charge(before.length);
     for (const event of eventsOf(run)) if (!vector.covers(event.actor, event.seq)) type.apply(copy, event.delta, event);
@@ -39,19 +39,19 @@ export class GroupSizes {
   }
 
   /** Whether a group is known to have room for so many bytes, without encoding it. */
-  seemsToFit(server: ReplicationServer, bytes: number): boolean {
+  seemsToFit(engine: GroupEngine, bytes: number): boolean {
     const max = this.#bytesMax;
-    if (server.bytes + bytes <= max) return true;
-    const measured = this.#measured.get(server);
-    return measured !== undefined && measured.bytes <= max && server.bytes + bytes <= measured.bytes + max * TOLERANCE;
+    if (engine.bytes + bytes <= max) return true;
+    const measured = this.#measured.get(engine);
+    return measured !== undefined && measured.bytes <= max && engine.bytes + bytes <= measured.bytes + max * TOLERANCE;
   }
 
   /** Whether a group may grow by so many bytes. `charge` is called with the size of a state that had to be encoded. */
-  hasRoom(server: ReplicationServer, bytes: number, charge?: (bytes: number) => void): boolean {
+  hasRoom(engine: GroupEngine, bytes: number, charge?: (bytes: number) => void): boolean {
     const max = this.#bytesMax;
     if (bytes > max) return false;
-    if (this.seemsToFit(server, bytes)) return true;
-    const size = this.#measure(server, charge);
+    if (this.seemsToFit(engine, bytes)) return true;
+    const size = this.#measure(engine, charge);
     return size + bytes <= max * (size <= max ? 1 + TOLERANCE : 1);
   }
 
@@ -59,8 +59,8 @@ export class GroupSizes {
    * Returns a function that decides for consecutive events whether each has room after the earlier ones. Near the limit, an
    * event of a built-in type counts with what it adds, less what it replaces.
    */
-  admission(server: ReplicationServer, charge?: (bytes: number) => void): (event: SizedEvent) => boolean {
-    const { type, state } = server;
+  admission(engine: GroupEngine, charge?: (bytes: number) => void): (event: SizedEvent) => boolean {
+    const { type, state } = engine;
     const unmeasured: SizedEvent[] = [];
     let growth: Growth | undefined;
     let [total, credit] = [0, WORK_BYTES];
@@ -69,7 +69,7 @@ export class GroupSizes {
       let added = isRemoval ? 0 : event.delta.length;
       total += added;
       unmeasured.push(event);
-      if (isRemoval || this.seemsToFit(server, total)) return true;
+      if (isRemoval || this.seemsToFit(engine, total)) return true;
       for (const each of isBuiltIn(type) ? unmeasured.splice(0) : []) {
         if (credit < 0) break;
         const [before, after] = (growth ??= new Growth(type as AnyNestableType, state)).apply(each.delta, each);
@@ -81,18 +81,18 @@ export class GroupSizes {
         charge?.(before + after);
       }
       if (added <= 0 || total <= 0) return true;
-      if (added > Math.min(METADATA_BYTES_MAX, event.delta.length / 2)) return this.hasRoom(server, total, charge);
+      if (added > Math.min(METADATA_BYTES_MAX, event.delta.length / 2)) return this.hasRoom(engine, total, charge);
       // Metadata has a tolerance of its own, so that a full group stays editable and still bounded.
       const room = this.#bytesMax * (1 + 2 * TOLERANCE) - total;
-      return server.bytes <= room || this.#measure(server, charge) <= room;
+      return engine.bytes <= room || this.#measure(engine, charge) <= room;
     };
   }
 
-  #measure(server: ReplicationServer, charge: ((bytes: number) => void) | undefined): number {
-    let measured = this.#measured.get(server);
-    if (measured?.version !== server.version) {
-      measured = { version: server.version, bytes: server.snapshot()?.body.length ?? server.bytes };
-      this.#measured.set(server, measured);
+  #measure(engine: GroupEngine, charge: ((bytes: number) => void) | undefined): number {
+    let measured = this.#measured.get(engine);
+    if (measured?.version !== engine.version) {
+      measured = { version: engine.version, bytes: engine.snapshot()?.body.length ?? engine.bytes };
+      this.#measured.set(engine, measured);
       charge?.(measured.bytes);
     }
     return measured.bytes;

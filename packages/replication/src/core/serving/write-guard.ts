@@ -3,7 +3,7 @@ import { CrdtError, type Stamp, type TrialOutcome } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import { selectionOf } from "../directory/selections.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import { Bucket } from "../peers/peer-meter.ts";
 import { type Check, type CheckedEntry, type UserWrite, reasonOf } from "../permissions/check.ts";
 import { GroupSizes, isBuiltIn } from "./group-sizes.ts";
@@ -88,7 +88,7 @@ export class WriteGuard {
   }
 
   /** The objection to a write that has no room. Only built-in types can roll it back. */
-  full({ type }: ReplicationServer): Objection {
+  full({ type }: GroupEngine): Objection {
     const bytesMax = this.#environment.groupBytesMax;
     const reason = `the group would exceed ${bytesMax} bytes (userGroupBytesMax)`;
     return isBuiltIn(type) ? { cause: "invalid", reason } : { cause: "unavailable", reason, bytesMax };
@@ -98,16 +98,16 @@ export class WriteGuard {
    * @param mayBeFull false if all the events are known to have room
    * @param charge is called with the number of bytes that were encoded to find a size
    */
-  hear(user: User, server: ReplicationServer, mayBeFull: boolean, charge?: (bytes: number) => void): Hearing {
-    const { id: group, state, vector } = server;
-    const checks = this.#covering(server.key);
+  hear(user: User, engine: GroupEngine, mayBeFull: boolean, charge?: (bytes: number) => void): Hearing {
+    const { id: group, state, vector } = engine;
+    const checks = this.#covering(engine.key);
     const trials = checks.map((check) => new check.Trial(check, state, (actor) => vector.get(actor)));
     const outcomes: TrialOutcome[] = [];
-    const admits = mayBeFull ? this.sizes.admission(server, charge) : undefined;
-    let isNew = server.isEmpty;
+    const admits = mayBeFull ? this.sizes.admission(engine, charge) : undefined;
+    let isNew = engine.isEmpty;
     const judge = (event: WrittenEvent, isIntentOnly: boolean): Objection | undefined => {
       outcomes.length = 0;
-      if (admits?.(event) === false) return this.full(server);
+      if (admits?.(event) === false) return this.full(engine);
       for (const trial of trials) outcomes.push(trial.apply(event.delta, event, isIntentOnly));
       for (let index = 0; index < checks.length; index++) {
         const [check, { changes, misfit }] = [checks[index] as Check, outcomes[index] as TrialOutcome];
@@ -133,13 +133,13 @@ export class WriteGuard {
   }
 
   /** The deletion of a group counts as that of its value, or of each of its entries. */
-  judgeDeletion(user: User, server: ReplicationServer): Objection | undefined {
-    const group = server.id;
-    for (const check of server.isEmpty ? [] : this.#covering(server.key)) {
-      if (check.type.name !== server.typeName) continue;
-      if (server.hasUnknownType)
-        return { cause: "unavailable", reason: `the server has no code of type ${server.typeName}` };
-      const value = server.value(check.type);
+  judgeDeletion(user: User, engine: GroupEngine): Objection | undefined {
+    const group = engine.id;
+    for (const check of engine.isEmpty ? [] : this.#covering(engine.key)) {
+      if (check.type.name !== engine.typeName) continue;
+      if (engine.hasUnknownType)
+        return { cause: "unavailable", reason: `the server has no code of type ${engine.typeName}` };
+      const value = engine.value(check.type);
       for (const [key, before] of check.isKeyed ? Object.entries(value as object) : [["", value] as const]) {
         const objection = retried(() => this.#ask(check, { user, group, key, before, after: undefined }));
         if (objection !== undefined) return objection;
@@ -176,17 +176,17 @@ export class WriteGuard {
   /** Runs `write`, and reports what it has changed in a loaded group. */
   record<Result>(user: User, group: Group, write: () => Result): Result {
     const { wrote } = this.#environment;
-    const { server } = group;
-    if (wrote === undefined || server === undefined) return write();
+    const { engine } = group;
+    if (wrote === undefined || engine === undefined) return write();
     // Edits that the application has made in a document are not this user's.
-    server.settleType();
-    const [keys, { version }] = [new Set<string>(), server];
-    server.tap = (watched) => new TappedKeys(keys, watched);
+    engine.settleType();
+    const [keys, { version }] = [new Set<string>(), engine];
+    engine.tap = (watched) => new TappedKeys(keys, watched);
     try {
       return write();
     } finally {
-      server.tap = undefined;
-      if (server.version !== version) wrote(group, { user, group: group.id, keys: [...keys], isDeletion: false });
+      engine.tap = undefined;
+      if (engine.version !== version) wrote(group, { user, group: group.id, keys: [...keys], isDeletion: false });
     }
   }
 

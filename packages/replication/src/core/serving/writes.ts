@@ -78,7 +78,7 @@ export class ClientWrites {
     }
     const { guard } = this.#environment;
     const user = userOf(client);
-    const ended = group?.isEmpty === false ? group.server : undefined;
+    const ended = group?.isEmpty === false ? group.engine : undefined;
     const objection =
       (isAlive ? guard.judgeType(ref.key, ref.type, undefined) : undefined) ??
       (ended && guard.judgeDeletion(user, ended));
@@ -146,7 +146,7 @@ export class ClientWrites {
   /** Applies the events of a run up to the first that is refused. */
   #check(client: Client, user: User, group: Group, message: Events, run: Run, mayRepeat = true): void {
     const before = group.vector.get(run.actor);
-    const refused = group.server && this.#checks.judge(client, user, group.server, run);
+    const refused = group.engine && this.#checks.judge(client, user, group.engine, run);
     const accepted = refused === undefined ? run : prefixOf(run, refused.seq - 1);
     if (accepted !== undefined) this.#apply(client, user, group, message, accepted);
     if (refused === undefined || refused.cause === "failed") return;
@@ -165,7 +165,7 @@ export class ClientWrites {
 
   #apply(client: Client, user: User, group: Group, { group: ref, wants }: Events, run: Run): void {
     try {
-      const received = this.#environment.guard.record(user, group, () => group.server?.receive(run, client.id, false));
+      const received = this.#environment.guard.record(user, group, () => group.engine?.receive(run, client.id, false));
       if (received?.isNew === true) client.counts.events += run.count;
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
@@ -173,7 +173,7 @@ export class ClientWrites {
       return this.#refuseEvent(client, ref, event, { cause: "invalid", reason: error.message });
     }
     this.#core.watch.received(group, run.bytes.length);
-    if (group.server !== undefined && this.#environment.mayWrite()) shortenFrontier(group.server);
+    if (group.engine !== undefined && this.#environment.mayWrite()) shortenFrontier(group.engine);
     if (wants !== "nothing") this.#environment.confirmations.answer(client, group, run, wants === "durable");
   }
 

@@ -4,7 +4,7 @@ import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { type Group, refOf } from "../directory/group.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Ack, Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -48,7 +48,7 @@ export class Acknowledgements {
   readonly #core: CoreEnvironment;
   readonly #waiting = new Map<string, Set<Waiting>>();
   /** Of each loaded group: the last answer of each peer about each actor, so that nobody is asked twice. */
-  readonly #answers = new WeakMap<ReplicationServer, Map<string, readonly [PeerId, Ack]>>();
+  readonly #answers = new WeakMap<GroupEngine, Map<string, readonly [PeerId, Ack]>>();
 
   constructor(core: CoreEnvironment) {
     this.#core = core;
@@ -95,9 +95,9 @@ export class Acknowledgements {
     return handle;
   }
 
-  #answersOf({ server }: Group): Map<string, readonly [PeerId, Ack]> {
-    const answers = (server && this.#answers.get(server)) ?? new Map<string, readonly [PeerId, Ack]>();
-    if (server !== undefined) this.#answers.set(server, answers);
+  #answersOf({ engine }: Group): Map<string, readonly [PeerId, Ack]> {
+    const answers = (engine && this.#answers.get(engine)) ?? new Map<string, readonly [PeerId, Ack]>();
+    if (engine !== undefined) this.#answers.set(engine, answers);
     return answers;
   }
 
@@ -139,7 +139,7 @@ export class Acknowledgements {
 
   /** What to ask of the peers that get this run. */
   wanted(group: Group, run: Run): Events["wants"] {
-    return this.awaited(group, run) ?? (group.server?.unacknowledged.has(run) === true ? "applied" : "nothing");
+    return this.awaited(group, run) ?? (group.engine?.unacknowledged.has(run) === true ? "applied" : "nothing");
   }
 
   /** What the writes in this run wait for, if any does. */
@@ -166,7 +166,7 @@ export class Acknowledgements {
     for (const [key, writes] of this.#waiting) {
       const group = this.#core.groups.get(key);
       if (group !== undefined) this.#followEpoch(group);
-      if (group?.server === undefined) continue;
+      if (group?.engine === undefined) continue;
       for (const peer of this.#core.peers.of(group)) {
         const open = [...writes].filter((write) => write.epoch === group.epoch && isOpen(write, peer.id));
         for (const last of lastOfEachActor(open)) {
@@ -190,7 +190,7 @@ export class Acknowledgements {
             encodeMessage({ kind: "vector", group: refOf(group), intent: "tell", vector: new VersionVector() }),
           ),
       );
-    const [run] = omitsRun ? [] : (group.server?.runsSince(before) ?? []);
+    const [run] = omitsRun ? [] : (group.engine?.runsSince(before) ?? []);
     const { key, epoch } = group;
     // A run that is no longer among the recent ones can have reached the peer only in a state, which asks for no
     // acknowledgement.
@@ -205,7 +205,7 @@ export class Acknowledgements {
   onVector(peer: Peer, group: Group, vector: VersionVector): void {
     const { key, epoch } = group;
     const actors = new Set(Array.from(this.#waiting.get(key) ?? [], ({ actor }) => actor));
-    const issuer = group.server?.issued?.actor;
+    const issuer = group.engine?.issued?.actor;
     for (const actor of issuer === undefined ? actors : actors.add(issuer))
       this.onAck(peer, { kind: "ack", key, epoch, actor, seq: vector.get(actor), durable: false });
   }
@@ -213,7 +213,7 @@ export class Acknowledgements {
   onAck(peer: Peer, ack: Ack): void {
     const group = this.#core.groups.get(ack.key);
     if (group?.epoch === ack.epoch) {
-      if (group.server?.incarnation.issuer === ack.actor) this.#core.unseen.acknowledged(group, ack.seq);
+      if (group.engine?.incarnation.issuer === ack.actor) this.#core.unseen.acknowledged(group, ack.seq);
       this.#core.selection.heard(peer, group, new VersionVector([[ack.actor, ack.seq]]));
       this.#answersOf(group).set(peer.id + ack.actor + ack.durable, [peer.id, ack]);
     }

@@ -313,7 +313,7 @@ export class AntiEntropy {
     if (fresh > 0 && this.#admission.isFull(group, group.vector.size + fresh)) return;
     this.#requests.progress(peer);
     this.#core.load(group, () => {
-      const needsWhole = group.server?.hasUnknownType === true || peer.requests.forgotten.has(group.key);
+      const needsWhole = group.engine?.hasUnknownType === true || peer.requests.forgotten.has(group.key);
       if (needsWhole && !message.whole && !group.vector.includes(message.vector)) {
         return this.#askWhole(peer, group);
       }
@@ -332,10 +332,10 @@ export class AntiEntropy {
   #join(peer: Peer, group: Group, message: State, decoded?: unknown): void {
     let isNew: boolean;
     try {
-      isNew = group.server?.joinState(message, decoded) === true;
+      isNew = group.engine?.joinState(message, decoded) === true;
     } catch (error) {
       // The difference may have been made for a copy that was replaced since.
-      if (error instanceof CrdtError && !message.whole && group.server?.hasSummary) return this.#askWhole(peer, group);
+      if (error instanceof CrdtError && !message.whole && group.engine?.hasSummary) return this.#askWhole(peer, group);
       throw error;
     }
     if (group.vector.includes(message.vector)) this.#core.compared(group, true);
@@ -349,7 +349,7 @@ export class AntiEntropy {
     const group = this.#core.groups.get(question.key);
     if (group === undefined) return;
     this.#core.load(group, () => {
-      const own = group.epoch === question.epoch ? group.server?.summary() : undefined;
+      const own = group.epoch === question.epoch ? group.engine?.summary() : undefined;
       const summary = own !== undefined && own.length < peer.sentBytesMax / 2 ? own : new Uint8Array();
       peer.post(encodeMessage({ ...question, isReply: true, summary }), group.key);
       this.ask(peer, group);
@@ -386,7 +386,7 @@ export class AntiEntropy {
    */
   requestPending(groups: Iterable<Group>, random: () => number): void {
     for (const group of groups) {
-      if (!group.server?.hasPending) {
+      if (!group.engine?.hasPending) {
         this.#core.watch.flows(group);
         continue;
       }

@@ -12,7 +12,7 @@ import { formatGroupId } from "@coppice/storage";
 import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
 import { isRecounting } from "../group/actor-layout.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import { nodeDigits } from "../node-name.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -45,7 +45,7 @@ export interface CollectionEnvironment {
 
 interface Round {
   readonly group: Group;
-  readonly server: ReplicationServer;
+  readonly engine: GroupEngine;
   readonly members: readonly Peer[];
   stop: (() => void) | undefined;
   beats: number;
@@ -56,7 +56,7 @@ export class Collection {
   readonly lineage: Lineage = new Lineage();
   readonly census: Census;
   readonly #environment: CollectionEnvironment;
-  readonly #surveyAt = new WeakMap<ReplicationServer, number>();
+  readonly #surveyAt = new WeakMap<GroupEngine, number>();
   /** Groups with enough to collect, in the order of their turns. */
   readonly #due = new Set<Group>();
   /** Groups that are due again from the next heartbeat on. */
@@ -80,16 +80,16 @@ export class Collection {
   /** A group was loaded, or has changed. */
   check(group: Group): void {
     const { core, rosters, collectsEagerly = false } = this.#environment;
-    const { server } = group;
-    if (server?.degraded === true) this.lineage.damaged();
+    const { engine } = group;
+    if (engine?.degraded === true) this.lineage.damaged();
     const bytesMin = collectsEagerly ? 1 : SURVEY_BYTES;
-    if (server === undefined || server.appliedBytes < (this.#surveyAt.get(server) ?? bytesMin)) return;
+    if (engine === undefined || engine.appliedBytes < (this.#surveyAt.get(engine) ?? bytesMin)) return;
     if (!this.known.isComplete || core.selection.isPartial || !core.features.includes("vouching")) return;
-    if (rosters.has(group.domain) || server.hasUnknownType || server.isMutating || this.#due.has(group)) return;
-    const { count = 0, stores = 0 } = server.inspect((type, state) => deadRows(type, state, this.knownWriters())) ?? {};
+    if (rosters.has(group.domain) || engine.hasUnknownType || engine.isMutating || this.#due.has(group)) return;
+    const { count = 0, stores = 0 } = engine.inspect((type, state) => deadRows(type, state, this.knownWriters())) ?? {};
     const isDue = collectsEagerly ? count > 0 : isWorthwhile(count, stores);
     const remaining = collectsEagerly ? 0 : stores - (isDue ? 2 * count : 0);
-    this.#surveyAt.set(server, server.appliedBytes + Math.max(bytesMin, BYTES_PER_STORE * remaining));
+    this.#surveyAt.set(engine, engine.appliedBytes + Math.max(bytesMin, BYTES_PER_STORE * remaining));
     if (!isDue) return;
     this.#due.add(group);
     if (this.#waitedBeats === 0) this.#begin();
@@ -108,7 +108,7 @@ export class Collection {
   tick(): void {
     for (const group of this.#again) this.#due.add(group);
     this.#again.clear();
-    for (const group of this.#due) if (group.server === undefined) this.#due.delete(group);
+    for (const group of this.#due) if (group.engine === undefined) this.#due.delete(group);
     if (this.#round !== undefined && ++this.#round.beats >= ROUND_BEATS) this.#round.stop?.();
     const [first] = this.#due;
     if (first === undefined) return void (this.#waitedBeats = 0);
@@ -126,22 +126,22 @@ export class Collection {
   #begin(): void {
     if (this.known.absent().length > 0) return;
     for (const group of this.#due) {
-      const { server } = group;
+      const { engine } = group;
       if (this.#round !== undefined) return;
-      if (server !== undefined && !server.degraded) this.#ask(group, server);
+      if (engine !== undefined && !engine.degraded) this.#ask(group, engine);
     }
   }
 
-  #ask(group: Group, server: ReplicationServer): void {
+  #ask(group: Group, engine: GroupEngine): void {
     const members = this.#environment.core.peers.of(group);
-    const round: Round = { group, server, members, stop: undefined, beats: 0 };
+    const round: Round = { group, engine, members, stop: undefined, beats: 0 };
     this.#round = round;
     const ids = members.map(({ id }) => id);
     round.stop = this.census.ask(group, ids, (report) => this.#end(round, report));
   }
 
   #end(round: Round, report: CensusReport): void {
-    const { group, server, members } = round;
+    const { group, engine, members } = round;
     const { stable } = report;
     this.#round = undefined;
     if (stable !== undefined) this.#strangers = report.strangers;
@@ -151,14 +151,14 @@ export class Collection {
       if (this.#due.delete(group)) this.#due.add(group);
       return;
     }
-    if (group.server === server) this.#collect(round, stable, report);
+    if (group.engine === engine) this.#collect(round, stable, report);
     // Without members, the round has ended within `#begin`.
     if (members.length > 0) this.#begin();
   }
 
-  #collect({ group, server, members }: Round, stable: VersionVector, { isAccounted }: CensusReport): void {
+  #collect({ group, engine, members }: Round, stable: VersionVector, { isAccounted }: CensusReport): void {
     const { core, collectsEagerly = false } = this.#environment;
-    const dead = server.inspect((type, state) => deadRows(type, state, isAccounted));
+    const dead = engine.inspect((type, state) => deadRows(type, state, isAccounted));
     const { count = 0, stores = 0 } = dead ?? {};
     const collected = dead?.drop(stable, isAccounted) ?? 0;
     this.#due.delete(group);
@@ -167,11 +167,11 @@ export class Collection {
     if (count - collected >= ROWS_MIN && members.length > 0) this.#again.add(group);
     // The survey has counted rows that must stay. It would find them again after a few writes.
     if (!collectsEagerly && !isWorthwhile(count, stores))
-      this.#surveyAt.set(server, server.appliedBytes + Math.max(SURVEY_BYTES, BYTES_PER_STORE * stores));
+      this.#surveyAt.set(engine, engine.appliedBytes + Math.max(SURVEY_BYTES, BYTES_PER_STORE * stores));
     if (collected === 0) return;
     core.counts.rowsCollected += collected;
     // The value is the same, so no subscriber is called. The next snapshot must differ, though.
-    server.version++;
+    engine.version++;
     if (collected >= SNAPSHOT_ROWS_MIN && collected > group.journalBytes / 8) this.#environment.snapshot(group);
   }
 }

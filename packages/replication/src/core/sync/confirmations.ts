@@ -27,7 +27,7 @@ export class Confirmations {
   /** Acknowledges a run to a peer once it is committed here, and with `wantsDurable` once it is on stable storage. */
   answer(peer: Peer, group: Group, run: Pick<Run, "actor" | "lastSeq">, wantsDurable: boolean): void {
     if (group.vector.get(run.actor) < run.lastSeq) return;
-    const { epoch, key, server } = group;
+    const { epoch, key, engine } = group;
     const { actor, lastSeq: seq } = run;
     let isStored = false;
     let durable = wantsDurable ? undefined : false;
@@ -37,7 +37,7 @@ export class Confirmations {
     };
     // A sync alone proves nothing: a group that is deleted or forgotten takes its events out of the next commit.
     this.#core.respond(group, () => {
-      const isHeld = group.epoch === epoch && group.server === server;
+      const isHeld = group.epoch === epoch && group.engine === engine;
       return () => {
         isStored = isHeld;
         sendIfReady();

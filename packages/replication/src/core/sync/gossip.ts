@@ -95,13 +95,13 @@ export class Gossip {
   }
 
   #receive(peer: Peer, group: Group, message: Events, run: Run): void {
-    const server = group.server;
-    if (server === undefined || server.epoch !== message.group.epoch) return;
-    const { isNew, hasGap } = server.receive(run, peer.id, message.repaired, message.via);
+    const engine = group.engine;
+    if (engine === undefined || engine.epoch !== message.group.epoch) return;
+    const { isNew, hasGap } = engine.receive(run, peer.id, message.repaired, message.via);
     this.#core.watch.received(group, run.bytes.length);
     if (isNew) peer.counts.events += run.count;
     if (isNew && message.repaired) this.#antiEntropy.learnt(group, peer);
-    if (!isNew && server.contradicts(run)) this.#alarm(peer, group, run);
+    if (!isNew && engine.contradicts(run)) this.#alarm(peer, group, run);
     if (hasGap) this.#antiEntropy.request(peer, group);
     // A client is no replica.
     if (this.#core.selection.isOfClient) return;

@@ -2,7 +2,7 @@
 import { CrdtError } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { Steps } from "../steps.ts";
@@ -28,28 +28,28 @@ export class LargeStates {
 
   /** Takes a state for a loaded group; false when it is to be joined at once. */
   receive(peer: Peer, group: Group, state: State): boolean {
-    const { server } = group;
-    if (server === undefined || server.vector.includes(state.vector)) return false;
-    const decoding = server.decodeInSteps(state.body);
+    const { engine } = group;
+    if (engine === undefined || engine.vector.includes(state.vector)) return false;
+    const decoding = engine.decodeInSteps(state.body);
     if (decoding === undefined) {
       if (state.whole || !this.#joining.has(group)) return false;
       // The answer to a repeated request leaves out the values of the state that is being decoded.
-      this.postpone(group, () => this.#join(peer, group, server, state, undefined));
+      this.postpone(group, () => this.#join(peer, group, engine, state, undefined));
       return true;
     }
     // One at a time: the next comparison finds what only this one has.
     if (this.#joining.has(group)) return true;
     this.#joining.set(group, []);
-    this.#core.steps.add(this.#decode(peer, group, server, state, decoding));
+    this.#core.steps.add(this.#decode(peer, group, engine, state, decoding));
     return true;
   }
 
-  *#decode(peer: Peer, group: Group, server: ReplicationServer, state: State, decoding: Steps<unknown>): Steps {
+  *#decode(peer: Peer, group: Group, engine: GroupEngine, state: State, decoding: Steps<unknown>): Steps {
     const postponed = this.#joining.get(group) ?? [];
     try {
       const decoded = yield* decoding;
       yield;
-      this.#join(peer, group, server, state, decoded);
+      this.#join(peer, group, engine, state, decoded);
     } catch (error) {
       this.#refuse(peer, group, error);
     } finally {
@@ -58,10 +58,10 @@ export class LargeStates {
     for (const then of postponed) then();
   }
 
-  #join(peer: Peer, group: Group, server: ReplicationServer, state: State, decoded: unknown): void {
+  #join(peer: Peer, group: Group, engine: GroupEngine, state: State, decoded: unknown): void {
     try {
       // It may have been deleted meanwhile.
-      if (group.server === server) this.#environment.join(peer, group, state, decoded);
+      if (group.engine === engine) this.#environment.join(peer, group, state, decoded);
     } catch (error) {
       this.#refuse(peer, group, error);
     }

@@ -5,7 +5,7 @@ import type { Group } from "../directory/group.ts";
 import { earlierRuns, restoreEarlierRuns } from "../directory/earlier-runs.ts";
 import type { FreshRun } from "../group/changes.ts";
 import { arrivalOf } from "../group/arrival.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import { ClockGuard } from "../peers/clock-guard.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Neighbours } from "../peers/neighbours.ts";
@@ -133,7 +133,7 @@ export class MemberProtocol {
   }
 
   /** A client stores no arrival times: it takes no backups, and a tab of a release must read its store. */
-  arrivalOf({ time }: ReplicationServer): number | undefined {
+  arrivalOf({ time }: GroupEngine): number | undefined {
     const { core } = this.#environment;
     return core.selection.isOfClient ? undefined : arrivalOf(time, core.wallNow());
   }

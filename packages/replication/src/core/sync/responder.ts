@@ -16,7 +16,7 @@ import type { Peer } from "../peers/peer.ts";
 import type { WaitingRequest } from "../peers/peer-responses.ts";
 import { SKETCH_CELLS_MAX } from "../wire/sketch.ts";
 import type { Section } from "../directory/section.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import { type Steps, concatInSteps, lengthOf } from "../steps.ts";
 import { type AntiEntropy, sumOf } from "./anti-entropy.ts";
 import { Summaries, differenceFor } from "./summaries.ts";
@@ -45,10 +45,10 @@ const LARGE_PART = 1 / 4;
 const RESTORED_RUN_BYTES_MAX = 8 * 1024;
 
 /** The runs that answer a request; undefined if it takes a state. */
-function runsFor(server: ReplicationServer, { vector, needsState }: WaitingRequest): Run[] | undefined {
-  const isRestore = vector.size === 0 && isRestoredEpoch(server.epoch) && !server.hasUnknownType;
-  if (needsState === true || (isRestore && server.recentBytes > RESTORED_RUN_BYTES_MAX)) return undefined;
-  return server.runsSince(vector);
+function runsFor(engine: GroupEngine, { vector, needsState }: WaitingRequest): Run[] | undefined {
+  const isRestore = vector.size === 0 && isRestoredEpoch(engine.epoch) && !engine.hasUnknownType;
+  if (needsState === true || (isRestore && engine.recentBytes > RESTORED_RUN_BYTES_MAX)) return undefined;
+  return engine.runsSince(vector);
 }
 
 /** Lets a peer continue a large response on its next link. */
@@ -240,16 +240,16 @@ export class Responder {
 
   /** What a replica at `vector` lacks, as messages: events, or the state. */
   #missing(group: Group, request: WaitingRequest, summary: Uint8Array | undefined): Uint8Array[] {
-    const server = group.server;
-    if (server === undefined) return [];
-    const runs = runsFor(server, request);
+    const engine = group.engine;
+    if (engine === undefined) return [];
+    const runs = runsFor(engine, request);
     if (runs !== undefined) {
       return runs.map((run) => encodeEvents(group, run, true, this.#acknowledgements.wanted(group, run)));
     }
-    const state = differenceFor(server, summary) ?? server.stateFor(request.vector);
+    const state = differenceFor(engine, summary) ?? engine.stateFor(request.vector);
     if (state === undefined) return [];
     // Without the type's code the stored state cannot be brought up to date: the newer events follow it.
-    const since = server.runsSince(state.vector) ?? [];
+    const since = engine.runsSince(state.vector) ?? [];
     return [
       encodeAnyMessage({ kind: "state", group: refOf(group), ...state }),
       ...since.map((run) => encodeEvents(group, run, true, this.#acknowledgements.wanted(group, run))),
@@ -259,21 +259,21 @@ export class Responder {
   /** Answers the request of a peer at `vector`; false when that needs no large state. */
   #sendLarge(peer: Peer, group: Group, request: WaitingRequest): boolean {
     const { needsState } = request;
-    const { server, key, epoch } = group;
-    if (server?.isLarge !== true || runsFor(server, request) !== undefined) return false;
+    const { engine, key, epoch } = group;
+    if (engine?.isLarge !== true || runsFor(engine, request) !== undefined) return false;
     peer.responses.isEncoding = true;
-    peer.responses.coming = { key, epoch, vector: server.vector.clone(), needsState };
-    this.#core.steps.add(this.#encode(peer, group, server, request));
+    peer.responses.coming = { key, epoch, vector: engine.vector.clone(), needsState };
+    this.#core.steps.add(this.#encode(peer, group, engine, request));
     return true;
   }
 
-  *#encode(peer: Peer, group: Group, server: ReplicationServer, request: WaitingRequest): Steps {
+  *#encode(peer: Peer, group: Group, engine: GroupEngine, request: WaitingRequest): Steps {
     const { vector: theirs, needsState } = request;
     const { responses } = peer;
     // Its link was lost while this waited.
     if (!responses.isEncoding) return;
-    const state = { ...server.meta(), group: refOf(group), whole: theirs.size === 0 };
-    const pieces = yield* server.encodeInSteps(state.whole ? undefined : theirs);
+    const state = { ...engine.meta(), group: refOf(group), whole: theirs.size === 0 };
+    const pieces = yield* engine.encodeInSteps(state.whole ? undefined : theirs);
     const message = yield* concatInSteps([encodeStateHead(state, lengthOf(pieces)), ...pieces]);
     if (this.downloads !== undefined) yield* this.downloads.hash(peer, message);
     responses.isEncoding = false;

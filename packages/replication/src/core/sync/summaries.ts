@@ -3,7 +3,7 @@ import { CrdtError } from "@coppice/crdt";
 import type { Group } from "../directory/group.ts";
 import { SMALL_STATE_BYTES } from "../directory/short-journal.ts";
 import type { StateTransfer } from "../group/changes.ts";
-import type { ReplicationServer } from "../group/replication-server.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import type { WaitingRequest } from "../peers/peer-responses.ts";
 import type { Peer } from "../peers/peer.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
@@ -40,8 +40,8 @@ export class Summaries {
   }
 
   /** Sends a question if the response to this request should wait for a summary; returns whether it has. */
-  asks(peer: Peer, { key, epoch, server }: Group, request: WaitingRequest): boolean {
-    if (!peer.features.has("summary") || server === undefined || !this.#helps(server, request)) return false;
+  asks(peer: Peer, { key, epoch, engine }: Group, request: WaitingRequest): boolean {
+    if (!peer.features.has("summary") || engine === undefined || !this.#helps(engine, request)) return false;
     const questions = this.#peers.get(peer) ?? { byKey: new Map<string, Question>(), bytes: 0 };
     const question = questions.byKey.get(key) ?? { count: 0 };
     if (question.summary !== undefined || question.count >= QUESTIONS_MAX) return false;
@@ -52,9 +52,9 @@ export class Summaries {
     return true;
   }
 
-  #helps(server: ReplicationServer, { vector, needsState }: WaitingRequest): boolean {
-    if (!server.hasSummary || needsState === true || vector.size === 0) return false;
-    return server.stateBytes > this.#smallBytes && !vector.includes(server.recent.floor);
+  #helps(engine: GroupEngine, { vector, needsState }: WaitingRequest): boolean {
+    if (!engine.hasSummary || needsState === true || vector.size === 0) return false;
+    return engine.stateBytes > this.#smallBytes && !vector.includes(engine.recent.floor);
   }
 
   onReply(peer: Peer, { key, summary }: Summary): void {
@@ -67,21 +67,21 @@ export class Summaries {
   }
 
   /** Ends the question about a group, since its response is being made. Returns the reply if that response can use it. */
-  take(peer: Peer, { key, server }: Group, request: WaitingRequest): Uint8Array | undefined {
+  take(peer: Peer, { key, engine }: Group, request: WaitingRequest): Uint8Array | undefined {
     const questions = this.#peers.get(peer);
     const summary = questions?.byKey.get(key)?.summary ?? NOTHING;
     if (questions?.byKey.delete(key) === true) questions.bytes -= summary.length;
-    return summary.length > 0 && server !== undefined && this.#helps(server, request) ? summary : undefined;
+    return summary.length > 0 && engine !== undefined && this.#helps(engine, request) ? summary : undefined;
   }
 }
 
 /** What a replica with this summary lacks; undefined if the summary is malformed, or the whole state is shorter. */
-export function differenceFor(server: ReplicationServer, summary: Uint8Array | undefined): StateTransfer | undefined {
+export function differenceFor(engine: GroupEngine, summary: Uint8Array | undefined): StateTransfer | undefined {
   try {
-    const body = summary && server.encodeFor(summary);
+    const body = summary && engine.encodeFor(summary);
     // The size of the state is an estimate, which says little about a small one.
-    const isShorter = body !== undefined && body.length < Math.max(server.stateBytes, SMALL_STATE_BYTES);
-    return isShorter ? { ...server.meta(), whole: false, body } : undefined;
+    const isShorter = body !== undefined && body.length < Math.max(engine.stateBytes, SMALL_STATE_BYTES);
+    return isShorter ? { ...engine.meta(), whole: false, body } : undefined;
   } catch (error) {
     if (error instanceof CrdtError) return undefined;
     throw error;

@@ -80,8 +80,8 @@ const NOTHING: Check = { kind: "check", key: "", epoch: 0, id: 0, isReply: false
 
 /** SHA-256 of the canonical content; empty when this node has no code to read it. */
 function hash(group: Group): string {
-  const { server } = group;
-  return server === undefined || server.hasUnknownType ? "" : bytesToHex(sha256(server.canonical()));
+  const { engine } = group;
+  return engine === undefined || engine.hasUnknownType ? "" : bytesToHex(sha256(engine.canonical()));
 }
 
 function verdict(group: Group, check: Check): Verdict {

@@ -50,11 +50,11 @@ export class Authors {
   }
 
   #label(group: Group, user: string): void {
-    const { server } = group;
-    if (server === undefined || (server.isEmpty && group.epoch > 1)) this.#outbox.edit(group).author ??= user;
-    if (server === undefined) return;
-    const runs = [...server.recentOwnRuns(), ...server.ownRuns()].filter((run) => this.#ofNextLogin?.has(run) !== true);
-    const unconfirmed = server.ownRuns().filter((run) => this.#ofNextLogin?.has(run) === true);
+    const { engine } = group;
+    if (engine === undefined || (engine.isEmpty && group.epoch > 1)) this.#outbox.edit(group).author ??= user;
+    if (engine === undefined) return;
+    const runs = [...engine.recentOwnRuns(), ...engine.ownRuns()].filter((run) => this.#ofNextLogin?.has(run) !== true);
+    const unconfirmed = engine.ownRuns().filter((run) => this.#ofNextLogin?.has(run) === true);
     const last = new Map(runs.map(({ actor, lastSeq }) => [actor, lastSeq]));
     // Recent runs are copies, which `ofNextLogin` does not recognize.
     for (const { actor, firstSeq } of unconfirmed) last.set(actor, Math.min(last.get(actor) ?? 0, firstSeq - 1));
@@ -64,7 +64,7 @@ export class Authors {
   /** Call when a group was loaded, before anything is written to it. */
   loaded(group: Group): void {
     const user = this.#outbox.notesOf(group)?.author;
-    if (user === undefined || group.server?.isEmpty !== false) return;
+    if (user === undefined || group.engine?.isEmpty !== false) return;
     delete this.#outbox.edit(group).author;
     this.#label(group, user);
   }
@@ -82,6 +82,6 @@ export class Authors {
     const { author, authors } = this.#outbox.notesOf(group) ?? {};
     if (group.hasJournalTail) return;
     if (author !== undefined && !owesEpoch) delete this.#outbox.edit(group).author;
-    if (authors !== undefined && group.server === undefined) delete this.#outbox.edit(group).authors;
+    if (authors !== undefined && group.engine === undefined) delete this.#outbox.edit(group).authors;
   }
 }

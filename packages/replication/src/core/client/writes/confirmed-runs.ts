@@ -2,10 +2,10 @@
 import type { Dot, VersionVector } from "@coppice/crdt";
 import { eventsOf, prefixOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
-import type { ReplicationServer } from "../../group/replication-server.ts";
+import type { GroupEngine } from "../../group/engine.ts";
 
 /** The version vector without the own runs that are not acknowledged. */
-export function confirmedVector(engine: ReplicationServer): VersionVector {
+export function confirmedVector(engine: GroupEngine): VersionVector {
   const runs = engine.ownRuns();
   const vector = engine.vector.clone();
   for (const { actor, firstSeq } of runs.toReversed()) vector.set(actor, firstSeq - 1);
@@ -13,7 +13,7 @@ export function confirmedVector(engine: ReplicationServer): VersionVector {
 }
 
 /** A server has confirmed own runs and lost them: those that are still in memory count as unacknowledged again. */
-export function takeBackOwnRuns(engine: ReplicationServer, theirs: VersionVector): readonly Run[] {
+export function takeBackOwnRuns(engine: GroupEngine, theirs: VersionVector): readonly Run[] {
   const confirmed = confirmedVector(engine);
   if (theirs.includes(confirmed)) return [];
   const isLost = ({ actor, firstSeq, lastSeq }: Run): boolean =>
@@ -28,7 +28,7 @@ export function takeBackOwnRuns(engine: ReplicationServer, theirs: VersionVector
 }
 
 /** Whether an unconfirmed own write follows a confirmed event that `theirs` lacks. */
-export function followsMissing(engine: ReplicationServer, theirs: VersionVector): boolean {
+export function followsMissing(engine: GroupEngine, theirs: VersionVector): boolean {
   const confirmed = confirmedVector(engine);
   if (theirs.includes(confirmed)) return false;
   const isMissing = ({ actor, seq }: Dot): boolean => confirmed.covers(actor, seq) && !theirs.covers(actor, seq);

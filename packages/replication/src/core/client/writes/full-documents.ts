@@ -12,12 +12,12 @@ export class FullDocuments {
 
   /** Whether the document fits on this device. True only once for each size, because a rebase downloads the whole group. */
   fitsNow(group: Group, bytesMax: number | undefined): boolean {
-    const { server } = group;
+    const { engine } = group;
     const [former, events] = [this.#measured.get(group), group.vector.total()];
-    if (bytesMax === undefined || server === undefined || former?.events === events) return false;
-    const { type } = server;
+    if (bytesMax === undefined || engine === undefined || former?.events === events) return false;
+    const { type } = engine;
     if (rebaserOf(type)?.deletions === undefined) return false;
-    const bytes = type.encode(condensedCopy(type, server.state)).length;
+    const bytes = type.encode(condensedCopy(type, engine.state)).length;
     this.#measured.set(group, { events, bytes });
     return bytes <= bytesMax && bytes !== former?.bytes;
   }

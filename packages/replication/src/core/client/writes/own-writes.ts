@@ -142,7 +142,7 @@ export class OwnWrites {
 
   /** Whether the server is not known to have every own write and deletion. */
   owes(group: Group): boolean {
-    return this.epochs.owes(group) || (group.server?.ownRuns().length ?? 0) > 0;
+    return this.epochs.owes(group) || (group.engine?.ownRuns().length ?? 0) > 0;
   }
 
   /** Whether this client holds events that the server lacks and that are not among its unconfirmed writes. */
@@ -153,7 +153,7 @@ export class OwnWrites {
   /** Whether the server has an event that is here: it has sent it, or confirmed it. */
   isAtServer(group: Group, { actor, seq }: Dot): boolean {
     if (this.isLacking(group) || this.epochs.owes(group)) return false;
-    return !group.server?.ownRuns().some((run) => run.actor === actor && run.firstSeq <= seq);
+    return !group.engine?.ownRuns().some((run) => run.actor === actor && run.firstSeq <= seq);
   }
 
   /** Whether something is to be done with a group. */
@@ -168,7 +168,7 @@ export class OwnWrites {
 
   /** Whether all unconfirmed writes of the group wait for another user's login. */
   waitsForAuthor(group: Group): boolean {
-    const runs = group.server?.ownRuns() ?? [];
+    const runs = group.engine?.ownRuns() ?? [];
     return (
       runs.length > 0 && runs.every(({ actor, firstSeq }) => this.authors.isForeign(group, { actor, seq: firstSeq }))
     );
@@ -185,12 +185,12 @@ export class OwnWrites {
 
   /** A rebase has to decrypt the writes. Setting all of them aside, as for a reader, needs no key. */
   #waitsForKey(group: Group): boolean {
-    return group.server?.isKeyless === true && !group.isEmpty && this.#mayWrite(group);
+    return group.engine?.isKeyless === true && !group.isEmpty && this.#mayWrite(group);
   }
 
   #needsState(group: Group): boolean {
     // Without the code of its type, a state cannot be moved aside: that waits until the group is opened.
-    if (group.phase !== "deleted" && group.server?.hasUnknownType !== false) return false;
+    if (group.phase !== "deleted" && group.engine?.hasUnknownType !== false) return false;
     if (this.#isForeignDeletion(group)) return true;
     if (this.waitsForAuthor(group)) return false;
     if (this.#planOf(group) !== undefined) return !this.#waitsForKey(group);
@@ -267,7 +267,7 @@ export class OwnWrites {
   /** The server has refused an event or an epoch. A released server does not say which, nor why. */
   onRefused(server: Peer, group: Group): void {
     if (this.#planOf(group) !== undefined) return;
-    const hasRuns = group.server?.unacknowledged.isEmpty === false;
+    const hasRuns = group.engine?.unacknowledged.isEmpty === false;
     if (hasRuns && this.uploads.isAnswered(group)) {
       askForTime(server);
       this.uploads.checkClock(group, true);
@@ -282,7 +282,7 @@ export class OwnWrites {
 
   /** Returns false if that was reported already. */
   #reportWaiting(group: Group, reason: string): boolean {
-    const oldest = group.server?.unacknowledged.runs[0];
+    const oldest = group.engine?.unacknowledged.runs[0];
     if (oldest === undefined || this.#reported.has(oldest)) return false;
     this.#reported.add(oldest);
     const message = `writes to group ${formatGroupId(group.id)} stay on this device for now: ${reason}`;
@@ -293,7 +293,7 @@ export class OwnWrites {
   /** Takes a state, or the end of a response. True when it has replaced the group's state, and needs no other handling. */
   onAnswer(server: Peer, group: Group, answer: State | Vector): boolean {
     const { group: ref, vector } = answer;
-    group.server?.settleType();
+    group.engine?.settleType();
     if (isSameGroup(group, ref)) {
       this.#takeBack(group, vector);
       this.#acknowledge(server, group, vector);
@@ -324,8 +324,8 @@ export class OwnWrites {
 
   /** Call before a state is joined, which ends the recent runs. */
   #takeBack(group: Group, theirs: VersionVector): void {
-    if (group.server !== undefined && this.#mayWrite(group))
-      for (const run of takeBackOwnRuns(group.server, theirs)) this.#sent.wereHeld(group, run);
+    if (group.engine !== undefined && this.#mayWrite(group))
+      for (const run of takeBackOwnRuns(group.engine, theirs)) this.#sent.wereHeld(group, run);
   }
 
   /** An answer stands in for an acknowledgement that was lost, which a reader could not ask for again. */
@@ -336,7 +336,7 @@ export class OwnWrites {
 
   /** Returns whether the server has everything but the unconfirmed writes. Without `theirs`, it lacks the epoch. */
   #compare(server: Peer, group: Group, theirs: VersionVector | undefined): boolean {
-    const ours = group.server === undefined ? group.vector.clone() : confirmedVector(group.server);
+    const ours = group.engine === undefined ? group.vector.clone() : confirmedVector(group.engine);
     const answers = this.#lost.compare(
       server,
       group,
@@ -352,7 +352,7 @@ export class OwnWrites {
       this.#core.notice("NOT_REPLICATED", message, { group: group.id });
     }
     // A document loses nothing by a rebase, so it need not wait for a server that is only behind.
-    const isHarmless = answers === DOCUMENT_ANSWERS && theirs !== undefined && group.server?.isDocument === true;
+    const isHarmless = answers === DOCUMENT_ANSWERS && theirs !== undefined && group.engine?.isDocument === true;
     if (this.#isOverdue(group) || (isHarmless && this.#mayWrite(group))) this.#plan(server, group);
     return false;
   }
@@ -398,7 +398,7 @@ export class OwnWrites {
    * events, so the plan stays, and the next retry requests another state. The limit is for a client that never stops writing.
    */
   #isOvertaken(group: Group, theirs: VersionVector, plan: Plan): boolean {
-    if (group.server === undefined || this.isLacking(group) || !followsMissing(group.server, theirs)) return false;
+    if (group.engine === undefined || this.isLacking(group) || !followsMissing(group.engine, theirs)) return false;
     plan.overtaken = (plan.overtaken ?? 0) + 1;
     return plan.overtaken <= OVERTAKEN_STATES_MAX;
   }
@@ -409,7 +409,7 @@ export class OwnWrites {
     base: State | undefined,
     { refusal, invalid, condenseTo }: Plan,
   ): Rebase | undefined {
-    const engine = group.server;
+    const engine = group.engine;
     if (engine === undefined) return undefined;
     const runs = engine.ownRuns();
     const toleranceMs = refusal?.cause === "clock" ? 0 : this.#core.limits.clockSkewMaxMs;
@@ -434,7 +434,7 @@ export class OwnWrites {
   #replace(group: Group, ref: GroupRef, state: State | undefined, rebase: Rebase | undefined): void {
     const { table, levels, acknowledgements } = this.#environment;
     const { key, id } = group;
-    const events = rebase?.dropped ?? group.server?.ownRuns().reduce((sum, { count }) => sum + count, 0) ?? 0;
+    const events = rebase?.dropped ?? group.engine?.ownRuns().reduce((sum, { count }) => sum + count, 0) ?? 0;
     const isRefused = rebase === undefined ? this.owes(group) : events > 0;
     const theirs = state?.group.epoch === group.epoch ? state.vector : new VersionVector();
     const hasMore = this.isLacking(group) || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
@@ -499,9 +499,9 @@ function isSameGroup(group: Group, { epoch, type }: GroupRef): boolean {
 }
 
 /** The actors of unconfirmed writes that a copy of this store has rebased already. A document's changes apply once anyway. */
-function rebasedActors({ server }: Group, theirs: VersionVector): Set<Actor> {
-  if (server === undefined || server.isDocument) return new Set();
-  const actors = new Set(server.ownRuns().map(({ actor }) => actor));
+function rebasedActors({ engine }: Group, theirs: VersionVector): Set<Actor> {
+  if (engine === undefined || engine.isDocument) return new Set();
+  const actors = new Set(engine.ownRuns().map(({ actor }) => actor));
   return new Set([...actors].filter((actor) => hasRebased(theirs, actor)));
 }
 

@@ -56,7 +56,7 @@ export class SentEvents {
     const reach = this.#of(group).actors.get(run.actor);
     if (reach === undefined || run.lastSeq <= Math.max(reach.sent, reach.elsewhere)) return;
     if (this.#outbox.notesOf(group)?.neverSentAfter?.[run.actor] !== undefined) return;
-    if (group.server?.mayCountTwice(run) === true)
+    if (group.engine?.mayCountTwice(run) === true)
       (this.#outbox.edit(group).neverSentAfter ??= {})[run.actor] = reach.sent;
   }
 
@@ -73,7 +73,7 @@ export class SentEvents {
   release(group: Group, runs: readonly Run[], isAll: boolean, link: Link): readonly Run[] {
     const sent = this.#of(group);
     const marks = this.#outbox.notesOf(group)?.neverSentAfter;
-    const counts = (run: Run): boolean => group.server?.mayCountTwice(run) !== false;
+    const counts = (run: Run): boolean => group.engine?.mayCountTwice(run) !== false;
     const marked = marks === undefined ? [] : runs.filter((run) => run.lastSeq > (marks[run.actor] ?? run.lastSeq));
     if (marks !== undefined && marked.some(counts)) {
       if (isAll) delete this.#outbox.edit(group).neverSentAfter;
@@ -108,7 +108,7 @@ export class SentEvents {
   sweep(groupOf: (key: string) => Group | undefined): void {
     for (const key of new Set([...this.#groups.keys(), ...Object.keys(this.#outbox.record.groups)])) {
       const group = groupOf(key);
-      if (group?.hasJournalTail === true || group?.server?.unacknowledged.isEmpty === false) continue;
+      if (group?.hasJournalTail === true || group?.engine?.unacknowledged.isEmpty === false) continue;
       if (group !== undefined && this.#outbox.notesOf(group)?.neverSentAfter !== undefined) {
         delete this.#outbox.edit(group).neverSentAfter;
         this.#of(group).version = this.#outbox.changed();

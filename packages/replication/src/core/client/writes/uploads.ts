@@ -3,7 +3,7 @@ import { VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
 import type { Run } from "../../events/run.ts";
 import type { FreshRun } from "../../group/changes.ts";
-import type { ReplicationServer } from "../../group/replication-server.ts";
+import type { GroupEngine } from "../../group/engine.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import { encodeEvents } from "../../sync/acknowledgements.ts";
@@ -46,7 +46,7 @@ export class Uploads {
   readonly resumable: ResumableRuns;
   readonly #core: CoreEnvironment;
   readonly #environment: UploadsEnvironment;
-  #uploads = new WeakMap<ReplicationServer, Upload>();
+  #uploads = new WeakMap<GroupEngine, Upload>();
   readonly #uncommitted = new WeakSet<Run>();
   readonly #due = new Set<Group>();
 
@@ -61,8 +61,8 @@ export class Uploads {
     this.#uploads = new WeakMap();
   }
 
-  #of({ server }: Group): Upload | undefined {
-    return server && this.#uploads.get(server);
+  #of({ engine }: Group): Upload | undefined {
+    return engine && this.#uploads.get(engine);
   }
 
   /** Whether the server has answered about the group in this epoch, on this link. */
@@ -79,7 +79,7 @@ export class Uploads {
     this.#uncommitted.add(run);
     if (!isNew) return;
     const fitsWindow =
-      (group.server?.unacknowledged.runs.length ?? 0) <= WINDOW_RUNS && run.bytes.length <= WINDOW_BYTES;
+      (group.engine?.unacknowledged.runs.length ?? 0) <= WINDOW_RUNS && run.bytes.length <= WINDOW_BYTES;
     const server = this.#environment.recipient(group);
     const flows = fitsWindow && this.isComplete(group) && server !== undefined && hasRoom(server);
     this.#environment.sent.wrote(group, run, !flows);
@@ -95,7 +95,7 @@ export class Uploads {
   answered(group: Group, theirs: VersionVector, isComplete: boolean): void {
     const upload = this.#of(group) ?? this.#begin(group);
     // The request was sent after the runs, so the server has dropped those that it lacks.
-    const isStalled = upload.stalled !== undefined && upload.stalled === group.server?.unacknowledged.runs[0];
+    const isStalled = upload.stalled !== undefined && upload.stalled === group.engine?.unacknowledged.runs[0];
     if (isStalled || (upload.isComplete && !isComplete)) upload.known = new VersionVector();
     if (upload.known.size === 0) upload.known = theirs.clone();
     else upload.known.merge(theirs);
@@ -104,16 +104,16 @@ export class Uploads {
     this.resume(group);
   }
 
-  #begin({ server }: Group): Upload {
+  #begin({ engine }: Group): Upload {
     const upload = { known: new VersionVector(), isComplete: true, stalled: undefined, checksClock: true };
-    if (server !== undefined) this.#uploads.set(server, upload);
+    if (engine !== undefined) this.#uploads.set(engine, upload);
     return upload;
   }
 
   /** The next answer makes it send the unacknowledged runs again, unless the oldest is acknowledged by then. */
   retry(group: Group): void {
     const upload = this.#of(group);
-    if (upload !== undefined) upload.stalled = group.server?.unacknowledged.runs[0];
+    if (upload !== undefined) upload.stalled = group.engine?.unacknowledged.runs[0];
   }
 
   /** Whether the times of the runs are checked before the next one is sent. */
@@ -124,7 +124,7 @@ export class Uploads {
 
   /** More of the group may be sent now. */
   resume(group: Group): void {
-    if (group.server?.unacknowledged.isEmpty === false) this.#due.add(group);
+    if (group.engine?.unacknowledged.isEmpty === false) this.#due.add(group);
   }
 
   flush(server: Peer): void {
@@ -137,7 +137,7 @@ export class Uploads {
   /** Returns false if the group waits for room on the link, or for the outbox. */
   #send(group: Group): boolean {
     const { acknowledgements, antiEntropy, sent } = this.#environment;
-    const [engine, server] = [group.server, this.#environment.recipient(group)];
+    const [engine, server] = [group.engine, this.#environment.recipient(group)];
     if (engine === undefined || server === undefined || engine.unacknowledged.isEmpty) return true;
     if (!hasRoom(server)) return false;
     // Runs of an earlier process wait for an answer: a copy of this store may have rebased them.
@@ -163,7 +163,7 @@ export class Uploads {
   }
 
   /** The runs that fill the window. */
-  #next(server: Peer, group: Group, engine: ReplicationServer, upload: Upload): Run[] {
+  #next(server: Peer, group: Group, engine: GroupEngine, upload: Upload): Run[] {
     const { authors, clock } = this.#environment;
     const { unacknowledged } = engine;
     const newest = unacknowledged.runs.at(-1) as Run;

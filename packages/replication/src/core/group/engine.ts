@@ -27,8 +27,8 @@ import { RecentRuns } from "./recent-runs.ts";
 import type { Renames } from "./renames.ts";
 import { type Unacknowledged, unacknowledged } from "./unacknowledged.ts";
 
-/** What a replication server is given by its node. */
-export interface ServerEnvironment extends WriterEnvironment {
+/** What an engine is given by its node. */
+export interface EngineEnvironment extends WriterEnvironment {
   readonly limits: Limits;
   /** The wall clock, in Unix milliseconds. */
   readonly now: () => number;
@@ -61,12 +61,12 @@ const NO_FRESH: FreshRun[] = [];
  * Invariants: the version vector is contiguous and causally closed; an event counts in it once the state holds it;
  * equal vectors (at equal type and epoch) mean equal states.
  */
-export class ReplicationServer {
+export class GroupEngine {
   readonly id: GroupId;
   readonly key: string;
   readonly typeName: string;
   readonly epoch: number;
-  readonly #environment: ServerEnvironment;
+  readonly #environment: EngineEnvironment;
   #type: AnyCrdtType;
   readonly #past: CausalPast;
   readonly #clock: HybridClock;
@@ -120,7 +120,7 @@ export class ReplicationServer {
   tap: ((watched: Set<string> | undefined) => Set<string>) | undefined;
 
   /** A group that holds nothing yet; `meta` says what it is. */
-  constructor(environment: ServerEnvironment, key: string, meta: GroupMeta, type: AnyCrdtType | undefined) {
+  constructor(environment: EngineEnvironment, key: string, meta: GroupMeta, type: AnyCrdtType | undefined) {
     this.id = meta.id;
     this.key = key;
     this.typeName = meta.type;
@@ -316,7 +316,7 @@ export class ReplicationServer {
     return this.#type.settle !== undefined && !this.isMutating && this.#environment.isReadOnly(this.key);
   }
 
-  /** Takes the place of another server of its group: watchers hear of every key that the former state had. */
+  /** Takes the place of another engine of its group: watchers hear of every key that the former state had. */
   succeed(former: GroupSnapshot | undefined): void {
     const touched = this.#touchedIfWatched("remote");
     if (touched !== undefined && former?.type === this.typeName) {
@@ -325,8 +325,8 @@ export class ReplicationServer {
     if (touched !== undefined) this.#wake();
   }
 
-  /** Continues with the live document of another server if that has nothing more than this one, so that editors stay bound. */
-  keepDocument(former: ReplicationServer): void {
+  /** Continues with the live document of another engine if that has nothing more than this one, so that editors stay bound. */
+  keepDocument(former: GroupEngine): void {
     const [type, document] = [this.#type, former.#state];
     const rebaser = type.watch !== undefined && former.#type === type ? rebaserOf(type) : undefined;
     if (rebaser?.difference === undefined || rebaser.difference(this.#state, document) !== undefined) return;
