@@ -160,7 +160,7 @@ export class Fates {
     }
   }
 
-  /** Whether the group holds unconfirmed writes of another user than `user`, which wait for their own. */
+  /** Whether the group holds unconfirmed writes of another user than `user`, which wait for their own (rule 16). */
   waitsForOtherUser(key: string, user: string): boolean {
     return this.#of(key).some((fate) => this.#waits(fate, user));
   }
@@ -171,7 +171,11 @@ export class Fates {
     return write.user !== user && !isAside && group?.epoch === write.epoch && core.hasUnsent(group);
   }
 
-  /** The exception that permits the client to set a write aside now. */
+  /**
+   * The exception that permits the client to set a write aside now. The rules of docs/internals/client-protocol.md are:
+   * `refused` 32; `level` 21 and 23; `epoch` 14 and 31; `size` and `user` 7 and 33; `restore` 10 and 15; `row` and `base` 34;
+   * `doubt` 35.
+   */
   #exception(fate: Fate): string | undefined {
     const { write } = fate;
     const { key, epoch, user } = write;
