@@ -48,8 +48,6 @@ export class ServerLink {
   readonly #answers = new Map<string, Level | "unavailable">();
   /** How many callers wait for an answer about each group. */
   readonly #held = new Map<string, number>();
-  /** Groups with something left to do; `oldest` is their first unacknowledged run, which changes with progress. */
-  #retries = new Map<Group, { readonly oldest: unknown; readonly backoff: Backoff }>();
   /** Messages about rights on this link; see `Client.told`. */
   #heard = 0;
   #isBehind = false;
@@ -352,7 +350,7 @@ export class ServerLink {
     if (group?.epoch !== ref.epoch || group.typeName === ref.type) return;
     admission.onConflict(server, ref);
     if (this.#core.selection.add(ref.key)) this.#fallBehind();
-    else this.writes.onConflict(server, group);
+    else this.writes.plan(server, group);
   }
 
   /** Something may be missing here: compares once all selections are answered, or soon without the slow ones. */
@@ -414,29 +412,12 @@ export class ServerLink {
     else if ((this.#reselect ??= new Backoff(heartbeatMs, now)).take(now)) this.#core.selection.tick();
     // The answers that are missing wait behind the message that is arriving.
     const isReceiving = server.reassembly.fragments > 0 && now - server.requests.progressAt < RECEIVING_MS;
-    if (!isReceiving) this.#retry(server, now);
+    if (!isReceiving) this.writes.retry(server, now, (key) => this.#isAnswered(key));
   }
 
   /** Ends a long pause between retries: a rebase may have waited for the group's key. */
   retrySoon(group: Group): void {
-    this.#retries.delete(group);
-  }
-
-  #retry(server: Peer, now: number): void {
-    const { table, heartbeatMs } = this.#environment;
-    const former = this.#retries;
-    this.#retries = new Map();
-    const owed = [...this.writes.epochs.tombstones.keys()].flatMap((key) => this.#core.groups.get(key) ?? []);
-    for (const group of new Set([...table.active, ...owed, ...this.writes.noted()])) {
-      if (this.writes.isLacking(group)) this.#core.selection.add(group.key);
-      if (!this.#isAnswered(group.key) || (group.isCompared && !this.writes.isUnsettled(group))) continue;
-      const oldest = group.engine?.ownRuns()[0];
-      const known = former.get(group);
-      const retry =
-        known !== undefined && known.oldest === oldest ? known : { oldest, backoff: new Backoff(heartbeatMs, now) };
-      this.#retries.set(group, retry);
-      if (retry.backoff.take(now)) this.writes.advance(server, group);
-    }
+    this.writes.records.of(group).retry = undefined;
   }
 
   /** Lets go of tombstones, forbidden copies and selections that are no longer needed. */

@@ -77,6 +77,10 @@ export class Authors {
     return user !== undefined && user !== this.#outbox.record.user && this.#users?.includes(user) !== true;
   }
 
+  isForeignRun(group: Group, { actor, firstSeq }: Run): boolean {
+    return this.isForeign(group, { actor, seq: firstSeq });
+  }
+
   /** Drops the labels of a group of which no event is left that could be sent. */
   sweep(group: Group, owesEpoch: boolean): void {
     const { author, authors } = this.#outbox.notesOf(group) ?? {};

@@ -1,5 +1,6 @@
 // Separates the own events that a client's server has confirmed from those that it has not.
 import type { Dot, VersionVector } from "@coppice/crdt";
+import type { Group } from "../../directory/group.ts";
 import { eventsOf, prefixOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
 import type { GroupEngine } from "../../group/engine.ts";
@@ -28,7 +29,8 @@ export function takeBackOwnRuns(engine: GroupEngine, theirs: VersionVector): rea
 }
 
 /** Whether an unconfirmed own write follows a confirmed event that `theirs` lacks. */
-export function followsMissing(engine: GroupEngine, theirs: VersionVector): boolean {
+export function followsMissing({ engine }: Group, theirs: VersionVector): boolean {
+  if (engine === undefined) return false;
   const confirmed = confirmedVector(engine);
   if (theirs.includes(confirmed)) return false;
   const isMissing = ({ actor, seq }: Dot): boolean => confirmed.covers(actor, seq) && !theirs.covers(actor, seq);

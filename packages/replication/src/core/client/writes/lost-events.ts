@@ -2,16 +2,8 @@
 import type { VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
 import type { Peer } from "../../peers/peer.ts";
+import type { WriteRecords } from "./group-writes.ts";
 import type { Outbox } from "./outbox.ts";
-
-/** What the server was first seen to lack some of, and its last answer. */
-interface Lack {
-  readonly epoch: number;
-  readonly vector: VersionVector;
-  server: Peer;
-  at: number;
-  answers: number;
-}
 
 /**
  * A member can lose what it has passed on or confirmed: in a crash, or by a restore. It may also just be behind another
@@ -19,9 +11,10 @@ interface Lack {
  */
 export class LostEvents {
   readonly #outbox: Outbox;
-  readonly #lacks = new Map<string, Lack>();
+  readonly #records: WriteRecords;
 
-  constructor(outbox: Outbox) {
+  constructor(outbox: Outbox, records: WriteRecords) {
+    this.#records = records;
     this.#outbox = outbox;
   }
 
@@ -41,31 +34,30 @@ export class LostEvents {
     isDoubtful: boolean,
     now: number,
   ): number {
-    const { key, epoch } = group;
-    const lack = this.#lacks.get(key);
+    const { lack } = this.#records.of(group);
     if (theirs?.includes(ours) === true) {
       this.forget(group);
       return 0;
     }
-    if (lack?.epoch === epoch && theirs?.includes(lack.vector) !== true) {
+    if (lack !== undefined && theirs?.includes(lack.vector) !== true) {
       const notes = this.#outbox.edit(group);
       notes.lackedMs = (notes.lackedMs ?? 0) + (lack.server === server ? now - lack.at : 0);
       [lack.server, lack.at] = [server, now];
       return ++lack.answers;
     }
     if (lack !== undefined) this.forget(group);
-    this.#lacks.set(key, { epoch, vector: ours, server, at: now, answers: 1 });
+    this.#records.of(group).lack = { vector: ours, server, at: now, answers: 1 };
     if (!isDoubtful) this.#outbox.edit(group).lackedMs ??= 0;
     return 1;
   }
 
   /** Whether the last answer has lacked something. */
   isOpen(group: Group): boolean {
-    return this.#lacks.get(group.key)?.epoch === group.epoch || this.lackedMs(group) !== undefined;
+    return this.#records.of(group).lack !== undefined || this.lackedMs(group) !== undefined;
   }
 
   forget(group: Group): void {
-    this.#lacks.delete(group.key);
+    this.#records.of(group).lack = undefined;
     if (this.lackedMs(group) !== undefined) delete this.#outbox.edit(group).lackedMs;
   }
 }

@@ -1,4 +1,4 @@
-// Decides what happens to a client's unconfirmed writes: they are sent, wait, are rebased, or are set aside.
+// Gathers the facts about a client's unconfirmed writes, and carries out what `nextStep` decides.
 import { type Actor, type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../../directory/group.ts";
@@ -17,10 +17,13 @@ import {
   type State,
   type Vector,
 } from "../../wire/messages.ts";
+import { Backoff } from "../backoff.ts";
 import { Authors } from "./authors.ts";
 import { confirmedVector, followsMissing, takeBackOwnRuns } from "./confirmed-runs.ts";
-import { FullDocuments } from "./full-documents.ts";
+import { fitsNow } from "./full-documents.ts";
+import { type Plan, WriteRecords } from "./group-writes.ts";
 import { LostEvents } from "./lost-events.ts";
+import { type Facts, type Step, keepsState, nextStep } from "./next-step.ts";
 import type { Outbox } from "./outbox.ts";
 import { OwnEpochs } from "./own-epochs.ts";
 import type { OwnLevels } from "../own-levels.ts";
@@ -32,6 +35,7 @@ import { Uploads } from "./uploads.ts";
 export interface OwnWritesEnvironment extends SyncParts {
   readonly table: GroupTable;
   readonly levels: OwnLevels;
+  readonly heartbeatMs: number;
   readonly syncIntervalMs: number;
   unserved(domain: string): void;
   random(): number;
@@ -45,33 +49,17 @@ export interface OwnWritesLink {
   answering(key: string): Peer | undefined;
 }
 
-/** The server's whole state is needed. Nothing of the group is sent meanwhile. */
-interface Plan {
-  readonly epoch: number;
-  /** A `point` question of this number or a higher one follows everything that was sent. */
-  readonly question: number;
-  /** Its answer. A state that includes this vector shows which events that server has dropped. */
-  fence?: { readonly server: Peer; readonly epoch: number; readonly vector: VersionVector };
-  /** The latest that the server has sent. */
-  refusal?: Refusal;
-  /** The reason for each event that can never count, by actor and sequence number. */
-  readonly invalid: Map<string, string>;
-  /** The server has refused this client's deletion. */
-  isEpochRefused?: boolean;
-  /** How many states were too old for the rebase. */
-  overtaken?: number;
-  /** See `RebaseRequest.condenseTo`. */
-  condenseTo?: number;
-}
-
 /** For so many comparison intervals, five minutes by default, a client waits for its server to get events that it lacks. */
 const LACKING_INTERVALS = 60;
 /** A lack is reported with this answer: before it, the server may only be behind another member. */
 const REPORTED_ANSWERS = 4;
 const DOCUMENT_ANSWERS = 2;
 const REASONS_MAX = 20;
+/**
+ * A state may arrive after events that the server has pushed later. A rebase on it would detach own writes from those events,
+ * so the next retry requests another state. The limit is for a client that never stops writing.
+ */
 const OVERTAKEN_STATES_MAX = 20;
-const LACKS_KEY = "they must be rebased; open the group with its keys";
 
 /**
  * What is to be done with a group follows from its level, its journal and what the server lacks of it. All three are found
@@ -81,15 +69,12 @@ export class OwnWrites {
   readonly epochs: OwnEpochs;
   readonly authors: Authors;
   readonly uploads: Uploads;
+  readonly records: WriteRecords = new WriteRecords();
   readonly #core: CoreEnvironment;
   readonly #environment: OwnWritesEnvironment;
   readonly #link: OwnWritesLink;
   readonly #sent: SentEvents;
   readonly #lost: LostEvents;
-  readonly #fullDocuments = new FullDocuments();
-  readonly #plans = new Map<string, Plan>();
-  /** Groups whose replacement is not stored yet. After a crash their former events would return, to be rebased again. */
-  readonly #replacing = new Map<string, unknown>();
   /** Runs of which a notice has said that the server does not accept them yet. */
   readonly #reported = new WeakSet<Run>();
 
@@ -99,25 +84,20 @@ export class OwnWrites {
     this.#link = link;
     this.epochs = new OwnEpochs(core, environment.table);
     this.authors = new Authors(link.outbox);
-    this.#sent = new SentEvents(link.outbox);
-    this.#lost = new LostEvents(link.outbox);
+    this.#sent = new SentEvents(link.outbox, this.records);
+    this.#lost = new LostEvents(link.outbox, this.records);
     this.uploads = new Uploads(core, {
       ...environment,
       sent: this.#sent,
       authors: this.authors,
       clock: link.clock,
       recipient: (group) => {
-        const isHeld = this.#planOf(group) !== undefined || this.#replacing.has(group.key) || !this.#mayWrite(group);
+        const { plan, replacement } = this.records.of(group);
+        const isHeld = plan !== undefined || replacement?.isStored === false || !this.#mayWrite(group);
         return isHeld ? undefined : link.answering(group.key);
       },
-      blocked: (server, group) => this.#plan(server, group),
+      blocked: (server, group) => this.plan(server, group),
     });
-  }
-
-  /** A plan ends with its epoch: sequence numbers restart in the next one, so its refusals would name other events. */
-  #planOf({ key, epoch }: Group): Plan | undefined {
-    if (this.#plans.get(key)?.epoch !== epoch) this.#plans.delete(key);
-    return this.#plans.get(key);
   }
 
   #mayWrite({ key }: Group): boolean {
@@ -158,7 +138,7 @@ export class OwnWrites {
 
   /** Whether something is to be done with a group. */
   isUnsettled(group: Group): boolean {
-    return this.owes(group) || this.#lost.isOpen(group) || this.#needsState(group);
+    return this.owes(group) || this.#lost.isOpen(group) || !keepsState(nextStep(this.#factsOf(group)));
   }
 
   /** Whether a vector of the group must stay here: the server would take its epoch for a deletion by the present user. */
@@ -166,107 +146,113 @@ export class OwnWrites {
     return this.epochs.owes(group) && (this.#link.answering(group.key) === undefined || this.authors.isForeign(group));
   }
 
-  /** Whether all unconfirmed writes of the group wait for another user's login. */
-  waitsForAuthor(group: Group): boolean {
-    const runs = group.engine?.ownRuns() ?? [];
-    return (
-      runs.length > 0 && runs.every(({ actor, firstSeq }) => this.authors.isForeign(group, { actor, seq: firstSeq }))
-    );
-  }
-
-  /** While a login is under way, the level may be that of a user who is not known yet. */
-  #isDecided({ key }: Group): boolean {
-    return this.#link.answering(key) !== undefined;
-  }
-
-  #isForeignDeletion(group: Group): boolean {
-    return this.epochs.owes(group) && this.authors.isForeign(group);
-  }
-
-  /** A rebase has to decrypt the writes. Setting all of them aside, as for a reader, needs no key. */
-  #waitsForKey(group: Group): boolean {
-    return group.engine?.isKeyless === true && !group.isEmpty && this.#mayWrite(group);
-  }
-
-  #needsState(group: Group): boolean {
-    // Without the code of its type, a state cannot be moved aside: that waits until the group is opened.
-    if (group.phase !== "deleted" && group.engine?.hasUnknownType !== false) return false;
-    if (this.#isForeignDeletion(group)) return true;
-    if (this.waitsForAuthor(group)) return false;
-    if (this.#planOf(group) !== undefined) return !this.#waitsForKey(group);
-    if (!this.#mayWrite(group)) return this.owes(group);
-    return this.#environment.levels.entries.get(group.key)?.isAltered === true && !this.owes(group);
+  #factsOf(group: Group): Facts {
+    const { key, engine } = group;
+    const { plan } = this.records.of(group);
+    const known = this.#environment.levels.entries.get(key);
+    const server = this.#link.answering(key);
+    const runs = engine?.ownRuns() ?? [];
+    return {
+      mayRead: known?.level !== "none",
+      mayWrite: this.#mayWrite(group),
+      isAnswered: server !== undefined,
+      isReplaceable: group.phase === "deleted" || engine?.hasUnknownType === false,
+      owes: this.owes(group),
+      hasOnlyForeignWrites: runs.length > 0 && runs.every((run) => this.authors.isForeignRun(group, run)),
+      isForeignDeletion: this.epochs.owes(group) && this.authors.isForeign(group),
+      isLacking: this.isLacking(group),
+      isAltered: known?.isAltered === true,
+      isKeyless: engine?.isKeyless === true && !group.isEmpty,
+      plan: plan === undefined ? "none" : plan.fence?.server === server ? "fenced" : "unfenced",
+    };
   }
 
   /** Takes the next step with a group whose level the server has sent on this link. */
   advance(server: Peer, group: Group): void {
-    const { key } = group;
-    const isReadable = this.#environment.levels.get(key) !== "none";
-    const nothing = { group: { ...refOf(group), epoch: 0 }, vector: new VersionVector() };
-    const plan = this.#planOf(group);
-    // No answer could ever end the lack.
-    if (!isReadable && plan === undefined && this.isLacking(group)) return this.#plan(server, group);
-    if (!this.#needsState(group)) {
-      this.#plans.delete(key);
+    const facts = this.#factsOf(group);
+    const step = nextStep(facts);
+    const [ref, vector] = [{ ...refOf(group), epoch: 0 }, new VersionVector()];
+    if (keepsState(step)) {
+      this.records.of(group).plan = undefined;
       this.uploads.retry(group);
-      if (this.waitsForAuthor(group))
+      if (step === "wait-for-author")
         this.#reportWaiting(group, "another user wrote them; use a storage for each user");
-      if (isReadable) this.#environment.antiEntropy.ask(server, group);
-    } else if (!this.#isDecided(group)) return;
-    else if (!isReadable) this.#replace(group, nothing.group, undefined, undefined);
-    else if (plan !== undefined && plan.fence?.server !== server) {
+      if (facts.mayRead) this.#environment.antiEntropy.ask(server, group);
+    } else if (step === "plan") this.plan(server, group);
+    else if (step === "set-aside") this.#replace(group, ref);
+    else if (step === "request-state")
+      server.post(encodeMessage({ kind: "vector", intent: "ask", group: ref, vector }));
+    else if (step === "request-fence") {
       askForTime(server);
       const id = this.#environment.catchUp.nextQuestion();
-      server.post(encodeMessage({ kind: "point", key, epoch: 0, id, isReply: false, vector: nothing.vector }));
-    } else server.post(encodeMessage({ kind: "vector", intent: "ask", ...nothing }));
+      server.post(encodeMessage({ kind: "point", key: group.key, epoch: 0, id, isReply: false, vector }));
+    }
   }
 
-  #plan(server: Peer, group: Group, refusal?: Refusal, isEpochRefused: boolean = refusal?.seq === 0): void {
-    const known = this.#planOf(group);
-    const plan: Plan = known ?? {
-      epoch: group.epoch,
+  /** Advances the groups with something left to do, after pauses that grow until their oldest write is confirmed. */
+  retry(server: Peer, now: number, hasLevel: (key: string) => boolean): void {
+    const { table, heartbeatMs } = this.#environment;
+    const open = new Set<string>();
+    const owed = [...this.epochs.tombstones.keys()].flatMap((key) => this.#core.groups.get(key) ?? []);
+    for (const group of new Set([...table.active, ...owed, ...this.noted()])) {
+      if (this.isLacking(group)) this.#core.selection.add(group.key);
+      if (!hasLevel(group.key) || (group.isCompared && !this.isUnsettled(group))) continue;
+      open.add(group.key);
+      const [oldest, record] = [group.engine?.ownRuns()[0], this.records.of(group)];
+      if (record.retry?.oldest !== oldest) record.retry = undefined;
+      record.retry ??= { oldest, backoff: new Backoff(heartbeatMs, now) };
+      if (record.retry.backoff.take(now)) this.advance(server, group);
+    }
+    for (const [key, record] of this.records.byKey) if (!open.has(key)) record.retry = undefined;
+  }
+
+  /** Begins a plan, or adds a refusal to it. */
+  plan(server: Peer, group: Group, refusal?: Refusal, isEpochRefused: boolean = refusal?.seq === 0): void {
+    const record = this.records.of(group);
+    const known = record.plan;
+    const plan: Plan = (record.plan ??= {
       question: this.#environment.catchUp.nextQuestion(),
       invalid: new Map(),
-    };
-    this.#plans.set(group.key, plan);
+      overtaken: 0,
+    });
     if (refusal !== undefined) plan.refusal = refusal;
     if (refusal?.cause === "invalid") plan.invalid.set(refusal.actor + refusal.seq, refusal.reason);
     if (refusal?.bytesMax !== undefined) plan.condenseTo = refusal.bytesMax;
     if (isEpochRefused) plan.isEpochRefused = true;
     const request = (): void => {
       this.#environment.table.findKeys?.(group);
-      if (this.#needsState(group)) return this.advance(server, group);
-      this.#plans.delete(group.key);
-      if (this.#waitsForKey(group)) this.#reportWaiting(group, LACKS_KEY);
+      const step = nextStep(this.#factsOf(group));
+      if (keepsState(step)) this.#endPlan(group, step);
+      else this.advance(server, group);
     };
     // It may have been unloaded since an earlier refusal.
     if (group.phase === "stored") this.#core.load(group, request);
     else if (known === undefined) request();
   }
 
+  #endPlan(group: Group, step: Step): void {
+    this.records.of(group).plan = undefined;
+    if (step === "wait-for-key") this.#reportWaiting(group, "they must be rebased; open the group with its keys");
+  }
+
   onPoint(server: Peer, group: Group, { id, epoch, vector }: PointMessage): void {
-    const plan = this.#planOf(group);
+    const { plan } = this.records.of(group);
     if (plan === undefined || id < plan.question || plan.fence?.server === server) return;
     plan.fence = { server, epoch, vector };
     this.advance(server, group);
   }
 
-  /** The server has the group as another type. */
-  onConflict(server: Peer, group: Group): void {
-    this.#plan(server, group);
-  }
-
   /** The server names an event that it has refused. */
   onRefusal(server: Peer, group: Group, refusal: Refusal): void {
     if (refusal.epoch !== group.epoch || !group.vector.covers(refusal.actor, refusal.seq)) return;
-    if (refusal.cause !== "unavailable") this.#plan(server, group, refusal);
-    else if (this.#fullDocuments.fitsNow(group, refusal.bytesMax)) this.#plan(server, group, refusal);
+    if (refusal.cause !== "unavailable") this.plan(server, group, refusal);
+    else if (fitsNow(group, this.records.of(group), refusal.bytesMax)) this.plan(server, group, refusal);
     else if (this.#reportWaiting(group, refusal.reason)) this.#environment.unserved(group.domain);
   }
 
   /** The server has refused an event or an epoch. A released server does not say which, nor why. */
   onRefused(server: Peer, group: Group): void {
-    if (this.#planOf(group) !== undefined) return;
+    if (this.records.of(group).plan !== undefined) return;
     const hasRuns = group.engine?.unacknowledged.isEmpty === false;
     if (hasRuns && this.uploads.isAnswered(group)) {
       askForTime(server);
@@ -275,7 +261,7 @@ export class OwnWrites {
     }
     // With the right to create the group again, the cause is a server that lacks its type, which may pass.
     const mayPass = group.phase !== "deleted" && this.#environment.levels.get(group.key) === "delete";
-    if (this.epochs.owes(group) && !hasRuns && !mayPass) return this.#plan(server, group, undefined, true);
+    if (this.epochs.owes(group) && !hasRuns && !mayPass) return this.plan(server, group, undefined, true);
     // This node is in a later epoch. The server will catch up, unless that was lost.
     if (group.epoch > 1) this.#compare(server, group, undefined);
   }
@@ -298,12 +284,10 @@ export class OwnWrites {
       this.#takeBack(group, vector);
       this.#acknowledge(server, group, vector);
     }
-    if (this.#needsState(group)) {
-      const isWhole = answer.kind === "state" ? answer.whole : vector.size === 0 || ref.epoch % 2 === 0;
-      return isWhole && this.#isDecided(group) && this.#settle(server, group, answer);
-    }
+    const facts = { ...this.#factsOf(group), answer: kindOf(answer, server, group, this.records.of(group).plan) };
+    if (!keepsState(nextStep(facts))) return this.#settle(server, group, answer, facts);
     if (answer.kind !== "vector" || !isSameGroup(group, ref) || group.hasJournalTail) return false;
-    if (rebasedActors(group, vector).size > 0) this.#plan(server, group);
+    if (rebasedActors(group, vector).size > 0) this.plan(server, group);
     this.uploads.answered(group, vector, this.#compare(server, group, vector));
     return false;
   }
@@ -353,7 +337,7 @@ export class OwnWrites {
     }
     // A document loses nothing by a rebase, so it need not wait for a server that is only behind.
     const isHarmless = answers === DOCUMENT_ANSWERS && theirs !== undefined && group.engine?.isDocument === true;
-    if (this.#isOverdue(group) || (isHarmless && this.#mayWrite(group))) this.#plan(server, group);
+    if (this.#isOverdue(group) || (isHarmless && this.#mayWrite(group))) this.plan(server, group);
     return false;
   }
 
@@ -361,46 +345,32 @@ export class OwnWrites {
     return (this.#lost.lackedMs(group) ?? 0) >= LACKING_INTERVALS * this.#environment.syncIntervalMs;
   }
 
-  /** Has the server's whole state. It may come long after the request, and from another server, so all is decided again. */
-  #settle(server: Peer, group: Group, answer: State | Vector): boolean {
+  /** The state may come long after the request, and from another server, so all is decided again. */
+  #settle(server: Peer, group: Group, answer: State | Vector, facts: Facts): boolean {
     const { group: ref, vector } = answer;
     const state = answer.kind === "state" ? answer : undefined;
-    const plan = this.#planOf(group);
-    const isSame = isSameGroup(group, ref);
-    const isRefused = (!this.#mayWrite(group) && this.owes(group)) || this.#isForeignDeletion(group);
+    const { plan } = this.records.of(group);
+    let step = nextStep(facts);
     let rebase: Rebase | undefined;
-    if (!isRefused && plan === undefined) {
-      // A reader's altered copy.
-      if (!isSame || !vector.includes(group.vector)) return false;
-    } else if (!isRefused && plan !== undefined) {
-      const { fence } = plan;
-      if (fence?.server !== server || (ref.epoch <= fence.epoch && !vector.includes(fence.vector))) return false;
-      const isEarlier = !isSame && ref.epoch < group.epoch;
-      const isBehind = isEarlier ? plan.isEpochRefused !== true : isSame && !this.#compare(server, group, vector);
+    if (step === "try-rebase" && plan !== undefined) {
+      const isSame = isSameGroup(group, ref);
+      const isBehind = isSame
+        ? !this.#compare(server, group, vector)
+        : ref.epoch < group.epoch && plan.isEpochRefused !== true;
       if (isSame) rebase = this.#rebase(server, group, state, plan);
-      const lacksKey = rebase?.lacksKey === true;
-      if (lacksKey) this.#reportWaiting(group, LACKS_KEY);
-      const mustWait = lacksKey || (isBehind && !this.#isOverdue(group) && rebase?.isComplete !== true);
-      if (mustWait || rebase?.isNeedless === true) {
-        this.#plans.delete(group.key);
-        this.uploads.checkClock(group, false);
-        return false;
-      }
-      if (rebase?.isComplete === false && this.#isOvertaken(group, vector, plan)) return false;
+      const isOvertaken =
+        plan.overtaken < OVERTAKEN_STATES_MAX && !this.isLacking(group) && followsMissing(group, vector);
+      step = nextStep({ ...facts, trial: { rebase, mayCatchUp: isBehind && !this.#isOverdue(group), isOvertaken } });
+      if (step === "wait-for-state") plan.overtaken++;
     }
+    if (keepsState(step)) {
+      this.#endPlan(group, step);
+      this.uploads.checkClock(group, false);
+    }
+    if (step !== "rebase" && step !== "replace" && step !== "set-aside") return false;
     this.#replace(group, ref, state, rebase);
     this.#environment.antiEntropy.ask(server, group);
     return true;
-  }
-
-  /**
-   * A state may arrive after events that the server has pushed later. A rebase on it would detach own writes from those
-   * events, so the plan stays, and the next retry requests another state. The limit is for a client that never stops writing.
-   */
-  #isOvertaken(group: Group, theirs: VersionVector, plan: Plan): boolean {
-    if (group.engine === undefined || this.isLacking(group) || !followsMissing(group.engine, theirs)) return false;
-    plan.overtaken = (plan.overtaken ?? 0) + 1;
-    return plan.overtaken <= OVERTAKEN_STATES_MAX;
   }
 
   #rebase(
@@ -431,7 +401,7 @@ export class OwnWrites {
   }
 
   /** Without a rebase, all unconfirmed writes are set aside. */
-  #replace(group: Group, ref: GroupRef, state: State | undefined, rebase: Rebase | undefined): void {
+  #replace(group: Group, ref: GroupRef, state?: State, rebase?: Rebase): void {
     const { table, levels, acknowledgements } = this.#environment;
     const { key, id } = group;
     const events = rebase?.dropped ?? group.engine?.ownRuns().reduce((sum, { count }) => sum + count, 0) ?? 0;
@@ -439,7 +409,8 @@ export class OwnWrites {
     const theirs = state?.group.epoch === group.epoch ? state.vector : new VersionVector();
     const hasMore = this.isLacking(group) || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
     const movesAside = rebase === undefined ? events > 0 || hasMore : !rebase.isComplete;
-    const plan = this.#planOf(group);
+    const record = this.records.of(group);
+    const { plan } = record;
     const reason = plan?.refusal?.reason;
     const level = levels.get(key);
     const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
@@ -455,13 +426,13 @@ export class OwnWrites {
       },
       rebase && plan?.invalid,
     );
-    this.#plans.delete(key);
+    record.plan = undefined;
     this.#lost.forget(group);
     levels.setAltered(key, false);
     const replacement = { state, rebase, movesAside, tellsWatchers: level !== "none" };
-    this.#replacing.set(key, replacement);
+    const progress: { isStored: boolean } = (record.replacement = { isStored: false });
     table.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, () => {
-      if (this.#replacing.get(key) === replacement) this.#replacing.delete(key);
+      progress.isStored = true;
       this.uploads.resume(group);
     });
     // Only now: a tombstone that is unloaded registers as a deletion once more.
@@ -489,6 +460,7 @@ export class OwnWrites {
     const groupOf = (key: string): Group | undefined => this.#core.groups.get(key);
     for (const group of this.noted()) this.authors.sweep(group, this.epochs.owes(group));
     this.#sent.sweep(groupOf);
+    this.records.sweep((key) => groupOf(key)?.phase === "active");
     this.#link.outbox.sweep(groupOf);
   }
 }
@@ -496,6 +468,14 @@ export class OwnWrites {
 /** Whether the server's group is this one, or it has none and would create this one. */
 function isSameGroup(group: Group, { epoch, type }: GroupRef): boolean {
   return epoch === 0 ? group.epoch === 1 : epoch === group.epoch && type === group.typeName;
+}
+
+function kindOf(answer: State | Vector, server: Peer, group: Group, plan: Plan | undefined): Required<Facts>["answer"] {
+  const { group: ref, vector } = answer;
+  if (answer.kind === "state" ? !answer.whole : vector.size > 0 && ref.epoch % 2 === 1) return "partial";
+  if (plan === undefined) return isSameGroup(group, ref) && vector.includes(group.vector) ? "current" : "stale";
+  const { fence } = plan;
+  return fence?.server === server && (ref.epoch > fence.epoch || vector.includes(fence.vector)) ? "current" : "stale";
 }
 
 /** The actors of unconfirmed writes that a copy of this store has rebased already. A document's changes apply once anyway. */

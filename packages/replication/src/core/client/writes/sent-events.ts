@@ -3,23 +3,8 @@ import type { Actor, Dot } from "@coppice/crdt";
 import type { Link } from "../../../transport.ts";
 import type { Group } from "../../directory/group.ts";
 import type { Run } from "../../events/run.ts";
+import type { Sent, WriteRecords } from "./group-writes.ts";
 import type { Outbox } from "./outbox.ts";
-
-/** Of one actor: the last event that may have been sent, and the last that may have gone to another than the recipient. */
-interface Reach {
-  sent: number;
-  elsewhere: number;
-}
-
-interface Sent {
-  readonly epoch: number;
-  /** An actor that is missing may have sent everything. */
-  readonly actors: Map<Actor, Reach>;
-  /** The server process to which the group was last sent. */
-  recipient: string | undefined;
-  /** The change of the outbox that has to be saved before an increment or append is sent. */
-  version: number;
-}
 
 /**
  * The outbox records what was never sent, not what was sent. So a write on a working link costs no additional write to the
@@ -27,20 +12,19 @@ interface Sent {
  */
 export class SentEvents {
   readonly #outbox: Outbox;
-  readonly #groups = new Map<string, Sent>();
+  readonly #records: WriteRecords;
 
-  constructor(outbox: Outbox) {
+  constructor(outbox: Outbox, records: WriteRecords) {
+    this.#records = records;
     this.#outbox = outbox;
   }
 
   #of(group: Group): Sent {
-    const known = this.#groups.get(group.key);
-    if (known?.epoch === group.epoch) return known;
+    const record = this.#records.of(group);
+    if (record.sent !== undefined) return record.sent;
     const marks = Object.entries(this.#outbox.notesOf(group)?.neverSentAfter ?? {});
     const actors = new Map(marks.map(([actor, seq]) => [actor as Actor, { sent: seq, elsewhere: seq }]));
-    const sent = { epoch: group.epoch, actors, recipient: undefined, version: 0 };
-    this.#groups.set(group.key, sent);
-    return sent;
+    return (record.sent = { actors, version: 0 });
   }
 
   /** A run is new. `mustWait`: it will not be sent right after its commit. */
@@ -106,14 +90,15 @@ export class SentEvents {
 
   /** Forgets the groups without unconfirmed writes. */
   sweep(groupOf: (key: string) => Group | undefined): void {
-    for (const key of new Set([...this.#groups.keys(), ...Object.keys(this.#outbox.record.groups)])) {
+    for (const key of new Set([...this.#records.byKey.keys(), ...Object.keys(this.#outbox.record.groups)])) {
       const group = groupOf(key);
       if (group?.hasJournalTail === true || group?.engine?.unacknowledged.isEmpty === false) continue;
       if (group !== undefined && this.#outbox.notesOf(group)?.neverSentAfter !== undefined) {
         delete this.#outbox.edit(group).neverSentAfter;
         this.#of(group).version = this.#outbox.changed();
       }
-      if (this.#outbox.isSaved(this.#groups.get(key)?.version ?? 0)) this.#groups.delete(key);
+      const record = this.#records.byKey.get(key);
+      if (record?.sent !== undefined && this.#outbox.isSaved(record.sent.version)) record.sent = undefined;
     }
   }
 }

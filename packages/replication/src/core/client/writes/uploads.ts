@@ -180,7 +180,7 @@ export class Uploads {
       if (!known.covers(run.actor, run.lastSeq)) {
         run = unacknowledged.divide(index, Math.min(RUN_BYTES_MAX, bytesMax));
         if (!upload.isComplete && !run.canFollow(known)) break;
-        const isForeign = ({ actor, firstSeq }: Run): boolean => authors.isForeign(group, { actor, seq: firstSeq });
+        const isForeign = (each: Run): boolean => authors.isForeignRun(group, each);
         if (isForeign(run) || run.bytes.length > bytesMax)
           return index === 0 && upload.isComplete && !unacknowledged.runs.every(isForeign)
             ? this.#block(server, group)

@@ -1,0 +1,72 @@
+// What a client keeps in memory about its writes: one record for each group. What lasts for one link is in `Uploads`.
+import type { Actor, VersionVector } from "@coppice/crdt";
+import type { Group } from "../../directory/group.ts";
+import type { Run } from "../../events/run.ts";
+import type { Peer } from "../../peers/peer.ts";
+import type { Refusal } from "../../wire/messages.ts";
+import type { Backoff } from "../backoff.ts";
+
+export interface GroupWrites {
+  readonly epoch: number;
+  plan?: Plan | undefined;
+  /** What the server was first seen to lack some of, and its last answer; see `LostEvents`. */
+  lack?: { readonly vector: VersionVector; server: Peer; at: number; answers: number } | undefined;
+  sent?: Sent | undefined;
+  /** The last measurement of a document at the size limit. */
+  measured?: { readonly events: number; readonly bytes: number };
+  /** Nothing is sent until it is stored. After a crash the former events would return, to be rebased again. */
+  replacement: { isStored: boolean } | undefined;
+  /** `oldest` is the first unacknowledged run, which changes with progress. */
+  retry: { readonly oldest: Run | undefined; readonly backoff: Backoff } | undefined;
+}
+
+/** The server's whole state is needed. Nothing of the group is sent meanwhile. */
+export interface Plan {
+  /** A `point` question of this number or a higher one follows everything that was sent. */
+  readonly question: number;
+  /** Its answer. A state that includes this vector shows which events that server has dropped. */
+  fence?: { readonly server: Peer; readonly epoch: number; readonly vector: VersionVector };
+  /** The latest that the server has sent. */
+  refusal?: Refusal;
+  /** The reason for each event that can never count, by actor and sequence number. */
+  readonly invalid: Map<string, string>;
+  /** The server has refused this client's deletion. */
+  isEpochRefused?: boolean;
+  /** How many states were too old for the rebase. */
+  overtaken: number;
+  /** See `RebaseRequest.condenseTo`. */
+  condenseTo?: number;
+}
+
+/** See `SentEvents`. */
+export interface Sent {
+  /**
+   * The last event that may have been sent, and the last that may have gone to another than the recipient. An actor that is
+   * missing may have sent everything.
+   */
+  readonly actors: Map<Actor, { sent: number; elsewhere: number }>;
+  /** The server process to which the group was last sent. */
+  recipient?: string;
+  /** The change of the outbox that has to be saved before an increment or append is sent. */
+  version: number;
+}
+
+export class WriteRecords {
+  readonly byKey: Map<string, GroupWrites> = new Map();
+
+  /** A record ends with its epoch, because sequence numbers restart. The waits in it name no event, and continue. */
+  of({ key, epoch }: Group): GroupWrites {
+    let record = this.byKey.get(key);
+    if (record?.epoch !== epoch)
+      this.byKey.set(key, (record = { epoch, replacement: record?.replacement, retry: record?.retry }));
+    return record;
+  }
+
+  /** Drops the empty records of groups that are not loaded. */
+  sweep(isLoaded: (key: string) => boolean): void {
+    for (const [key, { plan, lack, sent, replacement, retry }] of this.byKey) {
+      const isEmpty = (plan ?? lack ?? sent ?? retry) === undefined && replacement?.isStored !== false;
+      if (isEmpty && !isLoaded(key)) this.byKey.delete(key);
+    }
+  }
+}
