@@ -39,9 +39,10 @@ export const LAYERS = {
     "core/directory": ["core/group"],
     "core/lifecycle core/peers core/permissions": ["core/directory"],
     "core/sync": ["core/peers"],
+    "core/core-role.ts": ["core/sync", "core/lifecycle"],
     // The two ends of a client's link. Neither imports the other.
-    "core/client core/serving": ["core/sync", "core/lifecycle", "core/permissions"],
-    "core/core.ts core/core-options.ts": ["core"],
+    "core/client core/serving": ["core/core-role.ts", "core/permissions"],
+    "core/core.ts core/core-options.ts core/member-protocol.ts": ["core"],
     "access replica": ["core"],
     node: ["access", "replica"],
     "client member": ["node"],

@@ -39,7 +39,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   passed("conflict", "admission.onConflict(client, message.group)"),
   ...["members", "recheck"].map((kind) => ({
     ...passed(kind, "members.take(client, message)"),
-    also: bug("the gate has the handlers of members", "core", "isKnownType:", "members: this.members, isKnownType:"),
+    also: bug("the gate has the handlers of members", "member-protocol", "isKnownType:", "members: this, isKnownType:"),
   })),
   bug("a later epoch needs no right to delete", "serving/gate", 'if (level !== "delete")', "if (false)"),
   bug("any epoch counts", "serving/writes", "EPOCH_STEP_MAX = 64", "EPOCH_STEP_MAX = Infinity"),
@@ -110,7 +110,12 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
       "this.#environment.conceal(group, true);",
       ";",
     ),
-    bug("a write that the server has lost counts as saved", "core", ".isLacking(group)", ".isLacking(group) === 0"),
+    bug(
+      "a write that the server has lost counts as saved",
+      "client/link",
+      "return this.writes.isLacking(group) ||",
+      "return",
+    ),
   ]),
   ...noticedBy("exception", [
     bug(

@@ -32,7 +32,13 @@ export async function createClient(options: ClientOptions, starting: SignalOptio
 }
 
 const KIND: NodeKind = {
-  start: (options, signal) => startNode(options, (...args) => new BaseGroupStore(...args), assemble, signal),
+  start: (options, signal, findKeys) =>
+    startNode(
+      options,
+      (...args) => new BaseGroupStore(...args),
+      (parts) => assemble({ ...parts, findKeys }),
+      signal,
+    ),
   ofTab: (_storage, createRole) => new BaseNode(createRole({})),
 };
 

@@ -31,7 +31,8 @@ export async function createNode(options: NodeOptions, starting: SignalOptions =
 }
 
 const KIND: NodeKind<Node> = {
-  start: (options, signal) => startNode(options, createGroupStore, assemble, signal),
+  start: (options, signal, findKeys) =>
+    startNode(options, createGroupStore, (parts) => assemble({ ...parts, findKeys }), signal),
   ofTab(storage, createRole) {
     const services = new NodeServices(storage, createRole);
     return new Node(services, services.role);

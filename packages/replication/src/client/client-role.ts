@@ -40,7 +40,7 @@ class ClientRole extends LocalRole {
 
   constructor(session: ClientSession, pins: readonly string[], hooks: NodeHooks) {
     super(session.driver, pins, hooks);
-    const { serverLink } = session.driver.core;
+    const { serverLink } = session.driver;
     if (serverLink === undefined) throw new TypeError("the core is not a client's");
     this.#session = session;
     this.#link = serverLink;

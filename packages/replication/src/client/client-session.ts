@@ -4,7 +4,8 @@ import { callWithin } from "../access/deadline.ts";
 import type { OutboxRecord } from "../core/client/writes/outbox.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { OwnLevel } from "../core/client/own-levels.ts";
-import type { ClientRoleEnvironment } from "../core/core-options.ts";
+import { type ClientRoleEnvironment, ServerLink } from "../core/client/link.ts";
+import type { Group } from "../core/directory/group.ts";
 import { Driver, type DriverHooks } from "../node/driver.ts";
 import type { NodeParts } from "../node/start-node.ts";
 import { Watchers } from "../watchers.ts";
@@ -28,6 +29,7 @@ export class ClientSession implements ClientRoleEnvironment {
   readonly dialler: ServerDialler;
   readonly loginWatchers: Watchers<(status: LoginStatus) => void> = new Watchers();
   readonly driver: Driver;
+  readonly findKeys: (group: Group) => void;
   /** How often the server has said that it does not serve something. */
   refusals = 0;
   readonly #source: CredentialSource;
@@ -41,7 +43,12 @@ export class ClientSession implements ClientRoleEnvironment {
     this.levels = levels;
     this.outbox = outbox;
     this.#start = parts.starts + 1;
-    this.driver = new Driver(parts, { ...hooks, client: this });
+    this.driver = new Driver(parts, {
+      ...hooks,
+      isClient: true,
+      createRole: (environment) => new ServerLink(environment, this, hooks.createRole?.(environment).extras),
+    });
+    this.findKeys = (group) => parts.findKeys?.(this.driver, group);
     this.dialler = new ServerDialler(this.driver);
   }
 

@@ -1,9 +1,7 @@
 import type { Actor, AnyCrdtType } from "@coppice/crdt";
 import type { GroupCommit, GroupId } from "@coppice/storage";
 import type { Link, PeerId } from "../transport.ts";
-import type { OwnCredentialsEnvironment } from "./client/own-credentials.ts";
-import type { OutboxEnvironment } from "./client/writes/outbox.ts";
-import type { OwnLevel } from "./client/own-levels.ts";
+import type { Run } from "./events/run.ts";
 import type { Durability, Superseded } from "./lifecycle/commit-pipeline.ts";
 import type { Rosters } from "./sync/closed-membership.ts";
 import type { Peer } from "./peers/peer.ts";
@@ -59,20 +57,7 @@ export interface CoreEffects {
   notice(code: string, message: string, about?: NoticeSubject): void;
 }
 
-/** What a core needs to be a client. */
-export interface ClientRoleEnvironment
-  extends Pick<OwnCredentialsEnvironment, "credentials" | "loginChanged">, OutboxEnvironment {
-  /** The levels of the last run. */
-  readonly levels: ReadonlyMap<string, OwnLevel>;
-  /** Store `Core.levels` for the next run. */
-  levelsChanged(): void;
-  /** The server does not serve something of this domain; another member may. */
-  unserved?(domain: string): void;
-}
-
 export interface CoreOptions {
-  /** Makes this node a client of the one peer that it links to; needs `selections`. */
-  readonly client?: ClientRoleEnvironment | undefined;
   readonly effects: CoreEffects;
   /** This node's id. */
   readonly self: PeerId;
@@ -103,6 +88,8 @@ export interface CoreOptions {
   readonly collectsEagerly?: boolean | undefined;
   /** For a tab, whose events leave through a client: the largest message that can be sent. */
   sentBytesMax?(): number;
+  /** For a storage that other processes write too: returns the runs that it lacks. Only those are encoded for it. */
+  readonly unstoredRuns?: ((group: Group, runs: Run[]) => Run[]) | undefined;
   readonly syncIntervalMs: number;
   readonly heartbeatMs: number;
   /** See `Router`. The simulation lowers it, so that small clusters relay as large ones do. */

@@ -1,18 +1,16 @@
 // A node without I/O: puts the rooms of this folder together.
 import { type Actor, type AnyCrdtType, actorNode } from "@coppice/crdt";
 import type { CatalogueRow, GroupId, StoredGroup } from "@coppice/storage";
-import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
 import type { AckHandle, PeerAckLevel } from "./sync/acknowledgements.ts";
-import type { ClientProtocol, ClientProtocolEnvironment } from "./serving/protocol.ts";
 import { OwnLevels } from "./client/own-levels.ts";
-import { ServerLink } from "./client/link.ts";
 import { Backpressure } from "./peers/backpressure.ts";
 import type { Broadcasts } from "./peers/broadcasts.ts";
 import type { Point } from "./sync/catch-up.ts";
 import { CommitPipeline, type Durability } from "./lifecycle/commit-pipeline.ts";
 import type { CoreEnvironment } from "./peers/core-environment.ts";
 import type { CoreEffects, CoreOptions } from "./core-options.ts";
+import type { CoreRole } from "./core-role.ts";
 import { ChangeLog } from "./directory/change-log.ts";
 import { type Counts, noCounts } from "./counts.ts";
 import type { Group } from "./directory/group.ts";
@@ -37,10 +35,20 @@ import { StepQueue } from "./steps.ts";
 import { TickClock } from "./tick-clock.ts";
 import { OWN_FEATURES } from "./wire/features.ts";
 import { UnseenWrites } from "./directory/unseen-writes.ts";
-import type { CreateMembers, MemberProtocol, MemberProtocolEnvironment } from "./sync/member-protocol.ts";
 
 /** An epoch whose actor is forgotten gets another one, which is always safe. */
 const EPOCH_ACTORS_MAX = 256;
+
+/** What a core gives to its role. */
+export interface RoleEnvironment extends CoreOptions, SyncParts {
+  readonly core: CoreEnvironment;
+  readonly owner: Core;
+  readonly table: GroupTable;
+  readonly levels: OwnLevels;
+  endProbes(key?: string): void;
+  /** Something is to be sent. */
+  wake(): void;
+}
 
 /**
  * A node without I/O: its groups, its peers, and the messages between them. Inputs are method calls (`frame`, `linkUp`,
@@ -67,31 +75,32 @@ export class Core {
   readonly pipeline: CommitPipeline;
   readonly selection: OwnSelection;
   readonly levels: OwnLevels;
-  /** Of a node that is a client. */
-  readonly serverLink: ServerLink | undefined;
-  /** Of a node that can link as a member. */
-  readonly members: MemberProtocol | undefined;
-  #clients: ClientProtocol | undefined;
+  readonly role: CoreRole;
   /** By epoch. */
   readonly #actors = new Map<number, Actor>();
   /** For intervals: the wall clock may be set back. */
   readonly #steadyNow: () => number;
   readonly #tickClock: TickClock;
-  #nextSyncAt: number;
   #nextHeartbeatAt: number;
   readonly #sweeps = new SweepPace();
   #isAwake = false;
   #isSending = false;
   #isResting = false;
 
-  /** @param createMembers lets the core link as a member; the caller brings that code, so that clients need not load it */
-  constructor(options: CoreOptions, createMembers?: CreateMembers) {
+  /** @param createRole the caller brings the role's code, so that a client need not load that of members */
+  constructor(options: CoreOptions, createRole: (environment: RoleEnvironment) => CoreRole = () => ({})) {
     this.#options = options;
     this.#effects = options.effects;
     this.#steadyNow = steadyClock(() => options.now());
-    this.#tickClock = new TickClock(() => options.now() + (this.serverLink?.clock.offsetMs ?? 0));
+    this.#tickClock = new TickClock(() => options.now() + (this.role.clockOffsetMs ?? 0));
     this.#actors.set(1, options.actor(false));
-    this.levels = this.#newLevels();
+    this.levels = new OwnLevels(
+      () => options.now(),
+      (key) => {
+        const group = this.groups.get(key);
+        if (group !== undefined) this.#effects.levelChanged?.(group);
+      },
+    );
     this.unseen = new UnseenWrites(actorNode(options.actor(false)));
     this.selection = new OwnSelection(this.#peers, options.selections, () => this.#wake());
     this.pipeline = this.#newPipeline();
@@ -99,24 +108,31 @@ export class Core {
     this.watch = new SyncWatch({
       peers: this.#peers,
       now: this.#steadyNow,
-      differences: () => this.members?.differences,
+      differences: () => this.role.extras?.differences,
       notice: (code, message, about) => this.#effects.notice(code, message, about),
     });
     const context = this.#context();
     this.#sync = createSyncParts(context, options, {
-      responder: () => this.members?.responder,
-      confirmations: () => this.members?.confirmations,
+      responder: () => this.role.responder,
+      confirmations: () => this.role.confirmations,
       wake: () => this.#wake(),
     });
     this.presence = this.#sync.presence;
     this.broadcasts = this.#sync.broadcasts;
     this.#housekeeping = this.#newHousekeeping();
     this.#backpressure = new Backpressure(this.#peers, this.#effects, options.limits.uncommittedBytesMax);
-    this.serverLink = this.#newServerLink(context);
-    this.members = createMembers?.(this.#memberEnvironment(context));
+    this.role = createRole({
+      ...options,
+      ...this.#sync,
+      core: context,
+      owner: this,
+      table: this.#table,
+      levels: this.levels,
+      endProbes: (key) => this.#protocol.endProbes(key),
+      wake: () => this.#wake(),
+    });
     this.#protocol = new PeerProtocol(context, this.#peers, {
-      members: this.members,
-      serverLink: this.serverLink,
+      role: this.role,
       ...this.#sync,
       self: options.self,
       domains: this.selection.isPartial ? [] : options.domains,
@@ -124,80 +140,6 @@ export class Core {
       drop: (peer) => this.#effects.drop(peer),
     });
     this.#nextHeartbeatAt = this.#steadyNow() + options.heartbeatMs;
-    this.#nextSyncAt = this.#steadyNow() + options.syncIntervalMs;
-  }
-
-  #newLevels(): OwnLevels {
-    const { client } = this.#options;
-    const changed = (key: string): void => {
-      client?.levelsChanged();
-      const group = this.#table.groups.get(key);
-      if (group !== undefined) this.#effects.levelChanged?.(group);
-    };
-    const fallback = client === undefined ? "delete" : undefined;
-    return new OwnLevels({ fallback, now: () => this.#options.now(), changed }, client?.levels);
-  }
-
-  #newServerLink(context: CoreEnvironment): ServerLink | undefined {
-    const { client, heartbeatMs, syncIntervalMs } = this.#options;
-    if (client === undefined) return undefined;
-    return new ServerLink(context, {
-      ...this.#sync,
-      table: this.#table,
-      levels: this.levels,
-      heartbeatMs,
-      syncIntervalMs,
-      store: client,
-      random: () => this.#options.random(),
-      credentials: (done) => client.credentials(done),
-      loginChanged: (status) => client.loginChanged(status),
-      unserved: (domain) => client.unserved?.(domain),
-      endProbes: (key) => this.#protocol.endProbes(key),
-      wake: () => this.#wake(),
-    });
-  }
-
-  #memberEnvironment(core: CoreEnvironment): MemberProtocolEnvironment {
-    return {
-      ...this.#options,
-      ...this.#sync,
-      core,
-      storing: this,
-      discovered: (addresses, teller) => this.#effects.discovered(addresses, teller),
-      snapshot: (group) => this.requestSnapshot(group),
-      checksums: (peer, message) => this.#effects.checksums?.(peer, message),
-      rechecked: (user, prefix) => {
-        this.#clients?.recheck(user, prefix);
-        this.#effects.rechecked?.(user, prefix);
-        this.#wake();
-      },
-      wake: () => this.#wake(),
-    };
-  }
-
-  /** Takes clients from now on. The caller constructs their protocol, so that only servers load its code. */
-  serve(create: (environment: ClientProtocolEnvironment) => ClientProtocol): ClientProtocol {
-    const { self, domains, rosters, heartbeatMs } = this.#options;
-    if (this.members === undefined) throw new TypeError("only a member takes clients");
-    return (this.#clients = create({
-      ...this.#sync,
-      responder: this.members.responder,
-      confirmations: this.members.confirmations,
-      core: this.#context(),
-      self,
-      domains,
-      rosters,
-      heartbeatMs,
-      random: () => this.#options.random(),
-      mayWrite: () => this.members?.clock.isAhead !== true,
-      isKnownType: (name) => this.type(name) !== undefined,
-      wake: () => this.#wake(),
-    }));
-  }
-
-  /** Of a node that takes clients. */
-  get clients(): ClientProtocol | undefined {
-    return this.#clients;
   }
 
   #newPipeline(): CommitPipeline {
@@ -205,7 +147,7 @@ export class Core {
     // Differs between nodes, so that two with the same unstored events do not find their sums equal.
     const salt = groupSeed(options.self, "", 0);
     return new CommitPipeline({
-      isClient: options.client !== undefined,
+      isClient: () => this.selection.isOfClient,
       conceal: (group, isConcealed) =>
         void this.#table.groups.update(group, isConcealed ? addDigest(group.digest(), salt) : group.digest()),
       now: () => options.now(),
@@ -215,24 +157,20 @@ export class Core {
       },
       durabilityOf: (group) => this.durabilityOf(group),
       smallStateBytes: options.smallStateBytes,
-      earlierRuns: (engine) => this.members?.earlierRuns(engine, options.now()),
-      arrivalOf: (engine) => this.members?.arrivalOf(engine),
+      earlierRuns: (engine) => this.role.extras?.earlierRuns(engine, options.now()),
+      arrivalOf: (engine) => this.role.arrivalOf?.(engine),
+      unstoredRuns: options.unstoredRuns,
       publishesAtOnce: (group) => options.publishesAtOnce?.(group.domain, group.key) === true,
       hasClients: (group) => this.#peers.audience(group).some(({ id }) => !this.#peers.members.has(id)),
       commit: (commit, sync) => {
-        const outbox = this.serverLink?.outbox;
-        if (outbox === undefined) return this.#effects.commit(commit, sync);
-        // What the outbox says about a write is stored before the write is.
-        outbox.whenSaved((isBlocked) => {
-          if (isBlocked)
-            this.committed(new ReplicationError("STORAGE_FAILED", "the user of the writes was not stored"));
-          else this.#effects.commit(commit, sync);
-        });
+        const write = (failure?: Error): void =>
+          failure === undefined ? this.#effects.commit(commit, sync) : this.committed(failure);
+        if (this.role.beforeCommit === undefined) write();
+        else this.role.beforeCommit(write);
       },
       publish: (group, fresh) => {
         this.#sync.gossip.count(group, fresh);
-        this.members?.push(group, fresh);
-        this.serverLink?.writes.uploads.published(group, fresh);
+        this.role.published?.(group, fresh);
       },
       superseded: (state) => this.#effects.superseded?.(state),
       changed: (group) => this.#table.changed(group),
@@ -253,9 +191,9 @@ export class Core {
       steps: this.#steps,
       engine: {
         limits: options.limits,
-        unacknowledgedMax: options.client === undefined ? Number(this.selection.isPartial) : Number.POSITIVE_INFINITY,
-        sentBytesMax: () => this.serverLink?.messageBytesMax ?? options.sentBytesMax?.() ?? Number.POSITIVE_INFINITY,
-        wrote: (key, run, isNew) => this.serverLink?.writes.wrote(this.groups.get(key) as Group, run, isNew),
+        unacknowledgedMax: () => this.role.unacknowledgedMax ?? Number(this.selection.isPartial),
+        sentBytesMax: () => this.role.messageBytesMax ?? options.sentBytesMax?.() ?? Number.POSITIVE_INFINITY,
+        wrote: (key, run, isNew) => this.role.wrote?.(this.groups.get(key) as Group, run, isNew),
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
         recounts: options.features?.includes("vouching") ?? true,
         altered: (key) => this.levels.setAltered(key, true),
@@ -272,16 +210,15 @@ export class Core {
         this.#actors.clear();
         for (const { requests } of this.#peers.members.values()) requests.forgotten.add(key);
       },
-      hasOtherAuthors: (group) => this.serverLink?.outbox.notesOf(group)?.authors !== undefined,
+      role: () => this.role,
       read: (group) => this.#effects.load(group),
-      restored: (engine, stored) => this.members?.restoreEarlierRuns(engine, stored),
+      restored: (engine, stored) => this.role.extras?.restoreEarlierRuns(engine, stored),
       moved: (group) => {
         if (group.phase !== "active") this.watch.forget(group);
         if (group.phase === "deleted") this.presence.forget(group);
-        if (group.phase === "deleted" && this.groups.has(group.key)) this.serverLink?.writes.epochs.deleted(group.key);
-        if (group.phase === "active") this.serverLink?.writes.authors.loaded(group);
+        this.role.moved?.(group);
         if (this.selection.takes(group)) this.#sync.antiEntropy.catchUp(group);
-        if (group.phase === "active") this.members?.changed(group);
+        if (group.phase === "active") this.role.changed?.(group);
         this.#sync.catchUp.moved(group);
         this.#effects.moved(group);
       },
@@ -328,7 +265,7 @@ export class Core {
         const audience = this.#peers.audience(group);
         if (arrival.source === undefined) return { peers: audience };
         // A client has one peer, so it passes nothing on.
-        return this.members?.router.route(group, audience, arrival) ?? { peers: [] };
+        return this.role.router?.route(group, audience, arrival) ?? { peers: [] };
       },
       now: this.#steadyNow,
       wallNow: () => this.#options.now(),
@@ -347,8 +284,7 @@ export class Core {
         this.#wake();
       },
       storage: this.pipeline,
-      enterEpoch: (group, ref, theirs) =>
-        this.#table.enterEpoch(group, ref, theirs, this.members?.isCutByRestore(group, ref)),
+      enterEpoch: (group, ref, theirs) => this.#table.enterEpoch(group, ref, theirs),
       unseen: this.unseen,
       watch: this.watch,
       counts: this.counts,
@@ -375,9 +311,9 @@ export class Core {
 
   /** Whether a group may have own writes that no peer has. */
   hasUnsent(group: Group): boolean {
-    if (group.hasJournalTail || this.serverLink?.writes.isLacking(group) === true) return true;
+    if (group.hasJournalTail || this.role.hasUnsent?.(group) === true) return true;
     if (!this.selection.isPartial) return this.unseen.count(group, undefined) > 0;
-    return this.serverLink?.writes.owes(group) ?? (group.engine?.ownRuns().length ?? 0) > 0;
+    return (group.engine?.ownRuns().length ?? 0) > 0;
   }
 
   /** The groups whose state is in memory. */
@@ -410,9 +346,7 @@ export class Core {
   /** A group found in the catalogue. `hasJournalTail`: its journal goes on behind the newest snapshot. */
   addStored(row: CatalogueRow, hasJournalTail: boolean): void {
     this.#table.addStored(row, hasJournalTail && row.journalEnd === undefined);
-    // An epoch above 1 without events may be all that is left of an own deletion.
-    if (this.serverLink !== undefined && row.epoch > 1 && row.vector.size === 0)
-      this.serverLink.writes.epochs.deleted(row.key);
+    this.role.found?.(row);
   }
 
   /** The group, created empty when it is not known. Throws `GROUP_DELETED`, `TYPE_CONFLICT` or `LIMIT_EXCEEDED`. */
@@ -487,7 +421,7 @@ export class Core {
   /** Throws `STORAGE_FAILED` or `CLOCK_SKEW` while own writes are refused. */
   checkWritable(): void {
     this.pipeline.check();
-    this.members?.clock.check();
+    this.role.checkWritable?.();
   }
 
   /** Waits for peers to have an own event, by default the latest; see `Acknowledgements.expect`. */
@@ -501,8 +435,8 @@ export class Core {
 
   /** Waits for peers to have any event and all before it; see `Acknowledgements.expectPast`. */
   expectPast(group: Group, level: PeerAckLevel, done: (refusal?: Error) => void, event: Issued): AckHandle {
-    const isAtServer = this.serverLink?.writes.isAtServer(group, event);
-    return this.#sync.acknowledgements.expectPast(group, { ...event, ...level }, done, isAtServer);
+    const isConfirmed = this.role.isConfirmed?.(group, event);
+    return this.#sync.acknowledgements.expectPast(group, { ...event, ...level }, done, isConfirmed);
   }
 
   /** See `CommitPipeline.ticketOf`. */
@@ -536,7 +470,6 @@ export class Core {
   }
 
   linkUp(link: Link): void {
-    this.#clients?.drop(link.peer);
     this.#protocol.linkUp(link);
     this.#wake();
   }
@@ -582,11 +515,12 @@ export class Core {
   /** Call about every 100 ms: heartbeats, comparison with a random peer, snapshots that are due. */
   tick(): void {
     const now = this.#steadyNow();
-    const sweeps = now >= this.#nextHeartbeatAt && this.#sweeps.takes(now, this.#table.active.size);
-    if (now >= this.#nextHeartbeatAt) {
+    const isBeat = now >= this.#nextHeartbeatAt;
+    const sweeps = isBeat && this.#sweeps.takes(now, this.#table.active.size);
+    if (isBeat) {
       this.#nextHeartbeatAt = now + this.#options.heartbeatMs;
       this.#protocol.greetAgain();
-      this.members?.neighbours.beat("interval");
+      this.role.beat?.();
       this.#sync.acknowledgements.resend();
       this.presence.tick();
       this.broadcasts.tick();
@@ -595,13 +529,9 @@ export class Core {
       this.#sync.antiEntropy.tick();
       this.#sync.catchUp.tick();
       this.#sync.reads.tick();
-      this.members?.collection.tick();
       this.pipeline.retry();
-      this.#clients?.tick();
     }
-    this.members?.clock.tick();
-    if (this.serverLink !== undefined) this.serverLink.tick();
-    else if (now >= this.#nextSyncAt) this.#compare(now + this.#options.syncIntervalMs);
+    this.role.tick?.(now, isBeat);
     for (const group of this.#housekeeping.comparisonsDue(now)) this.#compareGroup(group);
     this.#housekeeping.snapshotsDue();
     if (sweeps) this.#housekeeping.unloadIdle();
@@ -613,15 +543,6 @@ export class Core {
     const peers = this.#peers.of(group).filter((peer) => !peer.requests.asked.has(group.key));
     const peer = peers[Math.floor(this.#options.random() * peers.length)];
     if (peer !== undefined) this.#sync.antiEntropy.ask(peer, group);
-  }
-
-  #compare(nextAt: number): void {
-    this.#nextSyncAt = nextAt;
-    this.selection.tick();
-    const peer = this.#peers.random(this.#options.random);
-    if (peer === undefined) return;
-    this.#sync.antiEntropy.begin(peer);
-    this.members?.exchange.tell(peer);
   }
 
   /** A snapshot of the group, unless nothing changed since the last. */
@@ -642,7 +563,7 @@ export class Core {
   /** Tells watchers what has changed in this tick, and starts the commit; sends what is committed. */
   flush(): void {
     if (!this.#steps.isEmpty && !this.pipeline.hasEnded) this.#steps.advance();
-    this.#clients?.resume();
+    this.role.resume?.();
     this.#isAwake = false;
     this.#tickClock.end();
     const changed = [...this.#changed];
@@ -652,7 +573,7 @@ export class Core {
     this.#publishAndCommit();
     if (this.pipeline.isIdle) this.#resumeLinks();
     for (const group of changed) this.#sync.catchUp.moved(group);
-    for (const group of changed) this.members?.changed(group);
+    for (const group of changed) this.role.changed?.(group);
     this.#send();
     for (const group of changed) this.#tell(group, false);
     if (!this.#steps.isEmpty && !this.pipeline.hasEnded) this.#wake();
@@ -694,12 +615,12 @@ export class Core {
   #resumeLinks(): void {
     // States that wait to be decoded are not committed either.
     if (this.#steps.isEmpty) this.#backpressure.release();
-    this.#clients?.release();
+    this.role.release?.();
   }
 
   #send(): void {
     this.#isSending = true;
-    this.serverLink?.flush();
+    this.role.flush?.();
     this.#sendQueues();
   }
 
@@ -710,9 +631,9 @@ export class Core {
         const group = this.#table.groups.get(key);
         if (group !== undefined) this.#sync.antiEntropy.tell(peer, group, "tell");
       }
-      this.members?.responder.resume(peer);
+      this.role.responder?.resume(peer);
     }
-    this.#clients?.send();
+    this.role.send?.();
     this.#isSending = false;
   }
 }

@@ -38,7 +38,6 @@ export class Committer {
     this.#rounds = rounds;
     this.#claims = claims;
     this.compactor = new Compactor(environment);
-    environment.core.pipeline.unstoredRuns = ({ key, epoch }, runs) => follower.get(key)?.unstored(epoch, runs) ?? runs;
   }
 
   /** Throws `STORAGE_FAILED` while a commit is being repeated. */

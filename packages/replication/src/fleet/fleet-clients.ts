@@ -1,4 +1,5 @@
 // Makes a client's messages wait until the groups that it has selected were looked up.
+import { membersOf } from "../core/member-protocol.ts";
 import type { ClientLookups } from "../core/serving/levels.ts";
 import type { Client } from "../core/serving/client.ts";
 import type { Message } from "../core/wire/messages.ts";
@@ -66,14 +67,14 @@ export class FleetClients implements ClientLookups {
       const open = (this.#open.get(client) ?? 1) - 1;
       if (open > 0) return void this.#open.set(client, open);
       this.#open.delete(client);
-      this.#environment.core.clients?.proceed(client);
+      membersOf(this.#environment.core)?.clients?.proceed(client);
     };
     this.#rounds.wait({ ...what, resolve });
   }
 
   /** The prefixes that linked clients replicate. */
   wanted(): ReadonlySet<string> {
-    const linked = this.#environment.core.clients?.linked;
+    const linked = membersOf(this.#environment.core)?.clients?.linked;
     const wanted = new Set<string>();
     for (const [client, prefixes] of this.#prefixes) {
       if (prefixes.size === 0 || linked?.get(client.id) !== client) this.#prefixes.delete(client);

@@ -25,6 +25,7 @@ export class FleetRole extends MemberRole {
     const own: NodeHooks = {
       ...hooks,
       load: (group) => this.fleet.load(group),
+      unstoredRuns: ({ key, epoch }, runs) => this.fleet.follower.get(key)?.unstored(epoch, runs) ?? runs,
       rechecked: (user, prefix) => {
         this.fleet.rechecked(user, prefix);
         hooks.rechecked?.(user, prefix);

@@ -2,6 +2,7 @@
 import { type GroupCommit, type GroupId, encodeGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
 import type { SharedJournal } from "@coppice/storage/fleet";
+import { membersOf } from "../core/member-protocol.ts";
 import type { ShareRows } from "../access/shares.ts";
 import type { Group } from "../core/directory/group.ts";
 import { closed } from "../error.ts";
@@ -65,7 +66,7 @@ export class FleetServer implements Fleet, StoreWriter {
     this.notes = new Notes(environment, this.follower);
     this.#rounds = new Rounds(environment, this.follower, {
       pollMs,
-      isBusy: () => !this.notes.isEmpty || (core.clients?.linked.size ?? 0) > 0,
+      isBusy: () => !this.notes.isEmpty || (membersOf(core)?.clients?.linked.size ?? 0) > 0,
       begin: () => {
         this.clients.begin();
         void this.notes.send();
@@ -211,7 +212,7 @@ export class FleetServer implements Fleet, StoreWriter {
   #lose(cause: unknown): void {
     if (this.#ended.signal.aborted) return;
     const driver = this.#driver;
-    const { clients } = driver.core;
+    const clients = membersOf(driver.core)?.clients;
     this.#ended.abort(cause);
     for (const id of clients?.linked.keys() ?? []) clients?.drop(id);
     void driver.options.clients?.stop().catch(() => {});

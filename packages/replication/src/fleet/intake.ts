@@ -14,6 +14,7 @@ import {
   decodeSharedMeta,
   decodeSharedSnapshot,
 } from "@coppice/storage/fleet";
+import { membersOf } from "../core/member-protocol.ts";
 import { type Group, emptyMeta } from "../core/directory/group.ts";
 import { type Run, decodeRuns } from "../core/events/run.ts";
 import type { Issued } from "../core/group/incarnation.ts";
@@ -251,7 +252,7 @@ export class Intake {
   }
 
   #tell(group: Group): void {
-    this.#environment.core.clients?.tell(group);
+    membersOf(this.#environment.core)?.clients?.tell(group);
   }
 
   #notice(code: string, key: string, what: string): void {

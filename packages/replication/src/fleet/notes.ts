@@ -4,6 +4,7 @@
  */
 import { Reader, Writer } from "@coppice/crdt";
 import type { SharedChanges, SharedNote } from "@coppice/storage/fleet";
+import { membersOf } from "../core/member-protocol.ts";
 import { Peer } from "../core/peers/peer.ts";
 import { PeerMeter } from "../core/peers/peer-meter.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "../core/wire/member-codec.ts";
@@ -86,7 +87,7 @@ export class Notes {
   /** Rechecks rights on this server only. */
   recheckHere(user: string, prefix: string): void {
     this.#isRechecking = true;
-    this.#environment.core.members?.rechecks.send(user, prefix);
+    membersOf(this.#environment.core)?.rechecks.send(user, prefix);
     this.#isRechecking = false;
   }
 

@@ -66,7 +66,7 @@ export async function serveClients(
     if (fleet !== undefined) await fleet.round();
     return (await access.identify(credential, peer)) ?? "refused";
   };
-  const clients = core.serve(
+  const clients = members.serve(
     (environment) =>
       new ClientProtocol(environment, {
         recheckIntervalMs: access.recheckIntervalMs,

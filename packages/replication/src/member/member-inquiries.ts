@@ -4,7 +4,7 @@ import type { GroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { formatDigest } from "../core/group/digest.ts";
 import type { CensusReport } from "../core/sync/census.ts";
-import type { MemberProtocol } from "../core/sync/member-protocol.ts";
+import type { MemberProtocol } from "../core/member-protocol.ts";
 import type { Verdict } from "../core/sync/verification.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";

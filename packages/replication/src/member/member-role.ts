@@ -72,7 +72,7 @@ export class MemberRole extends LocalRole {
   }
 
   override async disconnect(peer: PeerId): Promise<void> {
-    const { clients } = this.driver.core;
+    const { clients } = this.#services.members;
     if (clients?.linked.has(peer) === true) clients.drop(peer);
     else await super.disconnect(peer);
   }

@@ -121,7 +121,7 @@ export class NodeInternals {
       if (vector.size >= MANY_ACTORS) groups.push([id, vector.size]);
       if (++count % SLICE_GROUPS === 0) await nextTurn();
     }
-    const linked = [...core.peers.values(), ...(core.clients?.linked.values() ?? [])];
+    const linked = [...core.peers.values(), ...(this.#services.members.clients?.linked.values() ?? [])];
     return { groups, olderNodes: linked.filter(({ features }) => !features.has("many-actors")).length };
   }
 

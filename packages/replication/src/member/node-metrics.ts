@@ -1,3 +1,4 @@
+import { membersOf } from "../core/member-protocol.ts";
 import { NOTICE_CODES } from "../core/notice.ts";
 import type { Driver } from "../node/driver.ts";
 import type { Metric, MetricSample, MetricsRegistry } from "../metrics.ts";
@@ -118,7 +119,7 @@ const GAUGES: readonly [Metric, Read][] = [
   ],
   [metric("coppice_degraded_groups", "Groups with damage"), ({ groups }) => one(groups().degraded)],
   [metric("coppice_stuck_groups", "Groups that make no progress"), ({ groups }) => one(groups().stuck)],
-  [metric("coppice_clients", "Linked clients"), ({ driver }) => one(driver.core.clients?.linked.size ?? 0)],
+  [metric("coppice_clients", "Linked clients"), ({ driver }) => one(membersOf(driver.core)?.clients?.linked.size ?? 0)],
   [metric("coppice_peers", "Linked peers"), ({ driver }) => one(driver.core.peers.size)],
   [metric("coppice_peer_queue_bytes", "Bytes that wait for a peer", "peer"), perPeer(({ queueBytes }) => queueBytes)],
   [

@@ -8,7 +8,7 @@ import {
   lookalikeOf,
 } from "@coppice/storage";
 import { AccessControl } from "../access/access-control.ts";
-import { MemberProtocol } from "../core/sync/member-protocol.ts";
+import { MemberProtocol } from "../core/member-protocol.ts";
 import type { Driver } from "../node/driver.ts";
 import type { NodeHooks, Role } from "../node/role.ts";
 import { ContentChecksums } from "./content-checksums.ts";
@@ -40,11 +40,12 @@ export class NodeServices<OwnRole extends Role = Role> {
   /** @param createRole must not use the services before it returns */
   constructor(storage: GroupStorage, createRole: (hooks: NodeHooks, services: NodeServices) => OwnRole) {
     this.storage = storage;
-    this.role = createRole(this.#hooks(), this);
+    let members: MemberProtocol | undefined;
+    this.role = createRole({ ...this.#hooks(), createRole: (parts) => (members = new MemberProtocol(parts)) }, this);
     const driver = (this.#driver = this.role.driver);
     const { core, options } = driver;
-    if (core.members === undefined) throw new TypeError("the role has not passed the hooks to its driver");
-    this.members = core.members;
+    if (members === undefined) throw new TypeError("the role has not passed the hooks to its driver");
+    this.members = members;
     this.checksums = new ContentChecksums(driver, storage);
     this.receipts = new Receipts(core, storage, (name) => this.fleet?.releaseReceipt(name));
     this.userWrites = new UserWrites(driver);
@@ -57,7 +58,6 @@ export class NodeServices<OwnRole extends Role = Role> {
 
   #hooks(): NodeHooks {
     return {
-      createMembers: (environment) => new MemberProtocol(environment),
       commit: (commit, sync) =>
         this.#recorders.length === 0 ? this.receipts.commit(commit, sync) : this.#timedCommit(commit, sync),
       loaded: (ms) => {

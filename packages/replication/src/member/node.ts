@@ -168,7 +168,7 @@ export class Node extends BaseNode {
 
   /** Returns the connected clients, which `peers()` does not include. */
   clients(): readonly ClientStatus[] {
-    return [...(this.#driver.core.clients?.linked.values() ?? [])].map(clientStatus);
+    return [...(this.#services.members.clients?.linked.values() ?? [])].map(clientStatus);
   }
 
   /**

@@ -12,12 +12,13 @@ import { nextTurn } from "@coppice/storage/basics";
 import { randomBytes } from "../bytes.ts";
 import { callBack } from "../callbacks.ts";
 import type { CoreEffects, CoreOptions } from "../core/core-options.ts";
-import { Core } from "../core/core.ts";
+import { Core, type RoleEnvironment } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
 import { markProcess, markRecounting } from "../core/group/actor-layout.ts";
 import { nodeBytes } from "../core/node-name.ts";
 import type { NoticeSubject } from "../core/notice.ts";
-import type { CreateMembers } from "../core/sync/member-protocol.ts";
+import { ServerLink } from "../core/client/link.ts";
+import type { CoreRole } from "../core/core-role.ts";
 import { ReplicationError, closed } from "../error.ts";
 import { silentLogger } from "../logger.ts";
 import { type PeerEvent, Subscriptions } from "../replica/subscriptions.ts";
@@ -36,6 +37,9 @@ interface ReadAnswer {
   failed(error: unknown): void;
 }
 
+/** See `ClientRoleEnvironment.findKeys`. */
+export type FindKeys = (driver: Driver, group: Group) => void;
+
 export interface DriverParts {
   readonly id: PeerId;
   /** 16 hexadecimal digits, fresh for each start. */
@@ -46,11 +50,11 @@ export interface DriverParts {
   readonly pins: readonly string[];
 }
 
-/** What a role, and the services of `createNode`, add to the driver and its core. The constructor calls only `createMembers`. */
+/** What a role, and the services of `createNode`, add to the driver and its core. The constructor calls only `createRole`. */
 export interface DriverHooks
-  extends Pick<CoreEffects, "checksums" | "rechecked">, Pick<CoreOptions, "client" | "sentBytesMax"> {
-  readonly isTabOfClient?: boolean;
-  readonly createMembers?: CreateMembers;
+  extends Pick<CoreEffects, "checksums" | "rechecked">, Pick<CoreOptions, "sentBytesMax" | "unstoredRuns"> {
+  readonly isClient?: boolean;
+  readonly createRole?: (environment: RoleEnvironment) => CoreRole;
   /** Writes a commit in place of the storage. */
   commit?(commit: GroupCommit, sync: boolean): Promise<void>;
   /** Loads a group in place of the storage; see `CoreEffects.load`. */
@@ -68,6 +72,7 @@ export class Driver {
   readonly options: ResolvedNodeOptions;
   readonly storage: BaseGroupStorage;
   readonly core: Core;
+  readonly serverLink: ServerLink | undefined;
   readonly setAside: SetAside;
   readonly subscriptions: Subscriptions = new Subscriptions(this);
   /** Since the start. */
@@ -94,9 +99,10 @@ export class Driver {
     this.options = options;
     this.storage = storage;
     this.#hooks = hooks;
-    this.isClient = hooks.client !== undefined || hooks.isTabOfClient === true;
+    this.isClient = hooks.isClient === true;
     this.setAside = new SetAside(storage);
-    this.core = new Core(this.#coreOptions(pins), hooks.createMembers);
+    this.core = new Core(this.#coreOptions(pins), hooks.createRole);
+    if (this.core.role instanceof ServerLink) this.serverLink = this.core.role;
   }
 
   #coreOptions(pins: readonly string[]): CoreOptions {
@@ -108,7 +114,7 @@ export class Driver {
     };
     const processActor = newActor();
     return {
-      client: this.#hooks.client,
+      unstoredRuns: this.#hooks.unstoredRuns,
       self: id,
       effects: this.#effects(),
       now: options.now,

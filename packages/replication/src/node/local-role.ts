@@ -99,7 +99,7 @@ export class LocalRole implements Role, LinkConditions {
       driver.checkOpen();
       checkLoaded(group);
       core.table.unlock(group, type, allowLocked);
-      if (type.encryption !== undefined) core.serverLink?.retrySoon(group);
+      if (type.encryption !== undefined) driver.serverLink?.retrySoon(group);
       if (isUnknownToAll && former === undefined && group.isEmpty) group.isCompared = true;
       return new Replica(type, host, allowLocked);
     } catch (error) {

@@ -8,6 +8,7 @@ import { type Logger, silentLogger, unfailing } from "../logger.ts";
 import { type OptionNames, checkNames, checkStrings, invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
+import type { FindKeys } from "./driver.ts";
 import type { Inquiries, NodeHooks, Role } from "./role.ts";
 import {
   type Notice,
@@ -44,7 +45,7 @@ export interface GroupPolicy extends DomainPolicy {
 /** How `createNode` or `createClient` assembles its node. */
 export interface NodeKind<Made extends BaseNode = BaseNode> {
   /** Starts a node that has the store and the transport itself. */
-  start(options: StartOptions, signal: AbortSignal | undefined): Promise<Made>;
+  start(options: StartOptions, signal: AbortSignal | undefined, findKeys?: FindKeys): Promise<Made>;
   /** Makes the node of a tab. */
   ofTab(storage: GroupStorage, createRole: (hooks: NodeHooks) => Role & Inquiries): Made;
 }

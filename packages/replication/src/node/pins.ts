@@ -80,7 +80,7 @@ export class Pins {
       throw new ReplicationError("NOT_REPLICATED", message);
     }
     if (group.handles > 0) throw invalid(`group ${name} is open: close it before it is forgotten`);
-    core.serverLink?.sweep();
+    this.#driver.serverLink?.sweep();
     if (core.selection.replicates(group.key))
       throw invalid(`group ${name} is pinned, or below a pinned id: unpin it first`);
     this.#driver.checkOpen();

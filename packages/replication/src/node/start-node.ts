@@ -3,7 +3,7 @@ import type { BaseGroupStorage, GroupStorage } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
 import { bytesToHex, randomBytes } from "../bytes.ts";
 import type { BaseNode } from "./base-node.ts";
-import type { DriverParts } from "./driver.ts";
+import type { DriverParts, FindKeys } from "./driver.ts";
 import { EarlyEvents } from "./early-events.ts";
 import type { LocalRole } from "./local-role.ts";
 import { type NodeKind, type StartOptions, resolveOptions } from "./node-options.ts";
@@ -18,6 +18,7 @@ export interface NodeParts<Store extends BaseGroupStorage = BaseGroupStorage> ex
   readonly starts: number;
   /** The events of the transport in the option `clients`. */
   readonly clientEvents: EarlyEvents;
+  readonly findKeys?: FindKeys | undefined;
 }
 
 /** Chooses the role, and makes the node. */

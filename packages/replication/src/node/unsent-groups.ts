@@ -43,7 +43,7 @@ export class UnsentGroups {
   facts(): SaveFacts {
     const { core, storage } = this.#driver;
     const isLinked = [...core.peers.values()].some((peer) => peer.hello !== undefined && !peer.isPartial);
-    const isOnline = isLinked && (core.serverLink?.credentials.status ?? "accepted") === "accepted";
+    const isOnline = isLinked && (this.#driver.serverLink?.credentials.status ?? "accepted") === "accepted";
     const unsent = this.#unsent();
     const isVolatile = ({ id }: Group): boolean => !storage.durability(id).durable;
     const unstored = unsent.filter(
@@ -62,7 +62,7 @@ export class UnsentGroups {
   #unsent(): Group[] {
     const { core } = this.#driver;
     for (const group of core.active) if (core.hasUnsent(group)) this.#candidates.add(group.key);
-    for (const group of core.serverLink?.writes.noted() ?? []) this.#candidates.add(group.key);
+    for (const group of this.#driver.serverLink?.writes.noted() ?? []) this.#candidates.add(group.key);
     return [...this.#candidates].flatMap((key) => {
       const group = core.groups.get(key);
       if (group !== undefined && core.hasUnsent(group)) return [group];

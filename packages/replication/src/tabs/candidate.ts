@@ -7,6 +7,7 @@ import type { Notice } from "../node/settings.ts";
 import type { Transport } from "../transport.ts";
 import { browser, onPageCache, takeLock } from "./browser.ts";
 import { takeIn } from "./former-stores.ts";
+import { findKeys } from "./holder-keys.ts";
 import { Holder } from "./holder.ts";
 
 /** The browser releases the locks of a tab one by one, so the store may be locked a moment longer than the turn. */
@@ -85,7 +86,11 @@ export class Candidate {
     const onNotice = (notice: Notice): void => void notices.push(notice);
     for (let tries = 1; ; tries++) {
       try {
-        return await kind.start({ ...options, onNotice, ...(transport && { transport: transport() }) }, signal);
+        return await kind.start(
+          { ...options, onNotice, ...(transport && { transport: transport() }) },
+          signal,
+          findKeys,
+        );
       } catch (error) {
         if (!(error instanceof StorageError) || error.code !== "LOCKED" || tries === LOCKED_TRIES) throw error;
         await new Promise((resolve) => setTimeout(resolve, LOCKED_PAUSE_MS));

@@ -8,7 +8,6 @@ import { isFetchingGroups } from "../node/peer-waits.ts";
 import type { Notice } from "../node/settings.ts";
 import { openChannel, postOnce, takeLock } from "./browser.ts";
 import { HolderCalls } from "./holder-calls.ts";
-import { findKeys } from "./holder-keys.ts";
 import {
   type HolderStatus,
   type Copy,
@@ -68,7 +67,6 @@ export class Holder {
     node.onChange((ids) => {
       for (const id of ids) this.#changed.add(encodeGroupId(id));
     });
-    this.#driver.core.table.findKeys = (group) => findKeys(this.#driver, group);
     this.#driver.subscriptions.ticks.add(() => void this.#tell());
     onAbort(signal, () => {
       for (const { life } of this.#tabs.values()) life.abort();
@@ -199,8 +197,8 @@ export class Holder {
       addresses: node.addresses(),
       lags: lagsOf(this.#driver.core),
       login: node.login,
-      clockOffsetMs: this.#driver.core.serverLink?.clock.offsetMs ?? 0,
-      sentBytesMax: this.#driver.core.serverLink?.messageBytesMax,
+      clockOffsetMs: this.#driver.serverLink?.clock.offsetMs ?? 0,
+      sentBytesMax: this.#driver.serverLink?.messageBytesMax,
       isFetchingGroups: isFetchingGroups(this.#driver),
       save: { isOnline, hasFailed, unsent, setAside },
     };

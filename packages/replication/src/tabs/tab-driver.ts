@@ -21,7 +21,7 @@ export class TabDriver extends Driver {
   constructor(parts: DriverParts, hooks: DriverHooks, link: HolderLink, holder: HolderStatus) {
     super(parts, {
       ...hooks,
-      isTabOfClient: holder.sentBytesMax !== undefined,
+      isClient: holder.sentBytesMax !== undefined,
       sentBytesMax: () => this.holder.sentBytesMax ?? Number.POSITIVE_INFINITY,
     });
     this.link = link;

@@ -1,11 +1,30 @@
 // The core as simulations construct it: a member, unless its options make it a client.
-import type { CoreOptions } from "../core/core-options.ts";
+import { type ClientRoleEnvironment, ServerLink } from "../core/client/link.ts";
+import type { CoreOptions as BaseOptions } from "../core/core-options.ts";
 import { Core as BaseCore } from "../core/core.ts";
-import { MemberProtocol } from "../core/sync/member-protocol.ts";
+import { MemberProtocol, membersOf } from "../core/member-protocol.ts";
+import type { ClientProtocol } from "../core/serving/protocol.ts";
+
+export interface CoreOptions extends BaseOptions {
+  /** Makes this node a client of the one peer that it links to; needs `selections`. */
+  readonly client?: ClientRoleEnvironment | undefined;
+}
 
 export class Core extends BaseCore {
+  readonly serverLink: ServerLink | undefined = this.role instanceof ServerLink ? this.role : undefined;
+  readonly members: MemberProtocol | undefined = membersOf(this);
+
   constructor(options: CoreOptions) {
-    super(options, options.client === undefined ? (environment) => new MemberProtocol(environment) : undefined);
+    const { client } = options;
+    super(options, (parts) => (client === undefined ? new MemberProtocol(parts) : new ServerLink(parts, client)));
+  }
+
+  get clients(): ClientProtocol | undefined {
+    return this.members?.clients;
+  }
+
+  serve(...create: Parameters<MemberProtocol["serve"]>): ClientProtocol {
+    return this.join().serve(...create);
   }
 
   verify(...question: Parameters<MemberProtocol["verify"]>): () => void {

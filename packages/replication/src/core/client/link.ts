@@ -1,21 +1,43 @@
 // A client's side of the link to the member that serves it.
-import { decodeGroupKey, domainOf, formatGroupId } from "@coppice/storage";
+import type { Dot } from "@coppice/crdt";
+import { type CatalogueRow, decodeGroupKey, domainOf, formatGroupId } from "@coppice/storage";
+import { ReplicationError } from "../../error.ts";
+import type { Link } from "../../transport.ts";
+import type { CoreRole, Extras } from "../core-role.ts";
 import type { Group } from "../directory/group.ts";
 import { isPrefix } from "../directory/selections.ts";
+import type { Run } from "../events/run.ts";
+import type { FreshRun } from "../group/changes.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
+import { SERVER_HELLO } from "../sync/peer-protocol.ts";
 import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
-import type { Access, CredentialReply, GroupRef, Heartbeat, Level, Levels, Message } from "../wire/messages.ts";
+import type { Access, CredentialReply, GroupRef, Heartbeat, Hello, Level, Levels, Message } from "../wire/messages.ts";
 import { Backoff } from "./backoff.ts";
 import { Greeting, type GreetingCheck } from "./greeting.ts";
 import { Outbox, type OutboxEnvironment } from "./writes/outbox.ts";
 import { OwnCredentials, type OwnCredentialsEnvironment } from "./own-credentials.ts";
+import type { OwnLevel } from "./own-levels.ts";
 import { OwnWrites, type OwnWritesEnvironment } from "./writes/own-writes.ts";
 import { PartialMessages } from "../wire/partial-messages.ts";
 import { ServerClock } from "./server-clock.ts";
 
-export interface ServerLinkEnvironment extends OwnWritesEnvironment, OwnCredentialsEnvironment {
-  readonly store: OutboxEnvironment;
+/** What a core needs to be a client. */
+export interface ClientRoleEnvironment
+  extends Pick<OwnCredentialsEnvironment, "credentials" | "loginChanged">, OutboxEnvironment {
+  /** The levels of the last run. */
+  readonly levels: ReadonlyMap<string, OwnLevel>;
+  /** Store `Core.levels` for the next run. */
+  levelsChanged(): void;
+  /** The server does not serve something of this domain; another member may. */
+  unserved?(domain: string): void;
+  /** Called before a rebase, so that the tab that holds the store can look for the keys of an encrypted group. */
+  findKeys?(group: Group): void;
+}
+
+export interface ServerLinkEnvironment extends OwnWritesEnvironment {
+  readonly core: CoreEnvironment;
+  wake(): void;
   /** Ends the questions whether the server knows a group, or any group; see `PeerProtocol.probe`. */
   endProbes(key?: string): void;
 }
@@ -34,7 +56,11 @@ const EARLY_ACTORS_MAX = 64;
  * A client is a node that replicates single groups with one peer, its server. The server never asks for anything, so the
  * client repeats whatever has no answer: credentials, selections, comparisons and writes.
  */
-export class ServerLink {
+export class ServerLink implements CoreRole {
+  readonly unacknowledgedMax: number = Number.POSITIVE_INFINITY;
+  readonly assumedHello: Hello = SERVER_HELLO;
+  readonly extras: Extras | undefined;
+  readonly #client: ClientRoleEnvironment;
   readonly #core: CoreEnvironment;
   readonly #environment: ServerLinkEnvironment;
   readonly credentials: OwnCredentials;
@@ -63,13 +89,21 @@ export class ServerLink {
   /** Those of the reply that comes next. */
   #users: readonly string[] | undefined;
 
-  constructor(core: CoreEnvironment, environment: ServerLinkEnvironment) {
-    this.#core = core;
+  constructor(environment: ServerLinkEnvironment, client: ClientRoleEnvironment, extras?: Extras) {
+    const core = (this.#core = environment.core);
     this.#environment = environment;
-    this.credentials = new OwnCredentials(core, environment);
-    this.outbox = new Outbox(environment.store, () => environment.wake());
+    this.#client = client;
+    this.extras = extras;
+    environment.levels.restrict(client.levels, () => client.levelsChanged());
+    this.credentials = new OwnCredentials(core, {
+      ...environment,
+      credentials: (done) => client.credentials(done),
+      loginChanged: (status) => client.loginChanged(status),
+    });
+    this.outbox = new Outbox(client, () => environment.wake());
     this.clock = new ServerClock(this.outbox, () => core.wallNow());
     this.writes = new OwnWrites(core, environment, {
+      client,
       outbox: this.outbox,
       clock: this.clock,
       answering: (key) =>
@@ -94,6 +128,48 @@ export class ServerLink {
   /** The largest message that the server accepts, as far as that is known. */
   get messageBytesMax(): number {
     return this.outbox.record.messageBytesMax ?? this.#core.limits.clientMessageBytesMax;
+  }
+
+  get clockOffsetMs(): number {
+    return this.clock.offsetMs;
+  }
+
+  /** An epoch above 1 without events may be all that is left of an own deletion. */
+  found({ key, epoch, vector }: CatalogueRow): void {
+    if (epoch > 1 && vector.size === 0) this.writes.epochs.deleted(key);
+  }
+
+  moved(group: Group): void {
+    if (group.phase === "deleted" && this.#core.groups.has(group.key)) this.writes.epochs.deleted(group.key);
+    if (group.phase === "active") this.writes.authors.loaded(group);
+  }
+
+  wrote(group: Group, run: Run, isNew: boolean): void {
+    if (isNew) this.writes.authors.wrote(run);
+    this.writes.uploads.wrote(group, run, isNew);
+  }
+
+  /** What the outbox says about a write is stored before the write is. */
+  beforeCommit(then: (failure?: Error) => void): void {
+    this.outbox.whenSaved((isBlocked) =>
+      then(isBlocked ? new ReplicationError("STORAGE_FAILED", "the user of the writes was not stored") : undefined),
+    );
+  }
+
+  published(group: Group, fresh: readonly FreshRun[]): void {
+    this.writes.uploads.published(group, fresh);
+  }
+
+  hasUnsent(group: Group): boolean {
+    return this.writes.isLacking(group) || this.writes.epochs.owes(group);
+  }
+
+  isConfirmed(group: Group, { actor, seq }: Dot): boolean {
+    return !this.hasUnsent(group) && !group.engine?.ownRuns().some((run) => run.actor === actor && run.firstSeq <= seq);
+  }
+
+  hasOtherAuthors(group: Group): boolean {
+    return this.outbox.notesOf(group)?.authors !== undefined;
   }
 
   /** The application has another credential, which may be another user's. */
@@ -135,6 +211,10 @@ export class ServerLink {
     return this.#environment.levels.get(key) === "none" && this.#core.groups.has(key);
   }
 
+  accepts({ peer }: Link): boolean {
+    return (this.#server?.id ?? peer) === peer;
+  }
+
   linkUp(server: Peer): void {
     this.#server = server;
     server.knowsSelections = true;
@@ -171,9 +251,14 @@ export class ServerLink {
     this.#server = undefined;
     this.#answers.clear();
     this.credentials.linkDown();
+    this.#environment.endProbes();
   }
 
-  /** Sees each message of the server first; true when it needs no other handling. */
+  admit(server: Peer, message: Message): Message | undefined {
+    return this.take(server, message) ? undefined : message;
+  }
+
+  /** True when the message needs no other handling. */
   take(server: Peer, message: Message): boolean {
     if ("group" in message) this.writes.epochs.heard(message.group);
     switch (message.kind) {
@@ -332,7 +417,7 @@ export class ServerLink {
   #onUnavailable(key: string, isSingle: boolean): void {
     if (this.#answers.get(key) === "unavailable") return;
     this.#answers.set(key, "unavailable");
-    if (key !== "t") this.#environment.unserved(domainOf(decodeGroupKey(isSingle ? key : `${key}!`)));
+    if (key !== "t") this.#client.unserved?.(domainOf(decodeGroupKey(isSingle ? key : `${key}!`)));
     this.#environment.endProbes(key);
     const what = isSingle ? `group ${formatGroupId(decodeGroupKey(key))}` : "a pinned id";
     const why = "it does not replicate that, or this client holds too many (clientSelectionsMax)";

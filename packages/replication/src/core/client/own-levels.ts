@@ -12,20 +12,23 @@ export interface OwnLevel {
   readonly isAltered: boolean;
 }
 
-export interface OwnLevelsEnvironment {
-  /** The level of a group without an entry: `delete` for a member, undefined for a client. */
-  readonly fallback: Level | undefined;
-  now(): number;
-  changed(key: string): void;
-}
-
 export class OwnLevels {
-  readonly #environment: OwnLevelsEnvironment;
-  readonly #entries: Map<string, OwnLevel>;
+  readonly #now: () => number;
+  readonly #watchers: ((key: string) => void)[];
+  #entries = new Map<string, OwnLevel>();
+  /** The level of a group without an entry. */
+  #fallback: Level | undefined = "delete";
 
-  constructor(environment: OwnLevelsEnvironment, stored: Iterable<readonly [string, OwnLevel]> = []) {
-    this.#environment = environment;
+  constructor(now: () => number, changed: (key: string) => void) {
+    this.#now = now;
+    this.#watchers = [changed];
+  }
+
+  /** Makes these the levels of a client, which knows only those that it has heard. */
+  restrict(stored: ReadonlyMap<string, OwnLevel>, changed: () => void): void {
     this.#entries = new Map(stored);
+    this.#fallback = undefined;
+    this.#watchers.unshift(changed);
   }
 
   /** By group key. */
@@ -34,22 +37,22 @@ export class OwnLevels {
   }
 
   get(key: string): Level | undefined {
-    return this.#entries.get(key)?.level ?? this.#environment.fallback;
+    return this.#entries.get(key)?.level ?? this.#fallback;
   }
 
   set(key: string, level: Level | undefined): void {
     const former = this.#entries.get(key);
     if (former?.level === level) return;
     if (level === undefined) this.#entries.delete(key);
-    else this.#entries.set(key, { level, since: this.#environment.now(), isAltered: former?.isAltered ?? false });
-    this.#environment.changed(key);
+    else this.#entries.set(key, { level, since: this.#now(), isAltered: former?.isAltered ?? false });
+    for (const changed of this.#watchers) changed(key);
   }
 
   setAltered(key: string, isAltered: boolean): void {
     const former = this.#entries.get(key);
     if (former === undefined || former.isAltered === isAltered) return;
     this.#entries.set(key, { ...former, isAltered });
-    this.#environment.changed(key);
+    for (const changed of this.#watchers) changed(key);
   }
 
   /** Throws `FORBIDDEN` where the level is known and too low. */

@@ -48,7 +48,7 @@ function serverFor(key: string, row: CatalogueRow): GroupEngine {
     wrote: () => {},
     isReadOnly: () => false,
     altered: () => {},
-    unacknowledgedMax: 0,
+    unacknowledgedMax: () => 0,
     builders: new RunBuilders(),
     now: () => 1_800_000_000_000,
     checkMembership: () => {},

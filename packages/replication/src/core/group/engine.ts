@@ -33,7 +33,7 @@ export interface EngineEnvironment extends WriterEnvironment {
   /** The wall clock, in Unix milliseconds. */
   readonly now: () => number;
   /** How many own runs to keep in each group until they are acknowledged; see `Unacknowledged`. */
-  readonly unacknowledgedMax: number;
+  unacknowledgedMax(): number;
   /** The largest message in which an own event can leave this node; infinite unless it is a client. */
   sentBytesMax(): number;
   /** An own run is complete. `isNew`: it cannot have left this node before. */
@@ -131,7 +131,7 @@ export class GroupEngine {
     this.#past = new CausalPast(groupSeed(key, meta.type, meta.epoch));
     this.#clock = new HybridClock(environment.now, meta.time);
     this.#recent = new RecentRuns(this.#past.vector);
-    this.unacknowledged = unacknowledged(environment.unacknowledgedMax);
+    this.unacknowledged = unacknowledged(environment.unacknowledgedMax());
     this.#watchType();
   }
 
@@ -265,7 +265,7 @@ export class GroupEngine {
   /** The journal is replayed up to a stored end: the own runs so far were acknowledged. */
   #passEnd(vector: VersionVector): void {
     // A client could otherwise send them again, after the note of which user wrote them is gone.
-    if (this.#environment.unacknowledgedMax > 1) this.#recent.reset(this.vector);
+    if (this.#environment.unacknowledgedMax() > 1) this.#recent.reset(this.vector);
     this.unacknowledged.acknowledge(vector);
   }
 

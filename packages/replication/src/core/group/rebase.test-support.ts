@@ -53,7 +53,7 @@ export class Copies {
     const environment = {
       limits: DEFAULT_LIMITS,
       builders: new RunBuilders(),
-      unacknowledgedMax: Infinity,
+      unacknowledgedMax: () => Infinity,
       now: () => (this.#now += 10) + aheadMs,
       actor: (fresh: boolean) => (fresh ? actorOf(++this.#actors) : actor),
       sentBytesMax: () => bytesMax,

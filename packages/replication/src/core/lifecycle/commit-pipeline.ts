@@ -51,6 +51,7 @@ export interface PipelineEnvironment {
   earlierRuns(engine: GroupEngine): EarlierEvents | undefined;
   /** The arrival time to store with a group's new events, if they need one. */
   arrivalOf(engine: GroupEngine): number | undefined;
+  readonly unstoredRuns: ((group: Group, runs: Run[]) => Run[]) | undefined;
   publishesAtOnce(group: Group): boolean;
   /** Whether a client hears of the group. */
   hasClients(group: Group): boolean;
@@ -64,7 +65,7 @@ export interface PipelineEnvironment {
   /** A group's digest may have changed. */
   changed(group: Group): void;
   /** Whether this node is a client, whose vectors confirm nothing. */
-  readonly isClient: boolean;
+  isClient(): boolean;
   /** Counts a group in sums with a digest that no peer can have, or with its true digest again. */
   conceal(group: Group, isConcealed: boolean): void;
   /** Reads where a group's journal ends, then calls `located` or `locateFailed`. */
@@ -171,8 +172,6 @@ export class CommitPipeline {
   failure: unknown;
   /** Set in a fleet. Once the commit of some events is done: why the journal has refused one of them, if it has. */
   refusalOf: ((engine: GroupEngine, events: readonly Issued[]) => Error | undefined) | undefined;
-  /** For a storage that other processes write too: returns the runs that it lacks. Only those are encoded for it. */
-  unstoredRuns: ((group: Group, runs: Run[]) => Run[]) | undefined;
 
   constructor(environment: PipelineEnvironment) {
     this.#environment = environment;
@@ -295,7 +294,7 @@ export class CommitPipeline {
    * an equal sum would confirm those events, and a sum without them would hide them from a client that has just linked.
    */
   concealUnstored(): void {
-    if (this.#environment.isClient) return;
+    if (this.#environment.isClient()) return;
     for (const group of this.#ahead) this.#conceal(group);
     this.#ahead.clear();
     if (this.#inFlight === undefined || this.#inFlight.ticket === this.#concealedTicket) return;
@@ -311,7 +310,7 @@ export class CommitPipeline {
 
   /** Whether a failure of the storage keeps this node from answering about a group. */
   withholds(group: Group): boolean {
-    if (this.failure === undefined || this.#environment.isClient) return false;
+    if (this.failure === undefined || this.#environment.isClient()) return false;
     return this.#deleting.has(group.key) || (this.#unstored.has(group) && this.#keepsJournal(group));
   }
 
@@ -624,7 +623,7 @@ export class CommitPipeline {
       }
       if (bytes > 0) {
         const all = fresh.map(({ run }) => run);
-        const runs = this.unstoredRuns?.(group, all) ?? all;
+        const runs = this.#environment.unstoredRuns?.(group, all) ?? all;
         if (runs.length > 0) records.push(recordOf(group, positionBefore, runs, arrivedAt));
       }
       if (snapshot !== undefined && repeated.length > 0) {
@@ -712,14 +711,14 @@ export class CommitPipeline {
     }
     for (const part of commit.parts.values()) {
       const { group, engine, snapshot, hasNews } = part;
-      if (hasNews && !this.#environment.isClient) part.afterwards.length = 0;
+      if (hasNews && !this.#environment.isClient()) part.afterwards.length = 0;
       if (engine === undefined || group.engine !== engine) continue;
       engine.snapshotRequired = true;
       if (snapshot !== undefined) this.#due.add(group);
       const isStored = !hasNews && !this.#unstored.has(group);
       this.dirty(group);
       if (isStored) this.#unstored.delete(group);
-      if (hasNews && !this.#environment.isClient) this.#conceal(group);
+      if (hasNews && !this.#environment.isClient()) this.#conceal(group);
       this.#unlocated.set(group, { part, isAsked: false });
     }
     this.#wantsSync = true;

@@ -28,6 +28,13 @@ import { GroupEngine, type EngineEnvironment } from "../group/engine.ts";
 import type { UnseenWrites } from "../directory/unseen-writes.ts";
 import type { Section } from "../directory/section.ts";
 
+export interface TableRole {
+  /** Whether a client's group has writes of a former user. Their labels do not pass into another epoch. */
+  hasOtherAuthors?(group: Group): boolean;
+  /** Whether the whole state is set aside when the group enters that epoch. */
+  isCutByRestore?(group: Group, ref: GroupRef): boolean;
+}
+
 /** What the table is given by the core. */
 export interface GroupTableEnvironment {
   readonly types: readonly AnyCrdtType[];
@@ -44,6 +51,7 @@ export interface GroupTableEnvironment {
   read(group: Group): void;
   /** An engine holds what is stored of its group, and is not in use yet. */
   restored(engine: GroupEngine, stored: StoredGroup): void;
+  role(): TableRole;
   /** The group's phase, or its comparison with peers, changed. */
   moved(group: Group): void;
   /** Ask every peer for what is missing here. */
@@ -52,8 +60,6 @@ export interface GroupTableEnvironment {
   spread(group: Group): void;
   /** This node is about to know less of a group than its peers may think. */
   forgets(group: Group): void;
-  /** Whether a client's group has writes of a former user. Their labels do not pass into another epoch. */
-  hasOtherAuthors?(group: Group): boolean;
   wake(): void;
 }
 
@@ -78,8 +84,6 @@ export class GroupTable {
   readonly #environment: GroupTableEnvironment;
   readonly #types = new Map<string, AnyCrdtType>();
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
-  /** Called before a rebase, so that the tab that holds the store can look for the keys of an encrypted group. */
-  findKeys: ((group: Group) => void) | undefined;
   readonly #directory: GroupDirectory;
   readonly #active = new Set<Group>();
   readonly #queue: LoadQueue;
@@ -387,9 +391,10 @@ export class GroupTable {
 
   /**
    * The group enters another epoch, as a peer has. `theirs`: the peer's vector, or what the deleting node knew. Own writes
-   * that may be nowhere else are moved aside, with `keepsAll` any writes; false when the group must be loaded for that first.
+   * that may be nowhere else are moved aside; false when the group must be loaded for that first.
    */
-  enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector, keepsAll = false): boolean {
+  enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean {
+    const keepsAll = this.#environment.role().isCutByRestore?.(group, ref) === true;
     // What a document holds that is no event yet must be counted, too.
     group.engine?.settleType();
     // A tombstone tells of the epoch right before it.
@@ -426,7 +431,7 @@ export class GroupTable {
     const runs = this.#environment.unseen.firstWrites(group, ref);
     // A fast clock stamps earlier writes after the restore, too. The restored state then begins with their actor.
     if (engine === undefined || !runs?.every(({ actor }) => theirs?.get(actor) === 0)) return false;
-    if (this.#environment.hasOtherAuthors?.(group) === true) return false;
+    if (this.#environment.role().hasOtherAuthors?.(group) === true) return false;
     this.#restart(group, ref.epoch, ref.type);
     this.load(group);
     // A run remembers that it was journalled, so the new epoch gets copies.

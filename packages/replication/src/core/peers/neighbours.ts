@@ -58,9 +58,7 @@ export class Neighbours {
 
   /** Sends the heartbeats that are due: once in each `interval`, and after a `link` has come or gone. */
   beat(cause: "interval" | "link"): void {
-    const { selection, peers } = this.#core;
-    // A server has no use for them.
-    if (selection.isOfClient) return;
+    const { peers } = this.#core;
     const former = this.#hash;
     const change = this.#announce(cause);
     const beat = { kind: "heartbeat", now: this.#core.wallNow(), hash: this.#hash } as const;

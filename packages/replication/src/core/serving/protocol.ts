@@ -94,7 +94,7 @@ export class ClientProtocol {
     this.#core = core;
     this.#environment = environment;
     this.#effects = effects;
-    this.downloads = environment.responder.downloads = new Downloads(core, () => effects.createHash());
+    this.downloads = new Downloads(core, () => effects.createHash());
     this.uploads = new InterruptedUploads(() => core.now());
     this.#shared = {
       limits: core.limits,

@@ -20,8 +20,6 @@ export class ActorWarnings {
   check(group: Group): void {
     const { size } = group.vector;
     if (size < MANY_ACTORS || size < (this.#next.get(group.key) ?? 0)) return;
-    // A client can do nothing about it.
-    if (this.#core.selection.isOfClient) return;
     this.#next.set(group.key, size < 2 * MANY_ACTORS ? 2 * MANY_ACTORS : Number.POSITIVE_INFINITY);
     const older = this.#core.peers.audience(group).filter(({ features }) => !features.has("many-actors"));
     const linked = older.length === 0 ? "" : ` (${older.length} linked, such as ${older[0]?.id})`;

@@ -152,7 +152,7 @@ export class AntiEntropy {
       for (const group of groups) this.#differs(peer, group);
     }
     this.#missing.listed(peer, section, unknown);
-    if (!isOfClient) this.#responder()?.offer(peer, section, onlyHere);
+    this.#responder()?.offer(peer, section, onlyHere);
   }
 
   inSection({ covers }: Section, hash: number): Group[] {

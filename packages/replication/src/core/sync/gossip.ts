@@ -36,7 +36,7 @@ export class Gossip {
     this.#confirmations = environment.confirmations;
   }
 
-  /** Counts committed runs. A member sends them with `MemberProtocol.push`, a client with `Uploads`. */
+  /** Counts committed runs. A member sends them with `MemberProtocol.published`, a client with `Uploads`. */
   count(group: Group, fresh: readonly FreshRun[]): void {
     const { counts } = this.#core;
     for (const { run, source, repaired } of fresh) {
@@ -103,8 +103,6 @@ export class Gossip {
     if (isNew && message.repaired) this.#antiEntropy.learnt(group, peer);
     if (!isNew && engine.contradicts(run)) this.#alarm(peer, group, run);
     if (hasGap) this.#antiEntropy.request(peer, group);
-    // A client is no replica.
-    if (this.#core.selection.isOfClient) return;
     if (message.wants !== "nothing") this.#confirmations()?.answer(peer, group, run, message.wants === "durable");
   }
 }

@@ -14,25 +14,40 @@ import type { PeerTable } from "../peers/peer-table.ts";
 import { PeerMeter } from "../peers/peer-meter.ts";
 import { expandVector } from "./short-vectors.ts";
 import type { SyncParts } from "./sync-parts.ts";
-import type { MemberProtocol } from "./member-protocol.ts";
+import type { Responder } from "./responder.ts";
 
 /** What the protocol is made of. */
 export interface PeerProtocolEnvironment extends SyncParts {
   readonly self: PeerId;
   readonly domains: readonly string[] | undefined;
   readonly limits: Limits;
-  /** Without it, the messages that only members send are ignored. */
-  readonly members: MemberProtocol | undefined;
-  /** Of a node that is a client. */
-  readonly serverLink: ServerHooks | undefined;
+  readonly role: PeerRole;
   drop(peer: PeerId): void;
 }
 
-/** How a client follows its one link; see `ServerLink`. */
-interface ServerHooks {
-  linkUp(server: Peer): void;
-  linkDown(): void;
-  take(server: Peer, message: Message): boolean;
+/** Without it, the messages that only members send are ignored. */
+export interface MemberMessages {
+  readonly decode: typeof decodeMessage;
+  take(peer: Peer, message: Message): void;
+}
+
+/** What a role adds to links and messages, in the order of a link's life. */
+export interface PeerRole {
+  readonly extras?: MemberMessages | undefined;
+  readonly responder?: Responder;
+  /** The hello of every peer, if that need not be awaited. */
+  readonly assumedHello?: Hello;
+  accepts?(link: Link): boolean;
+  /** The own hello is queued; this may repeat. */
+  greeted?(peer: Peer): void;
+  linkUp?(peer: Peer): void;
+  /** Both hellos are known. */
+  greet?(peer: Peer): void;
+  /** Sees each message first; returns what is left to handle. */
+  admit?(peer: Peer, message: Message): Message | undefined;
+  linkDown?(): void;
+  /** The requests to a peer that has left have gone to others. */
+  left?(): void;
 }
 
 /** Which domains a server has is not a client's business. */
@@ -56,7 +71,7 @@ interface Probe {
 
 /** Links, hellos and the dispatch of messages: hands each message of a peer to the module that handles it. */
 export class PeerProtocol {
-  readonly #members: MemberProtocol | undefined;
+  readonly #role: PeerRole;
   readonly #decode: typeof decodeMessage;
   readonly #core: CoreEnvironment;
   readonly #peers: PeerTable;
@@ -72,26 +87,21 @@ export class PeerProtocol {
     this.#core = core;
     this.#peers = peers;
     this.#environment = environment;
-    this.#members = environment.members;
-    this.#decode = environment.members?.decode ?? decodeMessage;
+    this.#role = environment.role;
+    this.#decode = environment.role.extras?.decode ?? decodeMessage;
   }
 
   linkUp(link: Link): void {
-    const { serverLink } = this.#environment;
-    const { members } = this.#peers;
-    if (serverLink !== undefined && members.size > 0 && !members.has(link.peer))
-      return this.#environment.drop(link.peer);
+    if (this.#role.accepts?.(link) === false) return this.#environment.drop(link.peer);
     const meter = this.#meterOf(link.peer);
     const peer: Peer = new Peer(link, this.#environment.limits, meter, (key, bytes) =>
       this.#tooLarge(peer, key, bytes),
     );
     this.#peers.add(peer);
-    if (serverLink === undefined) return this.#greet(peer);
-    // Every server's hello is the same, so a client does not wait for it.
-    peer.hello = SERVER_HELLO;
+    peer.hello = this.#role.assumedHello;
     this.#greet(peer);
-    serverLink.linkUp(peer);
-    this.#begin(peer);
+    this.#role.linkUp?.(peer);
+    if (peer.hello !== undefined) this.#begin(peer);
   }
 
   /** The rate limits of a peer outlive its link: a peer that was disconnected cannot reset them by linking again. */
@@ -119,14 +129,11 @@ export class PeerProtocol {
     const peer = this.#peers.members.get(link.peer);
     if (peer === undefined || peer.link.incarnation !== link.incarnation) return;
     this.#peers.remove(peer);
-    if (this.#environment.serverLink !== undefined) {
-      this.#environment.serverLink.linkDown();
-      this.endProbes();
-    }
+    this.#role.linkDown?.();
     this.#core.watch.forgetPeer(link.peer);
     this.#environment.antiEntropy.left(peer);
     for (const probe of this.#probesOf()) this.#probed(probe, link.peer);
-    this.#members?.neighbours.beat("link");
+    this.#role.left?.();
   }
 
   drained(link: Link): void {
@@ -143,8 +150,7 @@ export class PeerProtocol {
     // Before the hello, so that the peer knows the features when it begins.
     peer.post(encodeMessage({ kind: "features", bits: featureBits(this.#core.features) }));
     peer.post(encodeMessage({ kind: "hello", protocol: PROTOCOL_VERSION, heard, domains: this.#environment.domains }));
-    const { serverLink, limits } = this.#environment;
-    if (serverLink === undefined) peer.post(encodeMessage({ kind: "limit", messageBytesMax: limits.messageBytesMax }));
+    this.#role.greeted?.(peer);
   }
 
   #onHello(peer: Peer, hello: Hello): void {
@@ -152,7 +158,7 @@ export class PeerProtocol {
     const isFirst = peer.hello === undefined;
     peer.hello = hello;
     if (!hello.heard) this.#greet(peer);
-    else this.#members?.responder.sent.onReply(peer);
+    else this.#role.responder?.sent.onReply(peer);
     if (!isFirst) return;
     this.#core.selection.greet(peer);
     this.#begin(peer);
@@ -161,8 +167,7 @@ export class PeerProtocol {
   /** Says what a peer has to hear on a new link, after the selections. */
   #begin(peer: Peer): void {
     this.#environment.presence.greet(peer);
-    this.#members?.greet(peer);
-    this.#members?.neighbours.beat("link");
+    this.#role.greet?.(peer);
     this.#environment.catchUp.greet();
     this.#environment.reads.greet(peer);
     for (const { left, question } of this.#probesOf()) if (left.has(peer.id)) peer.post(question);
@@ -192,10 +197,8 @@ export class PeerProtocol {
     if (received?.kind === "short")
       return this.#message(peer, expandVector(this.#core, this.#environment.antiEntropy, peer, received));
     if (received?.kind === "state") peer.lastState = { key: received.group.key, vector: received.vector };
-    const message =
-      received && (this.#members === undefined ? received : this.#members.membership.admit(peer, received));
-    if (message === undefined || this.#environment.serverLink?.take(peer, message) === true) return;
-    this.#dispatch(peer, message);
+    const message = received && this.#role.admit?.(peer, received);
+    if (message !== undefined) this.#dispatch(peer, message);
   }
 
   #dispatch(peer: Peer, message: Message): void {
@@ -215,21 +218,23 @@ export class PeerProtocol {
         return antiEntropy.onSketch(peer, message);
       case "vector":
         antiEntropy.onVector(peer, message);
-        this.#members?.take(peer, message);
+        this.#role.extras?.take(peer, message);
         this.#environment.catchUp.onVector(peer, message);
         for (const probe of this.#probesOf(message.group.key)) this.#probed(probe, peer.id);
         return;
       case "state":
         return antiEntropy.onState(peer, message);
       case "summary":
-        return message.isReply ? this.#members?.take(peer, message) : antiEntropy.onSummary(peer, message);
+        return message.isReply ? this.#role.extras?.take(peer, message) : antiEntropy.onSummary(peer, message);
       case "ack":
         this.#core.counts.acksReceived++;
         return acknowledgements.onAck(peer, message);
       case "conflict":
         return this.#onConflict(peer, message.group);
       case "point":
-        return message.isReply ? this.#environment.reads.onPoint(peer, message) : this.#members?.take(peer, message);
+        return message.isReply
+          ? this.#environment.reads.onPoint(peer, message)
+          : this.#role.extras?.take(peer, message);
       case "presence":
         return presence.onPresence(peer, message);
       case "broadcast":
@@ -240,7 +245,7 @@ export class PeerProtocol {
         return whole === undefined ? undefined : this.#message(peer, this.#decode(whole));
       }
       default:
-        return this.#members?.take(peer, message);
+        return this.#role.extras?.take(peer, message);
     }
   }
 

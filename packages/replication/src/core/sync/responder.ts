@@ -66,7 +66,7 @@ export interface ResumableResponses {
 export class Responder {
   readonly sent: SentResponses;
   /** Of a member that serves clients. */
-  downloads: ResumableResponses | undefined;
+  readonly #downloads: () => ResumableResponses | undefined;
   readonly summaries: Summaries;
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
@@ -79,8 +79,10 @@ export class Responder {
     antiEntropy: AntiEntropy,
     acknowledgements: Acknowledgements,
     hello: (peer: Peer) => Hello,
+    downloads: () => ResumableResponses | undefined,
   ) {
-    this.sent = new SentResponses({ hello, arrived: (peer, key) => this.downloads?.arrived(peer, key) });
+    this.#downloads = downloads;
+    this.sent = new SentResponses({ hello, arrived: (peer, key) => this.#downloads()?.arrived(peer, key) });
     this.summaries = new Summaries(core.smallStateBytes);
     this.#core = core;
     this.#antiEntropy = antiEntropy;
@@ -216,7 +218,7 @@ export class Responder {
   /** Answers with a message that is in transit, or that a broken link has carried a part of. False if there is none. */
   #continue(peer: Peer, group: Group, request: WaitingRequest): boolean {
     if (!this.sent.covers(peer, group.key, request)) {
-      const kept = this.downloads?.find(peer, group, request);
+      const kept = this.#downloads()?.find(peer, group, request);
       if (kept === undefined) return false;
       this.#core.respond(group, () => () => this.#queue(peer, group, [kept.message], kept));
     }
@@ -233,7 +235,7 @@ export class Responder {
       this.#core.watch.sent(group, message.length);
     }
     if (large === undefined || !peer.replicates(group)) return;
-    this.downloads?.add(peer, messages, large);
+    this.#downloads()?.add(peer, messages, large);
     // A released member waits while fragments arrive, so it needs no fence. A released client does not wait.
     if (peer.features.has("fences") || !this.#core.peers.members.has(peer.id)) this.sent.add(peer, large);
   }
@@ -275,7 +277,7 @@ export class Responder {
     const state = { ...engine.meta(), group: refOf(group), whole: theirs.size === 0 };
     const pieces = yield* engine.encodeInSteps(state.whole ? undefined : theirs);
     const message = yield* concatInSteps([encodeStateHead(state, lengthOf(pieces)), ...pieces]);
-    if (this.downloads !== undefined) yield* this.downloads.hash(peer, message);
+    yield* this.#downloads()?.hash(peer, message) ?? [];
     responses.isEncoding = false;
     if (group.epoch === state.epoch && group.vector.includes(state.vector)) {
       this.#core.respond(group, () => () => {

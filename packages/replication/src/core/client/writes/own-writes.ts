@@ -1,5 +1,5 @@
 // Gathers the facts about a client's unconfirmed writes, and carries out what `nextStep` decides.
-import { type Actor, type Dot, VersionVector } from "@coppice/crdt";
+import { type Actor, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../../directory/group.ts";
 import type { Run } from "../../events/run.ts";
@@ -37,12 +37,12 @@ export interface OwnWritesEnvironment extends SyncParts {
   readonly levels: OwnLevels;
   readonly heartbeatMs: number;
   readonly syncIntervalMs: number;
-  unserved(domain: string): void;
   random(): number;
 }
 
 /** What the link to the server provides. */
 export interface OwnWritesLink {
+  readonly client: { unserved?(domain: string): void; findKeys?(group: Group): void };
   readonly outbox: Outbox;
   readonly clock: ServerClock;
   /** The server, once it has accepted the newest credentials and sent the group's level. */
@@ -104,12 +104,6 @@ export class OwnWrites {
     return allows(this.#environment.levels.get(key) ?? "write", "write");
   }
 
-  /** An own run is complete. `isNew`: it cannot have left this node before. */
-  wrote(group: Group, run: Run, isNew: boolean): void {
-    if (isNew) this.authors.wrote(run);
-    this.uploads.wrote(group, run, isNew);
-  }
-
   /** The server has accepted the newest credentials. Returns whether they are another user's than the last ones. */
   loggedIn(users: readonly string[] | undefined): boolean {
     const { groups } = this.#core;
@@ -128,12 +122,6 @@ export class OwnWrites {
   /** Whether this client holds events that the server lacks and that are not among its unconfirmed writes. */
   isLacking(group: Group): boolean {
     return this.#lost.lackedMs(group) !== undefined;
-  }
-
-  /** Whether the server has an event that is here: it has sent it, or confirmed it. */
-  isAtServer(group: Group, { actor, seq }: Dot): boolean {
-    if (this.isLacking(group) || this.epochs.owes(group)) return false;
-    return !group.engine?.ownRuns().some((run) => run.actor === actor && run.firstSeq <= seq);
   }
 
   /** Whether something is to be done with a group. */
@@ -220,7 +208,7 @@ export class OwnWrites {
     if (refusal?.bytesMax !== undefined) plan.condenseTo = refusal.bytesMax;
     if (isEpochRefused) plan.isEpochRefused = true;
     const request = (): void => {
-      this.#environment.table.findKeys?.(group);
+      this.#link.client.findKeys?.(group);
       const step = nextStep(this.#factsOf(group));
       if (keepsState(step)) this.#endPlan(group, step);
       else this.advance(server, group);
@@ -247,7 +235,7 @@ export class OwnWrites {
     if (refusal.epoch !== group.epoch || !group.vector.covers(refusal.actor, refusal.seq)) return;
     if (refusal.cause !== "unavailable") this.plan(server, group, refusal);
     else if (fitsNow(group, this.records.of(group), refusal.bytesMax)) this.plan(server, group, refusal);
-    else if (this.#reportWaiting(group, refusal.reason)) this.#environment.unserved(group.domain);
+    else if (this.#reportWaiting(group, refusal.reason)) this.#link.client.unserved?.(group.domain);
   }
 
   /** The server has refused an event or an epoch. A released server does not say which, nor why. */

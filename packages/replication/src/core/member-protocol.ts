@@ -1,57 +1,44 @@
-// What only members say to each other. A core without it can only be a client.
-import { ReplicationError } from "../../error.ts";
-import type { PeerId } from "../../transport.ts";
-import type { Group } from "../directory/group.ts";
-import { earlierRuns, restoreEarlierRuns } from "../directory/earlier-runs.ts";
-import type { FreshRun } from "../group/changes.ts";
-import { arrivalOf } from "../group/arrival.ts";
-import type { GroupEngine } from "../group/engine.ts";
-import { ClockGuard } from "../peers/clock-guard.ts";
-import type { CoreEnvironment } from "../peers/core-environment.ts";
-import { Neighbours } from "../peers/neighbours.ts";
-import { PeerDifferences } from "../peers/peer-differences.ts";
-import { PeerExchange, type PeerExchangeEnvironment } from "../peers/peer-exchange.ts";
-import { isRestoredEpoch } from "../group/restored-epoch.ts";
-import { decodeAnyMessage } from "../wire/member-codec.ts";
-import type { Peer } from "../peers/peer.ts";
-import { Rechecks } from "../peers/rechecks.ts";
-import { encoderFor } from "../peers/relay.ts";
-import { Router } from "../peers/router.ts";
-import { encodeMessage } from "../wire/message-codec.ts";
-import type { GroupRef, Checksums, Heartbeat, Message } from "../wire/messages.ts";
-import { encodeEvents } from "./acknowledgements.ts";
-import { ActorWarnings } from "./actor-warnings.ts";
-import type { CensusReport } from "./census.ts";
-import { Collection, type CollectionEnvironment } from "./collection.ts";
-import { ClosedMembership, type Rosters } from "./closed-membership.ts";
-import { Confirmations, type Storing } from "./confirmations.ts";
-import type { ReadHandle } from "./member-reads.ts";
-import { SERVER_HELLO } from "./peer-protocol.ts";
-import { Responder } from "./responder.ts";
-import { Stability } from "./stability.ts";
-import type { SyncParts } from "./sync-parts.ts";
-import { type Verdict, Verification } from "./verification.ts";
-
-export interface MemberProtocolEnvironment extends SyncParts, CollectionEnvironment, PeerExchangeEnvironment {
-  readonly core: CoreEnvironment;
-  readonly storing: Storing;
-  readonly rosters: Rosters;
-  readonly heartbeatMs: number;
-  readonly fewLinks?: number | undefined;
-  checksums(peer: Peer, message: Checksums): void;
-  /** A member has said that rights may have changed. */
-  rechecked(user: string, prefix: string): void;
-  /** Something is to be sent. */
-  wake(): void;
-}
-
-export type CreateMembers = (environment: MemberProtocolEnvironment) => MemberProtocol;
+// The role of a member's core.
+import { ReplicationError } from "../error.ts";
+import type { Link, PeerId } from "../transport.ts";
+import type { CoreRole, Extras } from "./core-role.ts";
+import type { Core, RoleEnvironment } from "./core.ts";
+import type { Group } from "./directory/group.ts";
+import { earlierRuns, restoreEarlierRuns } from "./directory/earlier-runs.ts";
+import type { FreshRun } from "./group/changes.ts";
+import { arrivalOf } from "./group/arrival.ts";
+import type { GroupEngine } from "./group/engine.ts";
+import { ClockGuard } from "./peers/clock-guard.ts";
+import { Neighbours } from "./peers/neighbours.ts";
+import { PeerDifferences } from "./peers/peer-differences.ts";
+import { PeerExchange } from "./peers/peer-exchange.ts";
+import { isRestoredEpoch } from "./group/restored-epoch.ts";
+import { decodeAnyMessage } from "./wire/member-codec.ts";
+import type { Peer } from "./peers/peer.ts";
+import { Rechecks } from "./peers/rechecks.ts";
+import { encoderFor } from "./peers/relay.ts";
+import { Router } from "./peers/router.ts";
+import { encodeMessage } from "./wire/message-codec.ts";
+import type { GroupRef, Heartbeat, Hello, Message } from "./wire/messages.ts";
+import { encodeEvents } from "./sync/acknowledgements.ts";
+import { ActorWarnings } from "./sync/actor-warnings.ts";
+import type { CensusReport } from "./sync/census.ts";
+import { Collection } from "./sync/collection.ts";
+import { ClosedMembership } from "./sync/closed-membership.ts";
+import { Confirmations } from "./sync/confirmations.ts";
+import type { ReadHandle } from "./sync/member-reads.ts";
+import { SERVER_HELLO } from "./sync/peer-protocol.ts";
+import { Responder } from "./sync/responder.ts";
+import { Stability } from "./sync/stability.ts";
+import type { ClientProtocol, ClientProtocolEnvironment } from "./serving/protocol.ts";
+import { type Verdict, Verification } from "./sync/verification.ts";
 
 /** How far deletions and re-creations usually move an epoch while a member is away. */
 const DELETED_EPOCHS_MAX = 8;
 
 /** Responses, heartbeats, rosters, peer exchange, rechecks and an operator's questions; `PeerProtocol` hands them over. */
-export class MemberProtocol {
+export class MemberProtocol implements CoreRole {
+  readonly extras: Extras = this;
   readonly decode: typeof decodeAnyMessage = decodeAnyMessage;
   readonly responder: Responder;
   readonly confirmations: Confirmations;
@@ -65,33 +52,64 @@ export class MemberProtocol {
   readonly neighbours: Neighbours;
   readonly router: Router;
   readonly collection: Collection;
+  /** Of a node that takes clients. */
+  clients: ClientProtocol | undefined;
+  #compareAt: number;
   readonly #warnings: ActorWarnings;
-  readonly #environment: MemberProtocolEnvironment;
+  readonly #environment: RoleEnvironment;
   readonly #verification: Verification;
   readonly #stability: Stability;
 
-  constructor(environment: MemberProtocolEnvironment) {
-    const { core, self, rosters, antiEntropy } = environment;
+  constructor(environment: RoleEnvironment) {
+    const { core, self, rosters, antiEntropy, owner, effects } = environment;
     this.#environment = environment;
-    this.responder = new Responder(core, antiEntropy, environment.acknowledgements, (peer) => {
+    const hello = (peer: Peer): Hello => {
       if (!core.peers.members.has(peer.id)) return SERVER_HELLO;
       return { ...SERVER_HELLO, domains: core.selection.isPartial ? [] : environment.domains };
-    });
-    this.confirmations = new Confirmations(core, environment.storing);
+    };
+    this.responder = new Responder(
+      core,
+      antiEntropy,
+      environment.acknowledgements,
+      hello,
+      () => this.clients?.downloads,
+    );
+    this.confirmations = new Confirmations(core, owner);
     this.differences = new PeerDifferences(core);
     this.membership = new ClosedMembership(core, rosters);
     this.clock = new ClockGuard(core);
     this.neighbours = new Neighbours(core, environment.heartbeatMs);
     this.router = new Router(core, this.neighbours, self, environment.fewLinks);
-    this.exchange = new PeerExchange(core, this.neighbours, environment);
-    this.rechecks = new Rechecks(core, self, (...what) => environment.rechecked(...what));
+    this.exchange = new PeerExchange(core, this.neighbours, {
+      ...environment,
+      discovered: (...what) => effects.discovered(...what),
+    });
+    this.rechecks = new Rechecks(core, self, (user, prefix) => {
+      this.clients?.recheck(user, prefix);
+      effects.rechecked?.(user, prefix);
+      environment.wake();
+    });
     this.#verification = new Verification(core);
     this.#stability = new Stability(core, antiEntropy);
-    this.collection = new Collection(environment, this.#stability);
+    this.collection = new Collection(
+      { ...environment, snapshot: (group) => owner.requestSnapshot(group) },
+      this.#stability,
+    );
     this.#warnings = new ActorWarnings(core);
+    this.#compareAt = core.now() + environment.syncIntervalMs;
   }
 
-  /** A group was loaded, or has changed in this tick. */
+  /** Takes clients from now on. The caller constructs their protocol, so that only servers load its code. */
+  serve(create: (environment: ClientProtocolEnvironment) => ClientProtocol): ClientProtocol {
+    return (this.clients = create({
+      ...this.#environment,
+      responder: this.responder,
+      confirmations: this.confirmations,
+      mayWrite: () => !this.clock.isAhead,
+      isKnownType: (name) => this.#environment.table.type(name) !== undefined,
+    }));
+  }
+
   changed(group: Group): void {
     this.#warnings.check(group);
     this.collection.check(group);
@@ -102,21 +120,19 @@ export class MemberProtocol {
    * node that has them drops them too.
    */
   isCutByRestore(group: Group, { key, epoch }: GroupRef): boolean {
-    const { selection, peers } = this.#environment.core;
+    const { peers } = this.#environment.core;
     // A restore that deletes a group shows only in the leap of its epoch.
     const isRestore = isRestoredEpoch(epoch > group.epoch + DELETED_EPOCHS_MAX ? epoch - ((epoch - 1) % 4) : epoch);
     const keepsAll = ({ requests }: Peer): boolean => {
       const heard = requests.restored.get(key);
       return heard?.group.epoch === epoch && heard.kind === "vector" && heard.vector.includes(group.vector);
     };
-    return isRestore && !selection.isOfClient && !peers.of(group).some(keepsAll);
+    return isRestore && !peers.of(group).some(keepsAll);
   }
 
   /** Sends committed runs to the peers that the gossip rule selects. */
-  push(group: Group, fresh: readonly FreshRun[]): void {
+  published(group: Group, fresh: readonly FreshRun[]): void {
     const { core, acknowledgements } = this.#environment;
-    // See `Uploads`.
-    if (core.selection.isOfClient) return;
     for (const each of fresh) {
       // The neighbours are told once the whole response has arrived.
       if (each.repaired) continue;
@@ -134,8 +150,61 @@ export class MemberProtocol {
 
   /** A client stores no arrival times: it takes no backups, and a tab of a release must read its store. */
   arrivalOf({ time }: GroupEngine): number | undefined {
-    const { core } = this.#environment;
-    return core.selection.isOfClient ? undefined : arrivalOf(time, core.wallNow());
+    return arrivalOf(time, this.#environment.core.wallNow());
+  }
+
+  checkWritable(): void {
+    this.clock.check();
+  }
+
+  beat(): void {
+    this.neighbours.beat("interval");
+  }
+
+  tick(now: number, isBeat: boolean): void {
+    const { core, antiEntropy, syncIntervalMs, random } = this.#environment;
+    if (isBeat) {
+      this.collection.tick();
+      this.clients?.tick();
+    }
+    this.clock.tick();
+    if (now < this.#compareAt) return;
+    this.#compareAt = now + syncIntervalMs;
+    core.selection.tick();
+    const peer = core.peers.random(random);
+    if (peer === undefined) return;
+    antiEntropy.begin(peer);
+    this.exchange.tell(peer);
+  }
+
+  resume(): void {
+    this.clients?.resume();
+  }
+
+  release(): void {
+    this.clients?.release();
+  }
+
+  send(): void {
+    this.clients?.send();
+  }
+
+  /** A member's link takes the place of a client's with the same id. */
+  accepts({ peer }: Link): boolean {
+    this.clients?.drop(peer);
+    return true;
+  }
+
+  greeted(peer: Peer): void {
+    peer.post(encodeMessage({ kind: "limit", messageBytesMax: this.#environment.limits.messageBytesMax }));
+  }
+
+  admit(peer: Peer, message: Message): Message | undefined {
+    return this.membership.admit(peer, message);
+  }
+
+  left(): void {
+    this.neighbours.beat("link");
   }
 
   #onHeartbeat(peer: Peer, message: Heartbeat): void {
@@ -144,16 +213,17 @@ export class MemberProtocol {
   }
 
   greet(peer: Peer): void {
-    if (!this.#environment.core.selection.isOfClient) this.collection.greet(peer);
+    this.collection.greet(peer);
     this.exchange.greet(peer);
     this.rechecks.greet(peer);
     this.#tellDeletions(peer);
+    this.neighbours.beat("link");
   }
 
   /** A member that selects compares no closed groups, so nothing else would bring a deletion made without a link. */
   #tellDeletions(peer: Peer): void {
     const { core, antiEntropy } = this.#environment;
-    if (!core.selection.isPartial || core.selection.isOfClient) return;
+    if (!core.selection.isPartial) return;
     for (const view of core.groups.views()) {
       const group = view.phase === "deleted" && peer.replicates(view) ? core.groups.get(view.key) : undefined;
       if (group !== undefined) antiEntropy.tell(peer, group, "tell");
@@ -187,7 +257,7 @@ export class MemberProtocol {
       case "check":
         return this.#verification.onCheck(peer, message);
       case "checksums":
-        return this.#environment.checksums(peer, message);
+        return this.#environment.effects.checksums?.(peer, message);
       case "members":
         return this.exchange.onMembers(peer, message);
       case "select":
@@ -231,4 +301,8 @@ export class MemberProtocol {
     read = reads.ask(group, { replicas: core.peers.of(group).length, among: undefined }, end);
     return end;
   }
+}
+
+export function membersOf({ role }: Core): MemberProtocol | undefined {
+  return role instanceof MemberProtocol ? role : undefined;
 }

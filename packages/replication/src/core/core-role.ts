@@ -1,0 +1,58 @@
+// What differs between the core of a client (`ServerLink`) and that of a member (`MemberProtocol`).
+import type { Dot } from "@coppice/crdt";
+import type { CatalogueRow, EarlierEvents, StoredGroup } from "@coppice/storage";
+import type { Group } from "./directory/group.ts";
+import type { Run } from "./events/run.ts";
+import type { FreshRun } from "./group/changes.ts";
+import type { GroupEngine } from "./group/engine.ts";
+import type { TableRole } from "./lifecycle/group-table.ts";
+import type { PeerDifferences } from "./peers/peer-differences.ts";
+import type { Router } from "./peers/router.ts";
+import type { Confirmations } from "./sync/confirmations.ts";
+import type { MemberMessages, PeerRole } from "./sync/peer-protocol.ts";
+
+/** What `createNode` gives to both roles, and `createClient` does not load. */
+export interface Extras extends MemberMessages {
+  readonly differences: PeerDifferences;
+  earlierRuns(engine: GroupEngine, now: number): EarlierEvents | undefined;
+  restoreEarlierRuns(engine: GroupEngine, stored: StoredGroup): void;
+}
+
+/** A role omits what it has no use for. A core without a transport may have the empty role. */
+export interface CoreRole extends PeerRole, TableRole {
+  /** See `EngineEnvironment`. */
+  readonly unacknowledgedMax?: number;
+  readonly messageBytesMax?: number;
+  /** What to add to the wall clock for the times of events. */
+  readonly clockOffsetMs?: number;
+  readonly confirmations?: Confirmations;
+  readonly extras?: Extras | undefined;
+  readonly router?: Router;
+  /** The catalogue lists a group. */
+  found?(row: CatalogueRow): void;
+  /** The group's phase, or its comparison with peers, has changed. */
+  moved?(group: Group): void;
+  /** A group was loaded, or has changed in this tick. */
+  changed?(group: Group): void;
+  /** Throws while own writes are refused. */
+  checkWritable?(): void;
+  /** An own run is complete. `isNew`: it cannot have left this node before. */
+  wrote?(group: Group, run: Run, isNew: boolean): void;
+  arrivalOf?(engine: GroupEngine): number | undefined;
+  /** Calls back when the next commit may go to the storage, or with the reason why it fails. */
+  beforeCommit?(then: (failure?: Error) => void): void;
+  /** Runs may leave this node now. */
+  published?(group: Group, fresh: readonly FreshRun[]): void;
+  /** Whether the peers lack something of a group, apart from its own runs. */
+  hasUnsent?(group: Group): boolean;
+  /** Whether it is known, without a question, that the peers have an event. */
+  isConfirmed?(group: Group, event: Dot): boolean;
+  /** A heartbeat interval has passed; `tick` follows. */
+  beat?(): void;
+  tick?(now: number, isBeat: boolean): void;
+  /** The end of a tick calls these four in order: handles waiting messages, reads paused links again, fills queues, sends. */
+  resume?(): void;
+  release?(): void;
+  flush?(): void;
+  send?(): void;
+}
