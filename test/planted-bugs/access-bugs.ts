@@ -62,7 +62,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     "this.#past.join(",
     "this.unacknowledged.acknowledge(this.vector); this.#past.join(",
   ),
-  bug("a snapshot drops own events", "lifecycle/commit-pipeline", "[...engine.unacknowledged.runs]", "[]"),
+  bug("a snapshot drops own events", "lifecycle/commit-contents", "[...engine.unacknowledged.runs]", "[]"),
   bug(
     "refused writes are not kept",
     "client/writes/own-writes",
@@ -106,8 +106,8 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     ),
     bug(
       "sums count events that are not stored",
-      "lifecycle/commit-pipeline",
-      "this.#environment.conceal(group, true);",
+      "lifecycle/unstored-groups",
+      "this.#groups.update(group, addDigest(group.digest(), this.#salt));",
       ";",
     ),
     bug(
@@ -120,9 +120,9 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   ...noticedBy("exception", [
     bug(
       "a long journal of an unknown type is snapshotted without end",
-      "lifecycle/commit-pipeline",
-      "isLong && snapshot === undefined && !engine.hasUnknownType",
-      "isLong && snapshot === undefined",
+      "lifecycle/commit-contents",
+      "isLong && !engine.hasUnknownType",
+      "isLong",
     ),
   ]),
   ...[

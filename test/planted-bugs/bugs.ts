@@ -146,8 +146,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   core(
     "events are published before their commit",
     "lifecycle/commit-pipeline",
-    "const positionBefore = engine.position;",
-    "const positionBefore = engine.position; this.#environment.publish(group, fresh);",
+    "part.fresh = fresh;",
+    "part.fresh = fresh; this.#environment.publish(group, fresh);",
   ),
   core(
     "answers do not wait for what is dirty",
@@ -171,8 +171,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   core(
     "nothing is synced",
     "lifecycle/commit-pipeline",
-    "this.#contents(this.#inFlight), isSynced)",
-    "this.#contents(this.#inFlight), false)",
+    "this.#contents.write(this.#inFlight, isSynced)",
+    "this.#contents.write(this.#inFlight, false)",
   ),
   storage(
     "the store does not sync",

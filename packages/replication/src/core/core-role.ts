@@ -6,6 +6,7 @@ import type { Run } from "./events/run.ts";
 import type { FreshRun } from "./group/changes.ts";
 import type { GroupEngine } from "./group/engine.ts";
 import type { TableRole } from "./lifecycle/group-table.ts";
+import type { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
 import type { PeerDifferences } from "./peers/peer-differences.ts";
 import type { Router } from "./peers/router.ts";
 import type { Confirmations } from "./sync/confirmations.ts";
@@ -27,6 +28,7 @@ export interface CoreRole extends PeerRole, TableRole {
   readonly clockOffsetMs?: number;
   readonly confirmations?: Confirmations;
   readonly extras?: Extras | undefined;
+  readonly unstored?: UnstoredGroups;
   readonly router?: Router;
   /** The catalogue lists a group. */
   found?(row: CatalogueRow): void;

@@ -15,7 +15,6 @@ import { ChangeLog } from "./directory/change-log.ts";
 import { type Counts, noCounts } from "./counts.ts";
 import type { Group } from "./directory/group.ts";
 import type { Groups } from "./directory/group-directory.ts";
-import { addDigest, groupSeed } from "./group/digest.ts";
 import type { Issued } from "./group/incarnation.ts";
 import { GroupTable } from "./lifecycle/group-table.ts";
 import { SweepPace } from "./lifecycle/sweep-pace.ts";
@@ -144,12 +143,8 @@ export class Core {
 
   #newPipeline(): CommitPipeline {
     const options = this.#options;
-    // Differs between nodes, so that two with the same unstored events do not find their sums equal.
-    const salt = groupSeed(options.self, "", 0);
     return new CommitPipeline({
-      isClient: () => this.selection.isOfClient,
-      conceal: (group, isConcealed) =>
-        void this.#table.groups.update(group, isConcealed ? addDigest(group.digest(), salt) : group.digest()),
+      unstored: () => this.role.unstored,
       now: () => options.now(),
       steps: this.#steps,
       awaited: () => {

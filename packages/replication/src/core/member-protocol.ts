@@ -8,6 +8,7 @@ import { earlierRuns, restoreEarlierRuns } from "./directory/earlier-runs.ts";
 import type { FreshRun } from "./group/changes.ts";
 import { arrivalOf } from "./group/arrival.ts";
 import type { GroupEngine } from "./group/engine.ts";
+import { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
 import { ClockGuard } from "./peers/clock-guard.ts";
 import { Neighbours } from "./peers/neighbours.ts";
 import { PeerDifferences } from "./peers/peer-differences.ts";
@@ -50,6 +51,7 @@ export class MemberProtocol implements CoreRole {
   readonly earlierRuns: typeof earlierRuns = earlierRuns;
   readonly restoreEarlierRuns: typeof restoreEarlierRuns = restoreEarlierRuns;
   readonly neighbours: Neighbours;
+  readonly unstored: UnstoredGroups;
   readonly router: Router;
   readonly collection: Collection;
   /** Of a node that takes clients. */
@@ -77,6 +79,7 @@ export class MemberProtocol implements CoreRole {
     this.confirmations = new Confirmations(core, owner);
     this.differences = new PeerDifferences(core);
     this.membership = new ClosedMembership(core, rosters);
+    this.unstored = new UnstoredGroups(core.groups, self);
     this.clock = new ClockGuard(core);
     this.neighbours = new Neighbours(core, environment.heartbeatMs);
     this.router = new Router(core, this.neighbours, self, environment.fewLinks);

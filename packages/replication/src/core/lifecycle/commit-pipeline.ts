@@ -1,30 +1,24 @@
 // Collects what groups have to store into commits, and lets it leave the node afterwards.
-import type {
-  EarlierEvents,
-  GroupCommit,
-  GroupId,
-  GroupMeta,
-  GroupSnapshot,
-  JournalEnd,
-  JournalRecord,
-} from "@coppice/storage";
-import { encodeGroupId } from "@coppice/storage";
+import { type GroupCommit, type GroupMeta, encodeGroupId } from "@coppice/storage";
 import { ReplicationError, closed } from "../../error.ts";
 import type { NoticeSubject } from "../notice.ts";
-import { type Group, emptyMeta } from "../directory/group.ts";
+import type { Group } from "../directory/group.ts";
 import type { Issued } from "../group/incarnation.ts";
 import type { GroupEngine } from "../group/engine.ts";
-import { type Run, encodeRuns } from "../events/run.ts";
 import type { FreshRun } from "../group/changes.ts";
-import { type StepQueue, type Steps, concatInSteps } from "../steps.ts";
-import { needsNoSnapshot, vectorBytes } from "../directory/short-journal.ts";
+import {
+  CatalogueChanges,
+  type Commit,
+  CommitContents,
+  type ContentsEnvironment,
+  type Part,
+  emptyPart,
+} from "./commit-contents.ts";
 import { SnapshotRoom } from "./snapshot-room.ts";
+import type { UnstoredGroups } from "./unstored-groups.ts";
 
-/** Once a group's journal has grown to this, and to twice its snapshot, a snapshot is due. */
-const JOURNAL_BYTES_MIN = 64 * 1024;
 /** Failed commits remembered, for writes that are awaited late. */
 const FAILURES_MAX = 1024;
-const NOT_KEPT = { isKept: false, end: undefined };
 
 /**
  * When events are stored: with the next snapshot (`snapshot`), in the journal (`log`), or in the journal on stable
@@ -41,68 +35,24 @@ export type Publish = "after-commit" | "at-once";
 export type Superseded = NonNullable<GroupCommit["superseded"]>[number];
 
 /** What the pipeline is given by the core. */
-export interface PipelineEnvironment {
-  now(): number;
-  readonly steps: StepQueue;
+export interface PipelineEnvironment extends ContentsEnvironment {
   /** See `Core.durabilityOf`. */
   durabilityOf(group: Group): Durability;
-  readonly smallStateBytes: number | undefined;
-  /** What to store with a snapshot that is taken now. */
-  earlierRuns(engine: GroupEngine): EarlierEvents | undefined;
-  /** The arrival time to store with a group's new events, if they need one. */
-  arrivalOf(engine: GroupEngine): number | undefined;
-  readonly unstoredRuns: ((group: Group, runs: Run[]) => Run[]) | undefined;
   publishesAtOnce(group: Group): boolean;
   /** Whether a client hears of the group. */
   hasClients(group: Group): boolean;
   /** Somebody has begun to wait for a commit. */
   awaited(): void;
-  /** Writes atomically, then calls `committed`. */
-  commit(commit: GroupCommit, sync: boolean): void;
   /** A group's runs may now leave this node. */
   publish(group: Group, fresh: readonly FreshRun[]): void;
   superseded(state: Superseded): void;
   /** A group's digest may have changed. */
   changed(group: Group): void;
-  /** Whether this node is a client, whose vectors confirm nothing. */
-  isClient(): boolean;
-  /** Counts a group in sums with a digest that no peer can have, or with its true digest again. */
-  conceal(group: Group, isConcealed: boolean): void;
+  /** Undefined for a client, whose vectors confirm nothing. */
+  unstored(): UnstoredGroups | undefined;
   /** Reads where a group's journal ends, then calls `located` or `locateFailed`. */
   locate(group: Group): void;
   notice(code: string, message: string, about?: NoticeSubject): void;
-}
-
-/** One group's part of a commit. */
-interface Part {
-  readonly group: Group;
-  readonly engine: GroupEngine | undefined;
-  readonly fresh: readonly FreshRun[];
-  readonly afterwards: (() => void)[];
-  readonly positionBefore: number;
-  readonly bytes: number;
-  /** Whether it has events that are not stored yet; a periodic snapshot has none. */
-  readonly hasNews: boolean;
-  readonly snapshot: GroupSnapshot | undefined;
-  /** Stored in place of a snapshot. */
-  readonly end?: JournalEnd | undefined;
-  /** Own runs that go into the journal once more, behind the snapshot: no peer is known to have them. */
-  readonly repeated: readonly Run[];
-  /** The engine's version when the snapshot was made. */
-  readonly version: number;
-  /** What the snapshot takes in the storage, once that has told. */
-  packedBytes?: number;
-}
-
-interface Commit {
-  readonly ticket: number;
-  readonly parts: ReadonlyMap<Group, Part>;
-  readonly deletions: readonly GroupMeta[];
-  readonly forgotten: readonly GroupId[];
-  readonly repaired: readonly Group[];
-  readonly synced: readonly GroupId[];
-  readonly superseded: readonly GroupSnapshot[];
-  readonly afterwards: (() => void)[];
 }
 
 interface Waiter {
@@ -137,13 +87,6 @@ export class CommitPipeline {
   readonly #unpublished = new Set<Group>();
   /** Dirty groups whose events have all gone ahead. */
   readonly #published = new Set<Group>();
-  /** Groups that have published events since the last commit began. */
-  readonly #ahead = new Set<Group>();
-  /** See `concealUnstored`; and the commit whose groups it has concealed. */
-  readonly #concealed = new Set<Group>();
-  #concealedTicket = 0;
-  /** While the storage fails: the groups with events that it has not stored. */
-  readonly #unstored = new Set<Group>();
   /** By group key, until they are stored. */
   readonly #deleting = new Map<string, GroupMeta>();
   readonly #due = new Set<Group>();
@@ -152,14 +95,8 @@ export class CommitPipeline {
   /** Groups whose last commit failed, until it is known where their journal ends; whether that was asked. */
   readonly #unlocated = new Map<Group, { readonly part: Part; isAsked: boolean }>();
   readonly #deferred = new Map<Group, (() => () => void)[]>();
-  readonly #repaired = new Set<Group>();
-  #deletions: GroupMeta[] = [];
-  #forgotten: GroupId[] = [];
-  #synced: GroupId[] = [];
-  #superseded: GroupSnapshot[] = [];
-  #afterDeletions: (() => void)[] = [];
-  /** Large snapshots of the commit that is being assembled, whose bodies are still to be encoded. */
-  readonly #unencoded: Steps[] = [];
+  #next = new CatalogueChanges();
+  readonly #contents: CommitContents;
   #inFlight: Commit | undefined;
   #lastTicket = 0;
   #committedTicket = 0;
@@ -175,6 +112,7 @@ export class CommitPipeline {
 
   constructor(environment: PipelineEnvironment) {
     this.#environment = environment;
+    this.#contents = new CommitContents(environment);
   }
 
   /** Throws `STORAGE_FAILED` after a failed commit, until one succeeds. */
@@ -186,8 +124,8 @@ export class CommitPipeline {
 
   /** Whether nothing waits to be committed. */
   get isIdle(): boolean {
-    if (this.#inFlight !== undefined || this.#deletions.length + this.#forgotten.length > 0) return false;
-    return this.#dirty.size === 0 && this.#due.size === 0 && this.#repaired.size === 0;
+    if (this.#inFlight !== undefined || this.#next.deletions.length + this.#next.forgotten.length > 0) return false;
+    return this.#dirty.size === 0 && this.#due.size === 0 && this.#next.repaired.size === 0;
   }
 
   /** The commit that a write made now will be part of. */
@@ -203,7 +141,7 @@ export class CommitPipeline {
     if (!engine.isSynced && (sync || this.#deleting.has(key))) {
       engine.isSynced = true;
       engine.ticket = this.ticket(true);
-      this.#synced.push(id);
+      this.#next.synced.push(id);
     }
     return engine.ticket > this.#committedTicket ? engine.ticket : 0;
   }
@@ -256,7 +194,7 @@ export class CommitPipeline {
     }
     this.#dirty.add(group);
     this.#published.delete(group);
-    if (this.failure !== undefined) this.#unstored.add(group);
+    if (this.failure !== undefined) this.#unstored?.failed.add(group);
     if (!this.#keepsJournal(group)) this.#unjournalled.add(group);
     else if (this.#environment.publishesAtOnce(group)) this.#unpublished.add(group);
   }
@@ -283,35 +221,25 @@ export class CommitPipeline {
       this.#unpublished.delete(group);
       if (fresh.length === 0) continue;
       this.#published.add(group);
-      this.#ahead.add(group);
+      this.#unstored?.ahead.add(group);
       this.#environment.publish(group, fresh);
     }
     return true;
   }
 
-  /**
-   * Call before a sum is used. Makes each group whose events have left memory, but are not stored, differ from every peer's:
-   * an equal sum would confirm those events, and a sum without them would hide them from a client that has just linked.
-   */
-  concealUnstored(): void {
-    if (this.#environment.isClient()) return;
-    for (const group of this.#ahead) this.#conceal(group);
-    this.#ahead.clear();
-    if (this.#inFlight === undefined || this.#inFlight.ticket === this.#concealedTicket) return;
-    this.#concealedTicket = this.#inFlight.ticket;
-    for (const { group, engine, hasNews } of this.#inFlight.parts.values())
-      if (hasNews && group.engine === engine) this.#conceal(group);
+  get #unstored(): UnstoredGroups | undefined {
+    return this.#environment.unstored();
   }
 
-  #conceal(group: Group): void {
-    this.#concealed.add(group);
-    this.#environment.conceal(group, true);
+  /** Call before a sum is used. */
+  concealUnstored(): void {
+    this.#unstored?.concealAll(this.#inFlight);
   }
 
   /** Whether a failure of the storage keeps this node from answering about a group. */
   withholds(group: Group): boolean {
-    if (this.failure === undefined || this.#environment.isClient()) return false;
-    return this.#deleting.has(group.key) || (this.#unstored.has(group) && this.#keepsJournal(group));
+    if (this.failure === undefined || this.#unstored === undefined) return false;
+    return this.#deleting.has(group.key) || (this.#unstored.failed.has(group) && this.#keepsJournal(group));
   }
 
   /** A snapshot of the group goes into one of the next commits. */
@@ -333,7 +261,7 @@ export class CommitPipeline {
 
   /** What was lost of the group in storage has come back from peers: goes into the next commit. */
   repaired(group: Group): void {
-    this.#repaired.add(group);
+    this.#next.repaired.add(group);
   }
 
   /** Whether everything in the group's engine is stored, so that it can be loaded again as it is. */
@@ -351,26 +279,24 @@ export class CommitPipeline {
     this.#dirty.delete(group);
     this.#unjournalled.delete(group);
     this.#published.delete(group);
-    this.#ahead.delete(group);
-    this.#concealed.delete(group);
-    this.#unstored.delete(group);
+    this.#unstored?.forget(group);
     this.#notDue(group);
-    this.#repaired.delete(group);
+    this.#next.repaired.delete(group);
     this.#deferred.delete(group);
     this.#unlocated.delete(group);
   }
 
   /** A state to keep, of an epoch that is superseded: it goes into the next commit, before what supersedes it. */
   supersede(state: Superseded): void {
-    this.#superseded.push(state);
+    this.#next.superseded.push(state);
     this.#environment.superseded(state);
     this.#wantsSync = true;
   }
 
   delete(meta: GroupMeta, afterwards: () => void): void {
-    this.#deletions.push(meta);
+    this.#next.deletions.push(meta);
     this.#deleting.set(encodeGroupId(meta.id), meta);
-    this.#afterDeletions.push(afterwards);
+    this.#next.afterwards.push(afterwards);
     this.#wantsSync = true;
   }
 
@@ -378,11 +304,11 @@ export class CommitPipeline {
   remove(group: Group, afterwards: () => void): void {
     const { id } = group;
     // A message that waits for the commit under way may hold a write or a deletion that was refused meanwhile.
-    this.#inFlight?.parts.get(group)?.afterwards.splice(0);
-    this.#forgotten.push(id);
+    this.withdraw(group);
+    this.#next.forgotten.push(id);
     this.#deleting.delete(group.key);
-    this.#deletions = this.#deletions.filter((meta) => encodeGroupId(meta.id) !== encodeGroupId(id));
-    this.#afterDeletions.push(afterwards);
+    this.#next.deletions = this.#next.deletions.filter((meta) => encodeGroupId(meta.id) !== encodeGroupId(id));
+    this.#next.afterwards.push(afterwards);
     this.#wantsSync = true;
   }
 
@@ -393,14 +319,14 @@ export class CommitPipeline {
 
   /** Whether the next commit begins by removing a group. */
   #isForgotten(key: string): boolean {
-    return this.#forgotten.some((id) => encodeGroupId(id) === key);
+    return this.#next.forgotten.some((id) => encodeGroupId(id) === key);
   }
 
   /** Calls back once the deletions made so far are on stable storage. */
   whenDeleted(callback: () => void): void {
-    if (this.#deletions.length > 0) this.#afterDeletions.push(callback);
-    else if (this.#inFlight !== undefined && this.#inFlight.deletions.length > 0)
-      this.#inFlight.afterwards.push(callback);
+    if (this.#next.deletions.length > 0) this.#next.afterwards.push(callback);
+    else if (this.#inFlight !== undefined && this.#inFlight.changes.deletions.length > 0)
+      this.#inFlight.changes.afterwards.push(callback);
     else callback();
   }
 
@@ -481,13 +407,13 @@ export class CommitPipeline {
     const dirty = this.#dirty;
     this.#dirty = new Set();
     // Clearing allocates a new table, even for an empty set.
-    for (const set of [this.#unjournalled, this.#published, this.#ahead]) if (set.size > 0) set.clear();
+    for (const set of [this.#unjournalled, this.#published, this.#unstored?.ahead]) if (set?.size) set.clear();
     const room = new SnapshotRoom();
-    const hasRoom = (): boolean => room.isLeft && this.#unencoded.length === 0;
+    const hasRoom = (): boolean => room.isLeft && this.#contents.unencoded.length === 0;
     for (const group of dirty) {
       const part = this.#part(group, this.#due.has(group) && hasRoom());
       room.take(part.snapshot);
-      if ((part.snapshot ?? part.end) === undefined && part.bytes === 0) this.#finish(part);
+      if ((part.snapshot ?? part.end) === undefined && part.fresh.length === 0) this.#finish(part);
       else parts.set(group, part);
     }
     for (const group of this.#due) {
@@ -498,53 +424,19 @@ export class CommitPipeline {
       room.take(part.snapshot);
       if ((part.snapshot ?? part.end) !== undefined) parts.set(group, part);
     }
-    if (parts.size + this.#deletions.length + this.#repaired.size === 0 && !this.#wantsSync) {
+    if (parts.size + this.#next.deletions.length + this.#next.repaired.size === 0 && !this.#wantsSync) {
       // What had failed was superseded meanwhile.
       this.#recovered();
       // A group may have changed without anything to store, and a write may wait for that.
       for (const { resolve } of this.#takeWaiters(++this.#lastTicket)) resolve();
       return this.#passBarriers(() => true);
     }
-    const deletions = this.#deletions;
-    const forgotten = this.#forgotten;
-    const repaired = [...this.#repaired];
-    const afterwards = this.#afterDeletions;
-    this.#deletions = [];
-    this.#forgotten = [];
-    this.#afterDeletions = [];
-    if (repaired.length > 0) this.#repaired.clear();
-    const superseded = this.#superseded;
-    this.#superseded = [];
-    const synced = this.#synced;
-    this.#synced = [];
-    const ticket = ++this.#lastTicket;
-    this.#inFlight = { ticket, parts, deletions, forgotten, repaired, synced, superseded, afterwards };
+    this.#inFlight = { ticket: ++this.#lastTicket, parts, changes: this.#next };
+    this.#next = new CatalogueChanges();
     const isSynced =
       this.#wantsSync || [...parts.keys()].some((group) => this.#environment.durabilityOf(group) === "sync");
     this.#wantsSync = false;
-    this.#commit(parts, this.#contents(this.#inFlight), isSynced);
-  }
-
-  /** Hands a commit to the storage, once its snapshots are encoded. */
-  #commit(parts: Commit["parts"], contents: GroupCommit, sync: boolean): void {
-    // No spread: V8 would give each commit a shape of its own, and slow down all code that reads commits.
-    const write = (): void =>
-      this.#environment.commit(Object.assign(contents, { snapshots: snapshotsOf(parts) }), sync);
-    if (this.#unencoded.length === 0) return write();
-    // Every later write waits for this commit.
-    this.#environment.steps.add(inSequence(this.#unencoded.splice(0), write), "first");
-  }
-
-  /** The state as of now. The body of a large one is filled in before the commit goes to the storage. */
-  #snapshot(engine: GroupEngine): GroupSnapshot | undefined {
-    const { isLarge, position } = engine;
-    const snapshot = isLarge
-      ? { ...engine.meta(), journalPosition: position, body: new Uint8Array() }
-      : engine.snapshot();
-    if (snapshot === undefined) return undefined;
-    if (isLarge) this.#unencoded.push(fillBody(snapshot, engine.encodeInSteps()));
-    const earlier = this.#environment.earlierRuns(engine);
-    return earlier === undefined ? snapshot : Object.assign(snapshot, { earlier });
+    this.#contents.write(this.#inFlight, isSynced);
   }
 
   /** Takes what a group has for the journal; `takesSnapshot` asks for a snapshot too. */
@@ -552,90 +444,27 @@ export class CommitPipeline {
     const isCheckpoint = takesSnapshot && this.#checkpoints.has(group);
     if (takesSnapshot) this.#notDue(group);
     const engine = group.engine;
-    if (engine === undefined) {
-      return {
-        group,
-        engine,
-        fresh: [],
-        afterwards: [],
-        positionBefore: 0,
-        bytes: 0,
-        hasNews: false,
-        snapshot: undefined,
-        repeated: [],
-        version: 0,
-      };
-    }
+    if (engine === undefined) return emptyPart(group);
     const fresh = engine.takeFresh();
     engine.settle();
     // A retry changes nothing, and leaves the group concealed.
-    if (this.failure === undefined || fresh.length > 0 || !this.#concealed.has(group)) this.#environment.changed(group);
-    const positionBefore = engine.position;
-    const { version } = engine;
+    if (this.failure === undefined || fresh.length > 0 || !this.#unstored?.concealed.has(group))
+      this.#environment.changed(group);
+    const part = emptyPart(group);
     if (!this.#keepsJournal(group)) {
       if (fresh.length > 0) this.#environment.publish(group, fresh);
-      const snapshot = takesSnapshot ? this.#snapshot(engine) : undefined;
-      const nothing = { fresh: [], afterwards: [], bytes: 0, hasNews: false, repeated: [] };
-      return { group, engine, positionBefore, snapshot, version, ...nothing };
+      if (takesSnapshot) part.snapshot = this.#contents.snapshot(engine);
+      return part;
     }
-    let bytes = 0;
-    for (const { run } of fresh) {
-      bytes += run.bytes.length;
-      engine.position += run.count;
-    }
-    if (bytes > 0) group.appendedAt ??= this.#environment.now();
-    if (group.journalBytes === 0) group.journalAt = group.appendedAt ?? 0;
-    group.journalBytes += bytes;
-    const hasNews = this.failure === undefined ? bytes > 0 || engine.snapshotRequired : this.#unstored.has(group);
-    const { isKept, end } = isCheckpoint ? this.#checkpoint(group, engine) : NOT_KEPT;
-    const snapshot = (takesSnapshot && !isKept) || engine.snapshotRequired ? this.#snapshot(engine) : undefined;
-    const isLong =
-      group.journalBytes > JOURNAL_BYTES_MIN && group.journalBytes > 2 * (group.stateBytes + vectorBytes(group));
-    // Without the type's code no snapshot can shorten the journal.
-    if (isLong && snapshot === undefined && !engine.hasUnknownType) this.#due.add(group);
-    if (snapshot !== undefined) engine.snapshotRequired = false;
-    const repeated = snapshot === undefined || engine.hasUnknownType ? [] : [...engine.unacknowledged.runs];
-    for (const { count } of repeated) engine.position += count;
-    const afterwards = (this.#deferred.get(group) ?? []).map((prepare) => prepare());
+    part.fresh = fresh;
+    part.hasNews =
+      this.failure === undefined
+        ? fresh.length > 0 || engine.snapshotRequired
+        : this.#unstored?.failed.has(group) === true;
+    if (this.#contents.journal(part, engine, takesSnapshot, isCheckpoint)) this.#due.add(group);
+    for (const prepare of this.#deferred.get(group) ?? []) part.afterwards.push(prepare());
     this.#deferred.delete(group);
-    return { group, engine, fresh, afterwards, positionBefore, bytes, hasNews, snapshot, end, repeated, version };
-  }
-
-  /** Whether a checkpoint keeps the group's journal, and the end to store then. An end confirms all own runs before it. */
-  #checkpoint(group: Group, engine: GroupEngine): { readonly isKept: boolean; readonly end?: JournalEnd } {
-    const isConfirmed = engine.unacknowledged.isEmpty;
-    if (!needsNoSnapshot(group, this.#environment.now(), this.#environment.smallStateBytes) || engine.hasUnknownType)
-      return { isKept: !isConfirmed && engine.version === group.snapshotVersion };
-    if (!isConfirmed) return { isKept: true };
-    return { isKept: true, end: { ...engine.meta(), position: engine.position, journalBytes: group.journalBytes } };
-  }
-
-  /** All of a commit but its snapshots. */
-  #contents(commit: Commit): GroupCommit {
-    const created: GroupMeta[] = [];
-    const records: JournalRecord[] = [];
-    const ends: JournalEnd[] = [];
-    for (const { group, engine, fresh, positionBefore, bytes, snapshot, end, repeated } of commit.parts.values()) {
-      const arrivedAt = engine && this.#environment.arrivalOf(engine);
-      if (end !== undefined) ends.push(end);
-      if (bytes > 0 || repeated.length > 0) {
-        if (!group.isStored) created.push(emptyMeta(group.id, group.key, group.typeName, group.epoch));
-      }
-      if (bytes > 0) {
-        const all = fresh.map(({ run }) => run);
-        const runs = this.#environment.unstoredRuns?.(group, all) ?? all;
-        if (runs.length > 0) records.push(recordOf(group, positionBefore, runs, arrivedAt));
-      }
-      if (snapshot !== undefined && repeated.length > 0) {
-        records.push(recordOf(group, snapshot.journalPosition, repeated, arrivedAt));
-      }
-    }
-    const { deletions, superseded, forgotten, synced } = commit;
-    const repaired = commit.repaired.map(({ id }) => id);
-    const contents = { created, records, repaired, deletions, superseded };
-    if (ends.length > 0) Object.assign(contents, { ends });
-    if (synced.length > 0) Object.assign(contents, { synced });
-    return forgotten.length > 0 ? { ...contents, forgotten } : contents;
+    return part;
   }
 
   /** The commit under way is done, or has failed. */
@@ -652,7 +481,7 @@ export class CommitPipeline {
       return this.#passBarriers(() => true);
     }
     for (const { resolve } of waiters) resolve();
-    for (const callback of commit.afterwards) callback();
+    for (const callback of commit.changes.afterwards) callback();
     this.#passBarriers(({ ticket, due }) => ticket <= commit.ticket && due.size === 0);
     this.flush();
   }
@@ -668,40 +497,22 @@ export class CommitPipeline {
   #recovered(): void {
     if (this.failure !== undefined) this.#environment.notice("STORAGE_RECOVERED", "the storage accepts writes again");
     this.failure = undefined;
-    if (this.#unstored.size > 0) this.#unstored.clear();
-    for (const group of this.#concealed) {
-      if (this.#dirty.has(group)) continue;
-      this.#concealed.delete(group);
-      this.#environment.conceal(group, false);
-    }
+    this.#unstored?.stored(this.#dirty);
   }
 
   #succeeded(commit: Commit): void {
     this.#recovered();
-    for (const meta of commit.deletions) {
+    for (const meta of commit.changes.deletions) {
       const key = encodeGroupId(meta.id);
       if (this.#deleting.get(key) === meta) this.#deleting.delete(key);
     }
-    for (const { group, engine, snapshot, end, repeated, version, packedBytes } of commit.parts.values()) {
-      if (group.engine !== engine) continue;
-      group.isStored = true;
-      if (end !== undefined) group.checkpointVersion = version;
-      if (snapshot === undefined) continue;
-      // Runs that are repeated behind the snapshot count as unconfirmed until the next checkpoint.
-      group.checkpointVersion = repeated.length > 0 ? -1 : version;
-      group.appendedAt = undefined;
-      group.snapshotAt = this.#environment.now();
-      group.snapshotVersion = version;
-      group.snapshotBytes = packedBytes ?? snapshot.body.length;
-      group.stateBytes = snapshot.body.length;
-      group.journalBytes = 0;
-    }
+    for (const part of commit.parts.values()) this.#contents.stored(part);
   }
 
   #failed(commit: Commit, failure: unknown): void {
     // Commits are retried: the same failure is notified once.
     const isNew = String(failure) !== String(this.failure);
-    if (this.failure === undefined) for (const group of this.#dirty) this.#unstored.add(group);
+    if (this.failure === undefined) for (const group of this.#dirty) this.#unstored?.failed.add(group);
     this.failure = failure;
     this.#failures.set(commit.ticket, failure);
     if (this.#failures.size > FAILURES_MAX) this.#failures.delete(this.#failures.keys().next().value ?? 0);
@@ -711,23 +522,24 @@ export class CommitPipeline {
     }
     for (const part of commit.parts.values()) {
       const { group, engine, snapshot, hasNews } = part;
-      if (hasNews && !this.#environment.isClient()) part.afterwards.length = 0;
+      if (hasNews && this.#unstored !== undefined) part.afterwards.length = 0;
       if (engine === undefined || group.engine !== engine) continue;
       engine.snapshotRequired = true;
       if (snapshot !== undefined) this.#due.add(group);
-      const isStored = !hasNews && !this.#unstored.has(group);
+      const isStored = !hasNews && !this.#unstored?.failed.has(group);
       this.dirty(group);
-      if (isStored) this.#unstored.delete(group);
-      if (hasNews && !this.#environment.isClient()) this.#conceal(group);
+      if (isStored) this.#unstored?.failed.delete(group);
+      if (hasNews) this.#unstored?.conceal(group);
       this.#unlocated.set(group, { part, isAsked: false });
     }
     this.#wantsSync = true;
-    this.#superseded.unshift(...commit.superseded);
-    this.#deletions.unshift(...commit.deletions.filter(({ id }) => !this.#isForgotten(encodeGroupId(id))));
-    this.#forgotten.unshift(...commit.forgotten);
-    this.#synced.unshift(...commit.synced);
-    for (const group of commit.repaired) this.#repaired.add(group);
-    this.#afterDeletions.unshift(...commit.afterwards);
+    const [next, former] = [this.#next, commit.changes];
+    next.superseded.unshift(...former.superseded);
+    next.deletions.unshift(...former.deletions.filter(({ id }) => !this.#isForgotten(encodeGroupId(id))));
+    next.forgotten.unshift(...former.forgotten);
+    next.synced.unshift(...former.synced);
+    for (const group of former.repaired) next.repaired.add(group);
+    next.afterwards.unshift(...former.afterwards);
   }
 
   #finish(part: Part): void {
@@ -754,30 +566,6 @@ export class CommitPipeline {
   }
 }
 
-function snapshotsOf(parts: Commit["parts"]): GroupSnapshot[] {
-  const snapshots: GroupSnapshot[] = [];
-  for (const part of parts.values()) {
-    const onPacked = (bytes: number): void => void (part.packedBytes = bytes);
-    if (part.snapshot !== undefined) snapshots.push({ onPacked, ...part.snapshot });
-  }
-  return snapshots;
-}
-
-function* inSequence(works: readonly Steps[], then: () => void): Steps {
-  for (const work of works) yield* work;
-  then();
-}
-
-function* fillBody(snapshot: { body: Uint8Array }, encoding: Steps<Uint8Array[]>): Steps {
-  snapshot.body = yield* concatInSteps(yield* encoding);
-}
-
 function isUnpublished({ isPublished }: FreshRun): boolean {
   return isPublished === undefined;
-}
-
-function recordOf({ id, epoch }: Group, position: number, runs: readonly Run[], arrivedAt?: number): JournalRecord {
-  const count = runs.reduce((sum, run) => sum + run.count, 0);
-  const record = { id, epoch, position, count, bytes: encodeRuns(runs) };
-  return arrivedAt === undefined ? record : { ...record, arrivedAt };
 }

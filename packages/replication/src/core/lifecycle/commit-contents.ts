@@ -1,0 +1,219 @@
+// What a commit stores of each group: journal records, snapshots, and the ends of short journals.
+import type {
+  EarlierEvents,
+  GroupCommit,
+  GroupId,
+  GroupMeta,
+  GroupSnapshot,
+  JournalEnd,
+  JournalRecord,
+} from "@coppice/storage";
+import { type Group, emptyMeta } from "../directory/group.ts";
+import { needsNoSnapshot, vectorBytes } from "../directory/short-journal.ts";
+import { type Run, encodeRuns } from "../events/run.ts";
+import type { FreshRun } from "../group/changes.ts";
+import type { GroupEngine } from "../group/engine.ts";
+import { type StepQueue, type Steps, concatInSteps } from "../steps.ts";
+
+/** Once a group's journal has grown to this, and to twice its snapshot, a snapshot is due. */
+const JOURNAL_BYTES_MIN = 64 * 1024;
+const NONE: readonly never[] = [];
+
+export interface ContentsEnvironment {
+  now(): number;
+  readonly steps: StepQueue;
+  readonly smallStateBytes: number | undefined;
+  /** What to store with a snapshot that is taken now. */
+  earlierRuns(engine: GroupEngine): EarlierEvents | undefined;
+  /** The arrival time to store with a group's new events, if they need one. */
+  arrivalOf(engine: GroupEngine): number | undefined;
+  readonly unstoredRuns: ((group: Group, runs: Run[]) => Run[]) | undefined;
+  /** Writes atomically, then calls `CommitPipeline.committed`. */
+  commit(commit: GroupCommit, sync: boolean): void;
+}
+
+/** One group's part of a commit. */
+export interface Part {
+  readonly group: Group;
+  readonly engine: GroupEngine | undefined;
+  fresh: readonly FreshRun[];
+  readonly afterwards: (() => void)[];
+  readonly positionBefore: number;
+  /** Whether it has events that are not stored yet; a periodic snapshot has none. */
+  hasNews: boolean;
+  snapshot: GroupSnapshot | undefined;
+  /** Stored in place of a snapshot. */
+  end: JournalEnd | undefined;
+  /** Own runs that go into the journal once more, behind the snapshot: no peer is known to have them. */
+  repeated: readonly Run[];
+  /** The engine's version when the snapshot was made. */
+  readonly version: number;
+  /** What the snapshot takes in the storage, once that has told. */
+  packedBytes?: number;
+}
+
+/** What a commit does beside storing events and states. */
+export class CatalogueChanges {
+  deletions: GroupMeta[] = [];
+  readonly forgotten: GroupId[] = [];
+  readonly repaired: Set<Group> = new Set();
+  readonly synced: GroupId[] = [];
+  readonly superseded: GroupSnapshot[] = [];
+  readonly afterwards: (() => void)[] = [];
+}
+
+export interface Commit {
+  readonly ticket: number;
+  readonly parts: ReadonlyMap<Group, Part>;
+  readonly changes: CatalogueChanges;
+}
+
+export function emptyPart(group: Group): Part {
+  const { engine } = group;
+  return {
+    group,
+    engine,
+    fresh: NONE,
+    afterwards: [],
+    positionBefore: engine?.position ?? 0,
+    hasNews: false,
+    snapshot: undefined,
+    end: undefined,
+    repeated: NONE,
+    version: engine?.version ?? 0,
+  };
+}
+
+export class CommitContents {
+  /** Large snapshots of the commit that is being assembled, whose bodies are still to be encoded. */
+  readonly unencoded: Steps[] = [];
+  readonly #environment: ContentsEnvironment;
+
+  constructor(environment: ContentsEnvironment) {
+    this.#environment = environment;
+  }
+
+  /** The state as of now. The body of a large one is filled in before the commit goes to the storage. */
+  snapshot(engine: GroupEngine): GroupSnapshot | undefined {
+    const { isLarge, position } = engine;
+    const snapshot = isLarge
+      ? { ...engine.meta(), journalPosition: position, body: new Uint8Array() }
+      : engine.snapshot();
+    if (snapshot === undefined) return undefined;
+    if (isLarge) this.unencoded.push(fillBody(snapshot, engine.encodeInSteps()));
+    const earlier = this.#environment.earlierRuns(engine);
+    return earlier === undefined ? snapshot : Object.assign(snapshot, { earlier });
+  }
+
+  /** Fills the part of a group that has a journal. Returns whether that has grown so long that a snapshot is due. */
+  journal(part: Part, engine: GroupEngine, takesSnapshot: boolean, isCheckpoint: boolean): boolean {
+    const { group, fresh } = part;
+    if (fresh.length > 0) group.appendedAt ??= this.#environment.now();
+    if (group.journalBytes === 0) group.journalAt = group.appendedAt ?? 0;
+    for (const { run } of fresh) {
+      group.journalBytes += run.bytes.length;
+      engine.position += run.count;
+    }
+    const isKept = isCheckpoint && this.#checkpoint(part, engine);
+    if ((takesSnapshot && !isKept) || engine.snapshotRequired) part.snapshot = this.snapshot(engine);
+    if (part.snapshot === undefined) {
+      const isLong =
+        group.journalBytes > JOURNAL_BYTES_MIN && group.journalBytes > 2 * (group.stateBytes + vectorBytes(group));
+      // Without the type's code no snapshot can shorten the journal.
+      return isLong && !engine.hasUnknownType;
+    }
+    engine.snapshotRequired = false;
+    if (!engine.hasUnknownType) part.repeated = [...engine.unacknowledged.runs];
+    for (const { count } of part.repeated) engine.position += count;
+    return false;
+  }
+
+  /** Returns whether a checkpoint keeps the group's journal. The end that it stores then confirms all own runs before it. */
+  #checkpoint(part: Part, engine: GroupEngine): boolean {
+    const { group } = part;
+    const isConfirmed = engine.unacknowledged.isEmpty;
+    if (!needsNoSnapshot(group, this.#environment.now(), this.#environment.smallStateBytes) || engine.hasUnknownType)
+      return !isConfirmed && engine.version === group.snapshotVersion;
+    if (isConfirmed) part.end = { ...engine.meta(), position: engine.position, journalBytes: group.journalBytes };
+    return true;
+  }
+
+  /** Hands a commit to the storage, once its snapshots are encoded. */
+  write(commit: Commit, sync: boolean): void {
+    const contents = this.#contents(commit);
+    // No spread: V8 would give each commit a shape of its own, and slow down all code that reads commits.
+    const write = (): void =>
+      this.#environment.commit(Object.assign(contents, { snapshots: snapshotsOf(commit.parts) }), sync);
+    if (this.unencoded.length === 0) return write();
+    // Every later write waits for this commit.
+    this.#environment.steps.add(inSequence(this.unencoded.splice(0), write), "first");
+  }
+
+  /** All of a commit but its snapshots. */
+  #contents(commit: Commit): GroupCommit {
+    const created: GroupMeta[] = [];
+    const records: JournalRecord[] = [];
+    const ends: JournalEnd[] = [];
+    for (const { group, engine, fresh, positionBefore, snapshot, end, repeated } of commit.parts.values()) {
+      const arrivedAt = engine && this.#environment.arrivalOf(engine);
+      if (end !== undefined) ends.push(end);
+      if (fresh.length > 0 || repeated.length > 0) {
+        if (!group.isStored) created.push(emptyMeta(group.id, group.key, group.typeName, group.epoch));
+      }
+      if (fresh.length > 0) {
+        const all = fresh.map(({ run }) => run);
+        const runs = this.#environment.unstoredRuns?.(group, all) ?? all;
+        if (runs.length > 0) records.push(recordOf(group, positionBefore, runs, arrivedAt));
+      }
+      if (snapshot !== undefined && repeated.length > 0) {
+        records.push(recordOf(group, snapshot.journalPosition, repeated, arrivedAt));
+      }
+    }
+    const { deletions, superseded, forgotten, synced } = commit.changes;
+    const repaired = [...commit.changes.repaired].map(({ id }) => id);
+    const contents = { created, records, repaired, deletions, superseded };
+    if (ends.length > 0) Object.assign(contents, { ends });
+    if (synced.length > 0) Object.assign(contents, { synced });
+    return forgotten.length > 0 ? { ...contents, forgotten } : contents;
+  }
+
+  /** The commit of a part has succeeded. */
+  stored({ group, engine, snapshot, end, repeated, version, packedBytes }: Part): void {
+    if (group.engine !== engine) return;
+    group.isStored = true;
+    if (end !== undefined) group.checkpointVersion = version;
+    if (snapshot === undefined) return;
+    // Runs that are repeated behind the snapshot count as unconfirmed until the next checkpoint.
+    group.checkpointVersion = repeated.length > 0 ? -1 : version;
+    group.appendedAt = undefined;
+    group.snapshotAt = this.#environment.now();
+    group.snapshotVersion = version;
+    group.snapshotBytes = packedBytes ?? snapshot.body.length;
+    group.stateBytes = snapshot.body.length;
+    group.journalBytes = 0;
+  }
+}
+
+function snapshotsOf(parts: Commit["parts"]): GroupSnapshot[] {
+  const snapshots: GroupSnapshot[] = [];
+  for (const part of parts.values()) {
+    const onPacked = (bytes: number): void => void (part.packedBytes = bytes);
+    if (part.snapshot !== undefined) snapshots.push({ onPacked, ...part.snapshot });
+  }
+  return snapshots;
+}
+
+function* inSequence(works: readonly Steps[], then: () => void): Steps {
+  for (const work of works) yield* work;
+  then();
+}
+
+function* fillBody(snapshot: { body: Uint8Array }, encoding: Steps<Uint8Array[]>): Steps {
+  snapshot.body = yield* concatInSteps(yield* encoding);
+}
+
+function recordOf({ id, epoch }: Group, position: number, runs: readonly Run[], arrivedAt?: number): JournalRecord {
+  const count = runs.reduce((sum, run) => sum + run.count, 0);
+  const record = { id, epoch, position, count, bytes: encodeRuns(runs) };
+  return arrivedAt === undefined ? record : { ...record, arrivedAt };
+}
