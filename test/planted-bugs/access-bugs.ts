@@ -59,8 +59,8 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   bug(
     "a join drops own events",
     "group/engine",
-    "this.#past.join(",
-    "this.unacknowledged.acknowledge(this.vector); this.#past.join(",
+    "this.past.join(",
+    "this.unacknowledged.acknowledge(this.vector); this.past.join(",
   ),
   bug("a snapshot drops own events", "lifecycle/commit-contents", "[...engine.unacknowledged.runs]", "[]"),
   bug(

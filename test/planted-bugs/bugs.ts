@@ -78,13 +78,13 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   core(
     "a stored frontier is empty",
-    "group/engine",
-    "frontier: this.#past.frontier,\n            time",
+    "group/group-state",
+    "frontier: this.past.frontier,\n            time",
     "frontier: [],\n            time",
     { kinds: ["restart", "loss", "partition"] },
   ),
-  core("observed times do not move the clock", "group/engine", "this.#clock.observe(time);", ";"),
-  core("the time of a joined state is not observed", "group/engine", "this.#clock.observe(theirs.time);", ";"),
+  core("observed times do not move the clock", "group/engine", "this.clock.observe(time);", ";"),
+  core("the time of a joined state is not observed", "group/engine", "this.clock.observe(theirs.time);", ";"),
   crdt("the clock may stand still", "clock", "physical : this.#last + 1", "physical : this.#last"),
   crdt("an actor is the same after a restart", "actor", "bytes.set(incarnation, 8);", ";"),
   core(
@@ -117,14 +117,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   core(
     "a state join leaves the tail as it was",
     "group/engine",
-    "this.#recent.reset(this.#past.vector);\n        this.snapshotRequired",
+    "this.recent.reset(this.past.vector);\n        this.snapshotRequired",
     "this.snapshotRequired",
   ),
   core(
     "a state is encoded for the wrong vector",
-    "group/engine",
-    "this.#type.encodeSince?.(this.#state, vector)",
-    "this.#type.encodeSince?.(this.#state, this.#past.vector)",
+    "group/group-state",
+    "this.type.encodeSince?.(this.state, vector)",
+    "this.type.encodeSince?.(this.state, this.past.vector)",
   ),
   core("a part of a state is not asked for whole", "sync/anti-entropy", "needsWhole && !message.whole &&", "false &&", {
     hasOpaque: true,

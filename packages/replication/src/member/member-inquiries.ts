@@ -48,7 +48,7 @@ export class MemberInquiries implements Inquiries {
     if (dryRun) return { collected: 0, before, after: before, stable: stable.toJSON() };
     const mayDrop = usesRoster ? (actor: Actor): boolean => force || isAccounted(actor) : collection.knownWriters();
     const { engine } = group;
-    const dead = engine?.inspect((type, state) => deadRows(type, state, mayDrop));
+    const dead = engine && deadRows(engine.type, engine.state, mayDrop);
     // A type that collects by itself cannot spare an actor, so it needs a roster, and all must be accounted for.
     const mayCollect =
       dead !== undefined || (usesRoster && (force || [...group.vector].every(([actor]) => isAccounted(actor))));

@@ -38,3 +38,42 @@ export function keysOf(changes: Map<Origin, Set<string>>, origin: Origin): Set<s
   if (keys === undefined) changes.set(origin, (keys = new Set()));
   return keys;
 }
+
+/** Collects the keys of which a group's watchers have not heard. */
+export class ChangedKeys {
+  /** Whether a local write was kept since `takeWritten`. */
+  hasWritten = false;
+  /** For the watchers that hear of local writes at once. */
+  #written: Set<string> | undefined;
+  #changes: Map<Origin, Set<string>> | undefined;
+
+  get hasLocal(): boolean {
+    return this.#changes?.has("local") === true;
+  }
+
+  /** The set to which a type adds the keys that it touches; undefined if nobody watches. */
+  toAdd(origin: Origin, group: { watchers: number; isWatchedClosely: boolean }): Set<string> | undefined {
+    if (origin === "local" && group.isWatchedClosely) return (this.#written ??= new Set());
+    return group.watchers > 0 ? keysOf((this.#changes ??= new Map()), origin) : undefined;
+  }
+
+  rolledBack(): void {
+    if (!this.hasWritten) this.#written = undefined;
+  }
+
+  takeWritten(): ReadonlySet<string> | undefined {
+    const written = this.#written;
+    if (written === undefined || !this.hasWritten) return undefined;
+    this.#written = undefined;
+    this.hasWritten = false;
+    const keys = keysOf((this.#changes ??= new Map()), "local");
+    for (const key of written) keys.add(key);
+    return written;
+  }
+
+  take(): Changes | undefined {
+    const changes = this.#changes;
+    this.#changes = undefined;
+    return changes;
+  }
+}

@@ -1,23 +1,15 @@
 // The engine of one active group: orders its events and applies them to its CRDT.
-import type { Actor, AnyCrdtType, Encryption, GcInfo, HybridTime, Stepwise, TimeShift } from "@coppice/crdt";
-import { HybridClock, hybridTime, rebaserOf, recount, stepwise, VersionVector, Writer } from "@coppice/crdt";
-import {
-  type Digest,
-  type GroupId,
-  type GroupMeta,
-  type GroupSnapshot,
-  type StoredGroup,
-  formatGroupId,
-} from "@coppice/storage";
+import type { Actor, AnyCrdtType, Encryption, HybridTime, TimeShift } from "@coppice/crdt";
+import { hybridTime, rebaserOf, recount, VersionVector } from "@coppice/crdt";
+import { type GroupMeta, type GroupSnapshot, type StoredGroup, formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
-import { type Steps, lengthOf } from "../steps.ts";
-import { CausalPast } from "./causal-past.ts";
-import { type Changes, type FreshRun, type Origin, type StateTransfer, keysOf } from "./changes.ts";
-import { groupSeed } from "./digest.ts";
+import type { Steps } from "../steps.ts";
+import { ChangedKeys, type Changes, type FreshRun, type Origin, type StateTransfer } from "./changes.ts";
+import { GroupState, type StateEnvironment } from "./group-state.ts";
 import { Incarnation, type Issued } from "./incarnation.ts";
 import { type UnknownState, unknownType, reviveUnknown } from "./unknown-type.ts";
-import { type Limits, recentBytesMax } from "../limits.ts";
+import { recentBytesMax } from "../limits.ts";
 import { OwnEvents, callSynchronous, type WriterEnvironment } from "./own-events.ts";
 import { NOTHING_PENDING, type PendingBuffer, keepWaiting } from "./pending.ts";
 import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
@@ -28,10 +20,7 @@ import type { Renames } from "./renames.ts";
 import { type Unacknowledged, unacknowledged } from "./unacknowledged.ts";
 
 /** What an engine is given by its node. */
-export interface EngineEnvironment extends WriterEnvironment {
-  readonly limits: Limits;
-  /** The wall clock, in Unix milliseconds. */
-  readonly now: () => number;
+export interface EngineEnvironment extends StateEnvironment, WriterEnvironment {
   /** How many own runs to keep in each group until they are acknowledged; see `Unacknowledged`. */
   unacknowledgedMax(): number;
   /** The largest message in which an own event can leave this node; infinite unless it is a client. */
@@ -61,36 +50,20 @@ const NO_FRESH: FreshRun[] = [];
  * Invariants: the version vector is contiguous and causally closed; an event counts in it once the state holds it;
  * equal vectors (at equal type and epoch) mean equal states.
  */
-export class GroupEngine {
-  readonly id: GroupId;
-  readonly key: string;
-  readonly typeName: string;
-  readonly epoch: number;
+export class GroupEngine extends GroupState {
   readonly #environment: EngineEnvironment;
-  #type: AnyCrdtType;
-  readonly #past: CausalPast;
-  readonly #clock: HybridClock;
-  #state: unknown;
   #stopWatching: (() => void) | undefined;
   #isDirty = false;
   #incarnation: Incarnation | undefined;
   /** From the first write of a tick to its end. */
   #own: OwnEvents | undefined;
-  /** The last view that was asked for, and its type. */
-  #view: unknown;
-  #viewType: AnyCrdtType | undefined;
   #fresh: FreshRun[] = NO_FRESH;
   #pending: PendingBuffer = NOTHING_PENDING;
-  readonly #recent: RecentRuns;
+  readonly recent: RecentRuns;
   readonly unacknowledged: Unacknowledged;
-  #unknownBase: GroupSnapshot | undefined;
-  #changes: Map<Origin, Set<string>> | undefined;
-  /** About how long the encoded state is: what it was last, and the events since. */
-  #bytes = 0;
+  readonly #changes = new ChangedKeys();
   /** Bytes of the states and events that were applied since it was loaded. */
   appliedBytes = 0;
-  /** Events handed to the journal in this epoch. */
-  position = 0;
   /** The commit that holds the latest change, and whether it puts the group on stable storage; kept by the pipeline. */
   ticket = 0;
   isSynced = false;
@@ -100,9 +73,6 @@ export class GroupEngine {
   watchers = 0;
   /** Whether any of them wants to hear at once of what is written here. */
   isWatchedClosely = false;
-  /** Keys written here of which those have not heard; undefined when nothing was written. */
-  #written: Set<string> | undefined;
-  #hasWritten = false;
   /** The time of the first event in the journal that was loaded. */
   oldestReplayed: HybridTime = 0;
   /** The last version that loading the journal again would not reproduce. */
@@ -121,16 +91,9 @@ export class GroupEngine {
 
   /** A group that holds nothing yet; `meta` says what it is. */
   constructor(environment: EngineEnvironment, key: string, meta: GroupMeta, type: AnyCrdtType | undefined) {
-    this.id = meta.id;
-    this.key = key;
-    this.typeName = meta.type;
-    this.epoch = meta.epoch;
+    super(environment, key, meta, type);
     this.#environment = environment;
-    this.#type = type ?? unknownType;
-    this.#state = this.#type.create();
-    this.#past = new CausalPast(groupSeed(key, meta.type, meta.epoch));
-    this.#clock = new HybridClock(environment.now, meta.time);
-    this.#recent = new RecentRuns(this.#past.vector);
+    this.recent = new RecentRuns(this.past.vector);
     this.unacknowledged = unacknowledged(environment.unacknowledgedMax());
     this.#watchType();
   }
@@ -138,50 +101,6 @@ export class GroupEngine {
   /** Under which actor this process writes. Most loaded groups are only read, and need none. */
   get incarnation(): Incarnation {
     return (this.#incarnation ??= new Incarnation(this.id, this.epoch, this.#environment));
-  }
-
-  /** Whether this node lacks the code of the group's type. */
-  get hasUnknownType(): boolean {
-    return this.#type === unknownType;
-  }
-
-  get type(): AnyCrdtType {
-    return this.#type;
-  }
-
-  /** Not to be changed by callers. */
-  get state(): unknown {
-    return this.#state;
-  }
-
-  /** An estimate of the encoded state's length. */
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  /** Not to be changed by callers. */
-  get vector(): VersionVector {
-    return this.#past.vector;
-  }
-
-  /** The highest timestamp of any event. */
-  get time(): HybridTime {
-    return this.#clock.last;
-  }
-
-  /** Whether no event is known. */
-  get isEmpty(): boolean {
-    return this.#past.isEmpty;
-  }
-
-  /** The actors whose latest event no known event follows. */
-  get frontier(): readonly Actor[] {
-    return this.#past.frontier;
-  }
-
-  /** The events that no known event follows. Whoever has them has all. */
-  get latest(): Issued[] {
-    return this.frontier.map((actor) => ({ actor, seq: this.#past.known(actor) }));
   }
 
   /** Events that wait for others before them. */
@@ -193,18 +112,9 @@ export class GroupEngine {
     return !this.#pending.isEmpty;
   }
 
-  /** About how long the encoded state is. */
-  get stateBytes(): number {
-    return this.#bytes;
-  }
-
-  get recent(): RecentRuns {
-    return this.#recent;
-  }
-
   /** Approximate memory of the recent runs. */
   get recentBytes(): number {
-    return this.#recent.bytes;
+    return this.recent.bytes;
   }
 
   /** The last event issued here under the current actor. */
@@ -212,45 +122,28 @@ export class GroupEngine {
     return this.#incarnation?.issued;
   }
 
-  /** The group's digest: O(1) for each event since it was last asked for. */
-  digest(): Digest {
-    return this.#past.digest();
-  }
-
-  meta(): GroupMeta {
-    return {
-      id: this.id,
-      type: this.typeName,
-      epoch: this.epoch,
-      vector: this.#past.vector.clone(),
-      frontier: this.#past.frontier,
-      time: this.#clock.last,
-      digest: this.digest(),
-    };
-  }
-
   /** Loads what is stored, a small group in one step; degraded when not all of it could be applied. */
   *restore(stored: StoredGroup): Steps {
     const { snapshot } = stored;
     if (snapshot !== undefined) {
       const decoding = this.decodeInSteps(snapshot.body);
-      this.#state = decoding === undefined ? this.#type.decode(snapshot.body) : yield* decoding;
-      this.#bytes = this.appliedBytes = snapshot.body.length;
-      this.#past.load(snapshot.vector, snapshot.frontier);
-      this.#clock.observe(snapshot.time);
-      this.#recent.reset(this.#past.vector);
-      if (this.hasUnknownType) this.#unknownBase = snapshot;
+      this.state = decoding === undefined ? this.type.decode(snapshot.body) : yield* decoding;
+      this.bytes = this.appliedBytes = snapshot.body.length;
+      this.past.load(snapshot.vector, snapshot.frontier);
+      this.clock.observe(snapshot.time);
+      this.recent.reset(this.past.vector);
+      if (this.hasUnknownType) this.unknownBase = snapshot;
     }
     this.degraded = stored.row.degraded;
     // What comes from the journal needs no commit, so `dirty` is not called for it.
     this.#isDirty = true;
-    let stepStart = this.#bytes;
+    let stepStart = this.bytes;
     const end = stored.journalEnd;
     for (const { bytes, position, count } of stored.records) {
       this.#replay(bytes);
       if (position + count === end?.position) this.#passEnd(end.vector);
-      if (this.#bytes - stepStart <= this.#environment.limits.stepBytesMax) continue;
-      stepStart = this.#bytes;
+      if (this.bytes - stepStart <= this.#environment.limits.stepBytesMax) continue;
+      stepStart = this.bytes;
       yield;
     }
     this.#isDirty = false;
@@ -265,7 +158,7 @@ export class GroupEngine {
   /** The journal is replayed up to a stored end: the own runs so far were acknowledged. */
   #passEnd(vector: VersionVector): void {
     // A client could otherwise send them again, after the note of which user wrote them is gone.
-    if (this.#environment.unacknowledgedMax() > 1) this.#recent.reset(this.vector);
+    if (this.#environment.unacknowledgedMax() > 1) this.recent.reset(this.vector);
     this.unacknowledged.acknowledge(vector);
   }
 
@@ -277,14 +170,14 @@ export class GroupEngine {
 
   #watchType(): void {
     this.dispose();
-    if (this.#type.watch === undefined) return;
+    if (this.type.watch === undefined) return;
     const failed = (error: unknown): void => {
       const message = `a listener of group ${this.key} threw: ${String(error)}`;
       this.#environment.notice("SUBSCRIBER_FAILED", message, { group: this.id });
     };
     const notice = (code: string, message: string): void =>
       this.#environment.notice(code, `${formatGroupId(this.id)}: ${message}`, { group: this.id });
-    this.#stopWatching = this.#type.watch(this.#state, () => this.#changed("local"), failed, {
+    this.#stopWatching = this.type.watch(this.state, () => this.#changed("local"), failed, {
       edited: () => {
         if (this.isWatchedClosely && !this.isMutating) this.#environment.tellWritten?.(this.key);
       },
@@ -295,49 +188,49 @@ export class GroupEngine {
 
   /** Makes an event of changes that did not come through a mutator; see `CrdtType.settle`. False if it is too large. */
   settleType(): boolean {
-    if (this.#type.settle === undefined || this.isMutating) return true;
+    if (this.type.settle === undefined || this.isMutating) return true;
     const own = this.#ownEvents();
     const before = own.count;
-    const fits = own.settle(this.#type, this.#state, this.#touchedIfWatched("local"), this.#deltaBytesMax());
+    const fits = own.settle(this.type, this.state, this.#touchedIfWatched("local"), this.#deltaBytesMax());
     this.#wrote(own, before);
     return fits;
   }
 
   /** The same after events of others. Yjs tidies up formatting then: from a reader that would be a refused write. */
   #settleRemote(): void {
-    if (this.#type.settle === undefined) return;
+    if (this.type.settle === undefined) return;
     if (!this.#isSettlingReader()) return void this.settleType();
     const own = this.#ownEvents();
-    if (own.discardSettled(this.#type, this.#state)) this.#environment.altered(this.key);
+    if (own.discardSettled(this.type, this.state)) this.#environment.altered(this.key);
     if (own.count === 0) this.#seal();
   }
 
   #isSettlingReader(): boolean {
-    return this.#type.settle !== undefined && !this.isMutating && this.#environment.isReadOnly(this.key);
+    return this.type.settle !== undefined && !this.isMutating && this.#environment.isReadOnly(this.key);
   }
 
   /** Takes the place of another engine of its group: watchers hear of every key that the former state had. */
   succeed(former: GroupSnapshot | undefined): void {
     const touched = this.#touchedIfWatched("remote");
     if (touched !== undefined && former?.type === this.typeName) {
-      this.#type.join(this.#type.create(), former.body, new VersionVector(), former.vector, touched);
+      this.type.join(this.type.create(), former.body, new VersionVector(), former.vector, touched);
     }
     if (touched !== undefined) this.#wake();
   }
 
   /** Continues with the live document of another engine if that has nothing more than this one, so that editors stay bound. */
   keepDocument(former: GroupEngine): void {
-    const [type, document] = [this.#type, former.#state];
-    const rebaser = type.watch !== undefined && former.#type === type ? rebaserOf(type) : undefined;
-    if (rebaser?.difference === undefined || rebaser.difference(this.#state, document) !== undefined) return;
+    const [type, document] = [this.type, former.state];
+    const rebaser = type.watch !== undefined && former.type === type ? rebaserOf(type) : undefined;
+    if (rebaser?.difference === undefined || rebaser.difference(this.state, document) !== undefined) return;
     this.settleType();
     this.#seal();
-    const [state, touched] = [this.#state, this.#touchedIfWatched("remote")];
-    if (rebaser.keepDocument === undefined) this.#state = document;
+    const [state, touched] = [this.state, this.#touchedIfWatched("remote")];
+    if (rebaser.keepDocument === undefined) this.state = document;
     else rebaser.keepDocument(state, document, touched);
-    this.#viewType = undefined;
+    this.viewType = undefined;
     this.#watchType();
-    if (this.#state === document) type.join(document, type.encode(state), former.vector, this.vector, touched);
+    if (this.state === document) type.join(document, type.encode(state), former.vector, this.vector, touched);
     this.#settleRemote();
   }
 
@@ -345,45 +238,27 @@ export class GroupEngine {
   unlock(encryption: Encryption<unknown>, isShared: boolean, allowsLocked: boolean): AnyCrdtType {
     this.settleType();
     this.#seal();
-    const type = encryption.unlock(this.#state, { isShared, allowsLocked, touched: this.#touchedIfWatched("remote") });
-    if (type === this.#type) return type;
-    this.#type = type;
-    this.#viewType = undefined;
+    const type = encryption.unlock(this.state, { isShared, allowsLocked, touched: this.#touchedIfWatched("remote") });
+    if (type === this.type) return type;
+    this.type = type;
+    this.viewType = undefined;
     this.#watchType();
     if (isShared) this.#changed("remote");
     this.#settleRemote();
     return type;
   }
 
-  /** Whether the group is encrypted, and was not opened with a key. */
-  get isKeyless(): boolean {
-    return this.#type.isKeyless === true;
-  }
-
-  /** Whether its type is Yjs or Automerge. */
-  get isDocument(): boolean {
-    return rebaserOf(this.#type)?.difference !== undefined;
-  }
-
   /** Computes how own events would apply on another state. */
   rebase(request: RebaseRequest): Rebase {
     const source = {
-      type: this.#type,
-      state: this.#state,
+      type: this.type,
+      state: this.state,
       vector: this.vector,
       now: hybridTime(this.#environment.now()),
       deltaBytesMax: this.#deltaBytesMax(request.base?.frontier.length),
       newActor: () => this.#environment.actor(true),
     };
     return new Rebase(source, request);
-  }
-
-  /** Whether a rebased copy of a run would count in addition to the run. Events of a custom type are never rebased. */
-  mayCountTwice(run: Run): boolean {
-    const rebaser = rebaserOf(this.#type);
-    if (rebaser !== undefined)
-      for (const event of eventsOf(run)) if (!rebaser.isRepeatable(event.delta, event)) return true;
-    return this.hasUnknownType || this.isKeyless;
   }
 
   /** The most bytes that a message has beside the run in it. */
@@ -397,13 +272,13 @@ export class GroupEngine {
   }
 
   #deltaBytesMax(furtherDependencies = 0): number {
-    const dependencies = this.#past.frontier.length + furtherDependencies;
+    const dependencies = this.past.frontier.length + furtherDependencies;
     return this.#environment.sentBytesMax() - this.messageHeadBytes - bytesInRun(0, dependencies);
   }
 
   /** The own runs among the recent ones, acknowledged or not. */
   recentOwnRuns(): Run[] {
-    return this.#recent.filter(({ actor }) => this.incarnation.isOwn(actor));
+    return this.recent.filter(({ actor }) => this.incarnation.isOwn(actor));
   }
 
   /** The own runs that are not acknowledged, those of this tick included. */
@@ -430,45 +305,14 @@ export class GroupEngine {
   /** Gives code to a group whose type was unknown. */
   register(type: AnyCrdtType): void {
     if (!this.hasUnknownType || type.name !== this.typeName) return;
-    this.#state = reviveUnknown(type, this.#state as UnknownState);
-    this.#type = type;
-    this.#unknownBase = undefined;
+    this.state = reviveUnknown(type, this.state as UnknownState);
+    this.type = type;
+    this.unknownBase = undefined;
     this.trimRecent();
     this.#watchType();
-    this.#viewType = undefined;
+    this.viewType = undefined;
     this.#changed("remote");
     if (this.#isSettlingReader()) this.#settleRemote();
-  }
-
-  /** The value as `type` shows it. */
-  value(type: AnyCrdtType): unknown {
-    return type.value(this.#state);
-  }
-
-  /** For code that only members load, and that needs the state itself. */
-  inspect<Result>(fn: (type: AnyCrdtType, state: unknown) => Result): Result {
-    return fn(this.#type, this.#state);
-  }
-
-  /** Point reads as `type` offers them. */
-  view(type: AnyCrdtType): unknown {
-    if (this.#viewType !== type) {
-      this.#view = type.view(this.#state);
-      this.#viewType = type;
-    }
-    return this.#view;
-  }
-
-  /** The canonical bytes of the state; equal on replicas of equal vectors. */
-  canonical(): Uint8Array {
-    const writer = new Writer();
-    this.#type.canonical(this.#state, writer);
-    return writer.take();
-  }
-
-  /** What {@link collect} would free. */
-  garbage(stable: VersionVector): GcInfo {
-    return this.#type.gcInfo?.(this.#state, stable) ?? { collectable: 0, tombstones: 0 };
   }
 
   /**
@@ -477,7 +321,7 @@ export class GroupEngine {
    * @param drop frees them in place of the type
    */
   collect(stable: VersionVector, drop?: () => number): number {
-    const collected = drop?.() ?? this.#type.collect?.(this.#state, stable) ?? 0;
+    const collected = drop?.() ?? this.type.collect?.(this.state, stable) ?? 0;
     if (collected > 0) {
       this.#changed("local");
       this.unjournalledVersion = this.version;
@@ -505,7 +349,7 @@ export class GroupEngine {
   /** Opens an event, to be ended before the code that runs gives way to any other; returns its mutator. */
   begin(type: AnyCrdtType): unknown {
     this.settleType();
-    return this.#ownEvents().begin(type, this.#state, this.#touchedIfWatched("local"));
+    return this.#ownEvents().begin(type, this.state, this.#touchedIfWatched("local"));
   }
 
   /** Whether the open event should end soon: a link that breaks loses all of an event, and the next write may be large. */
@@ -515,7 +359,7 @@ export class GroupEngine {
   }
 
   get #openBytes(): number {
-    return this.#type.encryption?.unsettledBytes(this.#state) ?? this.#own?.openBytes ?? 0;
+    return this.type.encryption?.unsettledBytes(this.state) ?? this.#own?.openBytes ?? 0;
   }
 
   /** Why the open event could never be sent; undefined if it can. */
@@ -538,7 +382,7 @@ export class GroupEngine {
     this.#wrote(own, before);
     // Yjs cannot roll back. Its change returns as one that came without a mutator, and is divided.
     const fits = this.settleType();
-    if (oversize !== undefined && !(fits && rebaserOf(this.#type)?.divide !== undefined)) throw oversize;
+    if (oversize !== undefined && !(fits && rebaserOf(this.type)?.divide !== undefined)) throw oversize;
   }
 
   /** Whether a `mutate` callback runs. */
@@ -548,27 +392,27 @@ export class GroupEngine {
 
   /** The own events of this tick. */
   #ownEvents(): OwnEvents {
-    return (this.#own ??= new OwnEvents(this.#environment.builders, this.#past, this.#clock, this.incarnation));
+    return (this.#own ??= new OwnEvents(this.#environment.builders, this.past, this.clock, this.incarnation));
   }
 
   /** A callback is over that began with `before` events in this tick. */
   #wrote(own: OwnEvents, before: number): void {
     if (own.isOpen) return;
     // What was taken back has touched nothing.
-    if (own.count === before && !this.#hasWritten) this.#written = undefined;
+    if (own.count === before) this.#changes.rolledBack();
     if (own.count === 0) return this.#seal();
     if (own.count === before) return;
     this.#changed("local");
     if (!this.incarnation.isExhausted) return;
     this.#seal();
-    this.incarnation.renew(this.#past.vector);
+    this.incarnation.renew(this.past.vector);
   }
 
   /** A peer claims more of this incarnation than was issued here: a copy of this process' data writes elsewhere. */
   #checkIncarnation(actor: Actor, seq: number): void {
     if (!this.incarnation.isReused(actor, seq)) return;
     this.#seal();
-    this.incarnation.replace(this.#past.vector, seq);
+    this.incarnation.replace(this.past.vector, seq);
   }
 
   /**
@@ -595,9 +439,9 @@ export class GroupEngine {
    * here. `isNew`: it cannot have left this node before.
    */
   adopt(run: Run, isNew: boolean): boolean {
-    const known = this.#past.known(run.actor);
+    const known = this.past.known(run.actor);
     if (run.lastSeq <= known) return true;
-    if (run.firstSeq !== known + 1 || this.#past.uncovered(run, 0) < run.count) return false;
+    if (run.firstSeq !== known + 1 || this.past.uncovered(run, 0) < run.count) return false;
     this.#seal();
     this.#accept({ run: this.unacknowledged.add(run), source: undefined, repaired: false });
     this.#environment.wrote(this.key, run, isNew);
@@ -607,10 +451,10 @@ export class GroupEngine {
 
   #accept(fresh: FreshRun): void {
     const { actor, lastSeq } = fresh.run;
-    if (lastSeq <= this.#past.known(actor)) return;
+    if (lastSeq <= this.past.known(actor)) return;
     this.#seal();
     this.#applyRun(fresh);
-    if (this.#past.known(actor) < lastSeq) {
+    if (this.past.known(actor) < lastSeq) {
       this.#pending = keepWaiting(this.#pending, fresh, this.#environment.limits.pendingBytesMax);
     }
     this.#applyPending();
@@ -619,7 +463,7 @@ export class GroupEngine {
   #applyPending(): void {
     for (let progress = this.hasPending; progress;) {
       progress = false;
-      for (const waiting of this.#pending.candidates(this.#past.vector)) {
+      for (const waiting of this.#pending.candidates(this.past.vector)) {
         try {
           if (this.#applyRun(waiting)) progress = true;
         } catch (error) {
@@ -637,9 +481,9 @@ export class GroupEngine {
   /** Applies as much of a run as may follow now; returns whether anything was applied. */
   #applyRun(fresh: FreshRun): boolean {
     const { run } = fresh;
-    const first = this.#past.known(run.actor) + 1 - run.firstSeq;
+    const first = this.past.known(run.actor) + 1 - run.firstSeq;
     if (first < 0) return false;
-    const end = this.#past.uncovered(run, first);
+    const end = this.past.uncovered(run, first);
     if (end <= first) return false;
     const walk = new RunWalk(run, first, end);
     try {
@@ -667,49 +511,49 @@ export class GroupEngine {
   }
 
   #applyWalk(walk: RunWalk): void {
-    const type = this.#type;
+    const type = this.type;
     const touched = this.#touchedIfWatched("remote");
-    if (type.applyAll !== undefined) return type.applyAll(this.#state, walk, touched);
+    if (type.applyAll !== undefined) return type.applyAll(this.state, walk, touched);
     while (walk.next()) {
       const { actor, seq, time } = walk;
-      type.apply(this.#state, walk.bytes.subarray(walk.start, walk.end), { actor, seq, time }, touched);
+      type.apply(this.state, walk.bytes.subarray(walk.start, walk.end), { actor, seq, time }, touched);
     }
   }
 
   /** The events of a run from index `from` up to `to`, the last of them of `time`, are in the state. */
   #follow(run: Run, from: number, to: number, time: HybridTime): void {
-    this.#past.follow(run, from, to);
-    this.#clock.observe(time);
+    this.past.follow(run, from, to);
+    this.clock.observe(time);
   }
 
   /**
    * Joins a peer's state. Returns whether anything was new here. Throws `CrdtError` `MALFORMED` with nothing changed.
    *
-   * @param decoded what {@link decodeInSteps} has made of its body
+   * @param decoded what `decodeInSteps` has made of its body
    */
   joinState(theirs: StateTransfer, decoded?: unknown): boolean {
-    if (this.#past.vector.includes(theirs.vector)) return false;
+    if (this.past.vector.includes(theirs.vector)) return false;
     if (this.#isSettlingReader()) this.settleType();
     const { issued } = this;
     if (issued !== undefined) this.#checkIncarnation(issued.actor, theirs.vector.get(issued.actor));
     this.#seal();
     if (this.hasUnknownType) {
-      if (!theirs.whole || !theirs.vector.includes(this.#past.vector)) return false;
-      this.#state = unknownType.decode(theirs.body.slice());
+      if (!theirs.whole || !theirs.vector.includes(this.past.vector)) return false;
+      this.state = unknownType.decode(theirs.body.slice());
       this.#fresh = NO_FRESH;
     } else {
       const touched = this.#touchedIfWatched("remote");
-      if (decoded === undefined) this.#type.join(this.#state, theirs.body, this.#past.vector, theirs.vector, touched);
-      else this.#stepwise?.join(this.#state, decoded, this.#past.vector, theirs.vector, touched);
+      if (decoded === undefined) this.type.join(this.state, theirs.body, this.past.vector, theirs.vector, touched);
+      else this.stepwise?.join(this.state, decoded, this.past.vector, theirs.vector, touched);
       this.#recount(theirs.vector);
     }
-    this.#bytes += theirs.body.length;
+    this.bytes += theirs.body.length;
     this.appliedBytes += theirs.body.length;
-    this.#past.join(theirs.vector, theirs.frontier);
-    this.#clock.observe(theirs.time);
+    this.past.join(theirs.vector, theirs.frontier);
+    this.clock.observe(theirs.time);
     this.#joined();
     if (this.hasUnknownType)
-      this.#unknownBase = { ...this.meta(), journalPosition: this.position, body: theirs.body.slice() };
+      this.unknownBase = { ...this.meta(), journalPosition: this.position, body: theirs.body.slice() };
     this.#applyPending();
     this.#settleRemote();
     return true;
@@ -721,16 +565,16 @@ export class GroupEngine {
    */
   #recount(theirs: VersionVector): void {
     const events = (): RunEvent[] =>
-      [...this.unacknowledged.runs, ...(this.#recent.since(theirs) ?? this.recentOwnRuns())]
+      [...this.unacknowledged.runs, ...(this.recent.since(theirs) ?? this.recentOwnRuns())]
         .sort((a, b) => a.firstSeq - b.firstSeq)
         .flatMap((run) => [...eventsOf(run)]);
-    if (this.#environment.recounts === true && !recount(this.#state, theirs, events))
+    if (this.#environment.recounts === true && !recount(this.state, theirs, events))
       this.#environment.altered(this.key);
   }
 
   /** The state now holds events that are neither in the journal nor among the recent runs. */
   #joined(): void {
-    this.#recent.reset(this.#past.vector);
+    this.recent.reset(this.past.vector);
     this.snapshotRequired = true;
     this.#changed("remote");
   }
@@ -740,66 +584,13 @@ export class GroupEngine {
   /** Whether a peer has the same events with other content; see `RecentRuns.contradicts`. */
   contradicts(run: Run): boolean {
     this.#seal();
-    return this.#recent.contradicts(run);
+    return this.recent.contradicts(run);
   }
 
   /** The runs that a replica at `vector` lacks; undefined when it needs the state. */
   runsSince(vector: VersionVector): Run[] | undefined {
     this.#seal();
-    return this.#recent.since(vector);
-  }
-
-  /**
-   * The state for a replica at `vector`. Without the type's code: the last state received, which the recent runs
-   * follow; undefined when there is none.
-   */
-  stateFor(vector: VersionVector): StateTransfer | undefined {
-    if (this.hasUnknownType) return this.#unknownBase && { ...this.#unknownBase, whole: true };
-    const since = vector.size === 0 ? undefined : this.#type.encodeSince?.(this.#state, vector);
-    const body = since ?? this.#type.encode(this.#state);
-    return Object.assign(this.meta(), { whole: since === undefined, body });
-  }
-
-  /** Whether the type sends differences by summary; see `CrdtType.summary`. */
-  get hasSummary(): boolean {
-    return this.#type.encodeFor !== undefined;
-  }
-
-  summary(): Uint8Array | undefined {
-    return this.#type.summary?.(this.#state);
-  }
-
-  encodeFor(summary: Uint8Array): Uint8Array | undefined {
-    return this.#type.encodeFor?.(this.#state, summary);
-  }
-
-  get #stepwise(): Stepwise | undefined {
-    return stepwise(this.#type, this.#environment.limits.stepBytesMax);
-  }
-
-  /** Whether the state is to be encoded in steps. Up to four of them, the copy that steps need costs more than they spare. */
-  get isLarge(): boolean {
-    return this.#bytes > 4 * (this.#stepwise?.smallBytesMax ?? Infinity);
-  }
-
-  /** The body of a large state as of now; with `vector`, without the values that a replica there has. */
-  encodeInSteps(vector?: VersionVector): Steps<Uint8Array[]> {
-    const steps = this.#stepwise;
-    if (steps === undefined) throw new TypeError(`${this.typeName} is not encoded in steps`);
-    const encoding = steps.encode(this.#state, vector);
-    return vector === undefined ? this.#measure(encoding) : encoding;
-  }
-
-  *#measure(encoding: Steps<Uint8Array[]>): Steps<Uint8Array[]> {
-    const pieces = yield* encoding;
-    this.#bytes = lengthOf(pieces);
-    return pieces;
-  }
-
-  /** Decodes a body for this replica; undefined when that is to be done at one go. */
-  decodeInSteps(body: Uint8Array): Steps<unknown> | undefined {
-    const steps = this.#stepwise;
-    return steps !== undefined && body.length > steps.smallBytesMax ? steps.decode(body, this.#past.vector) : undefined;
+    return this.recent.since(vector);
   }
 
   /** Takes the runs applied since the last call, in causal order. */
@@ -829,15 +620,6 @@ export class GroupEngine {
     this.#fresh = [...runs, ...this.#fresh];
   }
 
-  /** The complete state as of now, to store; undefined when there is none that could be read back. */
-  snapshot(): GroupSnapshot | undefined {
-    if (this.hasUnknownType) return this.#unknownBase;
-    const body = this.#type.encode(this.#state);
-    this.#bytes = body.length;
-    // A spread takes as long as encoding a small state.
-    return Object.assign(this.meta(), { journalPosition: this.position, body });
-  }
-
   /** The changes so far are being committed: the next one calls `dirty` again. */
   settle(): void {
     this.#isDirty = false;
@@ -846,23 +628,15 @@ export class GroupEngine {
   /** Takes the keys written here since the last call, for those who hear at once; undefined when nothing was. */
   takeWritten(): ReadonlySet<string> | undefined {
     if (this.isWatchedClosely) this.settleType();
-    const written = this.#written;
-    if (written === undefined || !this.#hasWritten) return undefined;
-    this.#written = undefined;
-    this.#hasWritten = false;
-    const keys = keysOf((this.#changes ??= new Map()), "local");
-    for (const key of written) keys.add(key);
-    return written;
+    return this.#changes.takeWritten();
   }
 
   /** Takes what changed since the last call; undefined when nobody watched, and with `onlyRemote` if any is local. */
   takeChanges(onlyRemote: boolean): Changes | undefined {
-    if (onlyRemote && this.#changes?.has("local")) return undefined;
+    if (onlyRemote && this.#changes.hasLocal) return undefined;
     // The next change must call `dirty` again, even before these are committed.
     this.#isDirty = false;
-    const changes = this.#changes;
-    this.#changes = undefined;
-    return changes;
+    return this.#changes.take();
   }
 
   /** Appends the own events of this tick to what was applied before; not while a callback runs. */
@@ -879,30 +653,25 @@ export class GroupEngine {
   #record(fresh: FreshRun): void {
     if (this.#fresh === NO_FRESH) this.#fresh = [fresh];
     else this.#fresh.push(fresh);
-    this.#recent.add(fresh.run);
-    this.#bytes += fresh.run.bytes.length;
+    this.recent.add(fresh.run);
+    this.bytes += fresh.run.bytes.length;
     this.appliedBytes += fresh.run.bytes.length;
     this.trimRecent();
   }
 
   trimRecent(): void {
     // Without the type's code there is no state to send instead, so every event since the base is kept.
-    if (!this.hasUnknownType) this.#recent.trim(recentBytesMax(this.#environment.limits, this.#bytes));
+    if (!this.hasUnknownType) this.recent.trim(recentBytesMax(this.#environment.limits, this.bytes));
   }
 
   #touchedIfWatched(origin: Origin): Set<string> | undefined {
-    const watched = this.#watchedKeys(origin);
+    const watched = this.#changes.toAdd(origin, this);
     return this.tap?.(watched) ?? watched;
-  }
-
-  #watchedKeys(origin: Origin): Set<string> | undefined {
-    if (origin === "local" && this.isWatchedClosely) return (this.#written ??= new Set());
-    return this.watchers > 0 ? keysOf((this.#changes ??= new Map()), origin) : undefined;
   }
 
   #changed(origin: Origin): void {
     this.version++;
-    if (origin === "local") this.#hasWritten = true;
+    if (origin === "local") this.#changes.hasWritten = true;
     this.#touchedIfWatched(origin);
     this.#wake();
   }

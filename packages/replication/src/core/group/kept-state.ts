@@ -10,7 +10,7 @@ import { type UnknownState, reviveUnknown } from "./unknown-type.ts";
 
 export function stateToKeep(engine: GroupEngine): GroupSnapshot {
   if (!engine.hasUnknownType) return engine.snapshot() as GroupSnapshot;
-  const { base, events } = engine.inspect((_, state) => state as UnknownState);
+  const { base, events } = engine.state as UnknownState;
   const writer = new Writer();
   writer.uint(events.length);
   for (const { delta, at } of events) {

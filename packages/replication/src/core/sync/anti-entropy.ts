@@ -335,7 +335,8 @@ export class AntiEntropy {
       isNew = group.engine?.joinState(message, decoded) === true;
     } catch (error) {
       // The difference may have been made for a copy that was replaced since.
-      if (error instanceof CrdtError && !message.whole && group.engine?.hasSummary) return this.#askWhole(peer, group);
+      if (error instanceof CrdtError && !message.whole && group.engine?.type.encodeFor)
+        return this.#askWhole(peer, group);
       throw error;
     }
     if (group.vector.includes(message.vector)) this.#core.compared(group, true);
@@ -349,7 +350,7 @@ export class AntiEntropy {
     const group = this.#core.groups.get(question.key);
     if (group === undefined) return;
     this.#core.load(group, () => {
-      const own = group.epoch === question.epoch ? group.engine?.summary() : undefined;
+      const own = group.epoch === question.epoch ? group.engine?.type.summary?.(group.engine.state) : undefined;
       const summary = own !== undefined && own.length < peer.sentBytesMax / 2 ? own : new Uint8Array();
       peer.post(encodeMessage({ ...question, isReply: true, summary }), group.key);
       this.ask(peer, group);

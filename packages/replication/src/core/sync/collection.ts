@@ -86,7 +86,7 @@ export class Collection {
     if (engine === undefined || engine.appliedBytes < (this.#surveyAt.get(engine) ?? bytesMin)) return;
     if (!this.known.isComplete || core.selection.isPartial || !core.features.includes("vouching")) return;
     if (rosters.has(group.domain) || engine.hasUnknownType || engine.isMutating || this.#due.has(group)) return;
-    const { count = 0, stores = 0 } = engine.inspect((type, state) => deadRows(type, state, this.knownWriters())) ?? {};
+    const { count = 0, stores = 0 } = deadRows(engine.type, engine.state, this.knownWriters()) ?? {};
     const isDue = collectsEagerly ? count > 0 : isWorthwhile(count, stores);
     const remaining = collectsEagerly ? 0 : stores - (isDue ? 2 * count : 0);
     this.#surveyAt.set(engine, engine.appliedBytes + Math.max(bytesMin, BYTES_PER_STORE * remaining));
@@ -158,7 +158,7 @@ export class Collection {
 
   #collect({ group, engine, members }: Round, stable: VersionVector, { isAccounted }: CensusReport): void {
     const { core, collectsEagerly = false } = this.#environment;
-    const dead = engine.inspect((type, state) => deadRows(type, state, isAccounted));
+    const dead = deadRows(engine.type, engine.state, isAccounted);
     const { count = 0, stores = 0 } = dead ?? {};
     const collected = dead?.drop(stable, isAccounted) ?? 0;
     this.#due.delete(group);

@@ -53,8 +53,8 @@ export class Summaries {
   }
 
   #helps(engine: GroupEngine, { vector, needsState }: WaitingRequest): boolean {
-    if (!engine.hasSummary || needsState === true || vector.size === 0) return false;
-    return engine.stateBytes > this.#smallBytes && !vector.includes(engine.recent.floor);
+    if (engine.type.encodeFor === undefined || needsState === true || vector.size === 0) return false;
+    return engine.bytes > this.#smallBytes && !vector.includes(engine.recent.floor);
   }
 
   onReply(peer: Peer, { key, summary }: Summary): void {
@@ -78,9 +78,9 @@ export class Summaries {
 /** What a replica with this summary lacks; undefined if the summary is malformed, or the whole state is shorter. */
 export function differenceFor(engine: GroupEngine, summary: Uint8Array | undefined): StateTransfer | undefined {
   try {
-    const body = summary && engine.encodeFor(summary);
+    const body = summary && engine.type.encodeFor?.(engine.state, summary);
     // The size of the state is an estimate, which says little about a small one.
-    const isShorter = body !== undefined && body.length < Math.max(engine.stateBytes, SMALL_STATE_BYTES);
+    const isShorter = body !== undefined && body.length < Math.max(engine.bytes, SMALL_STATE_BYTES);
     return isShorter ? { ...engine.meta(), whole: false, body } : undefined;
   } catch (error) {
     if (error instanceof CrdtError) return undefined;

@@ -1,7 +1,8 @@
 // Knows which of a client's events no member can hold. Only those may be rebased if they would count twice.
-import type { Actor, Dot } from "@coppice/crdt";
+import { type Actor, type Dot, rebaserOf } from "@coppice/crdt";
 import type { Link } from "../../../transport.ts";
 import type { Group } from "../../directory/group.ts";
+import { eventsOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
 import type { Sent, WriteRecords } from "./group-writes.ts";
 import type { Outbox } from "./outbox.ts";
@@ -40,7 +41,7 @@ export class SentEvents {
     const reach = this.#of(group).actors.get(run.actor);
     if (reach === undefined || run.lastSeq <= Math.max(reach.sent, reach.elsewhere)) return;
     if (this.#outbox.notesOf(group)?.neverSentAfter?.[run.actor] !== undefined) return;
-    if (group.engine?.mayCountTwice(run) === true)
+    if (group.engine !== undefined && mayCountTwice(group, run))
       (this.#outbox.edit(group).neverSentAfter ??= {})[run.actor] = reach.sent;
   }
 
@@ -57,7 +58,7 @@ export class SentEvents {
   release(group: Group, runs: readonly Run[], isAll: boolean, link: Link): readonly Run[] {
     const sent = this.#of(group);
     const marks = this.#outbox.notesOf(group)?.neverSentAfter;
-    const counts = (run: Run): boolean => group.engine?.mayCountTwice(run) !== false;
+    const counts = (run: Run): boolean => mayCountTwice(group, run);
     const marked = marks === undefined ? [] : runs.filter((run) => run.lastSeq > (marks[run.actor] ?? run.lastSeq));
     if (marks !== undefined && marked.some(counts)) {
       if (isAll) delete this.#outbox.edit(group).neverSentAfter;
@@ -101,6 +102,14 @@ export class SentEvents {
       if (record?.sent !== undefined && this.#outbox.isSaved(record.sent.version)) record.sent = undefined;
     }
   }
+}
+
+/** Whether a rebased copy of a run would count in addition to the run. Events of a custom type are never rebased. */
+function mayCountTwice({ engine }: Group, run: Run): boolean {
+  if (engine === undefined || engine.hasUnknownType || engine.isKeyless) return true;
+  const rebaser = rebaserOf(engine.type);
+  for (const event of eventsOf(run)) if (rebaser?.isRepeatable(event.delta, event) === false) return true;
+  return false;
 }
 
 function processOf({ peer, incarnation }: Link): string {
