@@ -75,3 +75,19 @@ describe("collecting dead rows", () => {
     expect(a?.collect(stable)).toBe(0);
   });
 });
+
+it("no join can replace a collected row: histories with different values end in the same two states", () => {
+  const [one, other] = [1, 2].map((late) => {
+    const [a, b] = createReplicas(type, 2);
+    if (a === undefined || b === undefined) throw new Error("two replicas were asked for");
+    b.receive(made(a.mutate((map) => map.at("k").increment(11 - late))));
+    b.mutate((map) => map.delete("k"));
+    expect(b.collect(b.vector)).toBe(1);
+    const increment = made(a.mutate((map) => map.at("k").increment(late)));
+    const states = [a, b].map(({ state, vector }) => [type.encode(state), vector.toJSON()]);
+    b.receive(increment);
+    expect({ ...b.value() }).toEqual({ k: late });
+    return states;
+  });
+  expect(one).toEqual(other);
+});
