@@ -109,6 +109,7 @@ export class CollectionWorld {
   #serve(host: Host, directory: Directory): void {
     const { soon } = this.#stage;
     directory.open(host);
+    host.core.join().collection.lineage.isOnlyCopy = !this.#hasCopies;
     host.core.serve(
       (environment) =>
         new ClientProtocol(environment, {

@@ -17,6 +17,7 @@ const REFUSED: Partial<Record<keyof NodeOptions, string>> = {
   credential: "a server of a fleet is not a client",
   tabs: "a server of a fleet is not a tab",
   rosters: "servers come and go, so no list can name all writers",
+  collectClientRows: "a fleet collects no counter rows",
   replicate: "each server holds the groups that it needs; call node.pin to hold more",
 };
 

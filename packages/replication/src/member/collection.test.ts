@@ -24,7 +24,7 @@ async function churn(node: Node): Promise<void> {
 test("a client that returns with an increment of a collected counter counts only that, and gets a short state", async () => {
   await using app = new Application();
   app.users.set("ann", ANN);
-  const server = await app.server(OPTIONS);
+  const server = await app.server({ ...OPTIONS, collectClientRows: true });
   const client = await app.client("ann", OPTIONS);
   const [own, copy] = [await server.open(ID, TRIES), await client.open(ID, TRIES)];
   await copy.mutate((map) => map.at("mine").increment(10), { ack: { replicas: 1 } });
@@ -37,6 +37,22 @@ test("a client that returns with an increment of a collected counter counts only
   await offline;
   expect([own.value(), copy.value()]).toEqual([{ mine: 1 }, { mine: 1 }]);
   expect(client.peers()[0]?.bytesIn).toBeLessThan(1000);
+});
+
+test("collectClientRows has no effect once there is another member", async () => {
+  await using app = new Application();
+  app.users.set("ann", ANN);
+  await app.start("b", [], OPTIONS);
+  const server = await app.server({ ...OPTIONS, collectClientRows: true }, "server", ["b"]);
+  const tries = await (await app.client("ann", OPTIONS)).open(ID, TRIES);
+  await tries.mutate((map) => map.at("mine").increment(), { ack: { replicas: 1 } });
+  await churn(server);
+  await expect.poll(() => collected(server), SOON).toBe(1000);
+});
+
+test("collectClientRows must be a boolean", async () => {
+  await using app = new Application();
+  await expect(app.start("a", [], { collectClientRows: "false" as never })).rejects.toThrow("true or false");
 });
 
 test("linked members each collect", async () => {

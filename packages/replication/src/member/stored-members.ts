@@ -26,6 +26,7 @@ export async function keepKnownMembers(
   if (ids !== undefined) known.restore(ids, (all) => members.write(all));
   const earlier = await processes.read((stored) => formerLineage(stored, former));
   const starts = (former?.starts ?? 0) + 1;
+  lineage.isOnlyCopy = driver.options.collectClientRows === true;
   lineage.restore(driver.incarnation, earlier ?? NO_LINEAGE, (vouched) => processes.write({ vouched, starts }));
   // The file must be as new as the node record, or a crash would also end the vouching for the process before this one.
   await processes.flush();

@@ -140,6 +140,11 @@ export interface NodeOptions {
    * a roster, and it must be the same on every node. Default: none.
    */
   readonly rosters?: Readonly<Record<string, readonly PeerId[]>>;
+  /**
+   * Whether to collect the rows that clients leave in removed counters, while this node is the only member. Set it only if
+   * no older copy of this node's storage will ever run: removed increments could count again. Default false.
+   */
+  readonly collectClientRows?: boolean;
   /** How often all groups are compared with a random peer, in milliseconds. Default 5 000. */
   readonly syncIntervalMs?: number;
   /**
@@ -170,6 +175,7 @@ export type OfMembers =
   | "clients"
   | "domains"
   | "rosters"
+  | "collectClientRows"
   | "redialKnownPeers"
   | "peerExchange";
 
@@ -205,6 +211,7 @@ export function checkNodeOptions(options: NodeOptions): void {
     clients: true,
     domains: true,
     rosters: true,
+    collectClientRows: true,
     redialKnownPeers: true,
     peerExchange: true,
     fleet: true,
@@ -213,6 +220,8 @@ export function checkNodeOptions(options: NodeOptions): void {
   checkNames("createNode", options, names);
   if (options.fleetPollMs !== undefined && options.fleet === undefined)
     throw invalid("fleetPollMs needs the option fleet");
+  if (typeof (options.collectClientRows ?? false) !== "boolean")
+    throw invalid("collectClientRows must be true or false");
   checkTransport("clients", options.clients);
   checkRole(options);
   checkAccess(options.access);
@@ -251,6 +260,7 @@ export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
     domains: options.domains && [...options.domains],
     replicate: checkReplicate(isClient ? { ...options, replicate: options.replicate ?? "opened" } : options),
     rosters: new Map(Object.entries(options.rosters ?? {}).map(([domain, ids]) => [domain, [...new Set(ids)]])),
+    collectClientRows: options.collectClientRows,
     redialKnownPeers: !isClient && (options.redialKnownPeers ?? true),
     peerExchange: options.peerExchange ?? true,
     syncIntervalMs: checkInterval("syncIntervalMs", options.syncIntervalMs ?? 5000),

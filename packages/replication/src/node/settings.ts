@@ -47,6 +47,7 @@ export interface ResolvedNodeOptions {
   /** What is selected from the start (`selections.ts`); undefined for all groups of the domains. */
   readonly replicate: readonly string[] | undefined;
   readonly rosters: ReadonlyMap<string, readonly PeerId[]>;
+  readonly collectClientRows: boolean | undefined;
   readonly redialKnownPeers: boolean;
   readonly peerExchange: boolean;
   readonly syncIntervalMs: number;

@@ -59,6 +59,7 @@ export interface DaemonOptions {
   readonly introductions: boolean;
   /** Whether to find peers on the local network. */
   readonly mdns: boolean;
+  readonly collectClientRows: boolean;
   /** An invite to join with. */
   readonly invite: Invite | undefined;
   /** A file with the key of a private network. */
@@ -227,6 +228,7 @@ async function openNode(
       durability,
       policies: policiesOf(options.domains),
       rosters: rostersOf(options.domains),
+      collectClientRows: options.collectClientRows,
       ...(interest === undefined ? {} : { domains: interest }),
       snapshotIntervalMs,
       syncIntervalMs,

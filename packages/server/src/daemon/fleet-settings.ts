@@ -37,6 +37,7 @@ const REFUSED: { readonly [Name in SettingName]?: string } = {
   networkKeyFile: NO_PEERS,
   syncInterval: NO_PEERS,
   interest: "every server serves every group",
+  collectClientRows: "it collects no counter rows",
   storage: ONE_STORAGE,
   backupTo: OWN_BACKUPS,
   backupInterval: OWN_BACKUPS,

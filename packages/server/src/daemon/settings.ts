@@ -53,6 +53,7 @@ export interface Settings extends AccessSettings, BackupSettings, HttpSettings {
   readonly mdns: boolean;
   readonly networkKeyFile?: string;
   /** The domains to replicate; without it, all. */
+  readonly collectClientRows: boolean;
   readonly interest?: readonly string[];
   readonly domains: ReadonlyMap<string, DomainSettings>;
   readonly storage?: string | StorageObject;
@@ -164,6 +165,13 @@ export const SETTINGS: readonly Setting[] = [
     kind: "list",
     option: "--interest <domain...>",
     description: "replicate only groups of these domains (the first part of their ids); default: all",
+  },
+  {
+    name: "collectClientRows",
+    kind: "flag",
+    option: "--collect-client-rows",
+    description: "on a single server, collect clients' rows of removed counters; never run an older copy of its data",
+    fallback: false,
   },
   {
     name: "durability",

@@ -105,19 +105,22 @@ export class Census {
       stable: missing.length === 0 ? round.vectors?.stable : undefined,
       missing,
       strangers: [...round.named].filter((id) => id !== self && !known.ids.has(id)),
-      isAccounted: account(round.lineages.set(self, lineage.vouched)),
+      isAccounted: account(round.lineages.set(self, lineage.vouched), lineage.isOnlyCopy),
     });
   }
 }
 
 /**
  * A member's actor is accounted for if its storage vouches for it. A client may continue its row on a copy that no member knows
- * of, and the join of that copy with another member would count the row again. So only a sole member accounts for clients.
+ * of, and the join of that copy with another member would count the row again. Even a sole member may gain a peer later,
+ * so it accounts for clients only if it has no copies.
  */
-function account(lineages: ReadonlyMap<PeerId, readonly string[]>): CensusReport["isAccounted"] {
+function account(lineages: ReadonlyMap<PeerId, readonly string[]>, isOnlyCopy: boolean): CensusReport["isAccounted"] {
   const vouched = new Map([...lineages].map(([id, processes]) => [nodeDigits(id), new Set(processes)]));
   return (actor) =>
-    isRecounting(actor) ? lineages.size === 1 : vouched.get(actorNode(actor))?.has(processOf(actor)) === true;
+    isRecounting(actor)
+      ? isOnlyCopy && lineages.size === 1
+      : vouched.get(actorNode(actor))?.has(processOf(actor)) === true;
 }
 
 function isVouching(peer: Peer): boolean {

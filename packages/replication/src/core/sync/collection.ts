@@ -5,7 +5,7 @@
  * actor has continued without knowing of the removal. So a row is collected when both of these hold:
  * - Every member knows the removal, and this node has all that they had by then. No member can get such a row any more.
  * - One of these members vouches for its actor (`lineage.ts`), or it belongs to a client that corrects its rows after a join
- *   and there is no other member (`census.ts`).
+ *   and there is neither another member nor, by the option `collectClientRows`, a copy of this one (`census.ts`).
  */
 import { type Actor, type VersionVector, actorNode, deadRows } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";

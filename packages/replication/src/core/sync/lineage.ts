@@ -15,6 +15,8 @@ export interface FormerLineage {
 }
 
 export class Lineage {
+  /** Whether the operator has declared that no other copy of the storage will ever run. */
+  isOnlyCopy = false;
   #vouched: readonly string[] = [];
   #save: ((vouched: readonly string[]) => void) | undefined;
 

@@ -143,6 +143,7 @@ export async function daemonOptions(settings: Settings): Promise<DaemonOptions> 
     layout: afterMoves(data, layoutOf(data, settings), await readMoves(data)),
     domains: settings.domains,
     interest: interestOf(settings),
+    collectClientRows: settings.collectClientRows,
     durability: settings.durability,
     snapshotIntervalMs: snapshotInterval === false ? false : snapshotInterval * 1000,
     syncIntervalMs: settings.syncInterval * 1000,
