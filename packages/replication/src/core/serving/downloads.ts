@@ -8,6 +8,7 @@ import { type FragmentStart, RESUMABLE_ID_MIN, RESUMED_MAX } from "../wire/frame
 import type { Resume } from "../wire/messages.ts";
 import type { ResumableResponses } from "../sync/responder.ts";
 import type { SentResponse } from "../sync/sent-responses.ts";
+import { BudgetMap } from "./budget-map.ts";
 
 /** How long a message is kept after the link that carried it has ended. */
 export const KEPT_MS: number = 5 * 60_000;
@@ -49,9 +50,8 @@ export class Downloads implements ResumableResponses {
   readonly #createHash: () => Hash;
   readonly #links = new WeakMap<Peer, LinkDownloads>();
   readonly #ids = new WeakMap<Uint8Array, number>();
-  /** By client and message id, oldest first. */
-  readonly #kept = new Map<string, { readonly download: Download; readonly until: number }>();
-  #keptBytes = 0;
+  /** By client and message id. */
+  readonly kept: BudgetMap<Download> = new BudgetMap();
 
   constructor(core: CoreEnvironment, createHash: () => Hash) {
     this.#core = core;
@@ -60,7 +60,7 @@ export class Downloads implements ResumableResponses {
 
   /** The memory that the messages of broken links use. */
   get keptBytes(): number {
-    return this.#keptBytes;
+    return this.kept.bytes;
   }
 
   #of(client: Peer): LinkDownloads {
@@ -81,7 +81,7 @@ export class Downloads implements ResumableResponses {
     // A client that replaces its state needs the current one.
     if (request.needsState === true) return undefined;
     for (const id of this.#links.get(client)?.held.keys() ?? []) {
-      const kept = this.#kept.get(nameOf(client.id, id))?.download;
+      const kept = this.kept.get(nameOf(client.id, id));
       if (kept?.key !== group.key || kept.request.epoch !== group.epoch) continue;
       const isUseful = request.vector.includes(kept.request.vector) && !request.vector.includes(kept.vector);
       if (isUseful && group.vector.includes(kept.vector)) return kept;
@@ -128,36 +128,17 @@ export class Downloads implements ResumableResponses {
   arrived(client: Peer, key: string): void {
     const link = this.#links.get(client);
     if (link === undefined) return;
-    for (const download of link.sent) if (download.key === key) this.#drop(nameOf(client.id, download.id));
+    for (const download of link.sent) if (download.key === key) this.kept.take(nameOf(client.id, download.id));
     link.sent = link.sent.filter((download) => download.key !== key);
   }
 
   /** The client's link has ended: keeps the messages that may not have arrived. */
   left(client: Peer): void {
-    const bytesMax = this.#core.limits.resumeBytesMax;
     for (const download of this.#links.get(client)?.sent ?? []) {
-      if (memoryOf(download) > bytesMax) continue;
-      const name = nameOf(client.id, download.id);
-      this.#drop(name);
-      this.#kept.set(name, { download, until: this.#core.now() + KEPT_MS });
-      this.#keptBytes += memoryOf(download);
+      if (memoryOf(download) > this.#core.limits.resumeBytesMax) continue;
+      this.kept.set(nameOf(client.id, download.id), download, memoryOf(download), this.#core.now() + KEPT_MS);
     }
     this.#links.delete(client);
-    this.expire();
-  }
-
-  /** Drops the oldest messages while they are too old or exceed the limit. */
-  expire(): void {
-    for (const [name, { until }] of this.#kept) {
-      if (until > this.#core.now() && this.#keptBytes <= this.#core.limits.resumeBytesMax) return;
-      this.#drop(name);
-    }
-  }
-
-  #drop(name: string): void {
-    const kept = this.#kept.get(name);
-    if (kept !== undefined) this.#keptBytes -= memoryOf(kept.download);
-    this.#kept.delete(name);
   }
 }
 

@@ -95,7 +95,7 @@ export class ClientProtocol {
     this.#environment = environment;
     this.#effects = effects;
     this.downloads = new Downloads(core, () => effects.createHash());
-    this.uploads = new InterruptedUploads(() => core.now());
+    this.uploads = new InterruptedUploads();
     this.#shared = {
       limits: core.limits,
       heartbeatMs: environment.heartbeatMs,
@@ -164,7 +164,7 @@ export class ClientProtocol {
     for (const set of [this.#unidentified, this.#paused]) set.delete(client);
     this.#levels.former.keep(client.id, client.selections);
     this.downloads.left(client);
-    this.uploads.left(client);
+    this.uploads.left(client, this.#core.now());
     this.#expireTransfers();
     this.#core.peers.deselect(client);
     client.takeWaiting();
@@ -175,8 +175,8 @@ export class ClientProtocol {
 
   /** Downloads and uploads share one limit. A download has priority, since it may never be encoded in the same way again. */
   #expireTransfers(): void {
-    this.downloads.expire();
-    this.uploads.expire(this.#core.limits.resumeBytesMax - this.downloads.keptBytes);
+    this.downloads.kept.trim(this.#core.limits.resumeBytesMax, this.#core.now());
+    this.uploads.kept.trim(this.#core.limits.resumeBytesMax - this.downloads.keptBytes, this.#core.now());
   }
 
   drained(link: Link): void {
@@ -273,7 +273,7 @@ export class ClientProtocol {
         return this.downloads.onResume(client, message);
       case "features":
         client.features = sharedFeatures(this.#core.features, message.bits);
-        this.uploads.offer(client);
+        this.uploads.offer(client, this.#core.now());
         return client.post(encodeAnyMessage({ kind: "features", bits: featureBits(this.#core.features) }));
       case "credential":
         if (message.isReply) return;
