@@ -24,8 +24,8 @@ export interface RightsEnvironment {
 const BATCH_MAX = 1000;
 
 /**
- * The rights of one credential on one link. One `identify` and one `decide` are under way at most, so answers cannot
- * overtake each other. Former answers count until new ones arrive.
+ * The rights of one credential on one link or HTTP request. One `identify` and one `decide` are under way at most, so
+ * answers cannot overtake each other. Former answers count until new ones arrive.
  */
 export class Rights {
   readonly #environment: RightsEnvironment;
@@ -42,6 +42,7 @@ export class Rights {
   #mayRetry = false;
   #isDeciding = false;
   #wasRecheck = false;
+  #wasRetry = false;
   #identifying: "no" | "yes" | "failed" = "no";
   /** What the keys begin with that the next recheck concerns; undefined when none is due. */
   #recheck: string | undefined;
@@ -57,6 +58,11 @@ export class Rights {
   /** Undefined while there is no decision. */
   levelOf(key: string): Level | undefined {
     return this.rules.levelOf(key) ?? this.#decided.get(key);
+  }
+
+  /** Whether a recheck waits for `identify`. */
+  get isRechecking(): boolean {
+    return this.#recheck !== undefined || this.#identifying === "yes";
   }
 
   /** Takes another credential of the same user. */
@@ -122,9 +128,13 @@ export class Rights {
     });
   }
 
-  /** Rechecks and new groups take turns and never share a call: a client must not block its revocation with a bad id. */
+  /**
+   * Retries, rechecks and new groups take turns, and new groups never join the call of a recheck: a client must not block
+   * its revocation with bad ids.
+   */
   #nextBatch(): string[] {
-    if (this.#wanted.size === 0) {
+    this.#wasRetry = this.#wanted.size === 0 || (this.#mayRetry && this.#failed.size > 0 && !this.#wasRetry);
+    if (this.#wasRetry) {
       this.#mayRetry = false;
       return [...this.#failed].slice(0, this.#retrySize);
     }
@@ -136,23 +146,23 @@ export class Rights {
 
   #decide(keys: readonly string[]): void {
     if (keys.length === 0) return;
-    for (const key of keys) {
-      this.#wanted.delete(key);
-      this.#failed.delete(key);
-    }
+    // Only a retry moves a group to the back: frequent rechecks must not restart the search for the one that fails.
+    for (const key of keys) (this.#wasRetry ? this.#failed : this.#wanted).delete(key);
     this.#isDeciding = true;
     this.#environment.decide(this.user, keys.map(decodeGroupKey), (levels, yields = false) => {
       this.#isDeciding = false;
       // The end of a recheck asks again about every group without a decision.
-      const defers = yields && (this.#recheck !== undefined || this.#identifying === "yes");
+      const defers = yields && this.isRechecking;
       for (const [index, key] of keys.entries()) {
-        if (!this.#environment.selected.has(key)) continue;
+        if (levels !== undefined) this.#failed.delete(key);
+        if (!this.#environment.selected.has(key) || this.rules.levelOf(key) !== undefined) continue;
         if (levels === undefined) this.#failed.add(key);
         else if (!defers || levels[index] !== "none" || this.#decided.has(key))
           this.#decided.set(key, levels[index] ?? "none");
       }
-      this.#retrySize = levels === undefined ? Math.ceil(keys.length / 2) : Math.min(2 * this.#retrySize, BATCH_MAX);
-      this.#mayRetry = levels !== undefined && this.#failed.size > 0;
+      if (levels === undefined) this.#retrySize = Math.min(this.#retrySize, Math.ceil(keys.length / 2));
+      else this.#retrySize = Math.min(2 * this.#retrySize, BATCH_MAX);
+      this.#mayRetry = this.#failed.size > 0 && (levels !== undefined || (this.#mayRetry && !this.#wasRetry));
       this.#environment.answered(keys);
     });
   }
