@@ -52,7 +52,7 @@ export interface Limits {
   readonly loadsMax: number;
   /** The events that a client may send in a second. It sends further events again later. Default 1 000. */
   readonly clientEventsPerSecondMax: number;
-  /** The groups that one user's clients may create in a minute. They retry further ones later. Default 100. */
+  /** The groups that one user may create in a minute, by clients and HTTP together. Clients retry later. Default 100. */
   readonly clientNewGroupsPerMinuteMax: number;
   /** Actors (page loads that write) that the clients of one user may add in a minute; likewise. Default 1 000. */
   readonly clientNewActorsPerMinuteMax: number;

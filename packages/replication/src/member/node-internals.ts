@@ -3,6 +3,7 @@ import { type AnyCrdtType, unixMs } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import { abortable, nextTurn } from "@coppice/storage/basics";
 import type { AccessControl } from "../access/access-control.ts";
+import { type UserRate, perMinute } from "../core/serving/user-rates.ts";
 import { type Backlog, backlogOf, completeComparison } from "../core/sync/backlog.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 import { ALL_ACTORS } from "../core/sync/catch-up.ts";
@@ -88,6 +89,11 @@ export class NodeInternals {
   /** Counts the groups whose content all linked peers share, and names the rest, which `Node.verify` decides. */
   compareContents(options: CompareOptions): Promise<ComparedContents> {
     return this.#services.checksums.compare(options);
+  }
+
+  /** The limit on each user's new groups: that of the links, or a new one if the node takes no clients. */
+  newGroupRate(): UserRate {
+    return this.#driver.core.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax);
   }
 
   backlog(): Backlog {

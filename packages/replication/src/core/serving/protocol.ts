@@ -21,6 +21,7 @@ import { ClientPresence } from "./presence.ts";
 import { ClientWrites } from "./writes.ts";
 import { Client, type ClientEnvironment } from "./client.ts";
 import { InterruptedUploads } from "./interrupted-uploads.ts";
+import { type UserRate, perMinute } from "./user-rates.ts";
 import type { WriteGuard } from "./write-guard.ts";
 
 /** The I/O for clients. Each question is answered exactly once, and never before its call returns. */
@@ -70,6 +71,8 @@ const NOTICES_BURST = 20;
 export class ClientProtocol {
   readonly downloads: Downloads;
   readonly uploads: InterruptedUploads;
+  /** Counts the new groups and epochs of links, and the new groups of HTTP. */
+  readonly takeNewGroup: UserRate;
   readonly #core: CoreEnvironment;
   readonly #environment: ClientProtocolEnvironment;
   readonly #effects: ClientEffects;
@@ -96,6 +99,7 @@ export class ClientProtocol {
     this.#effects = effects;
     this.downloads = new Downloads(core, () => effects.createHash());
     this.uploads = new InterruptedUploads();
+    this.takeNewGroup = perMinute(core, core.limits.clientNewGroupsPerMinuteMax);
     this.#shared = {
       limits: core.limits,
       heartbeatMs: environment.heartbeatMs,
@@ -114,6 +118,7 @@ export class ClientProtocol {
       writes: new ClientWrites(core, {
         ...environment,
         guard: effects.guard,
+        takeNewGroup: this.takeNewGroup,
         notice: (...what) => this.#notice(...what),
       }),
       holds,

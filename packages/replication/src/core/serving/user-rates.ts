@@ -1,28 +1,35 @@
-import type { Client } from "./client.ts";
+import { Bucket } from "../peers/peer-meter.ts";
+import type { User } from "../permissions/rules.ts";
 
 const MINUTE_MS = 60_000;
 
+/** Counts against the user of each credential, so that adding one does not lift the limit. False above the limit. */
+export type UserRate<What = void> = (credentials: readonly { readonly user: User }[], what: What) => boolean;
+
 /** A rate limit for each user, which outlives links. A user's meter is dropped after a minute without use. */
-export class UserRates<Meter> {
-  readonly #create: () => Meter;
+export function userRate<Meter, What>(
+  clock: { now(): number },
+  create: () => Meter,
+  take: (meter: Meter, now: number, what: What) => boolean,
+): UserRate<What> {
   /** The longest unused first. */
-  readonly #meters = new Map<string, { readonly meter: Meter; readonly usedAt: number }>();
-
-  constructor(create: () => Meter) {
-    this.#create = create;
-  }
-
-  /** Counts against each user of the client, so that adding a credential does not lift the limit. */
-  take(client: Client, now: number, take: (meter: Meter) => boolean): boolean {
-    for (const [user, { usedAt }] of this.#meters) {
+  const meters = new Map<string, { readonly meter: Meter; readonly usedAt: number }>();
+  return (credentials, what) => {
+    const now = clock.now();
+    for (const [user, { usedAt }] of meters) {
       if (now - usedAt < MINUTE_MS) break;
-      this.#meters.delete(user);
+      meters.delete(user);
     }
-    return client.login.rights.every(({ user }) => {
-      const meter = this.#meters.get(user.id)?.meter ?? this.#create();
-      this.#meters.delete(user.id);
-      this.#meters.set(user.id, { meter, usedAt: now });
-      return take(meter);
+    return credentials.every(({ user }) => {
+      const meter = meters.get(user.id)?.meter ?? create();
+      meters.delete(user.id);
+      meters.set(user.id, { meter, usedAt: now });
+      return take(meter, now, what);
     });
-  }
+  };
+}
+
+export function perMinute(clock: { now(): number }, count: number): UserRate {
+  const create = (): Bucket => new Bucket(count / MINUTE_MS, count);
+  return userRate(clock, create, (bucket, now) => bucket.take(1, now));
 }

@@ -14,7 +14,7 @@ import type { Group } from "../directory/group.ts";
 import { prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
-import { Bucket, PeerMeter } from "../peers/peer-meter.ts";
+import { PeerMeter } from "../peers/peer-meter.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
@@ -24,13 +24,12 @@ import type { Client } from "./client.ts";
 import type { User } from "../permissions/rules.ts";
 import type { WriteGuard } from "./write-guard.ts";
 import { shortenFrontier } from "./frontier.ts";
-import { UserRates } from "./user-rates.ts";
+import { type UserRate, userRate } from "./user-rates.ts";
 
 /** How far one message may move a group's epoch: a jump to the last one would end the group for good. */
 const EPOCH_STEP_MAX = 64;
 /** Clients may use this part of a group's actors, so that they cannot make it pause for members. */
 const ACTORS_PART = 1 / 2;
-const MINUTE_MS = 60_000;
 /** Stands for the deletion that precedes an epoch, in a refusal. */
 const NO_EVENT: Dot = { actor: parseActor("0".repeat(32)), seq: 0 };
 
@@ -39,6 +38,7 @@ type Objection = Pick<Refusal, "cause" | "reason" | "bytesMax">;
 export interface ClientWritesEnvironment extends SyncParts {
   readonly confirmations: Confirmations;
   readonly guard: WriteGuard;
+  readonly takeNewGroup: UserRate;
   mayWrite(): boolean;
   isKnownType(name: string): boolean;
   /** Raises a notice about a client, unless there were many just now. */
@@ -53,17 +53,15 @@ export class ClientWrites {
   readonly #core: CoreEnvironment;
   readonly #environment: ClientWritesEnvironment;
   readonly #checks: ClientChecks;
-  /** New groups and epochs. */
-  readonly #creations: UserRates<Bucket>;
-  readonly #actors: UserRates<PeerMeter>;
+  readonly #takeActor: UserRate<Actor>;
 
   constructor(core: CoreEnvironment, environment: ClientWritesEnvironment) {
     this.#core = core;
     this.#environment = environment;
     this.#checks = new ClientChecks(environment.guard);
-    const { clientNewGroupsPerMinuteMax: groups, clientNewActorsPerMinuteMax: newActorsPerMinuteMax } = core.limits;
-    this.#creations = new UserRates(() => new Bucket(groups / MINUTE_MS, groups));
-    this.#actors = new UserRates(() => new PeerMeter({ eventsPerSecondMax: 0, newActorsPerMinuteMax }));
+    const newActorsPerMinuteMax = core.limits.clientNewActorsPerMinuteMax;
+    const create = (): PeerMeter => new PeerMeter({ eventsPerSecondMax: 0, newActorsPerMinuteMax });
+    this.#takeActor = userRate(core, create, (meter, now, actor) => meter.judge(0, actor, now) === "take");
   }
 
   /** Follows a client into a later epoch of a group that is loaded, deleted or unknown; returns whether it did. */
@@ -193,16 +191,14 @@ export class ClientWrites {
   }
 
   #mayCreate(client: Client): boolean {
-    const now = this.#core.now();
-    if (this.#creations.take(client, now, (bucket) => bucket.take(1, now))) return true;
+    if (this.#environment.takeNewGroup(client.login.rights)) return true;
     const message = `user ${JSON.stringify(client.user)} creates groups too quickly (clientNewGroupsPerMinuteMax); the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
     return false;
   }
 
   #mayAddActor(client: Client, actor: Actor): boolean {
-    const now = this.#core.now();
-    if (this.#actors.take(client, now, (meter) => meter.judge(0, actor, now) === "take")) return true;
+    if (this.#takeActor(client.login.rights, actor)) return true;
     const message = `user ${JSON.stringify(client.user)} writes from too many new pages (clientNewActorsPerMinuteMax); the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
     return false;

@@ -1,24 +1,27 @@
 /** Requests of an application's users, whose credentials the node's option `access` identifies. */
-import { type AccessControl, type Level, type Node, allows } from "@coppice/replication";
+import { type AccessControl, type Level, type Node, type User, allows } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import type { GroupId } from "@coppice/storage";
 import type { FastifyReply } from "fastify";
 import { type Grant, forbidden } from "../../auth/grant.ts";
 import { UserGrant } from "../../auth/user-grant.ts";
-import { RateLimiter } from "../../rate-limiter.ts";
-import { checkRate } from "./rate-limited.ts";
+import { rateLimited } from "./rate-limited.ts";
 
 /** The grants of the requests that are open, so that `recheckAccess` reaches them. */
 export class Users {
   readonly #access: AccessControl;
-  readonly #newGroups: RateLimiter;
+  readonly #countNewGroup: (user: User) => void;
   readonly #open = new Set<UserGrant>();
   #rechecks = 0;
   readonly close: () => void;
 
   constructor(node: Node) {
-    this.#access = new NodeInternals(node).access;
-    this.#newGroups = new RateLimiter(new NodeInternals(node).limits.clientNewGroupsPerMinuteMax, 60_000);
+    const internals = new NodeInternals(node);
+    const [take, waitMs] = [internals.newGroupRate(), 60_000 / internals.limits.clientNewGroupsPerMinuteMax];
+    this.#access = internals.access;
+    this.#countNewGroup = (user) => {
+      if (!take([{ user }])) throw rateLimited("too many new groups of this user", waitMs);
+    };
     this.close = this.#access.onRecheck((user, prefix) => {
       this.#rechecks++;
       for (const grant of this.#open) if (user === "" || grant.user.id === user) grant.recheck(prefix);
@@ -35,7 +38,7 @@ export class Users {
       access: this.#access,
       isConnected: () => !socket.destroyed,
       closed: () => void this.#open.delete(grant),
-      countNewGroup: () => checkRate(this.#newGroups, user.id, "new groups of this user"),
+      countNewGroup: () => this.#countNewGroup(user),
     });
     this.#open.add(grant);
     raw.once("close", () => grant.close());
