@@ -8,6 +8,7 @@ import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 
 export { isRestoredEpoch } from "./core/group/restored-epoch.ts";
+export { type Identity, Rights } from "./core/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";

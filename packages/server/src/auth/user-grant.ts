@@ -1,5 +1,6 @@
 /** What a user may do during one request, stream or WebSocket. Nothing is cached beyond that. */
-import { type AccessControl, CompiledRules, type Level, type User } from "@coppice/replication";
+import type { AccessControl, Level, User } from "@coppice/replication";
+import { type Identity, Rights } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { type Following, Grant } from "./grant.ts";
 
@@ -15,10 +16,8 @@ export interface UserGrantEnvironment {
   countNewGroup(): void;
 }
 
-/** The level of one group, and who follows it. */
+/** The last level of one group, and who follows it. A stream cannot pause, so it counts until there is another. */
 class Decision {
-  readonly group: GroupId;
-  readonly key: string;
   readonly listeners = new Set<() => void>();
   level: Level | undefined;
   #resolve = (): void => {};
@@ -29,11 +28,6 @@ class Decision {
     this.reject = reject;
   });
 
-  constructor(group: GroupId, key: string) {
-    this.group = group;
-    this.key = key;
-  }
-
   set(level: Level): void {
     const isChange = this.level !== undefined && this.level !== level;
     this.level = level;
@@ -42,35 +36,37 @@ class Decision {
   }
 }
 
+/** Adapts `Rights`, which evaluates permissions, to the promises and timers of a request. */
 export class UserGrant extends Grant {
-  readonly #credential: string;
   readonly #environment: UserGrantEnvironment;
+  readonly #rights: Rights;
   readonly #decisions = new Map<string, Decision>();
-  readonly #due = new Set<Decision>();
-  /** Those whose recheck has failed, in the order in which they are asked about alone. */
-  readonly #failed = new Set<Decision>();
+  /** The keys of the decisions. New ones wait for a pending recheck, so that outdated rules open nothing. */
+  readonly #selected = new Set<string>();
   readonly #interval: NodeJS.Timeout;
   #retry: NodeJS.Timeout | undefined;
-  #user: User;
-  #rules: CompiledRules;
-  #mustIdentify = false;
-  #hasIdentifyFailed = false;
-  #isAsking = false;
   #isClosed = false;
 
   constructor(credential: string, user: User, environment: UserGrantEnvironment) {
     const { id, expiresAt } = user;
     // As a token it is good for no domain, so code that knows nothing of users refuses it.
     super({ id: `user:${id}`, label: id, scope: "write", domains: [], createdAt: Date.now(), expiresAt });
-    this.#credential = credential;
     this.#environment = environment;
-    this.#user = user;
-    this.#rules = new CompiledRules(user.rules);
+    this.#rights = new Rights(
+      {
+        selected: this.#selected,
+        identify: (_credential, done) => void this.#identify(credential, done),
+        decide: (_user, groups, done) => void this.#decide(groups, done),
+        answered: (keys) => this.#update(keys?.filter((key) => this.#selected.has(key)) ?? this.#decisions.keys()),
+      },
+      credential,
+      user,
+    );
     this.#interval = setInterval(() => this.recheck(""), environment.access.recheckIntervalMs).unref();
   }
 
   override get user(): User {
-    return this.#user;
+    return this.#rights.user;
   }
 
   override countNewGroup(): void {
@@ -83,31 +79,25 @@ export class UserGrant extends Grant {
 
   override follow(group: GroupId, onChange: () => void): Following {
     const key = encodeGroupId(group);
-    const decision = this.#decisions.get(key) ?? new Decision(group, key);
+    const decision = this.#decisions.get(key) ?? new Decision();
     if (decision.listeners.size === 0) {
       this.#decisions.set(key, decision);
-      this.#due.add(decision);
-      void this.#ask();
+      if (!this.#rights.isRechecking || !this.isValid) this.#update([key]);
     }
     decision.listeners.add(onChange);
     const stop = (): void => {
       if (!decision.listeners.delete(onChange) || decision.listeners.size > 0) return;
-      this.#decisions.delete(key);
-      this.#failed.delete(decision);
+      for (const keys of [this.#decisions, this.#selected]) keys.delete(key);
+      this.#rights.deselect(key);
     };
     return { ready: decision.ready, stop };
   }
 
   /** Identifies the user again, and decides anew about the groups whose keys begin with `prefix`. */
   recheck(prefix: string): void {
-    this.#askAgain([...this.#decisions.values()].filter(({ key }) => key.startsWith(prefix)));
-  }
-
-  #askAgain(decisions: Iterable<Decision>): void {
     if (this.#isClosed || !this.#environment.isConnected()) return this.close();
-    this.#mustIdentify = true;
-    for (const decision of decisions) this.#due.add(decision);
-    void this.#ask();
+    this.#rights.recheck(prefix);
+    this.#ask();
   }
 
   /** The request has ended. */
@@ -118,47 +108,46 @@ export class UserGrant extends Grant {
     this.#environment.closed();
   }
 
-  /** One question at a time, so that an older answer never overwrites a newer one. */
-  async #ask(): Promise<void> {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
-    // The groups of one turn are asked about together.
-    await Promise.resolve();
-    while (this.#mustIdentify || this.#due.size > 0) {
-      // While the keys of tokens cannot be fetched, `decide` can still take a right away.
-      if (this.#mustIdentify)
-        await this.#identify().catch(() => {
-          this.#hasIdentifyFailed = true;
-          this.#retryLater();
-        });
-      const batch = [...this.#due];
-      this.#due.clear();
-      if (!(await this.#tryDecide(batch))) await this.#decideEach();
-    }
-    this.#isAsking = false;
+  /** The groups of one turn are asked about together. */
+  #ask(): void {
+    queueMicrotask(() => (this.isValid ? this.#rights.ask() : this.#decisions.forEach((each) => each.set("none"))));
   }
 
-  /** Returns whether the application has answered. */
-  async #tryDecide(batch: readonly Decision[]): Promise<boolean> {
+  /** Unlike a link, a request belongs to one user: its presence and idempotency keys are under that id. */
+  async #identify(credential: string, done: (identity: Identity) => void): Promise<void> {
+    const identity = await this.#environment.access.identify(credential).then(
+      (user): Identity => (user?.id === this.user.id ? user : "refused"),
+      (): Identity => "unavailable",
+    );
+    if (identity === "unavailable") this.#retryLater();
+    done(identity);
+  }
+
+  /** Selects the groups that are new, and passes on the levels that are known. */
+  #update(keys: Iterable<string>): void {
+    if (this.#rights.isRevoked) this.revoke();
+    for (const key of keys) {
+      if (!this.#selected.has(key)) this.#rights.select(key);
+      this.#selected.add(key);
+      const level = this.#rights.levelOf(key);
+      if (level !== undefined) this.#decisions.get(key)?.set(level);
+    }
+    this.#ask();
+  }
+
+  /** A failure ends the wait for a first level. Other groups are retried in halves at once, until one fails alone. */
+  async #decide(groups: readonly GroupId[], done: (levels: readonly Level[] | undefined) => void): Promise<void> {
     try {
-      await this.#decide(batch);
-      for (const decision of batch) this.#failed.delete(decision);
-      return true;
+      done(await this.#environment.access.decide(this.user, groups));
     } catch (error) {
-      for (const decision of batch) {
-        if (decision.level === undefined) decision.reject(error);
-        else if (decision.listeners.size > 0) this.#failed.add(decision);
+      done(undefined);
+      for (const key of groups.map(encodeGroupId)) {
+        if (this.#decisions.get(key)?.level !== undefined) continue;
+        this.#decisions.get(key)?.reject(error);
+        this.#rights.deselect(key);
       }
+      if (groups.length > 1 && !this.#isClosed) this.#rights.retry();
       this.#retryLater();
-      return false;
-    }
-  }
-
-  /** A group that makes `decide` throw must not block the revocation of others: it goes last, and ends this round. */
-  async #decideEach(): Promise<void> {
-    for (const decision of this.#failed) {
-      this.#failed.delete(decision);
-      if (!(await this.#tryDecide([decision]))) return;
     }
   }
 
@@ -166,33 +155,8 @@ export class UserGrant extends Grant {
     // Further failures do not put it off.
     this.#retry ??= setTimeout(() => {
       this.#retry = undefined;
-      this.#askAgain(this.#hasIdentifyFailed ? this.#decisions.values() : this.#failed);
-      this.#hasIdentifyFailed = false;
+      if (this.#isClosed || !this.#environment.isConnected()) this.close();
+      else if (this.#rights.retry()) this.#ask();
     }, RETRY_MS).unref();
-  }
-
-  async #identify(): Promise<void> {
-    this.#mustIdentify = false;
-    const user = await this.#environment.access.identify(this.#credential);
-    if (user?.id !== this.#user.id) return this.revoke();
-    const former = this.#rules;
-    this.#user = user;
-    this.#rules = new CompiledRules(user.rules);
-    for (const [key, decision] of this.#decisions) {
-      if (former.levelOf(key) !== this.#rules.levelOf(key)) this.#due.add(decision);
-    }
-  }
-
-  async #decide(batch: readonly Decision[]): Promise<void> {
-    const open: Decision[] = [];
-    for (const decision of batch) {
-      const level = this.isValid ? this.#rules.levelOf(decision.key) : "none";
-      if (level === undefined) open.push(decision);
-      else decision.set(level);
-    }
-    if (open.length === 0) return;
-    const groups = open.map(({ group }) => group);
-    const levels = await this.#environment.access.decide(this.#user, groups);
-    for (const [index, decision] of open.entries()) decision.set(levels[index] ?? "none");
   }
 }
