@@ -98,6 +98,8 @@ export interface Transport {
    * is no other.
    */
   dialAnother?(): boolean;
+  /** The peers that were removed from the network, once started. Automatic collection does not wait for them. */
+  readonly bans?: { isBanned?(peer: PeerId): boolean; onChange(fn: () => void): () => void } | undefined;
   /** Ends all links and listeners; idempotent. */
   stop(): Promise<void>;
 }

@@ -210,8 +210,12 @@ export class LinkTransport implements Transport {
     return this.#remembered.has(peer) || admission?.admits(peer) === true;
   }
 
+  get bans(): Transport["bans"] {
+    return this.#options.admission?.roll;
+  }
+
   #isBanned(peer: PeerId): boolean {
-    return this.#options.admission?.roll?.isBanned?.(peer) === true;
+    return this.bans?.isBanned?.(peer) === true;
   }
 
   /** Ends the link to a peer if it was removed. Also works while the transport is starting. */

@@ -42,8 +42,13 @@ export class MemberRole extends LocalRole {
       this.#clientEvents.attach({ ...events, damaged: () => {} });
     }
     if (options.redialKnownPeers) options.transport?.discovered(toDial(former?.peers ?? []), "record");
-    // The next run should find a new peer after a crash, too.
-    subscriptions.peers.add((event) => event === "join" && void this.#storeAddresses());
+    const { known } = this.#services.members.collection;
+    const bans = options.transport?.bans;
+    const forgetBanned = (): void => known.ids.forEach((id) => bans?.isBanned?.(id) === true && known.forget(id));
+    forgetBanned();
+    if (bans !== undefined) this.driver.onStop(bans.onChange(forgetBanned));
+    // The next run should find a new peer after a crash, too. A member cannot be forgotten before its link has ended.
+    subscriptions.peers.add((event) => (event === "join" ? void this.#storeAddresses() : forgetBanned()));
   }
 
   async #storeAddresses(): Promise<void> {

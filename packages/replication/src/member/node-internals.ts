@@ -93,7 +93,7 @@ export class NodeInternals {
 
   /** The limit on each user's new groups: that of the links, or a new one if the node takes no clients. */
   newGroupRate(): UserRate {
-    return this.#driver.core.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax);
+    return this.#services.members.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax);
   }
 
   backlog(): Backlog {
