@@ -93,7 +93,9 @@ export class NodeInternals {
 
   /** The limit on each user's new groups: that of the links, or a new one if the node takes no clients. */
   newGroupRate(): UserRate {
-    return this.#services.members.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax);
+    return (
+      this.#services.members.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax)
+    );
   }
 
   backlog(): Backlog {
