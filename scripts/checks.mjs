@@ -7,8 +7,8 @@ import { manifestInStep, publishedPackages } from "./manifest.mjs";
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** Runs every check, prints its name and result, and returns the names by result. */
-export async function runChecks() {
+/** Runs every check or `only` one, prints each name and result, and returns the names by result. */
+export async function runChecks(only) {
   const checks = [
     ["lint", () => tool("oxlint", "oxlint", ["--type-aware", "--deny-warnings"])],
     ["format", () => tool("oxfmt", "oxfmt", ["--check"])],
@@ -18,6 +18,7 @@ export async function runChecks() {
   ];
   const result = { passed: [], failed: [] };
   for (const [name, check] of checks) {
+    if (only !== undefined && name !== only) continue;
     const ok = await check();
     console.log(`${ok ? "ok  " : "FAIL"} ${name}`);
     (ok ? result.passed : result.failed).push(name);
