@@ -1,0 +1,30 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+
+const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
+
+const entryPoints = Object.keys((JSON.parse(read("package.json")) as { exports: object }).exports)
+  .filter((path) => path !== "./package.json")
+  .map((path) => `coppice${path.slice(1)}`);
+
+// A released entry point can never be removed. Only the number of public ones may grow.
+test("the manual lists every entry point, 20 as public and 29 as internal", () => {
+  const documented = read("docs/reference/api/README.md").match(/(?<=^\| \[)coppice[^\]]*/gm) ?? [];
+  const internal = read("docs/reference/entry-points.md").match(/(?<=`)coppice\/[^`]+/g) ?? [];
+  expect(entryPoints.toSorted()).toEqual([...documented, ...internal].toSorted());
+  expect(documented).toHaveLength(20);
+  expect(internal).toHaveLength(29);
+});
+
+test.each(Object.entries({ Core: 53, Group: 41, GroupHost: 24, ReplicationServer: 53, GroupEngine: 0 }))(
+  "the record of releases promises no more members of %s than %i",
+  (name, count) => {
+    const { records } = JSON.parse(read("test/compatibility/surface/exports.json")) as {
+      records: { type: string; required: string[]; optional: string[] }[];
+    };
+    const members = records
+      .filter(({ type }) => type === name)
+      .flatMap(({ required, optional }) => required.concat(optional));
+    expect(new Set(members).size).toBe(count);
+  },
+);
