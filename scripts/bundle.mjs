@@ -1,11 +1,11 @@
 // The folder `bundle`, to which the root package.json leads Node.js. Loading hundreds of small modules takes most of a start, so
 // the package has the project's own modules in a few files. Browsers and the workspace's packages use `dist`.
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, isAbsolute, join, relative, sep } from "node:path";
+import { isAbsolute, join, relative, sep } from "node:path";
 import { BUNDLE, bundledFiles, publishedPackages } from "./manifest.mjs";
 
 /**
- * Bundles the built packages below a folder, after `makeImportsRelative`. All entry points are in one build and share their
+ * Bundles the built packages below a folder, after `trimPackages`. All entry points are in one build and share their
  * chunks, so each class exists once. Dependencies stay outside, where their updates reach them.
  */
 export async function writeBundle(root) {
@@ -32,7 +32,7 @@ export async function writeBundle(root) {
       keepNames: true,
       comments: { jsdoc: false },
       sourcemap: true,
-      // The package has the sources.
+      // The maps lead to the modules in `dist`, which the package has.
       sourcemapExcludeSources: true,
     },
   });
@@ -86,7 +86,7 @@ function mainChunks(root) {
   };
 }
 
-/** Loads a module with its source map, and keeps `import.meta.url` at its place in `dist`, where workers and assets are. */
+/** Keeps `import.meta.url` at its place in `dist`, where workers and assets are. */
 function builtModules(root) {
   return {
     name: "built-modules",
@@ -95,9 +95,7 @@ function builtModules(root) {
       const path = relative(root, id).split(sep).join("/");
       // Not `new URL(…, import.meta.url)`, which the bundler of an application would take for an asset to copy.
       const url = `import.meta.url.replace(/\\/${BUNDLE}\\/[^/]+$/, ${JSON.stringify(`/${path}`)})`;
-      const code = readFileSync(id, "utf8").replaceAll("import.meta.url", () => url);
-      const map = JSON.parse(readFileSync(`${id}.map`, "utf8"));
-      return { code, map: { ...map, sources: map.sources.map((source) => join(dirname(id), source)) } };
+      return readFileSync(id, "utf8").replaceAll("import.meta.url", () => url);
     },
   };
 }

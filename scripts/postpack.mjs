@@ -1,8 +1,7 @@
-// Runs after `npm pack`. The compiler does not notice what prepare.mjs changed in `dist`, so no later build would undo it.
+// Runs after `npm pack`, and replaces what prepare.mjs made of `dist` and `bundle` with an ordinary build.
 import { dirname } from "node:path";
+import { buildPackages } from "./build-packages.mjs";
 import { writeForwarders } from "./bundle.mjs";
-import { restoreImports } from "./relative-imports.mjs";
 
-const root = dirname(import.meta.dirname);
-restoreImports(root);
-writeForwarders(root);
+buildPackages();
+writeForwarders(dirname(import.meta.dirname));

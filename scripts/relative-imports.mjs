@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { publishedPackages } from "./manifest.mjs";
 
-const IMPORT = /(\b(?:from|import) ?\(?)"([^"]+)"/g;
+export const IMPORT = /(\b(?:from|import) ?\(?)"([^"]+)"/g;
 
 /**
  * Makes what the built packages below a folder import of each other relative, so that they work without being installed
@@ -18,21 +18,12 @@ export function makeImportsRelative(root) {
   });
 }
 
-/** Reverses `makeImportsRelative`. */
-export function restoreImports(root) {
-  const names = new Map([...entryPoints(root)].map(([name, target]) => [target, name]));
-  rewriteImports(root, (specifier, file, dist) => {
-    const target = join(dirname(file), specifier);
-    return target.startsWith(dist + sep) ? specifier : (names.get(target) ?? specifier);
-  });
-}
-
 function rewriteImports(root, replace) {
   for (const { folder } of publishedPackages()) {
     const dist = join(root, folder, "dist");
     for (const name of readdirSync(dist, { recursive: true, encoding: "utf8" })) {
       const file = join(dist, name);
-      if (/\.(js|d\.ts)$/.test(name)) rewrite(file, (specifier) => replace(specifier, file, dist));
+      if (/\.(js|d\.ts)$/.test(name)) rewrite(file, (specifier) => replace(specifier, file));
     }
   }
 }

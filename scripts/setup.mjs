@@ -1,10 +1,11 @@
-// Installs the dependencies and builds every package. Runs before `npm start` and `npm test`.
+// Installs the dependencies and builds every package. Runs before every npm script that loads the build.
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { writeForwarders } from "./bundle.mjs";
+import { discardTrimmed, removeStaleFiles } from "./dist.mjs";
 import { pnpm } from "./pnpm.mjs";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -21,7 +22,9 @@ if (done.install !== installInput) {
 }
 // An incremental build keeps old results when only compiler options changed.
 const compilerOptions = digest(["tsconfig.base.json"]);
+discardTrimmed(root);
 build(done.options !== compilerOptions);
+removeStaleFiles(root);
 record({ options: compilerOptions });
 writeForwarders(root);
 

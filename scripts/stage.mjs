@@ -1,9 +1,11 @@
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { writeBundle } from "./bundle.mjs";
+import { removeStaleFiles } from "./dist.mjs";
 import { doorOf, publishedPackages } from "./manifest.mjs";
-import { makeImportsRelative } from "./relative-imports.mjs";
+import { IMPORT, makeImportsRelative } from "./relative-imports.mjs";
+import { targetsOf, trimPackages } from "./trim.mjs";
 
 const root = dirname(import.meta.dirname);
 
@@ -25,7 +27,9 @@ export async function stage(into) {
   const tarball = pack(root, into);
   execFileSync("tar", ["-xzf", tarball, "--strip-components=1", "-C", main]);
   rmSync(tarball);
+  removeStaleFiles(main, root);
   makeImportsRelative(main);
+  await trimPackages(main);
   await writeBundle(main);
   const others = publishedPackages().filter(({ manifest: { name } }) => name !== "coppice");
   for (const each of others) writeDoor(each, join(into, each.manifest.name));
@@ -67,21 +71,40 @@ function filesForUsers() {
     .filter((path) => !path.includes(".test."));
 }
 
+/** The relative paths that a file names: in imports, source maps, manifests and links. */
+function referencesOf(folder, path) {
+  const read = () => readFileSync(join(folder, path), "utf8");
+  const all = (pattern, text = read()) => [...text.matchAll(pattern)].map((match) => match.at(-1));
+  if (path.endsWith(".map")) return JSON.parse(read()).sources;
+  if (path.endsWith(".md")) return all(/\]\((?!\w+:)([\w./-]+)[#)]/g);
+  // The examples are sources, which refer to their own builds.
+  if (path.startsWith("examples")) return [];
+  if (path.endsWith("package.json")) {
+    const { exports, imports, sideEffects, bin } = JSON.parse(read());
+    return targetsOf([exports, imports, sideEffects, bin]);
+  }
+  if (!/\.(js|d\.ts)$/.test(path)) return [];
+  const imported = all(IMPORT, read().replaceAll(/^\s*\/?\*.*/gm, ""))
+    .filter((target) => target.startsWith("."))
+    .map((target) => (path.endsWith(".js") ? target : target.replace(/\.[jt]s$/, ".d.ts")));
+  return [...imported, ...all(/^\/\/# sourceMappingURL=(.+)/gm)];
+}
+
 /** What is wrong with a staged package; empty when it can be published. */
 export function faultsOf(folder, files) {
   const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
   const has = new Set(files);
-  const targets = Object.values(manifest.exports).flatMap((entry) =>
-    typeof entry === "string" ? [entry] : Object.values(entry),
-  );
   const manual = manifest.name === "coppice" ? filesForUsers() : [];
-  const needed = [...targets, ...Object.values(manifest.bin ?? {}), "README.md", "LICENSE", ...manual].map((path) =>
-    path.replace("./", ""),
-  );
+  const needed = ["README.md", "LICENSE", ...manual];
   const ranges = Object.entries({ ...manifest.dependencies, ...manifest.peerDependencies });
   return [
     ...needed.filter((path) => !has.has(path)).map((path) => `lacks ${path}`),
     ...files.filter((path) => /\.test[.-]|\.tsbuildinfo$|(^|\/)\.env|\.tgz$/.test(path)).map((path) => `has ${path}`),
+    ...files.flatMap((path) =>
+      referencesOf(folder, path)
+        .filter((target) => !existsSync(join(folder, dirname(path), target)))
+        .map((target) => `${path} refers to the missing ${target}`),
+    ),
     ...ranges.filter(([, range]) => /^\w+:/.test(range)).map(([name, range]) => `depends on ${name} ${range}`),
     ...files
       .filter((path) => /\.(js|d\.ts)$/.test(path))

@@ -7,6 +7,7 @@ import {
   readFileSync,
   realpathSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
@@ -83,17 +84,30 @@ test.each(PROGRAM_PAGES)("the examples of docs/%s run against the installed pack
   expect(stripVTControlCharacters(stdout).trimEnd().split("\n")).toEqual(promisedBy(program));
 });
 
-test("the links of the installed manual lead to installed files", () => {
+test("the declarations of all entry points find each other", async () => {
+  const { exports } = JSON.parse(readFileSync(join(modules, "coppice/package.json"), "utf8")) as { exports: object };
+  const paths = Object.keys(exports).filter((path) => path !== "./package.json");
+  const lines = paths.map((path, index) => `export * as entry${index} from "coppice${path.slice(1)}";`);
+  writeFileSync(join(project, "all.ts"), lines.join("\n"));
+  const errors = await compile("all.ts", "--module", "nodenext", "--types", "node");
+  expect(errors).not.toMatch(/^(all\.ts|node_modules\/coppice\/|error)/m);
+});
+
+test("the package has at most 9.75 MB, no sources, and only the maps of the bundle", () => {
   const folder = join(modules, "coppice");
-  const docs = readdirSync(join(folder, "docs"), { recursive: true, encoding: "utf8" });
-  const pages = ["README.md", ...docs.filter((name) => name.endsWith(".md")).map((name) => join("docs", name))];
-  const links = pages.flatMap((page) =>
-    [...readFileSync(join(folder, page), "utf8").matchAll(/\]\((?!\w+:)([\w./-]+)[#)]/g)].map(([, path = ""]) =>
-      join(dirname(page), path),
-    ),
-  );
-  expect(links.length).toBeGreaterThan(100);
-  expect(links.filter((path) => !existsSync(join(folder, path)))).toEqual([]);
+  const files = readdirSync(folder, { recursive: true, encoding: "utf8" });
+  const sizes = files.map((path) => statSync(join(folder, path))).map((stats) => (stats.isFile() ? stats.size : 0));
+  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(9_750_000);
+  expect(files.filter((path) => /^packages\/(\w+\/src|.*\.map$)/.test(path))).toEqual([]);
+});
+
+test("with source maps, a stack trace names the line of an installed module", async () => {
+  const program = `import { parseGroupId } from "coppice/storage/basics";
+    try { parseGroupId(""); } catch (error) { console.log(error.stack); }`;
+  const stack = await node("--enable-source-maps", "--input-type=module", "--eval", program);
+  const [, file = "", line] = /at .*\((?:file:\/\/)?(.+):(\d+):\d+\)/.exec(stack) ?? [];
+  expect(file).toContain("coppice/packages/storage/dist/");
+  expect(readFileSync(file, "utf8").split("\n")[Number(line) - 1]).toMatch(/new \w*Error/);
 });
 
 test("a page compiles without the types of Node.js, and Vite bundles it without polyfills", async () => {
@@ -150,7 +164,7 @@ test("Node.js loads only the bundle, whose entry points export what the modules 
   expect(await node("entries.js")).toBe("equal\n");
 });
 
-test("the bundle finds workers and assets in dist, and its source maps lead to the sources", () => {
+test("the bundle finds workers and assets in dist, and its source maps lead there too", () => {
   const bundle = join(modules, "coppice/bundle");
   const read = (ending: string): string[] =>
     readdirSync(bundle).flatMap((name) => (name.endsWith(ending) ? readFileSync(join(bundle, name), "utf8") : []));
@@ -158,7 +172,7 @@ test("the bundle finds workers and assets in dist, and its source maps lead to t
   const sources = read(".map").flatMap((map) => (JSON.parse(map) as { sources: string[] }).sources);
   expect(places.length).toBeGreaterThan(0);
   expect(places.filter(([, path = "/none"]) => !existsSync(join(bundle, "..", path)))).toEqual([]);
-  expect(sources).toContain("../packages/replication/src/core/core.ts");
+  expect(sources).toContain("../packages/replication/dist/core/core.js");
   expect(sources.filter((path) => !existsSync(join(bundle, path)))).toEqual([]);
 });
 
