@@ -57,8 +57,9 @@ export interface RoleEnvironment extends CoreOptions, SyncParts {
 export class Core {
   readonly #options: CoreOptions;
   readonly #effects: CoreEffects;
-  readonly #table: GroupTable;
-  readonly #peers = new PeerTable();
+  readonly #notice: CoreEffects["notice"] = (...notice) => this.#effects.notice(...notice);
+  readonly table: GroupTable;
+  readonly peerTable: PeerTable = new PeerTable();
   readonly #steps = new StepQueue(() => this.#wake());
   readonly #changed = new Set<Group>();
   readonly #sync: SyncParts;
@@ -101,36 +102,36 @@ export class Core {
       },
     );
     this.unseen = new UnseenWrites(actorNode(options.actor(false)));
-    this.selection = new OwnSelection(this.#peers, options.selections, () => this.#wake());
+    this.selection = new OwnSelection(this.peerTable, options.selections, this.#wake);
     this.pipeline = this.#newPipeline();
-    this.#table = this.#newTable();
+    this.table = this.#newTable();
     this.watch = new SyncWatch({
-      peers: this.#peers,
+      peers: this.peerTable,
       now: this.#steadyNow,
       differences: () => this.role.extras?.differences,
-      notice: (code, message, about) => this.#effects.notice(code, message, about),
+      notice: this.#notice,
     });
     const context = this.#context();
     this.#sync = createSyncParts(context, options, {
       responder: () => this.role.responder,
       confirmations: () => this.role.confirmations,
-      wake: () => this.#wake(),
+      wake: this.#wake,
     });
     this.presence = this.#sync.presence;
     this.broadcasts = this.#sync.broadcasts;
     this.#housekeeping = this.#newHousekeeping();
-    this.#backpressure = new Backpressure(this.#peers, this.#effects, options.limits.uncommittedBytesMax);
+    this.#backpressure = new Backpressure(this.peerTable, this.#effects, options.limits.uncommittedBytesMax);
     this.role = createRole({
       ...options,
       ...this.#sync,
       core: context,
       owner: this,
-      table: this.#table,
+      table: this.table,
       levels: this.levels,
       endProbes: (key) => this.#protocol.endProbes(key),
-      wake: () => this.#wake(),
+      wake: this.#wake,
     });
-    this.#protocol = new PeerProtocol(context, this.#peers, {
+    this.#protocol = new PeerProtocol(context, this.peerTable, {
       role: this.role,
       ...this.#sync,
       self: options.self,
@@ -156,7 +157,7 @@ export class Core {
       arrivalOf: (engine) => this.role.arrivalOf?.(engine),
       unstoredRuns: options.unstoredRuns,
       publishesAtOnce: (group) => options.publishesAtOnce?.(group.domain, group.key) === true,
-      hasClients: (group) => this.#peers.audience(group).some(({ id }) => !this.#peers.members.has(id)),
+      hasClients: (group) => this.peerTable.audience(group).some(({ id }) => !this.peerTable.members.has(id)),
       commit: (commit, sync) => {
         const write = (failure?: Error): void =>
           failure === undefined ? this.#effects.commit(commit, sync) : this.committed(failure);
@@ -168,9 +169,9 @@ export class Core {
         this.role.published?.(group, fresh);
       },
       superseded: (state) => this.#effects.superseded?.(state),
-      changed: (group) => this.#table.changed(group),
+      changed: (group) => this.table.changed(group),
       locate: (group) => this.#effects.locate(group),
-      notice: (code, message, about) => this.#effects.notice(code, message, about),
+      notice: this.#notice,
     });
   }
 
@@ -198,12 +199,12 @@ export class Core {
         builders: new RunBuilders(),
         dirty: (key) => this.#dirty(key),
         tellWritten: (key) => this.tellWritten(this.groups.get(key) as Group),
-        notice: (code, message, about) => this.#effects.notice(code, message, about),
+        notice: this.#notice,
       },
       forgets: ({ key }) => {
         // A peer may have own events that are removed here: their actor must not number from 1 again.
         this.#actors.clear();
-        for (const { requests } of this.#peers.members.values()) requests.forgotten.add(key);
+        for (const { requests } of this.peerTable.members.values()) requests.forgotten.add(key);
       },
       role: () => this.role,
       read: (group) => this.#effects.load(group),
@@ -218,12 +219,12 @@ export class Core {
         this.#effects.moved(group);
       },
       repair: (group) => {
-        for (const peer of this.#peers.of(group)) this.#sync.antiEntropy.ask(peer, group);
+        for (const peer of this.peerTable.of(group)) this.#sync.antiEntropy.ask(peer, group);
       },
       spread: (group) => {
-        for (const peer of this.#peers.audience(group)) this.#sync.antiEntropy.tell(peer, group, "tell");
+        for (const peer of this.peerTable.audience(group)) this.#sync.antiEntropy.tell(peer, group, "tell");
       },
-      wake: () => this.#wake(),
+      wake: this.#wake,
     });
   }
 
@@ -240,24 +241,24 @@ export class Core {
 
   #newHousekeeping(): Housekeeping {
     return new Housekeeping(this.#options, {
-      table: this.#table,
+      table: this.table,
       pipeline: this.pipeline,
       // What has changed in this tick has not been told yet.
       isBusy: (group) =>
         this.#changed.has(group) ||
         this.#sync.acknowledgements.isWaiting(group) ||
         this.#sync.antiEntropy.isJoining(group),
-      wake: () => this.#wake(),
+      wake: this.#wake,
       counts: this.counts,
     });
   }
 
   #context(): CoreEnvironment {
     return {
-      groups: this.#table.groups,
-      peers: this.#peers,
+      groups: this.table.groups,
+      peers: this.peerTable,
       route: (group, arrival) => {
-        const audience = this.#peers.audience(group);
+        const audience = this.peerTable.audience(group);
         if (arrival.source === undefined) return { peers: audience };
         // A client has one peer, so it passes nothing on.
         return this.role.router?.route(group, audience, arrival) ?? { peers: [] };
@@ -269,39 +270,34 @@ export class Core {
       wholeVectorActorsMax: this.#options.wholeVectorActorsMax ?? WHOLE_VECTOR_ACTORS_MAX,
       smallStateBytes: this.#options.smallStateBytes,
       steps: this.#steps,
-      isInterestedIn: (domain) => this.#table.isInterestedIn(domain),
+      isInterestedIn: (domain) => this.table.isInterestedIn(domain),
       selection: this.selection,
-      add: (id, ref) => this.#table.addFromPeer(id, ref),
-      room: () => this.#table.room(),
-      load: (group, then) => this.#table.load(group, then),
+      add: (id, ref) => this.table.addFromPeer(id, ref),
+      room: () => this.table.room(),
+      load: (group, then) => this.table.load(group, then),
       respond: (group, prepare) => {
         this.pipeline.respond(group, prepare);
         this.#wake();
       },
       storage: this.pipeline,
-      enterEpoch: (group, ref, theirs) => this.#table.enterEpoch(group, ref, theirs),
+      enterEpoch: (group, ref, theirs) => this.table.enterEpoch(group, ref, theirs),
       unseen: this.unseen,
       watch: this.watch,
       counts: this.counts,
-      compared: (group, isHeld) => this.#table.compared(group, isHeld),
+      compared: (group, isHeld) => this.table.compared(group, isHeld),
       equal: (peer, section, ...which) => {
-        this.#table.comparedSection(section, ...which);
+        this.table.comparedSection(section, ...which);
         this.watch.differences?.equalSection(peer, section, ...which);
-        this.selection.equal(peer, this.#table.active, section, ...which);
+        this.selection.equal(peer, this.table.active, section, ...which);
       },
-      notice: (code, message, about) => this.#effects.notice(code, message, about),
+      notice: this.#notice,
     };
   }
 
   // Groups
 
   get groups(): Groups {
-    return this.#table.groups;
-  }
-
-  /** For what brings groups in by another way than a peer or the storage: other tabs, former stores. */
-  get table(): GroupTable {
-    return this.#table;
+    return this.table.groups;
   }
 
   /** Whether a group may have own writes that no peer has. */
@@ -313,52 +309,48 @@ export class Core {
 
   /** The groups whose state is in memory. */
   get active(): ReadonlySet<Group> {
-    return this.#table.active;
+    return this.table.active;
   }
 
   get peers(): ReadonlyMap<PeerId, Peer> {
-    return this.#peers.members;
-  }
-
-  get peerTable(): PeerTable {
-    return this.#peers;
+    return this.peerTable.members;
   }
 
   /** The linked peers that replicate a group. */
   peersOf(group: Group): readonly Peer[] {
-    return this.#peers.of(group);
+    return this.peerTable.of(group);
   }
 
   type(name: string): AnyCrdtType | undefined {
-    return this.#table.type(name);
+    return this.table.type(name);
   }
 
   /** Gives the core code for a type; groups of that type that were stored without code become usable. */
   register(type: AnyCrdtType): void {
-    this.#table.register(type);
+    this.table.register(type);
   }
 
   /** A group found in the catalogue. `hasJournalTail`: its journal goes on behind the newest snapshot. */
   addStored(row: CatalogueRow, hasJournalTail: boolean): void {
-    this.#table.addStored(row, hasJournalTail && row.journalEnd === undefined);
+    this.table.groups.addStored(row, hasJournalTail && row.journalEnd === undefined);
     this.role.found?.(row);
   }
 
   /** The group, created empty when it is not known. Throws `GROUP_DELETED`, `TYPE_CONFLICT` or `LIMIT_EXCEEDED`. */
   open(id: GroupId, type: AnyCrdtType, recreate: boolean, key?: string): Group {
-    const group = this.#table.open(id, type, recreate, key);
-    if (this.selection.add(group.key)) this.#table.load(group, () => this.#sync.antiEntropy.catchUp(group));
+    const group = this.table.open(id, type, recreate, key);
+    if (this.selection.add(group.key)) this.table.load(group, () => this.#sync.antiEntropy.catchUp(group));
     return group;
   }
 
   /** Makes the group active, then calls back. Not called for deleted groups, nor when loading fails. */
   load(group: Group, then: (group: Group) => void, isAwaited?: boolean): void {
-    this.#table.load(group, then, isAwaited);
+    this.table.load(group, then, isAwaited);
   }
 
   /** What is stored of a group that the core asked to load. */
   loaded(group: Group, stored: StoredGroup | undefined): void {
-    this.#table.loaded(group, ofEpoch(group, stored));
+    this.table.loaded(group, ofEpoch(group, stored));
   }
 
   /** What is stored of a group whose journal's end the core asked for. */
@@ -373,12 +365,12 @@ export class Core {
 
   /** Activates a resting group from what a scan has read; false when it must be loaded separately. */
   adopt(stored: StoredGroup): boolean {
-    return this.#table.adopt(stored);
+    return this.table.adopt(stored);
   }
 
   /** Nobody has the group open any more. */
   released(group: Group): void {
-    this.#table.released(group);
+    this.table.released(group);
     this.selection.settle(group);
   }
 
@@ -389,18 +381,18 @@ export class Core {
 
   /** Reading has failed. Nothing stored is changed, and the group is not used until the next start. */
   loadFailed(group: Group, error: unknown): void {
-    this.#table.loadFailed(group, error);
+    this.table.loadFailed(group, error);
   }
 
   /** Removes what is stored of a group, and nothing else: a peer may bring it again. Calls back once that is done. */
   forget(group: Group, then: () => void): void {
-    this.#table.forget(group, then);
+    this.table.forget(group, then);
   }
 
   /** Deletes a group for good: its next epoch is a tombstone. Calls back once that is on stable storage. */
   delete(group: Group, then: () => void): void {
-    this.#table.delete(group, () => {
-      const clients = this.#peers.audience(group).filter(({ id }) => !this.peers.has(id));
+    this.table.delete(group, () => {
+      const clients = this.peerTable.audience(group).filter(({ id }) => !this.peers.has(id));
       for (const client of clients) this.#sync.antiEntropy.tell(client, group, "tell");
       then();
     });
@@ -442,25 +434,25 @@ export class Core {
   }
 
   #dirty(key: string): void {
-    const group = this.#table.groups.get(key);
+    const group = this.table.groups.get(key);
     if (group === undefined) return;
     this.pipeline.dirty(group);
     this.#changed.add(group);
     this.#wake();
   }
 
-  #wake(): void {
+  readonly #wake = (): void => {
     if (this.#isAwake) return;
     this.#isAwake = true;
     this.#tickClock.begin();
     this.#effects.wake(this.#isSending || !this.#steps.isEmpty);
-  }
+  };
 
   // Peers
 
   /** Someone waits for what the peers have of a group. The request is repeated until the group is compared or closed. */
   prioritize(group: Group): void {
-    this.#sync.antiEntropy.prioritize(group);
+    this.#sync.antiEntropy.requests.prioritize(group);
     this.#wake();
   }
 
@@ -511,7 +503,7 @@ export class Core {
   tick(): void {
     const now = this.#steadyNow();
     const isBeat = now >= this.#nextHeartbeatAt;
-    const sweeps = isBeat && this.#sweeps.takes(now, this.#table.active.size);
+    const sweeps = isBeat && this.#sweeps.takes(now, this.table.active.size);
     if (isBeat) {
       this.#nextHeartbeatAt = now + this.#options.heartbeatMs;
       this.#protocol.greetAgain();
@@ -519,7 +511,7 @@ export class Core {
       this.#sync.acknowledgements.resend();
       this.presence.tick();
       this.broadcasts.tick();
-      if (sweeps) this.#sync.antiEntropy.requestPending(this.#table.active, this.#options.random);
+      if (sweeps) this.#sync.antiEntropy.requestPending(this.table.active, this.#options.random);
       this.#sync.gossip.requestDeferred();
       this.#sync.antiEntropy.tick();
       this.#sync.catchUp.tick();
@@ -535,7 +527,7 @@ export class Core {
 
   #compareGroup(group: Group): void {
     // An answer that is under way may be a large state: it is not asked for again.
-    const peers = this.#peers.of(group).filter((peer) => !peer.requests.asked.has(group.key));
+    const peers = this.peerTable.of(group).filter((peer) => !peer.requests.asked.has(group.key));
     const peer = peers[Math.floor(this.#options.random() * peers.length)];
     if (peer !== undefined) this.#sync.antiEntropy.ask(peer, group);
   }
@@ -621,9 +613,9 @@ export class Core {
 
   #sendQueues(): void {
     this.#isSending = true;
-    for (const peer of this.#peers.members.values()) {
+    for (const peer of this.peerTable.members.values()) {
       for (const key of peer.flush((link, frame) => this.#effects.send(link, frame))) {
-        const group = this.#table.groups.get(key);
+        const group = this.table.groups.get(key);
         if (group !== undefined) this.#sync.antiEntropy.tell(peer, group, "tell");
       }
       this.role.responder?.resume(peer);

@@ -47,11 +47,7 @@ export class DomainIndex {
     index.#members = Uint32Array.from(selected);
     index.#size = selected.size;
     index.#isSorted = false;
-    for (const row of selected) {
-      const [first, second] = rows.digest(row);
-      index.#first = (index.#first + first) >>> 0;
-      index.#second = (index.#second + second) >>> 0;
-    }
+    for (const row of selected) index.#add(row, 1);
     index.#version = (index.#first ^ index.#second) >>> 0;
     return index;
   }
@@ -79,34 +75,30 @@ export class DomainIndex {
   /** Takes a row into the sum, with this digest; returns whether that changed. */
   count(row: RowNumber, digest: Digest): boolean {
     const rows = this.#rows;
-    const hash = rows.hash(row);
     if (rows.has(row, COUNTED)) {
-      const counted = rows.digest(row);
-      if (equalDigest(counted, digest)) return false;
-      this.#first = (this.#first - counted[0]) >>> 0;
-      this.#second = (this.#second - counted[1]) >>> 0;
-      this.#sketch?.toggle(hash, counted);
+      if (equalDigest(rows.digest(row), digest)) return false;
+      this.#add(row, -1);
     } else {
       rows.set(row, COUNTED, true);
-      this.#insert(row, hash);
+      this.#insert(row, rows.hash(row));
     }
     rows.setDigest(row, digest);
-    this.#first = (this.#first + digest[0]) >>> 0;
-    this.#second = (this.#second + digest[1]) >>> 0;
-    this.#sketch?.toggle(hash, digest);
+    this.#add(row, 1, digest);
     this.#version++;
     return true;
   }
 
+  #add(row: RowNumber, sign: 1 | -1, digest: Digest = this.#rows.digest(row)): void {
+    this.#first = (this.#first + sign * digest[0]) >>> 0;
+    this.#second = (this.#second + sign * digest[1]) >>> 0;
+    this.#sketch?.toggle(this.#rows.hash(row), digest);
+  }
+
   /** Takes a row out of the sum. */
   leave(row: RowNumber): void {
-    const rows = this.#rows;
     if (!this.has(row)) return;
-    rows.set(row, COUNTED, false);
-    const [first, second] = rows.digest(row);
-    this.#first = (this.#first - first) >>> 0;
-    this.#second = (this.#second - second) >>> 0;
-    this.#sketch?.toggle(rows.hash(row), [first, second]);
+    this.#rows.set(row, COUNTED, false);
+    this.#add(row, -1);
     const at = this.#members.indexOf(row);
     this.#members.copyWithin(at, at + 1, this.#size--);
     this.#version++;

@@ -1,14 +1,6 @@
 // The life of groups: opened, loaded, unloaded, deleted, recreated.
 import { type AnyCrdtType, SEQ_MAX, type VersionVector, unixMs } from "@coppice/crdt";
-import {
-  type CatalogueRow,
-  type GroupId,
-  StorageError,
-  type StoredGroup,
-  domainOf,
-  encodeGroupId,
-  formatGroupId,
-} from "@coppice/storage";
+import { type GroupId, StorageError, type StoredGroup, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { ReplicationError, groupDeleted } from "../../error.ts";
 import type { ChangeLog } from "../directory/change-log.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
@@ -84,7 +76,7 @@ export class GroupTable {
   readonly #environment: GroupTableEnvironment;
   readonly #types = new Map<string, AnyCrdtType>();
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
-  readonly #directory: GroupDirectory;
+  readonly groups: GroupDirectory;
   readonly #active = new Set<Group>();
   readonly #queue: LoadQueue;
   #hasToldFull = false;
@@ -96,12 +88,8 @@ export class GroupTable {
   constructor(environment: GroupTableEnvironment) {
     this.#environment = environment;
     this.#queue = new LoadQueue((group) => environment.read(group), environment.engine.limits.loadsMax);
-    this.#directory = new GroupDirectory((domain) => this.isInterestedIn(domain));
+    this.groups = new GroupDirectory((domain) => this.isInterestedIn(domain));
     for (const type of environment.types) this.#types.set(type.name, type.encryption?.keyless ?? type);
-  }
-
-  get groups(): GroupDirectory {
-    return this.#directory;
   }
 
   /** The groups whose state is in memory. */
@@ -138,15 +126,10 @@ export class GroupTable {
     if (type !== undefined) this.#unlocked.set(group, type);
   }
 
-  /** A group found in the catalogue. `hasJournalTail`: its journal goes on behind the newest snapshot. */
-  addStored(row: CatalogueRow, hasJournalTail: boolean): void {
-    this.#directory.addStored(row, hasJournalTail);
-  }
-
   /** The group, created empty when it is not known. Throws `GROUP_DELETED` or `TYPE_CONFLICT`. */
   open(id: GroupId, type: AnyCrdtType, recreate: boolean, key: string = encodeGroupId(id)): Group {
     this.register(type);
-    const group = this.#directory.get(key);
+    const group = this.groups.get(key);
     if (group === undefined) return this.#add(id, { key, type: type.name, epoch: 1 });
     if (group.phase === "deleted") {
       if (!recreate) throw groupDeleted(id);
@@ -161,7 +144,7 @@ export class GroupTable {
 
   #add(id: GroupId, { key, type, epoch }: GroupRef): Group {
     this.#checkRoom(epoch);
-    return this.#directory.add(id, key, type, epoch);
+    return this.groups.add(id, key, type, epoch);
   }
 
   #checkRoom(epoch: number): void {
@@ -171,12 +154,12 @@ export class GroupTable {
   /** Each new group may become a tombstone, and a deletion is never refused. So their limit applies to new groups. */
   #roomFor(epoch: number): number {
     const { groupsMax, deletedGroupsMax } = this.#environment.engine.limits;
-    const { size, tombstones } = this.#directory;
+    const { size, tombstones } = this.groups;
     return Math.min(deletedGroupsMax - tombstones, epoch % 2 === 0 ? Infinity : groupsMax - size + tombstones);
   }
 
   #fullness(): string {
-    const { size, tombstones } = this.#directory;
+    const { size, tombstones } = this.groups;
     return this.#roomFor(0) > 0
       ? `this node holds ${size - tombstones} groups, its limit (groupsMax)`
       : `this node holds ${tombstones} deleted groups, its limit (deletedGroupsMax)`;
@@ -188,19 +171,19 @@ export class GroupTable {
     if (this.room(ref.epoch) === 0) return undefined;
     const group = this.#add(id, ref);
     if (this.#types.get(ref.type) === undefined && group.phase !== "deleted") {
-      this.#environment.engine.notice(
-        "UNKNOWN_TYPE",
-        `group ${formatGroupId(id)} is of type ${ref.type}, whose code this node does not have`,
-        { group: id },
-      );
+      this.#notice("UNKNOWN_TYPE", group, `is of type ${ref.type}, whose code this node does not have`);
     }
     if (group.phase === "deleted") this.#storeDeletion(group);
     return group;
   }
 
+  #notice(code: string, { id }: Group, predicate: string): void {
+    this.#environment.engine.notice(code, `group ${formatGroupId(id)} ${predicate}`, { group: id });
+  }
+
   /** The group's content may have changed. */
   changed(group: Group): void {
-    if (this.#directory.update(group)) this.#environment.changes.note(group.key);
+    if (this.groups.update(group)) this.#environment.changes.note(group.key);
   }
 
   /**
@@ -225,7 +208,7 @@ export class GroupTable {
    * waits for it, so it is read before those that nobody waits for.
    */
   load(group: Group, then?: (group: Group) => void, isAwaited: boolean = false): void {
-    this.#directory.keepAwake(group);
+    this.groups.keepAwake(group);
     group.usedAt = this.#environment.engine.now();
     if (group.phase === "active") return then?.(group);
     if (group.phase === "deleted" || group.phase === "failed") return;
@@ -317,7 +300,7 @@ export class GroupTable {
     const { key, epoch } = stored.row;
     const { journalEnd } = stored;
     const { digest } = journalEnd?.position === stored.nextPosition ? journalEnd : stored.row;
-    const group = this.#directory.get(key);
+    const group = this.groups.get(key);
     const rests = group?.phase === "stored" && group.isStored && group.epoch === epoch;
     // It may have been loaded, written to, and unloaded again.
     if (!rests || !(group.hasJournalTail || equalDigest(group.digest(), digest))) return false;
@@ -340,21 +323,11 @@ export class GroupTable {
     this.#loading.delete(group);
     if (error instanceof StorageError && (error.code === "IO" || error.code === "FULL")) {
       group.phase = "stored";
-      this.#environment.engine.notice(
-        "STORAGE_FAILED",
-        `group ${formatGroupId(group.id)} was not read: ${error.message}`,
-        {
-          group: group.id,
-        },
-      );
+      this.#notice("STORAGE_FAILED", group, `was not read: ${error.message}`);
       return this.#environment.moved(group);
     }
     group.fail();
-    this.#environment.engine.notice(
-      "GROUP_DEGRADED",
-      `group ${formatGroupId(group.id)} cannot be loaded and stays untouched: ${String(error)}`,
-      { group: group.id },
-    );
+    this.#notice("GROUP_DEGRADED", group, `cannot be loaded and stays untouched: ${String(error)}`);
     this.#environment.moved(group);
   }
 
@@ -402,9 +375,7 @@ export class GroupTable {
     const unseen = this.#environment.unseen.count(group, known) || (keepsAll ? group.vector.total() : 0);
     const isUnread = (group.phase === "stored" || group.phase === "loading") && group.isStored;
     if (isUnread && (unseen > 0 || group.hasJournalTail)) return false;
-    const name = formatGroupId(group.id);
-    const message = `group ${name} moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`;
-    this.#environment.engine.notice("EPOCH_SUPERSEDED", message, { group: group.id });
+    this.#notice("EPOCH_SUPERSEDED", group, `moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`);
     if (this.#keepFirstWrites(group, ref, theirs)) return true;
     if (unseen > 0) this.#moveAside(group, unseen);
     const former = group.vector.clone();
@@ -450,7 +421,7 @@ export class GroupTable {
   }
 
   #restart(group: Group, epoch: number, typeName: string, former?: VersionVector): void {
-    this.#directory.keepAwake(group);
+    this.groups.keepAwake(group);
     this.#environment.pipeline.forget(group);
     this.#active.delete(group);
     this.#restoring.delete(group);
@@ -473,9 +444,7 @@ export class GroupTable {
     if (isHeld && group.engine?.degraded) {
       group.engine.degraded = false;
       this.#environment.pipeline.repaired(group);
-      this.#environment.engine.notice("GROUP_REPAIRED", `group ${formatGroupId(group.id)} was repaired from a peer`, {
-        group: group.id,
-      });
+      this.#notice("GROUP_REPAIRED", group, `was repaired from a peer`);
       this.#environment.wake();
     }
     if (group.isCompared) return;
@@ -503,7 +472,7 @@ export class GroupTable {
     if (!group.isBlank) return;
     this.#environment.pipeline.forget(group);
     this.unload(group);
-    this.#directory.leave(group);
+    this.groups.leave(group);
   }
 
   /** Removes a group without a trace. */
@@ -512,7 +481,7 @@ export class GroupTable {
     this.#environment.unseen.leaves(group, undefined);
     this.#environment.pipeline.forget(group);
     this.unload(group);
-    this.#directory.leave(group);
+    this.groups.leave(group);
     this.#environment.pipeline.remove(group, then);
     this.#environment.wake();
   }
@@ -531,7 +500,7 @@ export class GroupTable {
       pipeline.supersede({ ...former, serial: this.#lastSerial });
     }
     this.forget(group, then);
-    this.#directory.add(group.id, key, type, epoch);
+    this.groups.add(group.id, key, type, epoch);
     changes.note(key);
     this.load(group);
     const next = group.engine;

@@ -16,17 +16,14 @@ const REMEMBER_MS = 60_000;
 /** Nodes with a state in one group; further ones are ignored. */
 const ORIGINS_MAX = 256;
 
-interface Entry {
+interface Own {
   readonly clock: number;
   /** Empty: the node has left. */
   readonly state: Uint8Array;
-  readonly expiresAt: number;
 }
 
-/** This node's own state in a group. */
-interface Own {
-  readonly clock: number;
-  readonly state: Uint8Array;
+interface Entry extends Own {
+  readonly expiresAt: number;
 }
 
 export interface PresenceTableEnvironment {
@@ -104,11 +101,7 @@ export class PresenceTable {
   #say(group: Group, origin: string, state: Uint8Array): void {
     this.#clock = Math.max(this.#clock + 1, this.#core.now());
     if (state.length > 0) this.#own.get(group)?.set(origin, { clock: this.#clock, state });
-    this.#tell(group, message(group, origin, this.#clock, state));
-  }
-
-  #tell(group: Topic, said: PresenceMessage, from?: Peer): void {
-    relay(this.#core, group, said, from);
+    relay(this.#core, group, message(group, origin, this.#clock, state));
   }
 
   onPresence(from: Peer, said: PresenceMessage): void {
@@ -133,7 +126,7 @@ export class PresenceTable {
     const state = said.state.slice();
     entries.set(said.origin, { clock: said.clock, state, expiresAt: now + EXPIRE_MS });
     this.#entries.set(said.key, { topic, entries });
-    this.#tell(topic, said, from);
+    relay(this.#core, topic, said, from);
     if (group !== undefined && (known === undefined || !equals(known.state, state))) this.#environment.changed(group);
   }
 

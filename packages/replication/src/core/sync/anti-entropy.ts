@@ -42,7 +42,7 @@ export class AntiEntropy {
   readonly #responder: () => Responder | undefined;
   readonly #core: CoreEnvironment;
   readonly #admission: Admission;
-  readonly #requests: Requests;
+  readonly requests: Requests;
   readonly #missing: MissingGroups;
   readonly #large: LargeStates;
   readonly sections: Sections;
@@ -54,15 +54,13 @@ export class AntiEntropy {
     this.#core = core;
     this.#admission = admission;
     this.sections = new Sections(core);
-    this.#requests = new Requests(core, (peer, group) => {
+    this.requests = new Requests(core, (peer, group) => {
       const restored = peer.requests.restored.get(group.key)?.group;
       if (restored !== undefined && restored.epoch > group.epoch) this.#askWhole(peer, group, restored);
       else this.tell(peer, group, "ask");
     });
     this.#missing = new MissingGroups(core, (peer) => this.begin(peer));
-    this.#large = new LargeStates(core, {
-      join: (peer, group, state, decoded) => this.#join(peer, group, state, decoded),
-    });
+    this.#large = new LargeStates(core, (...what) => this.#join(...what));
   }
 
   /** Starts a comparison of all domains that both replicate. */
@@ -177,7 +175,7 @@ export class AntiEntropy {
 
   #differs(peer: Peer, group: Group): void {
     // One that waits for its turn is not stuck.
-    if (!this.#requests.isWaiting(peer, group)) this.#core.watch.differences?.differs(peer, group);
+    if (!this.requests.isWaiting(peer, group)) this.#core.watch.differences?.differs(peer, group);
     this.request(peer, group);
   }
 
@@ -205,32 +203,22 @@ export class AntiEntropy {
 
   /** Asks a peer for what we lack of a group, whatever else is under way. */
   ask(peer: Peer, group: Group): void {
-    this.#requests.ask(peer, group);
+    this.requests.ask(peer, group);
   }
 
   /**
    * Requests what is missing of a group (all of `vector`, if known) from a peer, within the limits of {@link Requests}.
    */
   request(peer: Peer, group: Group, vector?: VersionVector): void {
-    this.#requests.offered(peer, group, vector);
-  }
-
-  /** A reader waits for a group: it is requested first. */
-  prioritize(group: Group): void {
-    this.#requests.prioritize(group);
+    this.requests.offered(peer, group, vector);
   }
 
   /** The link to a peer is lost. */
   left(peer: Peer): void {
-    this.#requests.left(peer);
+    this.requests.left(peer);
     this.#missing.left();
     peer.responses.waiting.clear();
     peer.responses.isEncoding = false;
-  }
-
-  /** A part of a response of a peer has arrived. */
-  progress(peer: Peer): void {
-    this.#requests.progress(peer);
   }
 
   /**
@@ -239,7 +227,7 @@ export class AntiEntropy {
    */
   #answered(peer: Peer, group: Group, vector: VersionVector, isNewEpoch: boolean): void {
     const hasBrought = peer.brought.delete(group.key);
-    this.#requests.answered(peer, group, isNewEpoch || hasBrought || group.vector.includes(vector));
+    this.requests.answered(peer, group, isNewEpoch || hasBrought || group.vector.includes(vector));
     this.#spreadLearnt(group);
   }
 
@@ -259,7 +247,7 @@ export class AntiEntropy {
     group.isCompared = false;
     if (intent === "ask") this.tell(peer, group, "answer");
     // An open request was for the former epoch.
-    if (isNews) this.#requests.answered(peer, group, true);
+    if (isNews) this.requests.answered(peer, group, true);
     this.request(peer, group);
     return true;
   }
@@ -277,7 +265,7 @@ export class AntiEntropy {
       // The response that waits answers a probe, too. An earlier answer would make the peer ask once more.
       const { waiting, urgent } = peer.responses;
       if (intent === "ask" && ref.epoch === 0 && waiting.has(group.key)) return void urgent.add(group.key);
-      if (intent === "answer") this.#requests.answered(peer, group, true);
+      if (intent === "answer") this.requests.answered(peer, group, true);
       this.#core.compared(group);
       return this.tell(peer, group, intent === "ask" ? "answer" : "tell");
     }
@@ -311,7 +299,7 @@ export class AntiEntropy {
     if (group === undefined) return;
     const fresh = [...message.vector].filter(([actor]) => group.vector.get(actor) === 0).length;
     if (fresh > 0 && this.#admission.isFull(group, group.vector.size + fresh)) return;
-    this.#requests.progress(peer);
+    this.requests.progress(peer);
     this.#core.load(group, () => {
       const needsWhole = group.engine?.hasUnknownType === true || peer.requests.forgotten.has(group.key);
       if (needsWhole && !message.whole && !group.vector.includes(message.vector)) {
@@ -365,7 +353,7 @@ export class AntiEntropy {
 
   /** A repair from `source` brought something new: the other neighbours are told once its response is complete. */
   learnt(group: Group, source: Peer): void {
-    this.#requests.progress(source);
+    this.requests.progress(source);
     source.brought.add(group.key);
     this.#learnt.set(group, source.id);
   }
@@ -400,7 +388,7 @@ export class AntiEntropy {
 
   /** Call at every heartbeat: handles lost requests and responses. */
   tick(): void {
-    this.#requests.tick();
+    this.requests.tick();
     this.#missing.tick();
     for (const group of this.#learnt.keys()) this.#spreadLearnt(group);
   }

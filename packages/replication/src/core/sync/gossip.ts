@@ -13,13 +13,6 @@ import type { FreshRun } from "../group/changes.ts";
 /** Most notices of conflicting events. */
 const ALARMS_MAX = 1000;
 
-/** What gossip works with. */
-export interface GossipEnvironment {
-  readonly antiEntropy: AntiEntropy;
-  readonly admission: Admission;
-  readonly confirmations: () => Confirmations | undefined;
-}
-
 /** Takes the events that peers push. Anti-entropy repairs what is lost. */
 export class Gossip {
   readonly #core: CoreEnvironment;
@@ -29,11 +22,16 @@ export class Gossip {
   /** Groups and actors of which an alarm was given. */
   readonly #alarmed = new Set<string>();
 
-  constructor(core: CoreEnvironment, environment: GossipEnvironment) {
+  constructor(
+    core: CoreEnvironment,
+    antiEntropy: AntiEntropy,
+    admission: Admission,
+    confirmations: () => Confirmations | undefined,
+  ) {
     this.#core = core;
-    this.#antiEntropy = environment.antiEntropy;
-    this.#admission = environment.admission;
-    this.#confirmations = environment.confirmations;
+    this.#antiEntropy = antiEntropy;
+    this.#admission = admission;
+    this.#confirmations = confirmations;
   }
 
   /** Counts committed runs. A member sends them with `MemberProtocol.published`, a client with `Uploads`. */

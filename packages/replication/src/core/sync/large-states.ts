@@ -11,19 +11,17 @@ import type { State } from "../wire/messages.ts";
 /** Messages of one group that wait for its state to be joined. Further ones are dropped, as if they were lost. */
 const POSTPONED_MAX = 1024;
 
-interface LargeStatesEnvironment {
-  join(peer: Peer, group: Group, state: State, decoded: unknown): void;
-}
+type Join = (peer: Peer, group: Group, state: State, decoded: unknown) => void;
 
 export class LargeStates {
   readonly #core: CoreEnvironment;
-  readonly #environment: LargeStatesEnvironment;
+  readonly #joinNow: Join;
   /** Groups of which a state is being decoded, with what waits for that. */
   readonly #joining = new Map<Group, (() => void)[]>();
 
-  constructor(core: CoreEnvironment, environment: LargeStatesEnvironment) {
+  constructor(core: CoreEnvironment, joinNow: Join) {
     this.#core = core;
-    this.#environment = environment;
+    this.#joinNow = joinNow;
   }
 
   /** Takes a state for a loaded group; false when it is to be joined at once. */
@@ -61,7 +59,7 @@ export class LargeStates {
   #join(peer: Peer, group: Group, engine: GroupEngine, state: State, decoded: unknown): void {
     try {
       // It may have been deleted meanwhile.
-      if (group.engine === engine) this.#environment.join(peer, group, state, decoded);
+      if (group.engine === engine) this.#joinNow(peer, group, state, decoded);
     } catch (error) {
       this.#refuse(peer, group, error);
     }

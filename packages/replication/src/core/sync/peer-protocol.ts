@@ -240,7 +240,7 @@ export class PeerProtocol {
       case "broadcast":
         return this.#environment.broadcasts.onBroadcast(peer, message);
       case "fragment": {
-        antiEntropy.progress(peer);
+        antiEntropy.requests.progress(peer);
         const whole = peer.reassembly.add(message);
         return whole === undefined ? undefined : this.#message(peer, this.#decode(whole));
       }

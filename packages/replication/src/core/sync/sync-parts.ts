@@ -53,7 +53,7 @@ export function createSyncParts(core: CoreEnvironment, options: SyncOptions, env
     acknowledgements,
     antiEntropy,
     admission,
-    gossip: new Gossip(core, { antiEntropy, admission, confirmations: environment.confirmations }),
+    gossip: new Gossip(core, antiEntropy, admission, environment.confirmations),
     presence: new PresenceTable(core, {
       self,
       changed: (group) => effects.presenceChanged(group),

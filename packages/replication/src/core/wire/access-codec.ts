@@ -17,18 +17,13 @@ import {
 /** The messages that only a member writes. */
 export type ServerMessage = Extract<AccessMessage, { kind: "levels" | "refusal" | "users" | "recheck" }>;
 
-export function writeServerMessage(writer: Writer, message: ServerMessage): void {
+export function writeServerMessage(writer: Writer, message: Exclude<ServerMessage, { kind: "users" }>): void {
   if (message.kind === "levels") {
     writer.uint(message.levels.length);
     for (const level of message.levels) writer.byte(level === undefined ? 0 : 1 + LEVELS.indexOf(level));
     return;
   }
   if (message.kind === "refusal") return writeRefusal(writer, message);
-  if (message.kind === "users") {
-    writer.uint(message.users.length);
-    for (const user of message.users) writer.string(user);
-    return;
-  }
   writer.string(message.origin);
   writer.uint(message.clock);
   writer.string(message.user);

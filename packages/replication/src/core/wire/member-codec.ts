@@ -5,7 +5,9 @@ import {
   decodeWith,
   encodeWith,
   readDigest,
+  readDomain,
   readFlag,
+  readHash,
   readMany,
   readMessage,
   readStrings,
@@ -13,7 +15,6 @@ import {
   writeDigest,
   writeGroup,
   writeStrings,
-  writeWord,
 } from "./message-codec.ts";
 import {
   CHECKSUM_BUCKETS_MAX,
@@ -70,9 +71,10 @@ function writeAny(writer: Writer, message: Message): void {
       writer.byte(Number(message.isReply));
       writeStrings(writer, message.members);
       return message.processes && writeStrings(writer, message.processes);
+    case "users":
+      return writeStrings(writer, message.users);
     case "levels":
     case "refusal":
-    case "users":
     case "recheck":
       return writeServerMessage(writer, message);
     default:
@@ -82,6 +84,12 @@ function writeAny(writer: Writer, message: Message): void {
 
 function readAny(reader: Reader, kind: string | undefined): Message | undefined {
   switch (kind) {
+    case "limit":
+      return { kind, messageBytesMax: reader.uint() };
+    case "want":
+      return { kind, hashes: readMany(reader, 1, readHash) };
+    case "more":
+      return { kind, domain: readDomain(reader), version: reader.uint(), from: reader.uint(), upto: reader.uint() };
     case "links":
       return { kind, added: readStrings(reader), removed: readStrings(reader) };
     case "check":
@@ -150,7 +158,7 @@ function writeSketch(writer: Writer, { domain, version, from, cells }: Sketch): 
   writer.uint(version);
   writer.uint(from);
   writer.uint(cells.length / CELL_WORDS);
-  for (const word of cells) writeWord(writer, word);
+  for (const word of cells) writer.uint32(word);
 }
 
 function writeMembers(writer: Writer, members: readonly Member[]): void {

@@ -106,10 +106,10 @@ export function writeBody(writer: Writer, message: CommonMessage): void {
   switch (message.kind) {
     case "hello":
       return writeHello(writer, message);
-    case "limit":
-      return writer.uint(message.messageBytesMax);
     case "summary":
       return writeSummary(writer, message);
+    case "limit":
+      return writer.uint(message.messageBytesMax);
     case "features":
       return writer.uint(message.bits);
     case "events":
@@ -243,16 +243,12 @@ function writeShort(writer: Writer, { group, intent, size, table }: ShortVector)
   writer.byte(INTENTS.indexOf(intent));
   writer.uint(size);
   writer.uint(table.length / VECTOR_CELL_WORDS);
-  for (const word of table) writeWord(writer, word);
+  for (const word of table) writer.uint32(word);
 }
 
 export function writeDigest(writer: Writer, [high, low]: Digest): void {
-  writeWord(writer, high);
-  writeWord(writer, low);
-}
-
-export function writeWord(writer: Writer, word: number): void {
-  for (let shift = 0; shift < 32; shift += 8) writer.byte((word >>> shift) & 255);
+  writer.uint32(high);
+  writer.uint32(low);
 }
 
 /** Reads one message; undefined for a kind that is unknown, or only for members. Throws `CrdtError` `MALFORMED`. */
@@ -271,10 +267,8 @@ export function readMessage(reader: Reader, kind: string | undefined): Message |
   switch (kind) {
     case "hello":
       return readHello(reader);
-    case "limit":
-      return { kind, messageBytesMax: reader.uint() };
     case "summary":
-      return readSummary(reader);
+      return { kind, ...readKey(reader), isReply: readFlag(reader), summary: reader.bytes() };
     case "features":
       return { kind, bits: reader.uint() };
     case "heartbeat":
@@ -285,8 +279,6 @@ export function readMessage(reader: Reader, kind: string | undefined): Message |
       return { kind, isReply: readFlag(reader), sums: readMany(reader, 10, readSum) };
     case "list":
       return readList(reader);
-    case "want":
-      return { kind, hashes: readMany(reader, 1, readHash) };
     case "vector":
       return readVector(reader);
     case "short":
@@ -301,15 +293,18 @@ export function readMessage(reader: Reader, kind: string | undefined): Message |
     case "fragment":
       return readFragment(reader);
     case "presence":
-      return readVia(reader, readPresence(reader));
     case "broadcast":
-      return readVia(reader, readBroadcast(reader));
+      return readVia(reader, readTold(reader, kind));
     case "point":
-      return readPoint(reader);
+      return {
+        kind,
+        ...readKey(reader),
+        id: reader.uint(),
+        isReply: readFlag(reader),
+        vector: VersionVector.decode(reader),
+      };
     case "sketch":
       return readSketch(reader);
-    case "more":
-      return { kind, domain: readDomain(reader), version: reader.uint(), from: reader.uint(), upto: reader.uint() };
     case "select":
     case "access":
     case "credential":
@@ -391,34 +386,19 @@ function readFragment(reader: Reader): Fragment {
   return { kind: "fragment", id, index, count, bytes: reader.bytes() };
 }
 
-function readSummary(reader: Reader): Summary {
+function readKey(reader: Reader): { readonly key: string; readonly epoch: number } {
   const key = reader.string();
   if (key.length > KEY_BYTES_MAX) throw malformed("a group key is too long");
-  const epoch = reader.uintMax(SEQ_MAX, "an epoch");
-  return { kind: "summary", key, epoch, isReply: readFlag(reader), summary: reader.bytes() };
+  return { key, epoch: reader.uintMax(SEQ_MAX, "an epoch") };
 }
 
-function readPoint(reader: Reader): PointMessage {
-  const key = reader.string();
-  if (key.length > KEY_BYTES_MAX) throw malformed("a group key is too long");
-  const epoch = reader.uintMax(SEQ_MAX, "an epoch");
-  const id = reader.uint();
-  const isReply = readFlag(reader);
-  return { kind: "point", key, epoch, id, isReply, vector: VersionVector.decode(reader) };
-}
-
-function readPresence(reader: Reader): Presence {
-  const [key, origin, clock] = [reader.string(), reader.string(), reader.uint()];
-  const state = reader.bytes();
-  if (state.length > PRESENCE_BYTES_MAX) throw malformed(`a presence state of ${state.length} bytes`);
-  return { kind: "presence", key, origin, clock, state };
-}
-
-function readBroadcast(reader: Reader): Broadcast {
-  const [key, origin, clock] = [reader.string(), reader.string(), reader.uint()];
-  const message = reader.bytes();
-  if (message.length > BROADCAST_BYTES_MAX) throw malformed(`a broadcast of ${message.length} bytes`);
-  return { kind: "broadcast", key, origin, clock, message };
+function readTold(reader: Reader, kind: "presence" | "broadcast"): Presence | Broadcast {
+  const [key, origin, clock, bytes] = [reader.string(), reader.string(), reader.uint(), reader.bytes()];
+  const bytesMax = kind === "presence" ? PRESENCE_BYTES_MAX : BROADCAST_BYTES_MAX;
+  if (bytes.length > bytesMax) throw malformed(`a ${kind} message of ${bytes.length} bytes`);
+  return kind === "presence"
+    ? { kind, key, origin, clock, state: bytes }
+    : { kind, key, origin, clock, message: bytes };
 }
 
 export function readMany<Item>(reader: Reader, bytesEach: number, read: (reader: Reader) => Item): Item[] {
@@ -432,7 +412,7 @@ export function readStrings(reader: Reader): string[] {
 }
 
 /** A domain stands in the keys of its groups, so it is no longer than they may be. */
-function readDomain(reader: Reader): string {
+export function readDomain(reader: Reader): string {
   const domain = reader.string();
   if (domain.length > GROUP_KEY_BYTES_MAX) throw malformed("the name of a domain is too long");
   return domain;
@@ -480,27 +460,22 @@ function readShort(reader: Reader): ShortVector {
   const [group, intent, size] = [readGroup(reader), readIntent(reader), reader.uintMax(HASH_MAX, "a size")];
   const cells = reader.count(4 * VECTOR_CELL_WORDS);
   if (cells % PARTS !== 0 || cells > VECTOR_CELLS_MAX) throw malformed(`a vector in ${cells} cells`);
-  const table = Uint32Array.from({ length: cells * VECTOR_CELL_WORDS }, () => readWord(reader));
+  const table = Uint32Array.from({ length: cells * VECTOR_CELL_WORDS }, () => reader.uint32());
   return { kind: "short", group, intent, size, table };
 }
 
-function readHash(reader: Reader): number {
+export function readHash(reader: Reader): number {
   return reader.uintMax(HASH_MAX, "a hash");
 }
 
 export function readDigest(reader: Reader): Digest {
-  return [readWord(reader), readWord(reader)];
-}
-
-function readWord(reader: Reader): number {
-  const [a = 0, b = 0, c = 0, d = 0] = reader.raw(4);
-  return (a | (b << 8) | (c << 16) | (d << 24)) >>> 0;
+  return [reader.uint32(), reader.uint32()];
 }
 
 function readSketch(reader: Reader): Sketch {
   const [domain, version, from] = [readDomain(reader), reader.uint(), reader.uint()];
   const count = reader.count(4 * CELL_WORDS);
   if (from + count > SKETCH_CELLS_MAX) throw malformed("a sketch of too many cells");
-  const cells = Uint32Array.from({ length: count * CELL_WORDS }, () => readWord(reader));
+  const cells = Uint32Array.from({ length: count * CELL_WORDS }, () => reader.uint32());
   return { kind: "sketch", domain, version, from, cells };
 }
