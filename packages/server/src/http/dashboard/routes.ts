@@ -10,7 +10,7 @@ import { cookieOf, sessionCookieName } from "../server/cookies.ts";
 import { isBehindTls } from "../server/proxies.ts";
 import type { NoticeLog } from "../../notice-log.ts";
 import { OverviewFeed } from "./overview.ts";
-import { group, groupIdParams, numberInQuery } from "../server/schemas.ts";
+import { exactObject, group, groupIdParams, numberInQuery } from "../server/schemas.ts";
 import { EventStream } from "../server/event-stream.ts";
 
 const PAGE_DEFAULT = 50;
@@ -48,64 +48,34 @@ const groupsQuerySchema = {
   },
 } as const;
 
-const groupsSchema = {
-  type: "object",
-  required: ["total", "groups"],
-  additionalProperties: false,
-  properties: {
-    total: { type: "integer", description: "On all pages" },
-    groups: {
-      type: "array",
-      items: {
-        ...group,
-        required: [...group.required, "lagEvents", "stuck"],
-        properties: { ...group.properties, lagEvents: { type: "integer" }, stuck: { type: "boolean" } },
-      },
-    },
+const groupsSchema = exactObject({
+  total: { type: "integer", description: "On all pages" },
+  groups: {
+    type: "array",
+    items: exactObject({ ...group.properties, lagEvents: { type: "integer" }, stuck: { type: "boolean" } }),
   },
-} as const;
+});
 
-const detailsSchema = {
-  type: "object",
-  required: [
-    "group",
-    "vector",
-    "members",
-    "lagEvents",
-    "lagMs",
-    "stuck",
-    "paused",
-    "bytesIn",
-    "bytesOut",
-    "comparedAt",
-  ],
-  additionalProperties: false,
-  properties: {
-    group,
-    vector: {
-      type: "array",
-      description: "Events known of each actor, most first",
-      items: {
-        type: "object",
-        required: ["actor", "events"],
-        additionalProperties: false,
-        properties: { actor: { type: "string" }, events: { type: "integer" } },
-      },
-    },
-    members: {
-      type: "array",
-      items: { type: "string" },
-      description: "The nodes that have it: this one and linked peers",
-    },
-    lagEvents: { type: "integer" },
-    lagMs: { type: "number" },
-    stuck: { type: "boolean" },
-    paused: { type: "boolean" },
-    bytesIn: { type: "integer" },
-    bytesOut: { type: "integer" },
-    comparedAt: { type: ["string", "null"], description: "When a peer was last found to have the same state" },
+const detailsSchema = exactObject({
+  group,
+  vector: {
+    type: "array",
+    description: "Events known of each actor, most first",
+    items: exactObject({ actor: { type: "string" }, events: { type: "integer" } }),
   },
-} as const;
+  members: {
+    type: "array",
+    items: { type: "string" },
+    description: "The nodes that have it: this one and linked peers",
+  },
+  lagEvents: { type: "integer" },
+  lagMs: { type: "number" },
+  stuck: { type: "boolean" },
+  paused: { type: "boolean" },
+  bytesIn: { type: "integer" },
+  bytesOut: { type: "integer" },
+  comparedAt: { type: ["string", "null"], description: "When a peer was last found to have the same state" },
+});
 
 export function dashboardRoutes(app: FastifyInstance, context: RouteContext, notices: NoticeLog): void {
   const counts = new GroupCounts(context.node);
@@ -218,12 +188,7 @@ function signInLinkRoutes(app: FastifyInstance, sessions: SignIns, baseUrl: () =
         tags: TAGS,
         body: EMPTY_BODY,
         response: {
-          200: {
-            type: "object",
-            required: ["url"],
-            additionalProperties: false,
-            properties: { url: { type: "string" } },
-          },
+          200: exactObject({ url: { type: "string" } }),
         },
       },
     },
@@ -237,12 +202,7 @@ function signInLinkRoutes(app: FastifyInstance, sessions: SignIns, baseUrl: () =
         summary: "Signs a browser in by a link",
         tags: TAGS,
         querystring: cookieQuerySchema,
-        body: {
-          type: "object",
-          required: ["code"],
-          additionalProperties: false,
-          properties: { code: { type: "string", maxLength: 64 } },
-        },
+        body: exactObject({ code: { type: "string", maxLength: 64 } }),
         response: NO_CONTENT,
       },
     },

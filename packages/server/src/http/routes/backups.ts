@@ -5,43 +5,34 @@ import type { Backups, BackupsBody } from "../../backup-status.ts";
 import { ServerError } from "../../error.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { answerWork } from "../server/progress-stream.ts";
+import { exactObject } from "../server/schemas.ts";
 
-const backupSchema = {
-  type: "object",
-  required: ["file", "at", "bytes", "groups"],
-  additionalProperties: false,
-  properties: {
-    file: { type: "string", description: "As `coppice restore` takes it" },
-    at: { type: "string" },
-    bytes: { type: "integer" },
-    groups: { type: "integer" },
-  },
-} as const;
+const backupSchema = exactObject({
+  file: { type: "string", description: "As `coppice restore` takes it" },
+  at: { type: "string" },
+  bytes: { type: "integer" },
+  groups: { type: "integer" },
+});
 
-const backupsSchema = {
-  type: "object",
-  required: ["location", "intervalMs", "nextAt", "isRunning", "isOverdue", "newest", "failure"],
-  additionalProperties: false,
-  properties: {
-    location: { type: "string" },
-    intervalMs: { type: "number" },
-    nextAt: { type: "string" },
-    isRunning: { type: "boolean" },
-    isOverdue: { type: "boolean", description: "No good backup for two intervals" },
-    newest: {
-      ...backupSchema,
-      type: ["object", "null"],
-      description: "The newest that was verified by a test restore",
-    },
-    failure: {
-      type: ["object", "null"],
-      description: "Of the last attempt",
-      required: ["at", "code", "message"],
-      additionalProperties: false,
-      properties: { at: { type: "string" }, code: { type: "string" }, message: { type: "string" } },
-    },
+const backupsSchema = exactObject({
+  location: { type: "string" },
+  intervalMs: { type: "number" },
+  nextAt: { type: "string" },
+  isRunning: { type: "boolean" },
+  isOverdue: { type: "boolean", description: "No good backup for two intervals" },
+  newest: {
+    ...backupSchema,
+    type: ["object", "null"],
+    description: "The newest that was verified by a test restore",
   },
-} as const;
+  failure: {
+    type: ["object", "null"],
+    description: "Of the last attempt",
+    required: ["at", "code", "message"],
+    additionalProperties: false,
+    properties: { at: { type: "string" }, code: { type: "string" }, message: { type: "string" } },
+  },
+});
 
 export function backupRoutes(app: FastifyInstance, context: RouteContext, backups: Backups | undefined): void {
   const scheduled = (): Backups => {

@@ -2,45 +2,25 @@ import type { FastifyInstance } from "fastify";
 import type { DomainBody, DomainsBody } from "../api.ts";
 import { type RouteContext, countGroups } from "../groups/context.ts";
 import type { GatewayDomain } from "../groups/domains.ts";
+import { exactObject } from "../server/schemas.ts";
 
-const responseSchema = {
-  type: "object",
-  required: ["domains"],
-  additionalProperties: false,
-  properties: {
-    domains: {
-      type: "array",
-      items: {
-        type: "object",
-        required: [
-          "name",
-          "configured",
-          "groups",
-          "type",
-          "storage",
-          "durability",
-          "snapshotIntervalMs",
-          "inMemory",
-          "autoSaveMs",
-          "replicated",
-        ],
-        additionalProperties: false,
-        properties: {
-          name: { type: "string" },
-          configured: { type: "boolean", description: "Whether it has settings of its own" },
-          groups: { type: "integer" },
-          type: { type: ["string", "null"], description: "Of groups that are created without one" },
-          storage: { type: ["string", "null"] },
-          durability: { type: ["string", "null"] },
-          snapshotIntervalMs: { type: ["number", "null"] },
-          inMemory: { type: ["boolean", "null"] },
-          autoSaveMs: { type: ["number", "null"] },
-          replicated: { type: ["boolean", "null"], description: "Whether this node replicates it" },
-        },
-      },
-    },
+const responseSchema = exactObject({
+  domains: {
+    type: "array",
+    items: exactObject({
+      name: { type: "string" },
+      configured: { type: "boolean", description: "Whether it has settings of its own" },
+      groups: { type: "integer" },
+      type: { type: ["string", "null"], description: "Of groups that are created without one" },
+      storage: { type: ["string", "null"] },
+      durability: { type: ["string", "null"] },
+      snapshotIntervalMs: { type: ["number", "null"] },
+      inMemory: { type: ["boolean", "null"] },
+      autoSaveMs: { type: ["number", "null"] },
+      replicated: { type: ["boolean", "null"], description: "Whether this node replicates it" },
+    }),
   },
-} as const;
+});
 
 /** The domains: those that are configured, and those that have groups. */
 export function domainRoutes(app: FastifyInstance, context: RouteContext): void {

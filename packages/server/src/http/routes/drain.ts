@@ -4,6 +4,7 @@ import type { FastifyInstance } from "fastify";
 import type { DrainedBody } from "../api.ts";
 import { type RouteContext, withDeadline } from "../groups/context.ts";
 import type { Readiness } from "../server/readiness.ts";
+import { exactObject } from "../server/schemas.ts";
 
 const WAIT_MS_DEFAULT = 30_000;
 const LOOK_AGAIN_MS = 50;
@@ -20,12 +21,9 @@ const requestSchema = {
   },
 } as const;
 
-const drainedSchema = {
-  type: "object",
-  required: ["peers"],
-  additionalProperties: false,
-  properties: { peers: { type: "integer", description: "How many peers have everything that this node has" } },
-} as const;
+const drainedSchema = exactObject({
+  peers: { type: "integer", description: "How many peers have everything that this node has" },
+});
 
 /** What goes before a stop that nobody is to notice. */
 export function drainRoutes(app: FastifyInstance, context: RouteContext, readiness: Readiness): void {

@@ -2,6 +2,7 @@ import { formatGroupId } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
 import type { GarbageBody } from "../api.ts";
 import { type RouteContext, findGroup } from "../groups/context.ts";
+import { exactObject } from "../server/schemas.ts";
 
 interface GarbageRequest {
   readonly group: string;
@@ -32,27 +33,17 @@ const requestSchema = {
   },
 } as const;
 
-const amountSchema = {
-  type: "object",
-  required: ["collectable", "tombstones"],
-  additionalProperties: false,
-  properties: {
-    collectable: { type: "integer", description: "Items that no member needs any more" },
-    tombstones: { type: "integer", description: "Items that are tombstones" },
-  },
-} as const;
+const amountSchema = exactObject({
+  collectable: { type: "integer", description: "Items that no member needs any more" },
+  tombstones: { type: "integer", description: "Items that are tombstones" },
+});
 
-const responseSchema = {
-  type: "object",
-  required: ["id", "collected", "before", "after"],
-  additionalProperties: false,
-  properties: {
-    id: { type: "string" },
-    collected: { type: "integer", description: "Items that were freed on this node" },
-    before: amountSchema,
-    after: amountSchema,
-  },
-} as const;
+const responseSchema = exactObject({
+  id: { type: "string" },
+  collected: { type: "integer", description: "Items that were freed on this node" },
+  before: amountSchema,
+  after: amountSchema,
+});
 
 /** Freeing what no member of a roster needs any more. */
 export function garbageRoutes(app: FastifyInstance, context: RouteContext): void {

@@ -15,7 +15,7 @@ import { type RouteContext, conditionally, findGroup, withDeadline, withReplica 
 import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, isKnown } from "../groups/etag.ts";
 import { describeRows, listRows } from "../groups/fleet-listing.ts";
 import { REVALIDATED } from "../server/caching.ts";
-import { group, groupIdParams, numberInQuery } from "../server/schemas.ts";
+import { exactObject, group, groupIdParams, numberInQuery } from "../server/schemas.ts";
 import { toJson, writingJson } from "../groups/wire-json.ts";
 
 const PAGE_DEFAULT = 100;
@@ -35,22 +35,17 @@ interface ValueQuery extends ReadQuery {
   readonly key?: string | readonly string[];
 }
 
-const pageSchema = {
-  type: "object",
-  required: ["groups", "next"],
-  additionalProperties: false,
-  properties: {
-    groups: { type: "array", items: group },
-    next: { type: ["string", "null"], description: "What to pass as `after` for the next page; null on the last" },
-  },
-} as const;
+const pageSchema = exactObject({
+  groups: { type: "array", items: group },
+  next: { type: ["string", "null"], description: "What to pass as `after` for the next page; null on the last" },
+});
 
-const valueSchema = {
-  type: "object",
-  required: ["id", "type", "digest", "value"],
-  additionalProperties: false,
-  properties: { id: { type: "string" }, type: { type: "string" }, digest: { type: "string" }, value: {} },
-} as const;
+const valueSchema = exactObject({
+  id: { type: "string" },
+  type: { type: "string" },
+  digest: { type: "string" },
+  value: {},
+});
 
 const listQuerySchema = {
   type: "object",

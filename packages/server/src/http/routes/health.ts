@@ -1,13 +1,9 @@
 import type { FastifyInstance } from "fastify";
 import { ServerError } from "../../error.ts";
 import type { Readiness } from "../server/readiness.ts";
+import { exactObject } from "../server/schemas.ts";
 
-const healthSchema = {
-  type: "object",
-  required: ["status"],
-  additionalProperties: false,
-  properties: { status: { const: "ok" } },
-} as const;
+const healthSchema = exactObject({ status: { const: "ok" } });
 
 /** For supervisors and load balancers, which send no token and call by whatever address the node has. */
 export function healthRoutes(app: FastifyInstance, readiness: Readiness): void {

@@ -3,7 +3,7 @@ import { type AdmittedPeer, INVITE_SECONDS_MAX, type InviteInfo } from "@coppice
 import type { InviteRequest, Invites } from "../../admission/invites.ts";
 import { ServerError } from "../../error.ts";
 import type { AdmittedBody, InviteBody, InvitesBody, NewInviteBody } from "../api.ts";
-import { exactObject } from "../server/schemas.ts";
+import { exactObject, pathParameter } from "../server/schemas.ts";
 
 const NEEDS = { scope: "admin", over: "node" } as const;
 
@@ -94,7 +94,7 @@ function removal(
       schema: {
         summary,
         tags: ["peers"],
-        params: { type: "object", required: [name], properties: { [name]: { type: "string", description } } },
+        params: pathParameter(name, description),
         response: { 204: { type: "null" } },
       },
     },

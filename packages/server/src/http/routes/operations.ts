@@ -25,7 +25,7 @@ import {
   idempotencyHeaders,
 } from "../groups/idempotency.ts";
 import { RequestFailure, unacknowledged } from "../server/problem.ts";
-import { groupIdParams } from "../server/schemas.ts";
+import { exactObject, groupIdParams } from "../server/schemas.ts";
 import { toJson } from "../groups/wire-json.ts";
 
 const OPERATIONS_MAX = 10_000;
@@ -74,15 +74,7 @@ const operationSchema = {
       maxItems: 64,
       description: "Keys into a nested type. A string is a step to a map; the last step names what `op` belongs to",
       items: {
-        anyOf: [
-          { type: "string" },
-          {
-            type: "object",
-            required: ["key", "type"],
-            additionalProperties: false,
-            properties: { key: { type: "string" }, type: { type: "string" } },
-          },
-        ],
+        anyOf: [{ type: "string" }, exactObject({ key: { type: "string" }, type: { type: "string" } })],
       },
     },
     op: { type: "string", maxLength: 64 },

@@ -3,6 +3,7 @@ import { didYouMean } from "@coppice/storage/basics";
 import { ServerError } from "../../error.ts";
 import { type PeersBody, peerBody } from "../api.ts";
 import { type RouteContext, withDeadline } from "../groups/context.ts";
+import { exactObject, pathParameter } from "../server/schemas.ts";
 
 const WAIT_MS_DEFAULT = 10_000;
 
@@ -21,45 +22,31 @@ const connectSchema = {
   },
 } as const;
 
-const peerParams = {
-  type: "object",
-  required: ["peer"],
-  properties: { peer: { type: "string", description: "The peer's id" } },
-} as const;
+const peerParams = pathParameter("peer", "The peer's id");
 
-const connectedSchema = {
-  type: "object",
-  required: ["peer"],
-  additionalProperties: false,
-  properties: { peer: { type: "string", description: "The peer's id" } },
-} as const;
+const connectedSchema = exactObject({ peer: { type: "string", description: "The peer's id" } });
 
-const peersSchema = {
-  type: "object",
-  required: ["peers"],
-  additionalProperties: false,
-  properties: {
-    peers: {
-      type: "array",
-      items: {
-        type: "object",
-        required: ["id", "addresses", "domains", "events", "bytesIn", "bytesOut", "queueBytes", "lastSyncAt"],
-        additionalProperties: false,
-        properties: {
-          id: { type: "string" },
-          addresses: { type: "array", items: { type: "string" } },
-          domains: { type: ["array", "null"], items: { type: "string" }, description: "What it replicates; null: all" },
-          events: { type: "integer", description: "Received from it, and new here" },
-          bytesIn: { type: "integer" },
-          bytesOut: { type: "integer" },
-          queueBytes: { type: "integer", description: "What waits to be sent to it" },
-          lastSyncAt: { type: ["string", "null"], description: "When contents were last compared with it" },
-          isRelayed: { type: "boolean", description: "Whether the link passes through a relay" },
-        },
+const peersSchema = exactObject({
+  peers: {
+    type: "array",
+    items: {
+      type: "object",
+      required: ["id", "addresses", "domains", "events", "bytesIn", "bytesOut", "queueBytes", "lastSyncAt"],
+      additionalProperties: false,
+      properties: {
+        id: { type: "string" },
+        addresses: { type: "array", items: { type: "string" } },
+        domains: { type: ["array", "null"], items: { type: "string" }, description: "What it replicates; null: all" },
+        events: { type: "integer", description: "Received from it, and new here" },
+        bytesIn: { type: "integer" },
+        bytesOut: { type: "integer" },
+        queueBytes: { type: "integer", description: "What waits to be sent to it" },
+        lastSyncAt: { type: ["string", "null"], description: "When contents were last compared with it" },
+        isRelayed: { type: "boolean", description: "Whether the link passes through a relay" },
       },
     },
   },
-} as const;
+});
 
 /** Links to other nodes. */
 export function peerRoutes(app: FastifyInstance, context: RouteContext): void {

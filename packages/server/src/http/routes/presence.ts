@@ -6,37 +6,22 @@ import { PRESENT_MS, PresenceDesk } from "../groups/presence-desk.ts";
 import { toJson } from "../groups/wire-json.ts";
 import { FleetPresence } from "../groups/fleet-presence.ts";
 import { type AnyReplica, type RouteContext, findGroup, withReplica } from "../groups/context.ts";
-import { groupIdParams } from "../server/schemas.ts";
+import { exactObject, groupIdParams } from "../server/schemas.ts";
 
 const user = { type: "string", minLength: 1, maxLength: 64 } as const;
 
-const tellSchema = {
-  type: "object",
-  required: ["user", "state"],
-  additionalProperties: false,
-  properties: { user, state: { description: "Such as a cursor or a name; at most 4 KiB" } },
-} as const;
+const tellSchema = exactObject({ user, state: { description: "Such as a cursor or a name; at most 4 KiB" } });
 
-const presenceSchema = {
-  type: "object",
-  required: ["present"],
-  additionalProperties: false,
-  properties: {
-    present: {
-      type: "array",
-      items: {
-        type: "object",
-        required: ["node", "user", "state"],
-        additionalProperties: false,
-        properties: {
-          node: { type: "string", description: "The peer id of the node that the user is at" },
-          user: { type: ["string", "null"], description: "null: the node itself" },
-          state: {},
-        },
-      },
-    },
+const presenceSchema = exactObject({
+  present: {
+    type: "array",
+    items: exactObject({
+      node: { type: "string", description: "The peer id of the node that the user is at" },
+      user: { type: ["string", "null"], description: "null: the node itself" },
+      state: {},
+    }),
   },
-} as const;
+});
 
 function checkOwnName(grant: Grant, name: string): void {
   if (grant.user === undefined || grant.user.id === name) return;

@@ -3,7 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { type RecoveryBody, groupBody } from "../api.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { answerWork } from "../server/progress-stream.ts";
-import { group } from "../server/schemas.ts";
+import { exactObject, group } from "../server/schemas.ts";
 
 interface RecoveryRequest {
   readonly dryRun?: boolean;
@@ -23,20 +23,15 @@ const listSchema = (description: string): object => ({
   description: `${description}; at most ${LISTED_MAX} of them`,
 });
 
-const responseSchema = {
-  type: "object",
-  required: ["groups", "recovered", "events", "durationMs", "degraded", "failed", "unknown"],
-  additionalProperties: false,
-  properties: {
-    groups: { type: "integer", description: "How many are stored" },
-    recovered: { type: "integer", description: "How many of them were loaded intact" },
-    events: { type: "integer" },
-    durationMs: { type: "number" },
-    degraded: listSchema("Loaded from an older snapshot or an incomplete journal: peers may have more"),
-    failed: listSchema("Stored but not readable; left as they are"),
-    unknown: listSchema("Of a type that this node does not have"),
-  },
-} as const;
+const responseSchema = exactObject({
+  groups: { type: "integer", description: "How many are stored" },
+  recovered: { type: "integer", description: "How many of them were loaded intact" },
+  events: { type: "integer" },
+  durationMs: { type: "number" },
+  degraded: listSchema("Loaded from an older snapshot or an incomplete journal: peers may have more"),
+  failed: listSchema("Stored but not readable; left as they are"),
+  unknown: listSchema("Of a type that this node does not have"),
+});
 
 /** Loading every stored group. */
 export function recoveryRoutes(app: FastifyInstance, { node, closing }: RouteContext): void {

@@ -3,6 +3,7 @@ import type { Scope } from "../../auth/grant.ts";
 import type { Tokens } from "../../auth/token-store.ts";
 import { ServerError } from "../../error.ts";
 import type { NewTokenBody, TokensBody } from "../api.ts";
+import { exactObject, pathParameter } from "../server/schemas.ts";
 import { tokenBody } from "../server/token-body.ts";
 
 interface CreateRequest {
@@ -41,21 +42,12 @@ const properties = {
   expiresAt: { type: ["string", "null"] },
 } as const;
 
-const tokenSchema = { type: "object", required: Object.keys(properties), additionalProperties: false, properties };
+const newTokenSchema = exactObject({
+  token: { type: "string", description: "The secret, which is returned only once" },
+  ...properties,
+});
 
-const newTokenSchema = {
-  type: "object",
-  required: ["token", ...Object.keys(properties)],
-  additionalProperties: false,
-  properties: { token: { type: "string", description: "The secret, which is returned only once" }, ...properties },
-};
-
-const tokensSchema = {
-  type: "object",
-  required: ["tokens"],
-  additionalProperties: false,
-  properties: { tokens: { type: "array", items: tokenSchema } },
-};
+const tokensSchema = exactObject({ tokens: { type: "array", items: exactObject(properties) } });
 
 /** Making and revoking tokens. */
 export function tokenRoutes(app: FastifyInstance, tokens: Tokens): void {
@@ -87,11 +79,7 @@ export function tokenRoutes(app: FastifyInstance, tokens: Tokens): void {
       schema: {
         summary: "Revokes a token, and closes its streams",
         tags: ["tokens"],
-        params: {
-          type: "object",
-          required: ["token"],
-          properties: { token: { type: "string", description: "The token's id" } },
-        },
+        params: pathParameter("token", "The token's id"),
         response: { 204: { type: "null" } },
       },
     },

@@ -1,27 +1,18 @@
 import type { FastifyInstance } from "fastify";
 import type { TypesBody } from "../api.ts";
 import type { RouteContext } from "../groups/context.ts";
+import { exactObject } from "../server/schemas.ts";
 
-const responseSchema = {
-  type: "object",
-  required: ["types"],
-  additionalProperties: false,
-  properties: {
-    types: {
-      type: "array",
-      items: {
-        type: "object",
-        required: ["name", "operations", "nestable"],
-        additionalProperties: false,
-        properties: {
-          name: { type: "string" },
-          operations: { type: "array", items: { type: "string" }, description: "What `op` may be" },
-          nestable: { type: "boolean", description: "Whether it can be nested in a map, as the last step of a path" },
-        },
-      },
-    },
+const responseSchema = exactObject({
+  types: {
+    type: "array",
+    items: exactObject({
+      name: { type: "string" },
+      operations: { type: "array", items: { type: "string" }, description: "What `op` may be" },
+      nestable: { type: "boolean", description: "Whether it can be nested in a map, as the last step of a path" },
+    }),
   },
-} as const;
+});
 
 /** What can be stored, and what can be done with it. */
 export function typeRoutes(app: FastifyInstance, { types }: RouteContext): void {

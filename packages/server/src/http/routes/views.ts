@@ -6,35 +6,26 @@ import type { RouteContext } from "../groups/context.ts";
 import { Sessions } from "../groups/sessions.ts";
 import type { CheckedView, Views } from "../groups/views.ts";
 import { fromJson } from "../groups/wire-json.ts";
+import { exactObject, pathParameter } from "../server/schemas.ts";
 
 interface CallRequest {
   readonly Params: { readonly name: string };
   readonly Body: { readonly params?: unknown; readonly session?: string };
 }
 
-const viewsSchema = {
-  type: "object",
-  required: ["views"],
-  additionalProperties: false,
-  properties: {
-    views: {
-      type: "array",
-      items: {
-        type: "object",
-        required: ["name", "description", "kind", "scope", "timeoutMs", "permission"],
-        additionalProperties: false,
-        properties: {
-          name: { type: "string" },
-          description: { type: "string" },
-          kind: { type: "string", enum: ["scalar", "batch"] },
-          scope: { type: "string", enum: ["session", "global"] },
-          timeoutMs: { type: ["number", "null"], description: "null for no limit" },
-          permission: { type: "string", enum: ["read", "write", "admin"] },
-        },
-      },
-    },
+const viewsSchema = exactObject({
+  views: {
+    type: "array",
+    items: exactObject({
+      name: { type: "string" },
+      description: { type: "string" },
+      kind: { type: "string", enum: ["scalar", "batch"] },
+      scope: { type: "string", enum: ["session", "global"] },
+      timeoutMs: { type: ["number", "null"], description: "null for no limit" },
+      permission: { type: "string", enum: ["read", "write", "admin"] },
+    }),
   },
-} as const;
+});
 
 const callSchema = {
   type: "object",
@@ -45,31 +36,13 @@ const callSchema = {
   },
 } as const;
 
-const resultSchema = {
-  type: "object",
-  required: ["result"],
-  additionalProperties: false,
-  properties: { result: { description: "A list as long as `params` for a batch" } },
-} as const;
+const resultSchema = exactObject({ result: { description: "A list as long as `params` for a batch" } });
 
-const nameParams = {
-  type: "object",
-  required: ["name"],
-  properties: { name: { type: "string", description: "The view's name" } },
-} as const;
+const nameParams = pathParameter("name", "The view's name");
 
-const sessionParams = {
-  type: "object",
-  required: ["session"],
-  properties: { session: { type: "string", description: "The session's id" } },
-} as const;
+const sessionParams = pathParameter("session", "The session's id");
 
-const sessionSchema = {
-  type: "object",
-  required: ["session"],
-  additionalProperties: false,
-  properties: { session: { type: "string" } },
-} as const;
+const sessionSchema = exactObject({ session: { type: "string" } });
 
 /** Calling views, and the sessions that some of them need. */
 export function viewRoutes(app: FastifyInstance, context: RouteContext, views: Views): void {

@@ -10,13 +10,12 @@ declare module "fastify" {
   }
 }
 
-export const groupIdParams = {
-  type: "object",
-  required: ["id"],
-  properties: {
-    id: { type: "string", description: "The group's id in its text form, percent-encoded: `words%2Fa`" },
-  },
-} as const;
+type ObjectSchema = Readonly<Record<string, unknown>> & { readonly properties: object };
+
+export const groupIdParams: ObjectSchema = pathParameter(
+  "id",
+  "The group's id in its text form, percent-encoded: `words%2Fa`",
+);
 
 export const problem = {
   type: "object",
@@ -39,40 +38,27 @@ export function numberInQuery(description: string): object {
   return { type: "string", pattern: "^[0-9]{1,9}$", description };
 }
 
-export const group = {
-  type: "object",
-  required: [
-    "id",
-    "type",
-    "domain",
-    "epoch",
-    "phase",
-    "digest",
-    "events",
-    "snapshotAt",
-    "snapshotBytes",
-    "journalBytes",
-    "degraded",
-    "pendingBytes",
-  ],
-  additionalProperties: false,
-  properties: {
-    id: { type: "string", description: 'In its text form: `words/a` for `["words", "a"]`' },
-    type: { type: "string" },
-    domain: { type: "string" },
-    epoch: { type: "integer", description: "Odd while the group lives; rises at each deletion and re-creation" },
-    phase: { type: "string", enum: ["stored", "loading", "active", "deleted", "failed"] },
-    digest: { type: "string", description: "Equal digests mean equal states, on any node" },
-    events: { type: "integer" },
-    snapshotAt: { type: ["string", "null"], description: "When the newest snapshot was taken" },
-    snapshotBytes: { type: "integer" },
-    journalBytes: { type: "integer" },
-    degraded: { type: "boolean" },
-    pendingBytes: { type: "integer", description: "Events received that wait for their dependencies" },
-  },
-} as const;
+export const group: ObjectSchema = exactObject({
+  id: { type: "string", description: 'In its text form: `words/a` for `["words", "a"]`' },
+  type: { type: "string" },
+  domain: { type: "string" },
+  epoch: { type: "integer", description: "Odd while the group lives; rises at each deletion and re-creation" },
+  phase: { type: "string", enum: ["stored", "loading", "active", "deleted", "failed"] },
+  digest: { type: "string", description: "Equal digests mean equal states, on any node" },
+  events: { type: "integer" },
+  snapshotAt: { type: ["string", "null"], description: "When the newest snapshot was taken" },
+  snapshotBytes: { type: "integer" },
+  journalBytes: { type: "integer" },
+  degraded: { type: "boolean" },
+  pendingBytes: { type: "integer", description: "Events received that wait for their dependencies" },
+});
 
 /** An object with all of these properties, and no others. */
-export function exactObject(properties: object): object {
+export function exactObject(properties: object): ObjectSchema {
   return { type: "object", required: Object.keys(properties), additionalProperties: false, properties };
+}
+
+/** The parameters of a path that has only one. */
+export function pathParameter(name: string, description: string): ObjectSchema {
+  return { type: "object", required: [name], properties: { [name]: { type: "string", description } } };
 }
