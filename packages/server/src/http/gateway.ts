@@ -286,7 +286,7 @@ export async function startGateway(options: GatewayOptions | ClientGatewayOption
   limitCompression(app);
   const hosts = new Set(options.allowHosts?.map((host) => comparedHost(scheme, host)));
   const origins = new Set(options.allowOrigins?.map(comparedOrigin));
-  const guarding = { node: options.node, adminGroups, limits, scheme, hosts: () => hosts, origins } as const;
+  const guarding = { node: options.node, adminGroups, limits, scheme, hosts, origins } as const;
   const { fleet, tokens, sessions } = await guard(app, guarding, given, ends.closed.signal);
   const context: RouteContext = {
     node: options.node,

@@ -45,7 +45,6 @@ export class AutomergeRoom {
   /** The first client whose changes wait in the copy for others. They count as its user's. */
   #waiting: AutomergeClient | undefined;
   readonly #clients = new Map<AutomergeClient, Automerge.SyncState>();
-  readonly #stop: () => void;
   /** The count of the latest ephemeral message of each session; latest last. */
   readonly #counts = new Map<string, number>();
   #copy: Automerge.Doc<Content>;
@@ -70,7 +69,7 @@ export class AutomergeRoom {
     this.#replica = replica;
     this.#isGone = followEnd(replica);
     this.#copy = this.#copied();
-    this.#stop = replica.subscribe(oncePerTurn(() => this.#tell()));
+    replica.subscribe(oncePerTurn(() => this.#tell()));
     replica.onBroadcast((message) => this.#hear(message));
   }
 
@@ -189,7 +188,6 @@ export class AutomergeRoom {
   }
 
   close(): void {
-    this.#stop();
     this.#replica.close();
   }
 

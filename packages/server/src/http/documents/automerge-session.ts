@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import { type GroupId, formatGroupId } from "@coppice/storage";
-import { type Node, allows } from "@coppice/replication";
-import { type UserWrites, internalsOf } from "@coppice/replication/internal";
+import { allows } from "@coppice/replication";
+import { internalsOf } from "@coppice/replication/internal";
 import type { Following, Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
+import type { RouteContext } from "../groups/context.ts";
 import type { AutomergeClient, AutomergeRoom } from "./automerge-room.ts";
 import { PROTOCOL_VERSION, type RepoMessage, readRepoMessage, relayedMessage, repoMessage } from "./automerge-wire.ts";
-import type { FleetServer } from "../server/fleet-server.ts";
 import { outdatedCopy, restoredEpoch } from "./epoch-marks.ts";
 import type { Rooms } from "./rooms.ts";
 import { toProblem } from "../server/problem.ts";
@@ -34,10 +34,7 @@ export function peerMetadata(nodeId: string): PeerMetadata {
 }
 
 /** What sessions share. */
-export interface AutomergeEnvironment {
-  readonly node: Node;
-  readonly userWrites: UserWrites;
-  readonly fleet?: FleetServer | undefined;
+export interface AutomergeEnvironment extends Pick<RouteContext, "node" | "userWrites" | "fleet"> {
   readonly rooms: Rooms<AutomergeRoom>;
   readonly metadata: PeerMetadata;
   /** The group of a document. */

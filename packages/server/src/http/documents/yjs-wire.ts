@@ -36,10 +36,6 @@ export class WireReader {
     this.#bytes = bytes;
   }
 
-  get isAtEnd(): boolean {
-    return this.#at >= this.#bytes.length;
-  }
-
   uint(): number {
     let value = 0;
     for (let factor = 1; ; factor *= CONTINUES) {

@@ -1,5 +1,6 @@
 import type { GroupStatus, Node } from "@coppice/replication";
 import { type GroupId, formatGroupId } from "@coppice/storage";
+import { nextTurn } from "@coppice/storage/basics";
 
 /** What is known of a group after a count. */
 export interface CountedGroup {
@@ -87,7 +88,7 @@ export class GroupCounts {
       }
       if (groups.length % SLICE > 0) continue;
       costMs += performance.now() - sliceAtMs;
-      await new Promise((resolve) => setImmediate(resolve));
+      await nextTurn();
       sliceAtMs = performance.now();
     }
     this.#costMs = costMs + performance.now() - sliceAtMs;

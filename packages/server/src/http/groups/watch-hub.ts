@@ -66,30 +66,21 @@ export class WatchHub {
   async watch(group: GroupStatus, watcher: Watcher, after: string | undefined): Promise<Watch> {
     const leave = this.#context.watchers.take();
     try {
-      return await this.#watch(group, watcher, after, leave);
+      let watch = await this.#group(group);
+      // Its last watcher may have left while this one was on its way.
+      while (!watch.add(watcher, after)) watch = await this.#group(group);
+      if (this.#context.closing.aborted) setImmediate(() => watch.end());
+      return {
+        resume: () => watch.resume(watcher),
+        stop: () => {
+          leave();
+          watch.remove(watcher);
+        },
+      };
     } catch (error) {
       leave();
       throw error;
     }
-  }
-
-  async #watch(group: GroupStatus, watcher: Watcher, after: string | undefined, leave: () => void): Promise<Watch> {
-    let watch = await this.#group(group);
-    let stop = watch.add(watcher, after);
-    while (stop === undefined) {
-      // Its last watcher has left while this one was on its way.
-      watch = await this.#group(group);
-      stop = watch.add(watcher, after);
-    }
-    const [joined, remove] = [watch, stop];
-    if (this.#context.closing.aborted) setImmediate(() => joined.end());
-    return {
-      resume: () => joined.resume(watcher),
-      stop: () => {
-        leave();
-        remove();
-      },
-    };
   }
 
   async #group(group: GroupStatus): Promise<GroupWatch> {
@@ -132,7 +123,6 @@ class GroupWatch {
   readonly #replica: Replica<unknown, unknown, unknown>;
   readonly #id: string;
   readonly #onEmpty: () => void;
-  readonly #stopWatching: () => void;
   readonly #timer: NodeJS.Timeout;
   readonly #watchers = new Map<Watcher, WatcherState>();
   #event: WatchEvent | undefined;
@@ -143,7 +133,7 @@ class GroupWatch {
     this.#id = formatGroupId(replica.id);
     this.#onEmpty = onEmpty;
     const tell = oncePerTurn(() => this.#tell());
-    this.#stopWatching = replica.subscribe(() => {
+    replica.subscribe(() => {
       this.#event = undefined;
       tell();
     });
@@ -151,9 +141,9 @@ class GroupWatch {
     this.#timer.unref();
   }
 
-  /** Returns how to stop; undefined when this has been closed. Throws when the value cannot be written as JSON. */
-  add(watcher: Watcher, after: string | undefined): (() => void) | undefined {
-    if (this.#isClosed) return undefined;
+  /** Returns false when this has been closed. Throws when the value cannot be written as JSON. */
+  add(watcher: Watcher, after: string | undefined): boolean {
+    if (this.#isClosed) return false;
     if (after !== this.#replica.digest()) this.#checkValue();
     const state: WatcherState = { isBlocked: false, isBehind: false };
     this.#watchers.set(watcher, state);
@@ -162,7 +152,7 @@ class GroupWatch {
       const event = this.#current();
       if (event !== undefined && event.id !== after && this.#watchers.has(watcher)) send(watcher, state, event);
     });
-    return () => this.#remove(watcher);
+    return true;
   }
 
   resume(watcher: Watcher): void {
@@ -175,7 +165,7 @@ class GroupWatch {
 
   end(): void {
     for (const watcher of this.#watchers.keys()) {
-      this.#remove(watcher);
+      this.remove(watcher);
       watcher.end();
     }
     this.#close();
@@ -233,7 +223,7 @@ class GroupWatch {
     this.end();
   }
 
-  #remove(watcher: Watcher): void {
+  remove(watcher: Watcher): void {
     this.#watchers.delete(watcher);
     if (this.#watchers.size === 0) this.#close();
   }
@@ -242,7 +232,6 @@ class GroupWatch {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearInterval(this.#timer);
-    this.#stopWatching();
     this.#replica.close();
     this.#onEmpty();
   }

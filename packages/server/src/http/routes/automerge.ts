@@ -25,10 +25,8 @@ export function automergeRoutes(
   domain: string,
 ): void {
   const environment: AutomergeEnvironment = {
-    node: context.node,
-    userWrites: context.userWrites,
+    ...context,
     metadata: peerMetadata(context.fleet?.id ?? context.node.id),
-    fleet: context.fleet,
     rooms: new Rooms(context.watchers, (id) => openRoom(context, automerge, id)),
     groupOf: (documentId) => [domain, documentId],
     hasHeads: (message) => headsOf(automerge, message) > 0,

@@ -1,6 +1,6 @@
-import type { AckLevel, User } from "@coppice/replication";
+import type { AckLevel } from "@coppice/replication";
 import { parseGroupId } from "@coppice/storage";
-import type { FastifyInstance, FastifyReply } from "fastify";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ServerError } from "../../error.ts";
 import {
   type RouteContext,
@@ -28,15 +28,6 @@ interface WriteRequest {
   readonly Querystring: { readonly type?: string; readonly ack?: AckLevel & string };
   readonly Headers: ConditionHeaders;
   readonly Body: Buffer;
-}
-
-/** What an update came with. */
-interface Update {
-  readonly user: User | undefined;
-  readonly id: string;
-  readonly query: WriteRequest["Querystring"];
-  readonly headers: ConditionHeaders;
-  readonly body: Buffer;
 }
 
 const WAIT_MS = 10_000;
@@ -114,9 +105,9 @@ export function documentRoutes(
         response: { 200: APPLIED },
       },
     },
-    async ({ params: { id }, query, headers, body, grant }) =>
-      await conditionally(context, parseGroupId(id), headers, () =>
-        apply(context, formats, { user: grant.user, id, query, headers, body }),
+    async (request) =>
+      await conditionally(context, parseGroupId(request.params.id), request.headers, () =>
+        apply(context, formats, request),
       ),
   );
 }
@@ -124,10 +115,11 @@ export function documentRoutes(
 async function apply(
   context: RouteContext,
   formats: ReadonlyMap<string, DocumentFormat>,
-  { user, id: text, query, headers, body }: Update,
+  { grant, params, query, headers, body }: FastifyRequest<WriteRequest>,
 ): Promise<{ digest: string; warning?: string }> {
   const { type, ack } = query;
-  const id = parseGroupId(text);
+  const { user } = grant;
+  const id = parseGroupId(params.id);
   const known = context.node.group(id);
   const isNew = known === undefined || known.phase === "deleted";
   if (isNew) checkConditions(headers, undefined);
@@ -148,20 +140,12 @@ async function apply(
         }),
       );
       const digest = replica.digest();
-      await acknowledged(write);
+      await write.catch((error: unknown) => Promise.reject(unacknowledged(error)));
       return write.result === undefined ? { digest } : { digest, warning: write.result };
     } finally {
       replica.close();
     }
   });
-}
-
-async function acknowledged(write: PromiseLike<unknown>): Promise<void> {
-  try {
-    await write;
-  } catch (error) {
-    throw unacknowledged(error);
-  }
 }
 
 function formatOf(formats: ReadonlyMap<string, DocumentFormat>, type: string): DocumentFormat {

@@ -199,7 +199,8 @@ async function listGroups({ node, fleet }: RouteContext, query: ListQuery, grant
     const groups = await describeRows(node, fleet, rows.slice(0, limit));
     return { groups, next: last === undefined ? null : formatGroupId(decodeGroupKey(last.key)) };
   }
-  const page = first(node.groups(options), limit + 1);
+  const page: GroupStatus[] = [];
+  for (const status of node.groups(options)) if (page.push(status) > limit) break;
   const bodies = page.slice(0, limit).map(groupBody);
   return { groups: bodies, next: page.length > limit ? (bodies.at(-1)?.id ?? null) : null };
 }
@@ -208,15 +209,6 @@ async function listGroups({ node, fleet }: RouteContext, query: ListQuery, grant
 function listedFor({ user, info }: Grant): GroupListOptions {
   if (user !== undefined) return { within: Object.values(user.rules ?? {}).flatMap((ids) => ids ?? []) };
   return info.domains === undefined ? {} : { domains: info.domains };
-}
-
-function first(groups: Iterable<GroupStatus>, count: number): GroupStatus[] {
-  const found: GroupStatus[] = [];
-  for (const status of groups) {
-    found.push(status);
-    if (found.length === count) break;
-  }
-  return found;
 }
 
 function pick(value: unknown, key: ValueQuery["key"]): unknown {

@@ -47,10 +47,7 @@ const sessionSchema = exactObject({ session: { type: "string" } });
 /** Calling views, and the sessions that some of them need. */
 export function viewRoutes(app: FastifyInstance, context: RouteContext, views: Views): void {
   const sessions = new Sessions();
-  app.addHook("onClose", (_instance, done) => {
-    sessions.endAll();
-    done();
-  });
+  app.addHook("onClose", async () => sessions.endAll());
   app.get(
     "/v1/views",
     {

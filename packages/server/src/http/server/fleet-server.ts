@@ -1,7 +1,7 @@
 // What the routes need of a fleet. A server knows only the groups that it follows, and a request must see all that any server
 // has acknowledged, so the routes find a group in the database before they look at it.
 import { type Node, ReplicationError } from "@coppice/replication";
-import { NodeInternals } from "@coppice/replication/internal";
+import { type Fleet, type FleetStats, NodeInternals } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { abortable, withTimeout } from "@coppice/storage/basics";
 import { type SharedJournal, countSharedGroups } from "@coppice/storage/fleet";
@@ -15,20 +15,17 @@ const BRIEF_WAIT_MS = 2000;
 /** A count that took longer than this is used again for a hundred times as long as it took. */
 const SLOW_COUNT_MS = 250;
 
-type NodeFleet = NonNullable<NodeInternals["fleet"]>;
-type FleetStats = ReturnType<NodeFleet["stats"]>;
-
 export class FleetServer {
   readonly id: string;
   readonly journal: SharedJournal;
   readonly tokens: SharedTokens;
   readonly sessions: SharedSessions;
   readonly close: () => void;
-  readonly #fleet: NodeFleet;
+  readonly #fleet: Fleet;
   readonly #closed: AbortSignal;
   #counted: { readonly counts: ReadonlyMap<string, number>; readonly untilMs: number } | undefined;
 
-  private constructor(fleet: NodeFleet, given: TokenStore, closed: AbortSignal) {
+  private constructor(fleet: Fleet, given: TokenStore, closed: AbortSignal) {
     this.id = fleet.id;
     this.journal = fleet.journal;
     this.tokens = new SharedTokens(fleet.journal, given);

@@ -34,7 +34,7 @@ export interface GuardOptions {
   /** Of the server's own origins. */
   readonly scheme: UrlScheme;
   /** The `Host` headers that are answered, with their port, as {@link comparedHost} writes them. */
-  hosts(): ReadonlySet<string>;
+  readonly hosts: ReadonlySet<string>;
   /** The origins that may call, beside those of `hosts`, as browsers send them. */
   readonly origins: ReadonlySet<string>;
 }
@@ -183,7 +183,7 @@ function checkHost(request: FastifyRequest, options: GuardOptions, warnings: Rat
 }
 
 function isAnswered(host: string, { hosts, scheme }: GuardOptions): boolean {
-  return hosts().has(host) || hosts().has(comparedHost(scheme, host));
+  return hosts.has(host) || hosts.has(comparedHost(scheme, host));
 }
 
 function checkOrigin(request: FastifyRequest, reply: FastifyReply, options: GuardOptions): void {

@@ -7,11 +7,13 @@
  * | `result`   | what other clients get as the answer; the last one  |
  * | `error`    | the problem that ended it; the last one             |
  */
+import { onAbort } from "@coppice/storage/basics";
 import { setMaxListeners } from "node:events";
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ReplicationError } from "@coppice/replication";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { eventText } from "./event-stream.ts";
 import { toProblem } from "./problem.ts";
 
 /** How far a piece of work is. */
@@ -43,9 +45,7 @@ async function* tellOf<Result>(work: Work<Result>, closing: AbortSignal): AsyncG
   const controller = new AbortController();
   // One listener for each of the many groups that are worked on at once is no leak.
   setMaxListeners(0, controller.signal);
-  const onClosing = (): void => controller.abort(closing.reason);
-  if (closing.aborted) onClosing();
-  else closing.addEventListener("abort", onClosing, { once: true });
+  const stopListening = onAbort(closing, () => controller.abort(closing.reason));
   let latest: WorkProgress | undefined;
   const finished = work(({ done, total }) => (latest = { done, total }), controller.signal).then(
     (result) => eventOf("result", result),
@@ -62,10 +62,10 @@ async function* tellOf<Result>(work: Work<Result>, closing: AbortSignal): AsyncG
   } finally {
     // The client is gone: nobody wants the rest.
     controller.abort(new ReplicationError("CLOSED", "the client disconnected"));
-    closing.removeEventListener("abort", onClosing);
+    stopListening();
   }
 }
 
 function eventOf(event: string, data: unknown): string {
-  return `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`;
+  return eventText(event, JSON.stringify(data), "");
 }

@@ -21,11 +21,8 @@ export function describeSchemaErrors(errors: readonly FastifySchemaValidationErr
 function reasonOf({ keyword, params, message = "does not match" }: FastifySchemaValidationError): string {
   if (keyword === "additionalProperties") return `cannot have ${JSON.stringify(params["additionalProperty"])}`;
   if (keyword === "required") return `lacks ${JSON.stringify(params["missingProperty"])}`;
-  if (keyword === "enum") return `must be one of ${(params["allowedValues"] as string[]).map(quoted).join(", ")}`;
+  if (keyword === "enum")
+    return `must be one of ${(params["allowedValues"] as string[]).map((value) => JSON.stringify(value)).join(", ")}`;
   if (keyword === "pattern" && WHOLE_NUMBER.test(String(params["pattern"]))) return "must be an integer";
   return message;
-}
-
-function quoted(value: string): string {
-  return JSON.stringify(value);
 }
