@@ -62,13 +62,7 @@ export class ClientSession implements ClientRoleEnvironment {
     await Promise.resolve();
     try {
       if (typeof source !== "function") return checkCredentials(source);
-      return checkCredentials(
-        await callWithin(
-          CREDENTIAL_MS,
-          (fn) => driver.onStop(fn),
-          (signal) => source({ signal }),
-        ),
-      );
+      return checkCredentials(await callWithin(CREDENTIAL_MS, driver.onStop, (signal) => source({ signal })));
     } catch (error) {
       if (!driver.isStopped)
         driver.notice("CREDENTIAL_UNAVAILABLE", `the function credential failed: ${String(error)}`);

@@ -24,11 +24,14 @@ export class FleetRole extends MemberRole {
   constructor(parts: NodeParts, hooks: NodeHooks, services: NodeServices, store: FleetStore, pollMs: number) {
     const own: NodeHooks = {
       ...hooks,
-      load: (group) => this.fleet.load(group),
       unstoredRuns: ({ key, epoch }, runs) => this.fleet.follower.get(key)?.unstored(epoch, runs) ?? runs,
-      rechecked: (user, prefix) => {
-        this.fleet.rechecked(user, prefix);
-        hooks.rechecked?.(user, prefix);
+      effects: {
+        ...hooks.effects,
+        load: (group) => this.fleet.load(group),
+        rechecked: (user, prefix) => {
+          this.fleet.rechecked(user, prefix);
+          hooks.effects?.rechecked?.(user, prefix);
+        },
       },
     };
     super(parts, own, services);

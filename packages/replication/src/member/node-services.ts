@@ -50,7 +50,7 @@ export class NodeServices<OwnRole extends Role = Role> {
     this.receipts = new Receipts(core, storage, (name) => this.fleet?.releaseReceipt(name));
     this.userWrites = new UserWrites(driver);
     this.access = new AccessControl(options.access, {
-      onStop: (fn) => driver.onStop(fn),
+      onStop: driver.onStop,
       now: options.now,
       notice: (code, message) => driver.notice(code, message),
     });
@@ -64,8 +64,13 @@ export class NodeServices<OwnRole extends Role = Role> {
         this.#loads++;
         for (const recorder of this.#recorders) recorder.loadSeconds(ms / 1000);
       },
-      checksums: (peer, message) => this.checksums.onMessage(peer, message),
-      rechecked: (user, prefix) => this.access.rechecked(user, prefix),
+      effects: {
+        checksums: (peer, message) => this.checksums.onMessage(peer, message),
+        rechecked: (user, prefix) => this.access.rechecked(user, prefix),
+        discovered: (addresses, teller) => {
+          if (this.#driver.options.peerExchange) this.#driver.transport().discovered(addresses, "peers", teller);
+        },
+      },
       created: (id) => this.#noteLookalike(id),
     };
   }

@@ -19,10 +19,12 @@ import { nodeBytes } from "../core/node-name.ts";
 import type { NoticeSubject } from "../core/notice.ts";
 import { ServerLink } from "../core/client/link.ts";
 import type { CoreRole } from "../core/core-role.ts";
-import { ReplicationError, closed } from "../error.ts";
+import { closed } from "../error.ts";
 import { silentLogger } from "../logger.ts";
+import { invalid } from "../option-checks.ts";
 import { type PeerEvent, Subscriptions } from "../replica/subscriptions.ts";
 import type { Link, PeerId, Transport } from "../transport.ts";
+import type { OnStop } from "../waiting.ts";
 import type { NodeEvents } from "./early-events.ts";
 import { Interruptions } from "./interruptions.ts";
 import { SetAside } from "./set-aside.ts";
@@ -30,12 +32,6 @@ import { type ResolvedNodeOptions, policyOf, rosterOf } from "./settings.ts";
 
 /** How often the core looks at the clock. */
 const TICK_MS = 100;
-
-/** What to do with what was read of a group. */
-interface ReadAnswer {
-  done(stored: StoredGroup | undefined): void;
-  failed(error: unknown): void;
-}
 
 /** See `ClientRoleEnvironment.findKeys`. */
 export type FindKeys = (driver: Driver, group: Group) => void;
@@ -51,14 +47,13 @@ export interface DriverParts {
 }
 
 /** What a role, and the services of `createNode`, add to the driver and its core. The constructor calls only `createRole`. */
-export interface DriverHooks
-  extends Pick<CoreEffects, "checksums" | "rechecked">, Pick<CoreOptions, "sentBytesMax" | "unstoredRuns"> {
+export interface DriverHooks extends Pick<CoreOptions, "sentBytesMax" | "unstoredRuns"> {
   readonly isClient?: boolean;
   readonly createRole?: (environment: RoleEnvironment) => CoreRole;
   /** Writes a commit in place of the storage. */
   commit?(commit: GroupCommit, sync: boolean): Promise<void>;
-  /** Loads a group in place of the storage; see `CoreEffects.load`. */
-  readonly load?: CoreEffects["load"];
+  /** These replace the driver's own. */
+  readonly effects?: Partial<Pick<CoreEffects, "checksums" | "rechecked" | "discovered" | "load">>;
   /** Reading a group took this long. */
   loaded?(ms: number): void;
   /** Called before the core gets the link. */
@@ -156,7 +151,6 @@ export class Driver {
         void this.transport()
           .disconnect(peer)
           .catch(() => {}),
-      checksums: (peer, message) => this.#hooks.checksums?.(peer, message),
       wake: (isLong) => {
         if (isLong) void this.#endTickLater();
         // Node.js makes an `AsyncResource` for each `queueMicrotask`.
@@ -164,25 +158,23 @@ export class Driver {
       },
       // Not in a page: the timers of a hidden one wait for a second or more.
       ...(typeof setImmediate === "function" && { rest: (then) => void setTimeout(then, 1) }),
-      load:
-        this.#hooks.load ??
-        ((group) =>
-          void this.#read(group, {
-            done: (stored) => this.core.loaded(group, stored),
-            failed: (error) => this.core.loadFailed(group, error),
-          })),
+      load: (group) =>
+        void this.#read(
+          group,
+          (stored) => this.core.loaded(group, stored),
+          (error) => this.core.loadFailed(group, error),
+        ),
       locate: (group) =>
-        void this.#read(group, {
-          done: (stored) => this.core.located(group, stored),
-          failed: () => this.core.locateFailed(group),
-        }),
+        void this.#read(
+          group,
+          (stored) => this.core.located(group, stored),
+          () => this.core.locateFailed(group),
+        ),
       commit: (commit, sync) => void this.#commit(commit, sync),
       superseded: (state) => this.setAside.addNew(state),
-      rechecked: (user, prefix) => this.#hooks.rechecked?.(user, prefix),
-      discovered: (addresses, teller) => {
-        if (this.options.peerExchange) this.transport().discovered(addresses, "peers", teller);
-      },
+      discovered: () => {},
       notice: (code, message, about) => this.notice(code, message, about),
+      ...this.#hooks.effects,
     };
   }
 
@@ -239,10 +231,10 @@ export class Driver {
   }
 
   /** Calls back when the node closes; returns how to stop that. */
-  onStop(fn: () => void): () => void {
+  readonly onStop: OnStop = (fn) => {
     this.#stopWatchers.add(fn);
     return () => void this.#stopWatchers.delete(fn);
-  }
+  };
 
   startTimer(delayMs: number, run: () => void): () => void {
     const timer = setTimeout(run, delayMs);
@@ -280,7 +272,11 @@ export class Driver {
   }
 
   /** Reads what is stored of a group, and tells the core. */
-  async #read(group: Group, { done, failed }: ReadAnswer): Promise<void> {
+  async #read(
+    group: Group,
+    done: (stored: StoredGroup | undefined) => void,
+    failed: (error: unknown) => void,
+  ): Promise<void> {
     try {
       const startedAt = performance.now();
       const stored = await this.storage.load(group.id);
@@ -299,9 +295,7 @@ export class Driver {
 
   transport(): Transport {
     const { transport } = this.options;
-    if (transport === undefined) {
-      throw new ReplicationError("INVALID_OPTIONS", "this node was created without a transport");
-    }
+    if (transport === undefined) throw invalid("this node was created without a transport");
     return transport;
   }
 

@@ -148,7 +148,7 @@ export class LocalRole implements Role, LinkConditions {
     if (group !== undefined) this.checkMember(group);
     checkAborted(signal);
     if (group === undefined) return;
-    await whileOpen(new Promise<void>((resolve) => core.delete(group, resolve)), (fn) => this.onStop(fn), signal);
+    await whileOpen(new Promise<void>((resolve) => core.delete(group, resolve)), this.driver.onStop, signal);
   }
 
   pin(id: GroupId): Promise<void> {

@@ -86,7 +86,7 @@ export class Pins {
     this.#driver.checkOpen();
     // The commit never succeeds if the storage keeps failing until the node closes.
     const committed = new Promise<void>((resolve) => core.forget(group, resolve));
-    const forgotten = whileOpen(committed, (fn) => this.#driver.onStop(fn));
+    const forgotten = whileOpen(committed, this.#driver.onStop);
     this.#forgetting.set(group.key, forgotten);
     await forgotten;
     this.#forgetting.delete(group.key);
