@@ -3,7 +3,6 @@ import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import type { Role } from "./node/role.ts";
-import { checkDomain } from "./node/settings.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 
@@ -40,8 +39,8 @@ class Internals {
     // oxlint-disable-next-line typescript/no-explicit-any -- the state is the type's own business
     given: CrdtType<any, Value, Mutator, View>,
   ): Replica<Value, Mutator, View> | undefined {
-    const { core, options } = this.#open.driver;
-    checkDomain(options, id);
+    const { core } = this.#open.driver;
+    this.#role.checkDomain?.(id);
     if (core.groups.has(encodeGroupId(id))) return undefined;
     const type = given.forGroup?.(encodeGroupId(id)) ?? given;
     const group = core.open(id, type, false);

@@ -11,12 +11,12 @@ import type { Driver } from "../node/driver.ts";
 import { activate, known } from "../node/groups.ts";
 import { type CollectionReport, type Lag, type VerificationReport, garbageOf, lagsOf } from "../node/node-reports.ts";
 import type { CollectMode, Deadline, Inquiries } from "../node/role.ts";
-import { checkWriters } from "../node/rosters.ts";
 import { rosterOf } from "../node/settings.ts";
 import { randomSample } from "../random-sample.ts";
 import type { PeerId } from "../transport.ts";
 import { waitFor } from "../waiting.ts";
 import type { NodeServices } from "./node-services.ts";
+import { checkWriters } from "./rosters.ts";
 
 export class MemberInquiries implements Inquiries {
   readonly #driver: Driver;

@@ -1,11 +1,13 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
-import type { NodeRecord } from "@coppice/storage";
+import { type GroupId, type NodeRecord, domainOf, formatGroupId } from "@coppice/storage";
+import { nextTurn } from "@coppice/storage/basics";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
 import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
 import type { NodeParts } from "../node/start-node.ts";
+import { invalid } from "../option-checks.ts";
 import type { PeerId } from "../transport.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
@@ -19,6 +21,7 @@ export class MemberRole extends LocalRole {
   readonly #clientEvents: EarlyEvents;
   readonly #known: KnownPeers;
   readonly #probes: Probes;
+  #nextTurn: Promise<void> | undefined;
   #saveMembers: (() => Promise<void>) | undefined;
 
   constructor(parts: NodeParts, hooks: NodeHooks, services: NodeServices) {
@@ -72,8 +75,18 @@ export class MemberRole extends LocalRole {
     return this.#known.toStore(former);
   }
 
+  checkDomain(id: GroupId): void {
+    const { domains } = this.driver.options;
+    if (domains?.includes(domainOf(id)) ?? true) return;
+    const known = domains?.map((domain) => JSON.stringify(domain)).join(", ");
+    throw invalid(`group ${formatGroupId(id)}: this node replicates the domains ${known} only; add that of the group`);
+  }
+
   protected override probe(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
-    return this.driver.core.peers.size === 0 ? Promise.resolve(false) : this.#probes.askNextTurn(key, typeName, signal);
+    if (this.driver.core.peers.size === 0) return Promise.resolve(false);
+    // The requests of a busy server come in separate ticks. In the next turn they share a frame to each peer.
+    this.#nextTurn ??= nextTurn().then(() => (this.#nextTurn = undefined));
+    return this.#nextTurn.then(() => this.#probes.ask(key, typeName, signal));
   }
 
   override async disconnect(peer: PeerId): Promise<void> {

@@ -16,6 +16,7 @@ import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { type Recorder, exportMetrics } from "./node-metrics.ts";
 import { Receipts } from "./receipts.ts";
+import { checkMember } from "./rosters.ts";
 import { UserWrites } from "./user-writes.ts";
 
 /** Unused groups are unloaded after at least this many were activated by a scan. */
@@ -71,6 +72,7 @@ export class NodeServices<OwnRole extends Role = Role> {
           if (this.#driver.options.peerExchange) this.#driver.transport().discovered(addresses, "peers", teller);
         },
       },
+      checkMember: ({ domain }) => checkMember(this.#driver.options, domain, this.#driver.id),
       created: (id) => this.#noteLookalike(id),
     };
   }

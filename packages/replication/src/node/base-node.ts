@@ -24,7 +24,7 @@ import { type GroupListOptions, listGroups } from "./group-list.ts";
 import { statusOf } from "./group-status.ts";
 import type { PeerStatus } from "./node-reports.ts";
 import type { OpenOptions, Role } from "./role.ts";
-import { checkDomain, checkType } from "./settings.ts";
+import { checkType } from "./settings.ts";
 
 const NO_OPTIONS: OpenOptions = {};
 const OPEN_OPTIONS: OptionNames<OpenOptions> = { recreate: true, allowLocked: true, signal: true };
@@ -95,7 +95,7 @@ export class BaseNode implements AsyncDisposable {
       if (options !== NO_OPTIONS) checkNames("open", options, OPEN_OPTIONS);
       checkType(type);
       const key = encodeGroupId(id);
-      checkDomain(this.#driver.options, id);
+      this.#role.checkDomain?.(id);
       checkAborted(options.signal);
       return this.#role.open(id, key, type, options);
     } catch (error) {

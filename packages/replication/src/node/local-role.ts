@@ -18,7 +18,6 @@ import { type PeerStatus, lagsOf, peerStatus } from "./node-reports.ts";
 import { type LinkConditions, PeerWaits } from "./peer-waits.ts";
 import { Pins } from "./pins.ts";
 import type { NodeHooks, OpenOptions, Role } from "./role.ts";
-import { checkMember } from "./rosters.ts";
 import { type Roster, rosterOf } from "./settings.ts";
 import { type SaveFacts, UnsentGroups } from "./unsent-groups.ts";
 
@@ -271,7 +270,7 @@ export class LocalRole implements Role, LinkConditions {
     return rosterOf(this.driver.options, domain, this.driver.id);
   }
 
-  checkMember({ domain }: Group): void {
-    checkMember(this.driver.options, domain, this.driver.id);
+  checkMember(group: Group): void {
+    this.#hooks.checkMember?.(group);
   }
 }

@@ -1,5 +1,5 @@
 // Waits for the peers to say whether they know a group.
-import { checkAborted, nextTurn, onAbort } from "@coppice/storage/basics";
+import { checkAborted, onAbort } from "@coppice/storage/basics";
 import { closed } from "../error.ts";
 import type { Driver } from "./driver.ts";
 
@@ -15,17 +15,10 @@ export class Probes {
   readonly #driver: Driver;
   readonly #timeoutMs: number;
   #batch: Batch | undefined;
-  #nextTurn: Promise<void> | undefined;
 
   constructor(driver: Driver, timeoutMs: number) {
     this.#driver = driver;
     this.#timeoutMs = timeoutMs;
-  }
-
-  /** As {@link ask}, in the next turn: the requests of a busy server come in separate ticks, and so share a frame to each peer. */
-  askNextTurn(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
-    this.#nextTurn ??= nextTurn().then(() => (this.#nextTurn = undefined));
-    return this.#nextTurn.then(() => this.ask(key, typeName, signal));
   }
 
   /** Whether all peers have answered, and none knows the group. Rejects with `CLOSED`, or the signal's reason. */

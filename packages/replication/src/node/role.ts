@@ -29,6 +29,8 @@ export interface OpenOptions {
 export interface NodeHooks extends DriverHooks {
   /** A program has opened a group that was not known here. */
   created?(id: GroupId): void;
+  /** See `HostEnvironment.checkMember`. */
+  checkMember?(group: Group): void;
 }
 
 /** The methods of `BaseNode` check their arguments and then call the methods of the same names here. */
@@ -42,6 +44,8 @@ export interface Role extends HostEnvironment {
     type: AnyCrdtType,
     options: OpenOptions,
   ): Promise<Replica<Value, Mutator, View>>;
+  /** Throws `INVALID_OPTIONS` for a group of a domain that the node does not replicate: it would be cut off from all others. */
+  checkDomain?(id: GroupId): void;
   /** A new handle of a group. */
   host(group: Group, type: AnyCrdtType): GroupHost;
   delete(id: GroupId, signal: AbortSignal | undefined): Promise<void>;

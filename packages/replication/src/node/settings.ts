@@ -1,12 +1,11 @@
 // The options of a running node, checked and with their defaults.
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, domainOf, formatGroupId, groupKeyPrefixes } from "@coppice/storage";
+import { type GroupId, groupKeyPrefixes } from "@coppice/storage";
 import type { Access, CredentialSource } from "../access/access-options.ts";
 import type { Durability, Publish } from "../core/lifecycle/commit-pipeline.ts";
 import type { Limits } from "../core/limits.ts";
 import { ReplicationError } from "../error.ts";
 import type { Logger } from "../logger.ts";
-import { invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
 
 /** A report of a background event, for operators. */
@@ -99,16 +98,4 @@ export function rosterOf(options: ResolvedNodeOptions, domain: string, self: Pee
       ? "give every node the option rosters"
       : "a client reaches only its server, so use the number 1";
   throw new ReplicationError("NO_MEMBERSHIP", `domain ${JSON.stringify(domain)} has no roster; ${remedy}`);
-}
-
-/** Throws `INVALID_OPTIONS` for a group of a domain that the node does not replicate: it would be cut off from all others. */
-export function checkDomain({ domains }: ResolvedNodeOptions, id: GroupId): void {
-  if (domains?.includes(domainOf(id)) ?? true) return;
-  const known = domains?.map((domain) => JSON.stringify(domain)).join(", ");
-  throw invalid(`group ${formatGroupId(id)}: this node replicates the domains ${known} only; add that of the group`);
-}
-
-/** Whether a domain has a roster that does not name a node. */
-export function isOutsider({ rosters }: ResolvedNodeOptions, domain: string, self: PeerId): boolean {
-  return rosters.size > 0 && rosters.get(domain)?.includes(self) === false;
 }

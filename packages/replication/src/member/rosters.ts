@@ -3,11 +3,11 @@ import type { GroupView } from "../core/directory/group.ts";
 import { outsidersIn } from "../core/sync/closed-membership.ts";
 import { ReplicationError } from "../error.ts";
 import type { PeerId } from "../transport.ts";
-import { type ResolvedNodeOptions, isOutsider } from "./settings.ts";
+import type { ResolvedNodeOptions } from "../node/settings.ts";
 
 /** Throws `NO_MEMBERSHIP` where a domain has a roster that does not name a node. */
-export function checkMember(options: ResolvedNodeOptions, domain: string, self: PeerId): void {
-  if (!isOutsider(options, domain, self)) return;
+export function checkMember({ rosters }: ResolvedNodeOptions, domain: string, self: PeerId): void {
+  if (rosters.size === 0 || rosters.get(domain)?.includes(self) !== false) return;
   const message = `the roster of domain ${JSON.stringify(domain)} does not name this node: name it on every node, before it writes`;
   throw new ReplicationError("NO_MEMBERSHIP", message);
 }
