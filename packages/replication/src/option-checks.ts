@@ -26,6 +26,12 @@ export function checkStrings(name: string, value: readonly string[]): readonly s
   throw invalid(`${name} must be a list of strings`);
 }
 
+/** Throws `INVALID_OPTIONS`. */
+export function checkInterval(name: string, value: number): number {
+  if (Number.isFinite(value) && value >= 10 && value < 2 ** 31) return value;
+  throw invalid(`${name} must be a number of milliseconds from 10 to 2147483647, not ${JSON.stringify(value)}`);
+}
+
 export function invalid(message: string): ReplicationError {
   return new ReplicationError("INVALID_OPTIONS", message);
 }

@@ -4,7 +4,7 @@ import type { Check, UserWrite } from "../core/permissions/check.ts";
 import type { User } from "../core/permissions/rules.ts";
 import { fitsCredential } from "../core/wire/access-codec.ts";
 import { CREDENTIALS_MAX, CREDENTIAL_BYTES_MAX, type Level } from "../core/wire/messages.ts";
-import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
+import { type OptionNames, checkInterval, checkNames, invalid } from "../option-checks.ts";
 import type { PeerId } from "../transport.ts";
 
 export interface AccessContext {
@@ -79,17 +79,13 @@ const ACCESS: OptionNames<Access> = {
 };
 
 /** Throws `INVALID_OPTIONS`. */
-export function checkAccess(access: Access | undefined): Access | undefined {
-  if (access === undefined) return undefined;
+export function checkAccess(access: Access | undefined): void {
+  if (access === undefined) return;
   checkNames("access", access, ACCESS);
   if (typeof access.identify !== "function") throw invalid("access.identify must be a function that returns a user");
   if (access.decide !== undefined && typeof access.decide !== "function") {
     throw invalid("access.decide must be a function that returns a level for each group");
   }
-  for (const name of ["timeoutMs", "recheckIntervalMs"] as const) {
-    const ms = access[name];
-    if (ms === undefined || (Number.isFinite(ms) && ms >= 10 && ms < 2 ** 31)) continue;
-    throw invalid(`access.${name} must be a number of milliseconds from 10 to 2147483647, not ${JSON.stringify(ms)}`);
-  }
-  return access;
+  for (const name of ["timeoutMs", "recheckIntervalMs"] as const)
+    if (access[name] !== undefined) checkInterval(`access.${name}`, access[name]);
 }

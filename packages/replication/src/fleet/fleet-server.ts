@@ -1,7 +1,7 @@
 // Puts the parts of a fleet's server together.
-import { type GroupCommit, type GroupId, encodeGroupId } from "@coppice/storage";
+import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
-import type { SharedJournal } from "@coppice/storage/fleet";
+import { type SharedJournal, allKept } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
 import type { ShareRows } from "../access/shares.ts";
 import type { Group } from "../core/directory/group.ts";
@@ -12,7 +12,7 @@ import { Claims } from "./claims.ts";
 import { Committer } from "./committer.ts";
 import { type FleetCounts, type FleetEnvironment, unreachable } from "./environment.ts";
 import { FleetClients } from "./fleet-clients.ts";
-import { type FleetStore, type StoreWriter, keptPages } from "./fleet-store.ts";
+import type { FleetStore } from "./fleet-store.ts";
 import { Follower } from "./follower.ts";
 import { Notes } from "./notes.ts";
 import { Rounds } from "./rounds.ts";
@@ -21,7 +21,7 @@ import { Rounds } from "./rounds.ts";
 const CLOSE_MS = 10_000;
 const SHARE = "share";
 
-export class FleetServer implements Fleet, StoreWriter {
+export class FleetServer implements Fleet {
   readonly id: string;
   readonly journal: SharedJournal;
   readonly clients: FleetClients;
@@ -51,7 +51,6 @@ export class FleetServer implements Fleet, StoreWriter {
     this.id = store.id;
     this.journal = store.journal;
     this.#driver = driver;
-    store.writer = this;
     const environment: FleetEnvironment = {
       core,
       journal: store.journal,
@@ -77,6 +76,12 @@ export class FleetServer implements Fleet, StoreWriter {
     this.clients = new FleetClients(environment, this.#rounds, this.notes);
     this.#claims = new Claims(environment);
     this.committer = new Committer(environment, this.follower, this.#rounds, this.#claims);
+    store.writer = {
+      commit: (commit) => this.committer.commit(commit),
+      receipt: (name) => this.#claims.receipt(name),
+      // Commits are durable by themselves; this shows that the database answers.
+      sync: () => this.round().then(() => this.committer.check()),
+    };
     core.peerTable.onRelay = (message, from) => this.notes.relayed(message, from);
   }
 
@@ -111,7 +116,7 @@ export class FleetServer implements Fleet, StoreWriter {
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     const round = new Promise<void>((resolve, reject) => this.#rounds.wait({ selection, isPrefix, resolve, reject }));
     const current = round.then(() => this.#claims.whenCertain());
-    return signal === undefined ? current : abortable(current, signal);
+    return abortable(current, signal);
   }
 
   found<Result>(fn: () => Result): Result {
@@ -140,20 +145,6 @@ export class FleetServer implements Fleet, StoreWriter {
 
   // Writing
 
-  commit(commit: GroupCommit): Promise<void> {
-    return this.committer.commit(commit);
-  }
-
-  /** Commits are durable by themselves; this shows that the database answers. */
-  async sync(): Promise<void> {
-    await this.round();
-    this.committer.check();
-  }
-
-  receipt(name: string): Promise<Uint8Array | undefined> {
-    return this.#claims.receipt(name);
-  }
-
   releaseReceipt(name: string): void {
     this.#claims.releaseReceipt(name);
   }
@@ -171,11 +162,7 @@ export class FleetServer implements Fleet, StoreWriter {
   get shareRows(): ShareRows {
     const { journal } = this;
     return {
-      list: async () => {
-        const bodies: Uint8Array[] = [];
-        for await (const page of keptPages(journal, SHARE)) bodies.push(...page.map(({ body }) => body));
-        return bodies;
-      },
+      list: async () => (await allKept(journal, SHARE)).map(({ body }) => body),
       add: async (name, body, lifetimeMs) => {
         await journal.keep({ kind: SHARE, name, body }, { lifetimeMs, announce: true });
         await this.round();

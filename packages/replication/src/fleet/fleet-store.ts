@@ -118,11 +118,7 @@ export class FleetStore implements GroupStorage {
 }
 
 /** All kept records of a kind whose names start with a prefix. */
-export async function* keptPages(
-  journal: SharedJournal,
-  kind: string,
-  prefix = "",
-): AsyncGenerator<readonly KeptRecord[]> {
+async function* keptPages(journal: SharedJournal, kind: string, prefix: string): AsyncGenerator<readonly KeptRecord[]> {
   for (let after: string | undefined = ""; after !== undefined;) {
     const page: readonly KeptRecord[] = await journal.listKept(kind, { prefix, after, limit: PAGE_RECORDS });
     yield page;

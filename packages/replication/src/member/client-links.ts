@@ -21,15 +21,11 @@ function createHash(): Hash {
 }
 
 /** In a fleet another server may just have granted access. A round brings that change, whose subscribers ask for a recheck. */
-function decide(
-  { access, fleet }: NodeServices,
-  user: User,
-  groups: readonly GroupId[],
-): Promise<readonly Level[] | undefined> {
+function decide({ access, fleet }: NodeServices, user: User, groups: readonly GroupId[]): Promise<readonly Level[]> {
   const decided = access.decide(user, groups);
   if (fleet === undefined) return decided;
   return decided.then(async (levels) => {
-    if (levels?.includes("none") === true) await fleet.round().then(nextTurn, () => {});
+    if (levels.includes("none")) await fleet.round().then(nextTurn, () => {});
     return levels;
   });
 }
@@ -39,14 +35,13 @@ export async function serveClients(
   driver: Driver,
   services: NodeServices,
   transport: Transport,
-  now: () => number,
 ): Promise<TransportEvents> {
   const { core, traffic } = driver;
   const { access, members, fleet, userWrites } = services;
   access.shares = await Shares.open({
     storage: driver.storage,
     rows: fleet?.shareRows,
-    now,
+    now: driver.options.now,
     addresses: () => transport.addresses(),
     recheck: (user) => members.rechecks.send(user, ""),
   });

@@ -9,17 +9,12 @@ import { Writer } from "@coppice/crdt";
 import { type Digest, type GroupId, type GroupStorage, type ScannedSnapshot, decodeGroupKey } from "@coppice/storage";
 import { equals } from "uint8arrays/equals";
 import { nextTurn } from "@coppice/storage/basics";
-import type { Core } from "../core/core.ts";
 import { groupHash } from "../core/group/digest.ts";
 import type { Peer } from "../core/peers/peer.ts";
 import { encodeAnyMessage } from "../core/wire/member-codec.ts";
 import { CHECKSUM_BUCKETS_MAX, CHECKSUM_BYTES, type Checksums } from "../core/wire/messages.ts";
 import { closed } from "../error.ts";
-
-export interface ChecksumsEnvironment {
-  readonly core: Core;
-  readonly isStopped: boolean;
-}
+import type { Driver } from "../node/driver.ts";
 
 export interface CompareOptions {
   /** How long a peer may be silent. One that is at work says so all the while. */
@@ -60,20 +55,20 @@ const SCANS_MAX = 8;
 const NO_SUMS = new Uint8Array(0);
 
 export class ContentChecksums {
-  readonly #environment: ChecksumsEnvironment;
+  readonly #driver: Driver;
   readonly #storage: GroupStorage;
   readonly #questions = new Map<number, readonly Exchange[]>();
   #lastId = 0;
   #scans = 0;
 
-  constructor(environment: ChecksumsEnvironment, storage: GroupStorage) {
+  constructor(driver: Driver, storage: GroupStorage) {
     this.#storage = storage;
-    this.#environment = environment;
+    this.#driver = driver;
   }
 
   /** Rejects with `CLOSED`, or the signal's reason. */
   async compare({ timeoutMs, signal, onProgress }: CompareOptions): Promise<ComparedContents> {
-    const { core } = this.#environment;
+    const { core } = this.#driver;
     const id = ++this.#lastId;
     const buckets = Math.min(core.groups.size + 1, CHECKSUM_BUCKETS_MAX);
     const exchanges = [...core.peers.values()].map((peer): Exchange => {
@@ -103,7 +98,7 @@ export class ContentChecksums {
       this.#questions.delete(id);
     }
     signal.throwIfAborted();
-    if (this.#environment.isStopped) throw closed();
+    if (this.#driver.isStopped) throw closed();
     const differing = exchanges.filter(({ ours, theirs }) => theirs === undefined || !equals(ours.bytes, theirs.bytes));
     const equal = new Set<string>();
     for (const group of hashed) if (differing.every((one) => agrees(one, group))) equal.add(group.key);
@@ -160,7 +155,7 @@ export class ContentChecksums {
         bytes = 0;
         if (performance.now() - sliceAt < SLICE_MS) continue;
         yield await nextTurn();
-        if (this.#environment.isStopped) return;
+        if (this.#driver.isStopped) return;
         sliceAt = performance.now();
       }
     }
@@ -168,7 +163,7 @@ export class ContentChecksums {
 
   /** The keys of the active groups, then what is stored, as far as it can be read. */
   async *#pages(): AsyncGenerator<readonly (string | ScannedSnapshot)[]> {
-    const { core } = this.#environment;
+    const { core } = this.#driver;
     const storage = this.#storage;
     yield [...core.active].map(({ key }) => key);
     try {
@@ -183,7 +178,7 @@ export class ContentChecksums {
    * undefined for a group that would have to be loaded, or cannot be read.
    */
   #writeContent(key: string, stored: ScannedSnapshot | undefined, writer: Writer): string | undefined {
-    const { core } = this.#environment;
+    const { core } = this.#driver;
     const domain = stored && core.groups.domainIfStoredAt(key, stored.row.digest);
     writer.reset();
     try {
@@ -204,13 +199,13 @@ export class ContentChecksums {
   }
 
   #isLinked(peer: Peer): boolean {
-    return !this.#environment.isStopped && this.#environment.core.peers.get(peer.id) === peer;
+    return !this.#driver.isStopped && this.#driver.core.peers.get(peer.id) === peer;
   }
 
   #send(peer: Peer, message: Omit<Checksums, "kind">): void {
     if (!this.#isLinked(peer)) return;
     peer.post(encodeAnyMessage({ kind: "checksums", ...message }));
-    this.#environment.core.flush();
+    this.#driver.core.flush();
   }
 }
 

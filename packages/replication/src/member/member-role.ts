@@ -41,7 +41,7 @@ export class MemberRole extends LocalRole {
     const { options, subscriptions } = this.driver;
     if (options.clients !== undefined) {
       const { serveClients } = await import("./client-links.ts");
-      const events = await serveClients(this.driver, this.#services, options.clients, options.now);
+      const events = await serveClients(this.driver, this.#services, options.clients);
       this.#clientEvents.attach({ ...events, damaged: () => {} });
     }
     if (options.redialKnownPeers) options.transport?.discovered(toDial(former?.peers ?? []), "record");

@@ -1,5 +1,6 @@
 import { membersOf } from "../core/member-protocol.ts";
 import { NOTICE_CODES } from "../core/notice.ts";
+import type { Peer } from "../core/peers/peer.ts";
 import type { Driver } from "../node/driver.ts";
 import type { Metric, MetricSample, MetricsRegistry } from "../metrics.ts";
 
@@ -213,8 +214,6 @@ function sample(value: number, labels: MetricSample["labels"]): MetricSample {
 function one(value: number): MetricSample[] {
   return [{ value, labels: {} }];
 }
-
-type Peer = Driver["core"]["peers"] extends ReadonlyMap<string, infer Found> ? Found : never;
 
 function perPeer(read: (peer: Peer) => number): Read {
   return ({ driver }) => [...driver.core.peers.values()].map((peer) => sample(read(peer), { peer: peer.id }));

@@ -5,7 +5,7 @@ import type { SharedJournal } from "@coppice/storage/fleet";
 import type { Durability, Publish } from "../core/lifecycle/commit-pipeline.ts";
 import { DEFAULT_LIMITS, type Limits } from "../core/limits.ts";
 import { type Logger, silentLogger, unfailing } from "../logger.ts";
-import { type OptionNames, checkNames, checkStrings, invalid } from "../option-checks.ts";
+import { type OptionNames, checkInterval, checkNames, checkStrings, invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
 import type { FindKeys } from "./driver.ts";
@@ -261,7 +261,7 @@ export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
     replicate: checkReplicate(isClient ? { ...options, replicate: options.replicate ?? "opened" } : options),
     rosters: new Map(Object.entries(options.rosters ?? {}).map(([domain, ids]) => [domain, [...new Set(ids)]])),
     collectClientRows: options.collectClientRows,
-    redialKnownPeers: !isClient && (options.redialKnownPeers ?? true),
+    redialKnownPeers: options.redialKnownPeers ?? true,
     peerExchange: options.peerExchange ?? true,
     syncIntervalMs: checkInterval("syncIntervalMs", options.syncIntervalMs ?? 5000),
     idleGraceMs: checkInterval("idleGraceMs", options.idleGraceMs ?? 60_000),
@@ -335,11 +335,6 @@ function checkPolicy(place: string, own: DomainPolicy, fallback: ResolvedPolicy)
   const isOff = snapshotIntervalMs === false || snapshotIntervalMs === undefined;
   const intervalMs = isOff ? undefined : checkInterval(`${place}snapshotIntervalMs`, snapshotIntervalMs);
   return { durability, publish, snapshotIntervalMs: intervalMs };
-}
-
-function checkInterval(name: string, value: number): number {
-  if (Number.isFinite(value) && value >= 10 && value < 2 ** 31) return value;
-  throw invalid(`${name} must be a number of milliseconds from 10 to 2147483647, not ${JSON.stringify(value)}`);
 }
 
 function checkLogger(logger: Logger): Logger {

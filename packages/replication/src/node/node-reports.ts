@@ -36,7 +36,8 @@ export interface PeerStatus {
   readonly clockOffsetMs?: number | undefined;
 }
 
-export function peerStatus(peer: Peer, lags: readonly Lag[]): PeerStatus {
+export function peerStatus(peer: Peer, all: readonly Lag[]): PeerStatus {
+  const lags = all.filter((lag) => lag.peer === peer.id);
   return {
     id: peer.id,
     addresses: peer.link.addresses,
@@ -47,7 +48,10 @@ export function peerStatus(peer: Peer, lags: readonly Lag[]): PeerStatus {
     bytesOut: peer.counts.bytesOut,
     queueBytes: peer.queueBytes,
     lastSyncAt: peer.lastSyncAt,
-    ...sumOf(lags.filter((lag) => lag.peer === peer.id)),
+    differingGroups: lags.length,
+    lagEvents: lags.reduce((sum, { missingHere }) => sum + missingHere, 0),
+    lagMs: lags.reduce((most, { ms }) => Math.max(most, ms), 0),
+    stuckGroups: lags.filter(({ isStuck }) => isStuck).length,
     clockOffsetMs: peer.clockAheadMs,
   };
 }
@@ -124,16 +128,6 @@ export interface CollectionReport {
   readonly after: GcInfo;
   /** The events that every member knows. */
   readonly stable: Readonly<Record<string, number>>;
-}
-
-/** What is known of the differences to one peer. */
-function sumOf(lags: readonly Lag[]): Pick<PeerStatus, "differingGroups" | "lagEvents" | "lagMs" | "stuckGroups"> {
-  return {
-    differingGroups: lags.length,
-    lagEvents: lags.reduce((sum, { missingHere }) => sum + missingHere, 0),
-    lagMs: lags.reduce((most, { ms }) => Math.max(most, ms), 0),
-    stuckGroups: lags.filter(({ isStuck }) => isStuck).length,
-  };
 }
 
 /** What a group holds that nobody needs once every member knows `stable`. */

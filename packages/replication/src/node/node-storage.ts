@@ -1,5 +1,4 @@
 import {
-  type BaseGroupStorage,
   type Damage,
   type GroupStoreOptions,
   type GroupStorage,
@@ -9,7 +8,6 @@ import {
 import { storageOf } from "@coppice/storage";
 import type { StorageTarget } from "@coppice/storage/registry";
 import { ReplicationError } from "../error.ts";
-import type { TransportContext } from "../transport.ts";
 
 /** What a node can store in; a URI or options only where `@coppice/storage/registry` is imported. */
 export type NodeStorage = StorageBackend | GroupStorage | StorageTarget | string;
@@ -38,12 +36,4 @@ export function groupStorage<Store>(
 function isText(storage: NodeStorage): storage is StorageTarget | string {
   if (typeof storage === "string") return true;
   return typeof storage === "object" && storage !== null && "scheme" in storage && !("listGroups" in storage);
-}
-
-/** What a transport keeps with the node's data. */
-export function secretsOf(storage: BaseGroupStorage): Pick<TransportContext, "readSecret" | "writeSecret"> {
-  return {
-    readSecret: (name) => storage.readSecret(name),
-    writeSecret: (name, bytes) => storage.writeSecret(name, bytes),
-  };
 }

@@ -1,4 +1,5 @@
 import { type GroupId, type BaseGroupStorage, StorageError, formatGroupId } from "@coppice/storage";
+import { utf8ToBytes } from "../bytes.ts";
 import { isPrefix, selectionOf } from "../core/directory/selections.ts";
 import type { Group } from "../core/directory/group.ts";
 import { ReplicationError } from "../error.ts";
@@ -46,7 +47,9 @@ export class Pins {
     this.#check("pin");
     const selection = selectionOf(id);
     this.#driver.core.selection.pin(selection);
-    if (!this.#pins.has(selection)) await this.#write(() => this.#pins.add(selection));
+    if (this.#pins.has(selection)) return;
+    this.#pins.add(selection);
+    await this.#write();
   }
 
   async unpin(id: GroupId): Promise<void> {
@@ -54,7 +57,7 @@ export class Pins {
     const selection = selectionOf(id);
     const { core } = this.#driver;
     core.selection.unpin(selection, core.groups.get(selection));
-    if (this.#pins.has(selection)) await this.#write(() => this.#pins.delete(selection));
+    if (this.#pins.delete(selection)) await this.#write();
   }
 
   #check(method: string): void {
@@ -62,11 +65,9 @@ export class Pins {
     throw invalid(`${method} is for nodes with the option replicate: this one holds all groups of its domains`);
   }
 
-  #write(change: () => void): Promise<void> {
-    change();
-    const write = (): Promise<void> => {
-      return this.#driver.storage.writeSecret(FILE, new TextEncoder().encode(JSON.stringify([...this.#pins])));
-    };
+  #write(): Promise<void> {
+    const write = (): Promise<void> =>
+      this.#driver.storage.writeSecret(FILE, utf8ToBytes(JSON.stringify([...this.#pins])));
     return (this.#written = this.#written.then(write, write));
   }
 

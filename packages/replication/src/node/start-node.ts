@@ -2,12 +2,13 @@
 import type { BaseGroupStorage, GroupStorage } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
 import { bytesToHex, randomBytes } from "../bytes.ts";
+import type { TransportContext } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
 import type { DriverParts, FindKeys } from "./driver.ts";
 import { EarlyEvents } from "./early-events.ts";
 import type { LocalRole } from "./local-role.ts";
 import { type NodeKind, type StartOptions, resolveOptions } from "./node-options.ts";
-import { type StoreFactory, groupStorage, secretsOf } from "./node-storage.ts";
+import { type StoreFactory, groupStorage } from "./node-storage.ts";
 import { readPins } from "./pins.ts";
 import type { ResolvedNodeOptions } from "./settings.ts";
 
@@ -75,7 +76,12 @@ async function startOn<Store extends BaseGroupStorage, Made>(
   const record = await storage.readNode();
   const pins = options.replicate === undefined ? [] : await readPins(storage);
   const incarnation = bytesToHex(randomBytes(8));
-  const context = { events: early.events, incarnation, ...secretsOf(storage) };
+  const context: TransportContext = {
+    events: early.events,
+    incarnation,
+    readSecret: (name) => storage.readSecret(name),
+    writeSecret: (name, bytes) => storage.writeSecret(name, bytes),
+  };
   const starting = signal === undefined ? {} : { signal };
   const starts = record?.starts ?? 0;
   const clientEvents = new EarlyEvents();

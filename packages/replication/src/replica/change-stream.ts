@@ -6,7 +6,7 @@ export class ChangeStream<Item> implements AsyncIterableIterator<Item> {
   readonly #ended: () => void;
   readonly #waiting = new Map<Origin, Set<string>>();
   /** A reader may ask for the next one before it has got the last. */
-  #readers: (() => void)[] = [];
+  readonly #readers: (() => void)[] = [];
   #hasEnded = false;
 
   /** @param ended told once, when nobody reads any more */
@@ -55,8 +55,6 @@ export class ChangeStream<Item> implements AsyncIterableIterator<Item> {
   }
 
   #wake(): void {
-    const readers = this.#readers;
-    this.#readers = [];
-    for (const goOn of readers) goOn();
+    for (const goOn of this.#readers.splice(0)) goOn();
   }
 }

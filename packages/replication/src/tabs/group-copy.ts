@@ -34,9 +34,9 @@ export class GroupCopy {
   readonly #ownPresence = new Map<string, Uint8Array>();
   #presence: ReadonlyMap<PeerId, Uint8Array> = new Map();
 
-  constructor(group: Group, driver: Driver, link: HolderLink, node: PeerId) {
+  constructor(group: Group, driver: Driver, link: HolderLink) {
     this.group = group;
-    this.origin = `${node}/${link.tab}`;
+    this.origin = `${driver.id}/${link.tab}`;
     this.#driver = driver;
     this.#link = link;
   }

@@ -39,7 +39,7 @@ export class TabDriver extends Driver {
 
   host(group: Group, type: AnyCrdtType, environment: HostEnvironment): GroupHost {
     this.checkListed(type);
-    const copy = this.#copies.get(group.key) ?? new GroupCopy(group, this, this.link, this.id);
+    const copy = this.#copies.get(group.key) ?? new GroupCopy(group, this, this.link);
     this.#copies.set(group.key, copy);
     const host = new TabHost(copy, type, this, environment);
     if (!copy.isSubscribed) this.core.load(group, () => this.link.post("write", [[copy.describe()], []]), true);

@@ -70,7 +70,7 @@ const NOTICES_BURST = 20;
 /** A member only answers its clients and pushes to them. So it works for those that are busy, however many are linked. */
 export class ClientProtocol {
   readonly downloads: Downloads;
-  readonly uploads: InterruptedUploads;
+  readonly uploads: InterruptedUploads = new InterruptedUploads();
   /** Counts the new groups and epochs of links, and the new groups of HTTP. */
   readonly takeNewGroup: UserRate;
   readonly #core: CoreEnvironment;
@@ -98,7 +98,6 @@ export class ClientProtocol {
     this.#environment = environment;
     this.#effects = effects;
     this.downloads = new Downloads(core, () => effects.createHash());
-    this.uploads = new InterruptedUploads();
     this.takeNewGroup = perMinute(core, core.limits.clientNewGroupsPerMinuteMax);
     this.#shared = {
       limits: core.limits,
