@@ -10,7 +10,7 @@ import { cookieOf, sessionCookieName } from "../server/cookies.ts";
 import { isBehindTls } from "../server/proxies.ts";
 import type { NoticeLog } from "../../notice-log.ts";
 import { OverviewFeed } from "./overview.ts";
-import { exactObject, group, groupIdParams, numberInQuery } from "../server/schemas.ts";
+import { exactObject, group, groupIdParams, numberInQuery, partialObject } from "../server/schemas.ts";
 import { EventStream } from "../server/event-stream.ts";
 
 const PAGE_DEFAULT = 50;
@@ -36,17 +36,13 @@ interface GroupsQuery {
   readonly limit?: string;
 }
 
-const groupsQuerySchema = {
-  type: "object",
-  additionalProperties: false,
-  properties: {
-    search: { type: "string", maxLength: 256, description: "A part of the id, or of the type's name" },
-    sort: { type: "string", enum: SORTS, description: "By default `id`" },
-    order: { type: "string", enum: ["asc", "desc"], description: "By default `asc`" },
-    offset: numberInQuery("Groups to leave out before the page"),
-    limit: numberInQuery(`Groups in a page, at most ${PAGE_MAX}, by default ${PAGE_DEFAULT}`),
-  },
-} as const;
+const groupsQuerySchema = partialObject({
+  search: { type: "string", maxLength: 256, description: "A part of the id, or of the type's name" },
+  sort: { type: "string", enum: SORTS, description: "By default `id`" },
+  order: { type: "string", enum: ["asc", "desc"], description: "By default `asc`" },
+  offset: numberInQuery("Groups to leave out before the page"),
+  limit: numberInQuery(`Groups in a page, at most ${PAGE_MAX}, by default ${PAGE_DEFAULT}`),
+});
 
 const groupsSchema = exactObject({
   total: { type: "integer", description: "On all pages" },

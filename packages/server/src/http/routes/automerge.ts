@@ -10,6 +10,7 @@ import { openForRoom } from "../documents/epoch-marks.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { refuseWithClose } from "../documents/refusals.ts";
 import { Rooms } from "../documents/rooms.ts";
+import { partialObject } from "../server/schemas.ts";
 import { GuardedSocket } from "../server/sockets.ts";
 
 const AUTOMERGE_TYPE = "automerge";
@@ -45,11 +46,9 @@ export function automergeRoutes(
       schema: {
         summary: "Automerge documents over the WebSocket protocol of automerge-repo",
         tags: ["documents"],
-        querystring: {
-          type: "object",
-          additionalProperties: false,
-          properties: { token: { type: "string", description: "The token, for clients that can send no header" } },
-        },
+        querystring: partialObject({
+          token: { type: "string", description: "The token, for clients that can send no header" },
+        }),
         response: { 101: { type: "null", description: "Switches to the WebSocket protocol" } },
       },
       errorHandler: refuseWithClose(app),

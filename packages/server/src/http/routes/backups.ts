@@ -5,7 +5,7 @@ import type { Backups, BackupsBody } from "../../backup-status.ts";
 import { ServerError } from "../../error.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { answerWork } from "../server/progress-stream.ts";
-import { exactObject } from "../server/schemas.ts";
+import { exactObject, partialObject } from "../server/schemas.ts";
 
 const backupSchema = exactObject({
   file: { type: "string", description: "As `coppice restore` takes it" },
@@ -57,7 +57,7 @@ export function backupRoutes(app: FastifyInstance, context: RouteContext, backup
       schema: {
         summary: "Writes a backup now and verifies it by a test restore; as events, with progress",
         tags: ["node"],
-        body: { type: "object", additionalProperties: false, properties: {} },
+        body: partialObject({}),
         response: { 200: backupSchema },
         produces: ["application/json", "text/event-stream"],
       },

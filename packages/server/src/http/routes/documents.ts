@@ -15,7 +15,7 @@ import type { DocumentFormat } from "../documents/document-formats.ts";
 import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, isKnown } from "../groups/etag.ts";
 import { REVALIDATED } from "../server/caching.ts";
 import { unacknowledged } from "../server/problem.ts";
-import { groupIdParams } from "../server/schemas.ts";
+import { groupIdParams, partialObject } from "../server/schemas.ts";
 
 interface ReadRequest {
   readonly Params: { readonly id: string };
@@ -57,11 +57,9 @@ export function documentRoutes(
         summary: "A Yjs or Automerge document as bytes, or its changes after `since`",
         tags: ["documents"],
         params: groupIdParams,
-        querystring: {
-          type: "object",
-          additionalProperties: false,
-          properties: { since: { type: "string", description: "Yjs: a state vector as Base64url. Automerge: heads" } },
-        },
+        querystring: partialObject({
+          since: { type: "string", description: "Yjs: a state vector as Base64url. Automerge: heads" },
+        }),
         response: {
           200: { type: "string", description: "An update of Yjs, or changes of Automerge" },
           304: { type: "null" },
@@ -90,18 +88,14 @@ export function documentRoutes(
         tags: ["documents"],
         params: groupIdParams,
         headers: { type: "object", properties: conditionHeaders },
-        querystring: {
-          type: "object",
-          additionalProperties: false,
-          properties: {
-            type: {
-              type: "string",
-              enum: ["yjs", "yjs-history", "automerge"],
-              description: "Creates the group when it is new",
-            },
-            ack: { type: "string", enum: ["memory", "log", "sync"], description: "What to wait for" },
+        querystring: partialObject({
+          type: {
+            type: "string",
+            enum: ["yjs", "yjs-history", "automerge"],
+            description: "Creates the group when it is new",
           },
-        },
+          ack: { type: "string", enum: ["memory", "log", "sync"], description: "What to wait for" },
+        }),
         response: { 200: APPLIED },
       },
     },

@@ -4,7 +4,7 @@ import type { FastifyInstance } from "fastify";
 import type { DrainedBody } from "../api.ts";
 import { type RouteContext, withDeadline } from "../groups/context.ts";
 import type { Readiness } from "../server/readiness.ts";
-import { exactObject } from "../server/schemas.ts";
+import { exactObject, partialObject } from "../server/schemas.ts";
 
 const WAIT_MS_DEFAULT = 30_000;
 const LOOK_AGAIN_MS = 50;
@@ -13,13 +13,9 @@ interface DrainRequest {
   readonly timeoutMs?: number;
 }
 
-const requestSchema = {
-  type: "object",
-  additionalProperties: false,
-  properties: {
-    timeoutMs: { type: "integer", minimum: 1, description: `Longest wait, by default ${WAIT_MS_DEFAULT}` },
-  },
-} as const;
+const requestSchema = partialObject({
+  timeoutMs: { type: "integer", minimum: 1, description: `Longest wait, by default ${WAIT_MS_DEFAULT}` },
+});
 
 const drainedSchema = exactObject({
   peers: { type: "integer", description: "How many peers have everything that this node has" },

@@ -3,6 +3,7 @@ import { type ExportSource, encodeGroupPrefix, exportGroups, parseGroupId } from
 import type { FastifyInstance } from "fastify";
 import { ServerError } from "../../error.ts";
 import type { RouteContext } from "../groups/context.ts";
+import { partialObject } from "../server/schemas.ts";
 
 interface ExportRequest {
   readonly Querystring: { readonly prefix?: string; readonly history?: string };
@@ -18,14 +19,10 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
       schema: {
         summary: "The groups as one portable stream: a backup while the node runs, each group consistent",
         tags: ["node"],
-        querystring: {
-          type: "object",
-          additionalProperties: false,
-          properties: {
-            prefix: { type: "string", description: "Only groups below, as in `GET /v1/groups`" },
-            history: { type: "string", enum: ["true", "false"], description: "Include the history in the journals" },
-          },
-        },
+        querystring: partialObject({
+          prefix: { type: "string", description: "Only groups below, as in `GET /v1/groups`" },
+          history: { type: "string", enum: ["true", "false"], description: "Include the history in the journals" },
+        }),
         response: { 200: { type: "string", description: "For `coppice import` and `coppice restore`" } },
         produces: ["application/octet-stream"],
       },

@@ -15,7 +15,7 @@ import { type RouteContext, conditionally, findGroup, withDeadline, withReplica 
 import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, isKnown } from "../groups/etag.ts";
 import { describeRows, listRows } from "../groups/fleet-listing.ts";
 import { REVALIDATED } from "../server/caching.ts";
-import { exactObject, group, groupIdParams, numberInQuery } from "../server/schemas.ts";
+import { exactObject, group, groupIdParams, numberInQuery, partialObject } from "../server/schemas.ts";
 import { toJson, writingJson } from "../groups/wire-json.ts";
 
 const PAGE_DEFAULT = 100;
@@ -47,30 +47,22 @@ const valueSchema = exactObject({
   value: {},
 });
 
-const listQuerySchema = {
-  type: "object",
-  additionalProperties: false,
-  properties: {
-    prefix: {
-      type: "string",
-      description: "`words/` for tuples that begin with `words`; `wo` for names that begin with `wo`",
-    },
-    after: { type: "string", description: "`next` of the page before" },
-    limit: numberInQuery(`Groups in a page, 1 to ${PAGE_MAX}, by default ${PAGE_DEFAULT}`),
+const listQuerySchema = partialObject({
+  prefix: {
+    type: "string",
+    description: "`words/` for tuples that begin with `words`; `wo` for names that begin with `wo`",
   },
-} as const;
+  after: { type: "string", description: "`next` of the page before" },
+  limit: numberInQuery(`Groups in a page, 1 to ${PAGE_MAX}, by default ${PAGE_DEFAULT}`),
+});
 
-const valueQuerySchema = {
-  type: "object",
-  additionalProperties: false,
-  properties: {
-    key: {
-      anyOf: [{ type: "string" }, { type: "array", items: { type: "string" }, maxItems: 64 }],
-      description: "The path into the value, key by key: `?key=words&key=the`",
-    },
-    ...readQueryProperties,
+const valueQuerySchema = partialObject({
+  key: {
+    anyOf: [{ type: "string" }, { type: "array", items: { type: "string" }, maxItems: 64 }],
+    description: "The path into the value, key by key: `?key=words&key=the`",
   },
-} as const;
+  ...readQueryProperties,
+});
 
 /** Listing, reading and deleting groups. */
 export function groupRoutes(app: FastifyInstance, context: RouteContext): void {

@@ -3,7 +3,7 @@ import { type AdmittedPeer, INVITE_SECONDS_MAX, type InviteInfo } from "@coppice
 import type { InviteRequest, Invites } from "../../admission/invites.ts";
 import { ServerError } from "../../error.ts";
 import type { AdmittedBody, InviteBody, InvitesBody, NewInviteBody } from "../api.ts";
-import { exactObject, pathParameter } from "../server/schemas.ts";
+import { exactObject, partialObject, pathParameter } from "../server/schemas.ts";
 
 const NEEDS = { scope: "admin", over: "node" } as const;
 
@@ -31,19 +31,15 @@ const newInviteSchema = exactObject({
   ...inviteProperties,
 });
 
-const requestSchema = {
-  type: "object",
-  additionalProperties: false,
-  properties: {
-    label: { type: "string", maxLength: 100, description: "For people" },
-    expiresInSeconds: {
-      type: "integer",
-      minimum: 1,
-      maximum: INVITE_SECONDS_MAX,
-      description: "By default one day, at most 30",
-    },
+const requestSchema = partialObject({
+  label: { type: "string", maxLength: 100, description: "For people" },
+  expiresInSeconds: {
+    type: "integer",
+    minimum: 1,
+    maximum: INVITE_SECONDS_MAX,
+    description: "By default one day, at most 30",
   },
-} as const;
+});
 
 /** Letting peers in. */
 export function inviteRoutes(app: FastifyInstance, invites: Invites): void {

@@ -5,7 +5,7 @@ import { NAME_LENGTH_MAX } from "@coppice/replication/admission";
 import { MEMBER_STATES, type Member, type MembersBody } from "../../members/member.ts";
 import type { Members } from "../../members/members.ts";
 import { type RouteContext, withDeadline } from "../groups/context.ts";
-import { exactObject } from "../server/schemas.ts";
+import { exactObject, partialObject } from "../server/schemas.ts";
 
 const ADMIN = { needs: { scope: "admin", over: "node" } } as const;
 const TAGS = ["peers"];
@@ -42,13 +42,9 @@ const addSchema = {
   },
 } as const;
 
-const removeQuery = {
-  type: "object",
-  additionalProperties: false,
-  properties: {
-    force: { type: "string", enum: ["true", "false"], description: "Also when others are reached only through it" },
-  },
-} as const;
+const removeQuery = partialObject({
+  force: { type: "string", enum: ["true", "false"], description: "Also when others are reached only through it" },
+});
 
 const params = exactObject({ member: { type: "string", description: "Its name or its peer id" } });
 

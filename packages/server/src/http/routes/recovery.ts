@@ -3,7 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { type RecoveryBody, groupBody } from "../api.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { answerWork } from "../server/progress-stream.ts";
-import { exactObject, group } from "../server/schemas.ts";
+import { exactObject, group, partialObject } from "../server/schemas.ts";
 
 interface RecoveryRequest {
   readonly dryRun?: boolean;
@@ -11,11 +11,9 @@ interface RecoveryRequest {
 
 const LISTED_MAX = 1000;
 
-const requestSchema = {
-  type: "object",
-  additionalProperties: false,
-  properties: { dryRun: { type: "boolean", description: "Load nothing, only report what is stored" } },
-} as const;
+const requestSchema = partialObject({
+  dryRun: { type: "boolean", description: "Load nothing, only report what is stored" },
+});
 
 const listSchema = (description: string): object => ({
   type: "array",

@@ -1,15 +1,14 @@
 import type { FastifyInstance } from "fastify";
 import { type RouteContext, findGroup } from "../groups/context.ts";
+import { partialObject } from "../server/schemas.ts";
 
 interface SnapshotRequest {
   readonly group?: string;
 }
 
-const requestSchema = {
-  type: "object",
-  additionalProperties: false,
-  properties: { group: { type: "string", description: "Only this group; by default every one that has changed" } },
-} as const;
+const requestSchema = partialObject({
+  group: { type: "string", description: "Only this group; by default every one that has changed" },
+});
 
 /** Making what is in memory durable now. */
 export function snapshotRoutes(app: FastifyInstance, context: RouteContext): void {

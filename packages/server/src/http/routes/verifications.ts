@@ -7,6 +7,7 @@ import type { VerificationBody, VerifiedGroupBody } from "../api.ts";
 import { type RouteContext, findGroup } from "../groups/context.ts";
 import { type WorkProgress, answerWork } from "../server/progress-stream.ts";
 import { toProblem } from "../server/problem.ts";
+import { partialObject } from "../server/schemas.ts";
 
 interface VerificationRequest {
   readonly group?: string;
@@ -67,14 +68,10 @@ export function verificationRoutes(app: FastifyInstance, context: RouteContext):
       schema: {
         summary: "Compares one group, or all, with every peer; as events, with progress",
         tags: ["node"],
-        body: {
-          type: "object",
-          additionalProperties: false,
-          properties: {
-            group: { type: "string", description: "Only this one" },
-            timeoutMs: { type: "integer", minimum: 1, description: `For each group; by default ${TIMEOUT_MS_DEFAULT}` },
-          },
-        },
+        body: partialObject({
+          group: { type: "string", description: "Only this one" },
+          timeoutMs: { type: "integer", minimum: 1, description: `For each group; by default ${TIMEOUT_MS_DEFAULT}` },
+        }),
         response: { 200: responseSchema },
         produces: ["application/json", "text/event-stream"],
       },

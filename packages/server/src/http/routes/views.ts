@@ -6,7 +6,7 @@ import type { RouteContext } from "../groups/context.ts";
 import { Sessions } from "../groups/sessions.ts";
 import type { CheckedView, Views } from "../groups/views.ts";
 import { fromJson } from "../groups/wire-json.ts";
-import { exactObject, pathParameter } from "../server/schemas.ts";
+import { exactObject, partialObject, pathParameter } from "../server/schemas.ts";
 
 interface CallRequest {
   readonly Params: { readonly name: string };
@@ -27,14 +27,10 @@ const viewsSchema = exactObject({
   },
 });
 
-const callSchema = {
-  type: "object",
-  additionalProperties: false,
-  properties: {
-    params: { description: "What the view takes; a list for a batch" },
-    session: { type: "string", maxLength: 64, description: "Needed by views of scope `session`" },
-  },
-} as const;
+const callSchema = partialObject({
+  params: { description: "What the view takes; a list for a batch" },
+  session: { type: "string", maxLength: 64, description: "Needed by views of scope `session`" },
+});
 
 const resultSchema = exactObject({ result: { description: "A list as long as `params` for a batch" } });
 

@@ -1,7 +1,7 @@
 import type { FastifyInstance } from "fastify";
 import { type RouteContext, findGroup } from "../groups/context.ts";
 import { EventStream, eventText } from "../server/event-stream.ts";
-import { groupIdParams } from "../server/schemas.ts";
+import { groupIdParams, partialObject } from "../server/schemas.ts";
 import { type WatchHub, type Watcher, encodedOnce } from "../groups/watch-hub.ts";
 
 const messageOf = encodedOnce(({ event, data, id }) => eventText(event, data, id));
@@ -23,13 +23,9 @@ export function watchRoutes(app: FastifyInstance, context: RouteContext, hub: Wa
         summary: "Server-sent events: the value now and after each change; `Last-Event-ID` resumes",
         tags: ["groups"],
         params: groupIdParams,
-        querystring: {
-          type: "object",
-          additionalProperties: false,
-          properties: {
-            after: { type: "string", description: "As `Last-Event-ID`: the digest that is known already" },
-          },
-        },
+        querystring: partialObject({
+          after: { type: "string", description: "As `Last-Event-ID`: the digest that is known already" },
+        }),
         response: {
           200: { description: "A stream of `value` events and at last `deleted` or `error`", type: "string" },
         },

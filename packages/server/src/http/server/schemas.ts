@@ -58,6 +58,11 @@ export function exactObject(properties: object): ObjectSchema {
   return { type: "object", required: Object.keys(properties), additionalProperties: false, properties };
 }
 
+/** An object with any of these properties, and no others. */
+export function partialObject(properties: object): ObjectSchema {
+  return { type: "object", additionalProperties: false, properties };
+}
+
 /** The parameters of a path that has only one. */
 export function pathParameter(name: string, description: string): ObjectSchema {
   return { type: "object", required: [name], properties: { [name]: { type: "string", description } } };
