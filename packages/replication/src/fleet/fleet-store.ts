@@ -74,7 +74,13 @@ export class FleetStore implements GroupStorage {
     SupersededState[]
   > {
     const prefix = id === undefined ? "" : SUPERSEDED_SPACE + encodeGroupId(id);
-    for await (const page of keptPages(this.journal, SUPERSEDED, prefix)) {
+    for (let after: string | undefined = ""; after !== undefined;) {
+      const page: readonly KeptRecord[] = await this.journal.listKept(SUPERSEDED, {
+        prefix,
+        after,
+        limit: PAGE_RECORDS,
+      });
+      after = page[PAGE_RECORDS - 1]?.name;
       signal?.throwIfAborted();
       const states = page.flatMap(({ name, body }) => {
         try {
@@ -114,15 +120,6 @@ export class FleetStore implements GroupStorage {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-}
-
-/** All kept records of a kind whose names start with a prefix. */
-async function* keptPages(journal: SharedJournal, kind: string, prefix: string): AsyncGenerator<readonly KeptRecord[]> {
-  for (let after: string | undefined = ""; after !== undefined;) {
-    const page: readonly KeptRecord[] = await journal.listKept(kind, { prefix, after, limit: PAGE_RECORDS });
-    yield page;
-    after = page.length < PAGE_RECORDS ? undefined : page.at(-1)?.name;
   }
 }
 
