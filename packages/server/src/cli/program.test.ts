@@ -1,8 +1,10 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { gCounter } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
+import { createGroupStore, exportGroups, memoryStorage } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";
 import { expect, onTestFinished, test } from "vitest";
 import { exportDirectory } from "../daemon/offline.ts";
@@ -160,4 +162,20 @@ test("an import says how to go on where a group is there with other content, and
   expect(await output("import", newer, "--overwrite", ...data)).toMatchObject({
     out: "3 groups: 0 imported, 3 replaced, 0 present, 0 skipped, 0 deleted\n",
   });
+});
+
+test.each(["restore", "import"])("%s says that its result is partial if it ends early", async (command) => {
+  const folder = await mkdtemp(join(tmpdir(), "coppice-partial-"));
+  onTestFinished(() => rm(folder, { recursive: true, force: true }));
+  const [file, storage] = [join(folder, "file"), createGroupStore(memoryStorage())];
+  await using node = await createNode({ storage });
+  await (await node.open("n", gCounter)).mutate((n) => n.increment());
+  await node.snapshot();
+  const bytes = Buffer.concat(await Readable.from(exportGroups(storage)).toArray());
+  const errorOf = async (end: number): Promise<string> => {
+    await writeFile(file, bytes.subarray(0, end));
+    return (await output(command, file, "--data", join(folder, "data"), "--renew")).err;
+  };
+  expect(await errorOf(3)).not.toContain("partial");
+  expect(await errorOf(-1)).toMatch(/partial.*again/);
 });

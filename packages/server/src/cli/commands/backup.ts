@@ -9,7 +9,7 @@ import { interruptible } from "../interrupt.ts";
 import { counted, tally } from "../../amounts.ts";
 import { type Streams, table } from "../output.ts";
 import { type Progress, withProgress } from "../progress.ts";
-import { EMPTY_NEWER_HELP, type OfflineOptions, RENEW_HELP, offline, warnOfEpochs, withStorage } from "./storage.ts";
+import { EMPTY_NEWER_HELP, type OfflineOptions, RENEW_HELP, offline, withStorage, withWarnings } from "./storage.ts";
 import { jsonLine } from "../../printable.ts";
 
 interface RestoreOptions extends OfflineOptions {
@@ -135,16 +135,11 @@ async function restore({ streams, file, options, progress, size, signal }: Resto
   const { importDirectory } = await import("../../daemon/offline.ts");
   const source = told(readBackupFile(file, signal), progress, size);
   const chunks = at === undefined ? source : restoreAt(source, { ...selection, at, skipUnreachable, emptyNewer });
-  const report = await importDirectory(data, chunks, {
-    ...selection,
-    overwrite,
-    storage: options.storage,
-    renew: at !== undefined || options.renew === true,
-    emptyNewer,
-    skipExisting,
-    signal,
-  });
-  warnOfEpochs(streams, report);
+  const renew = at !== undefined || options.renew === true;
+  const settings = { ...selection, overwrite, storage: options.storage, renew, emptyNewer, skipExisting, signal };
+  const report = await withWarnings(streams, (onProgress) =>
+    importDirectory(data, chunks, { ...settings, onProgress }),
+  );
   if (report.groups === 0 && options.prefix !== undefined)
     streams.err("warning: no group was restored. A prefix for the groups below an id ends with a slash.\n");
   const { groups, imported: restored, present, overwritten: replaced, skipped, deleted } = report;

@@ -158,9 +158,14 @@ function importCommand(program: Command, { streams }: CliContext): void {
     const size = await readableSize(file);
     const copy = await prepareCopy(options);
     const report = await withProgress(streams, options, ["importing", "bytes"], (progress) =>
-      interruptible((signal) => importFile(file, options, ({ bytes }) => progress.tell(bytes, size), signal)),
+      withWarnings(streams, (onWritten) => {
+        const onProgress = ({ bytes }: TransferProgress): void => {
+          onWritten();
+          progress.tell(bytes, size);
+        };
+        return interruptible((signal) => importFile(file, options, onProgress, signal));
+      }),
     );
-    warnOfEpochs(streams, report);
     const copied = await copy?.();
     const { groups, imported, overwritten: replaced, present, skipped, deleted } = report;
     const lines = [`${counted(groups, "group")}: ${tally({ imported, replaced, present, skipped, deleted })}\n`];
@@ -170,7 +175,22 @@ function importCommand(program: Command, { streams }: CliContext): void {
   });
 }
 
-export function warnOfEpochs(streams: Streams, { aheadOfClock }: ImportReport): void {
+/** Runs an import, and warns if it ends after only some groups, or if its epochs are ahead of the clock. */
+export async function withWarnings(
+  streams: Streams,
+  work: (onProgress: () => void) => Promise<ImportReport>,
+): Promise<ImportReport> {
+  let hasBegun = false;
+  const report = await work(() => (hasBegun = true)).catch((error: unknown) => {
+    const remedy = "Before you use this storage, run the command again; do not take a new backup from it";
+    if (hasBegun) streams.err(`warning: the result is partial: some groups may not be written. ${remedy}.\n`);
+    throw error;
+  });
+  warnOfEpochs(streams, report);
+  return report;
+}
+
+function warnOfEpochs(streams: Streams, { aheadOfClock }: ImportReport): void {
   if (aheadOfClock === undefined) return;
   streams.err(
     `warning: the epoch of ${counted(aheadOfClock, "group")} is ahead of this machine's clock. ` +
