@@ -363,11 +363,6 @@ export class Core {
     this.pipeline.locateFailed(group);
   }
 
-  /** Activates a resting group from what a scan has read; false when it must be loaded separately. */
-  adopt(stored: StoredGroup): boolean {
-    return this.table.adopt(stored);
-  }
-
   /** Nobody has the group open any more. */
   released(group: Group): void {
     this.table.released(group);

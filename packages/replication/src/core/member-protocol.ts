@@ -169,7 +169,8 @@ export class MemberProtocol implements CoreRole {
     if (now < this.#compareAt) return;
     this.#compareAt = now + syncIntervalMs;
     core.selection.tick();
-    const peer = core.peers.random(random);
+    const greeted = [...core.peers.members.values()].filter(({ hello }) => hello !== undefined);
+    const peer = greeted[Math.floor(random() * greeted.length)];
     if (peer === undefined) return;
     antiEntropy.begin(peer);
     this.exchange.tell(peer);
@@ -262,7 +263,10 @@ export class MemberProtocol implements CoreRole {
         core.peers.select(peer, message.selection, message.isSelected);
         return peer.post(encodeMessage({ kind: "access", level: "delete", selection: message.selection }));
       case "access":
-        if (core.selection.onAccess(peer, message)) antiEntropy.begin(peer);
+        peer.knowsSelections = true;
+        if (!peer.unanswered.delete(message.selection) || peer.unanswered.size > 0) return;
+        // It knows all selections, and has just come, or may have what nobody asked for.
+        if (peer.lastSyncAt === 0 || core.selection.selections.prefixes.size > 0) antiEntropy.begin(peer);
         return;
       case "recheck":
         return this.rechecks.onRecheck(peer, message);

@@ -37,7 +37,7 @@ export async function serveClients(
   transport: Transport,
 ): Promise<TransportEvents> {
   const { core, traffic } = driver;
-  const { access, members, fleet, userWrites } = services;
+  const { access, members, fleet, guard } = services;
   access.shares = await Shares.open({
     storage: driver.storage,
     rows: fleet?.shareRows,
@@ -65,7 +65,7 @@ export async function serveClients(
     (environment) =>
       new ClientProtocol(environment, {
         recheckIntervalMs: access.recheckIntervalMs,
-        guard: userWrites.guard,
+        guard,
         lookups: fleet?.clients,
         identify: (peer, credential, done) => void answer(() => identify(credential, peer), "unavailable", done),
         decide: (user, groups, done) =>

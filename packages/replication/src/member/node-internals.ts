@@ -20,8 +20,8 @@ import type { NodeServices } from "./node-services.ts";
 import { MANY_ACTORS } from "../core/sync/actor-warnings.ts";
 import { type Node, servicesOf } from "./node.ts";
 import type { PeerStatus } from "../node/node-reports.ts";
-import type { FormerWrite, Receipts } from "./receipts.ts";
-import type { UserWrites } from "./user-writes.ts";
+import { type FormerWrite, Receipts } from "./receipts.ts";
+import { UserWrites } from "./user-writes.ts";
 
 /** Groups looked at in one turn of the event loop. */
 const SLICE_GROUPS = 2000;
@@ -46,10 +46,10 @@ export class NodeInternals {
   constructor(node: Node) {
     this.#services = servicesOf(node);
     this.#driver = this.#services.role.driver;
-    const { options } = this.#driver;
+    const { core, options, storage } = this.#driver;
     this.access = this.#services.access;
-    this.userWrites = this.#services.userWrites;
-    this.receipts = this.#services.receipts;
+    this.userWrites = this.#services.userWrites ??= new UserWrites(this.#driver, this.#services.guard);
+    this.receipts = this.#services.receipts ??= new Receipts(core, storage, (name) => this.fleet?.releaseReceipt(name));
     this.fleet = this.#services.fleet;
     this.limits = options.limits;
     this.rosters = options.rosters;

@@ -8,16 +8,19 @@ import {
   lookalikeOf,
 } from "@coppice/storage";
 import { AccessControl } from "../access/access-control.ts";
+import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol } from "../core/member-protocol.ts";
+import type { WriteGuard } from "../core/serving/write-guard.ts";
 import type { Driver } from "../node/driver.ts";
 import type { NodeHooks, Role } from "../node/role.ts";
 import { ContentChecksums } from "./content-checksums.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
+import { createGuard } from "./node-guard.ts";
 import { type Recorder, exportMetrics } from "./node-metrics.ts";
-import { Receipts } from "./receipts.ts";
+import type { Receipts } from "./receipts.ts";
 import { checkMember } from "./rosters.ts";
-import { UserWrites } from "./user-writes.ts";
+import type { UserWrites } from "./user-writes.ts";
 
 /** Unused groups are unloaded after at least this many were activated by a scan. */
 const ADOPTED_MIN = 4096;
@@ -27,9 +30,11 @@ export class NodeServices<OwnRole extends Role = Role> {
   readonly storage: GroupStorage;
   readonly members: MemberProtocol;
   readonly checksums: ContentChecksums;
-  readonly receipts: Receipts;
   readonly access: AccessControl;
-  readonly userWrites: UserWrites;
+  readonly guard: WriteGuard;
+  /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
+  receipts: Receipts | undefined;
+  userWrites: UserWrites | undefined;
   /** Of a server in a fleet; set before the role starts. */
   fleet: Fleet | undefined;
   readonly #driver: Driver;
@@ -44,12 +49,11 @@ export class NodeServices<OwnRole extends Role = Role> {
     let members: MemberProtocol | undefined;
     this.role = createRole({ ...this.#hooks(), createRole: (parts) => (members = new MemberProtocol(parts)) }, this);
     const driver = (this.#driver = this.role.driver);
-    const { core, options } = driver;
+    const { options } = driver;
     if (members === undefined) throw new TypeError("the role has not passed the hooks to its driver");
     this.members = members;
     this.checksums = new ContentChecksums(driver, storage);
-    this.receipts = new Receipts(core, storage, (name) => this.fleet?.releaseReceipt(name));
-    this.userWrites = new UserWrites(driver);
+    this.guard = createGuard(driver);
     this.access = new AccessControl(options.access, {
       onStop: driver.onStop,
       now: options.now,
@@ -60,7 +64,7 @@ export class NodeServices<OwnRole extends Role = Role> {
   #hooks(): NodeHooks {
     return {
       commit: (commit, sync) =>
-        this.#recorders.length === 0 ? this.receipts.commit(commit, sync) : this.#timedCommit(commit, sync),
+        this.#recorders.length === 0 ? this.#commit(commit, sync) : this.#timedCommit(commit, sync),
       loaded: (ms) => {
         this.#loads++;
         for (const recorder of this.#recorders) recorder.loadSeconds(ms / 1000);
@@ -85,7 +89,8 @@ export class NodeServices<OwnRole extends Role = Role> {
   /** Activates the resting groups of a page of a scan; returns their keys. */
   adopt(page: readonly StoredGroup[]): readonly string[] {
     const keys: string[] = [];
-    for (const stored of page) if (this.#driver.core.adopt(stored)) keys.push(stored.row.key);
+    for (const stored of page)
+      if (adoptScanned(this.#driver.core.table, stored, this.#driver.options.now())) keys.push(stored.row.key);
     this.#loads += keys.length;
     // The periodic unloading would be too late for a fast scan.
     this.#adopted += keys.length;
@@ -105,10 +110,14 @@ export class NodeServices<OwnRole extends Role = Role> {
     this.#driver.notice("SIMILAR_GROUP", message, { group: id });
   }
 
+  #commit(commit: GroupCommit, sync: boolean): Promise<void> {
+    return this.receipts?.commit(commit, sync) ?? this.storage.commit(commit, { sync });
+  }
+
   async #timedCommit(commit: GroupCommit, sync: boolean): Promise<void> {
     const startedAt = performance.now();
     try {
-      await this.receipts.commit(commit, sync);
+      await this.#commit(commit, sync);
     } finally {
       const seconds = (performance.now() - startedAt) / 1000;
       const events = commit.records?.reduce((sum, { count }) => sum + count, 0) ?? 0;

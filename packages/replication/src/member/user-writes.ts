@@ -1,11 +1,8 @@
 // The writes that a gateway makes for users: over HTTP, and from editors.
 import type { AnyCrdtType, Transaction } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
-import { callBack } from "../callbacks.ts";
-import type { UserWrite } from "../core/permissions/check.ts";
 import type { User } from "../core/permissions/rules.ts";
-import { type Objection, WriteGuard, type WrittenEvent, retried } from "../core/serving/write-guard.ts";
-import type { Group } from "../core/directory/group.ts";
+import { type Objection, type WriteGuard, type WrittenEvent, retried } from "../core/serving/write-guard.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { Bucket } from "../core/peers/peer-meter.ts";
 import { ReplicationError } from "../error.ts";
@@ -23,36 +20,9 @@ export class UserWrites {
   readonly #driver: Driver;
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
 
-  constructor(driver: Driver) {
-    const { access, limits, now } = driver.options;
+  constructor(driver: Driver, guard: WriteGuard) {
     this.#driver = driver;
-    this.guard = new WriteGuard({
-      checks: access?.checks ?? [],
-      groupBytesMax: limits.userGroupBytesMax,
-      wrote: access?.onWrite === undefined ? undefined : (group, write) => this.#reportWhenStored(group, write),
-      now,
-      notice: (code, message, group) => driver.notice(code, message, { group }),
-    });
-  }
-
-  #reportWhenStored(group: Group, write: UserWrite): void {
-    const driver = this.#driver;
-    const { pipeline } = driver.core;
-    // The application may call the node, which it must not do from within the core.
-    const report = (): void =>
-      queueMicrotask(() =>
-        callBack(
-          () => driver.options.access?.onWrite?.(write),
-          (error) => driver.notice("SUBSCRIBER_FAILED", `access.onWrite threw: ${String(error)}`, { group: group.id }),
-        ),
-      );
-    // The commit that ends a failure also stores the writes of the failed ones.
-    const wait = (): void => {
-      if (!pipeline.hasEnded) pipeline.whenCommitted(pipeline.ticket(false), report, wait);
-    };
-    if (write.isDeletion) pipeline.whenSettled(report);
-    else if (driver.core.durabilityOf(group) === "snapshot") report();
-    else wait();
+    this.guard = guard;
   }
 
   /** Call before a group is opened for a user's write, which would create it with that type. */
@@ -74,7 +44,7 @@ export class UserWrites {
   ): Result {
     if (user === undefined) return write();
     const { guard } = this;
-    const engine = this.#serverFor(user, replica);
+    const engine = this.#engineFor(user, replica);
     const { userGroupBytesMax, clientMessageBytesMax } = this.#driver.options.limits;
     // The mutators of a document change it for good, so its size is judged without the write.
     if (engine.isDocument) return this.edit(user, replica, 1, write);
@@ -88,12 +58,12 @@ export class UserWrites {
   /** Calls `write`, which adds an update of so many bytes to a document, if there is room. */
   edit<Result>(user: User | undefined, replica: AnyReplica, bytes: number, write: () => Result): Result {
     if (user === undefined) return write();
-    const engine = this.#serverFor(user, replica);
+    const engine = this.#engineFor(user, replica);
     if (bytes > 0 && !this.guard.sizes.hasRoom(engine, bytes)) this.#raise(user, replica.id, this.guard.full(engine));
     return this.guard.record(user, known(this.#driver, replica.id), write);
   }
 
-  #serverFor(user: User, replica: AnyReplica): GroupEngine {
+  #engineFor(user: User, replica: AnyReplica): GroupEngine {
     const host = Replica.host(replica);
     const engine = host.engine();
     host.checkWritable();

@@ -1,7 +1,9 @@
 // The core as simulations construct it: a member, unless its options make it a client.
+import type { StoredGroup } from "@coppice/storage";
 import { type ClientRoleEnvironment, ServerLink } from "../core/client/link.ts";
 import type { CoreOptions as BaseOptions } from "../core/core-options.ts";
 import { Core as BaseCore } from "../core/core.ts";
+import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol, membersOf } from "../core/member-protocol.ts";
 import type { ClientProtocol } from "../core/serving/protocol.ts";
 
@@ -13,10 +15,12 @@ export interface CoreOptions extends BaseOptions {
 export class Core extends BaseCore {
   readonly serverLink: ServerLink | undefined = this.role instanceof ServerLink ? this.role : undefined;
   readonly members: MemberProtocol | undefined = membersOf(this);
+  readonly adopt: (stored: StoredGroup) => boolean;
 
   constructor(options: CoreOptions) {
     const { client } = options;
     super(options, (parts) => (client === undefined ? new MemberProtocol(parts) : new ServerLink(parts, client)));
+    this.adopt = (stored) => adoptScanned(this.table, stored, options.now());
   }
 
   get clients(): ClientProtocol | undefined {

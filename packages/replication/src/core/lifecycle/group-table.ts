@@ -293,24 +293,6 @@ export class GroupTable {
   }
 
   /**
-   * Activates a resting group from what a scan has read. False when it is not resting, may have changed since it was
-   * read, or is still being decoded.
-   */
-  adopt(stored: StoredGroup): boolean {
-    const { key, epoch } = stored.row;
-    const { journalEnd } = stored;
-    const { digest } = journalEnd?.position === stored.nextPosition ? journalEnd : stored.row;
-    const group = this.groups.get(key);
-    const rests = group?.phase === "stored" && group.isStored && group.epoch === epoch;
-    // It may have been loaded, written to, and unloaded again.
-    if (!rests || !(group.hasJournalTail || equalDigest(group.digest(), digest))) return false;
-    group.usedAt = this.#environment.engine.now();
-    group.phase = "loading";
-    this.loaded(group, stored);
-    return !this.#restoring.has(group);
-  }
-
-  /**
    * Nothing stored is touched: the group stays as it is on disk. When the storage only did not answer, it is read again
    * the next time it is needed; otherwise it takes no part until the next start.
    */
@@ -518,6 +500,24 @@ export class GroupTable {
     group.unload();
     this.#environment.moved(group);
   }
+}
+
+/**
+ * Activates a resting group from what a scan has read. False when it is not resting, may have changed since it was
+ * read, or is still being decoded.
+ */
+export function adoptScanned(table: GroupTable, stored: StoredGroup, now: number): boolean {
+  const { key, epoch } = stored.row;
+  const { journalEnd } = stored;
+  const { digest } = journalEnd?.position === stored.nextPosition ? journalEnd : stored.row;
+  const group = table.groups.get(key);
+  const rests = group?.phase === "stored" && group.isStored && group.epoch === epoch;
+  // It may have been loaded, written to, and unloaded again.
+  if (!rests || !(group.hasJournalTail || equalDigest(group.digest(), digest))) return false;
+  group.usedAt = now;
+  group.phase = "loading";
+  table.loaded(group, stored);
+  return group.phase !== "loading";
 }
 
 /** Throws `LIMIT_EXCEEDED` after the last one, which only a malicious peer can cause. */

@@ -2,7 +2,6 @@ import type { VersionVector } from "@coppice/crdt";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import type { Group } from "../directory/group.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
-import type { Access } from "../wire/messages.ts";
 import type { Peer } from "./peer.ts";
 import type { PeerTable } from "./peer-table.ts";
 import type { Section } from "../directory/section.ts";
@@ -166,13 +165,6 @@ export class OwnSelection {
   tick(): void {
     for (const peer of this.#peers.members.values())
       for (const selection of peer.unanswered) this.#tell(peer, selection);
-  }
-
-  /** A peer knows of a selection. True when the two should compare: it has just come, or may have what nobody asked for. */
-  onAccess(peer: Peer, { selection }: Access): boolean {
-    peer.knowsSelections = true;
-    if (!peer.unanswered.delete(selection) || peer.unanswered.size > 0) return false;
-    return peer.lastSyncAt === 0 || this.selections.prefixes.size > 0;
   }
 }
 

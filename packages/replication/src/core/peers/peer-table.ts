@@ -49,12 +49,6 @@ export class PeerTable {
     return this.#selecting.has(key);
   }
 
-  /** One that has said hello; `random` gives a number below 1. */
-  random(random: () => number): Peer | undefined {
-    const peers = [...this.#members.values()].filter((peer) => peer.hello !== undefined);
-    return peers[Math.floor(random() * peers.length)];
-  }
-
   /** Another link to the same peer takes the place of the one before. */
   add(peer: Peer): void {
     const former = this.#members.get(peer.id);

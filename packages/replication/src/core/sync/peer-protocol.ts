@@ -171,7 +171,7 @@ export class PeerProtocol {
     this.#environment.catchUp.greet();
     this.#environment.reads.greet(peer);
     for (const { left, question } of this.#probesOf()) if (left.has(peer.id)) peer.post(question);
-    // What is selected must be known first: see `onAccess`.
+    // What is selected must be known first: see the message `access`.
     if (this.#core.selection.isPartial || peer.isPartial) return;
     // One side is enough: the other answers with what differs.
     if (this.#environment.self > peer.id) this.#environment.antiEntropy.begin(peer);

@@ -1,0 +1,36 @@
+// Applies the options `checks` and `onWrite` to the writes of users, for links and gateways.
+import { callBack } from "../callbacks.ts";
+import type { UserWrite } from "../core/permissions/check.ts";
+import type { Group } from "../core/directory/group.ts";
+import { WriteGuard } from "../core/serving/write-guard.ts";
+import type { Driver } from "../node/driver.ts";
+
+export function createGuard(driver: Driver): WriteGuard {
+  const { access, limits, now } = driver.options;
+  return new WriteGuard({
+    checks: access?.checks ?? [],
+    groupBytesMax: limits.userGroupBytesMax,
+    wrote: access?.onWrite === undefined ? undefined : (group, write) => reportWhenStored(driver, group, write),
+    now,
+    notice: (code, message, group) => driver.notice(code, message, { group }),
+  });
+}
+
+function reportWhenStored(driver: Driver, group: Group, write: UserWrite): void {
+  const { pipeline } = driver.core;
+  // The application may call the node, which it must not do from within the core.
+  const report = (): void =>
+    queueMicrotask(() =>
+      callBack(
+        () => driver.options.access?.onWrite?.(write),
+        (error) => driver.notice("SUBSCRIBER_FAILED", `access.onWrite threw: ${String(error)}`, { group: group.id }),
+      ),
+    );
+  // The commit that ends a failure also stores the writes of the failed ones.
+  const wait = (): void => {
+    if (!pipeline.hasEnded) pipeline.whenCommitted(pipeline.ticket(false), report, wait);
+  };
+  if (write.isDeletion) pipeline.whenSettled(report);
+  else if (driver.core.durabilityOf(group) === "snapshot") report();
+  else wait();
+}
