@@ -160,6 +160,7 @@ test.each([
 
 test.each([
   { scope: "admin", domains: ["a"] } as const,
+  { scope: "wrote" as "write" },
   { scope: "read", domains: [] } as const,
   { scope: "read", expiresAt: 1 } as const,
   { scope: "read", label: "x".repeat(101) } as const,

@@ -10,7 +10,7 @@
 import { join } from "node:path";
 import { warnOfNames } from "@coppice/storage/basics";
 import { ServerError, invalidOptions } from "../error.ts";
-import { Grant, type Scope, type TokenInfo, covers } from "./grant.ts";
+import { Grant, SCOPES, type Scope, type TokenInfo } from "./grant.ts";
 import { writePrivate } from "@coppice/storage/private-file";
 import { type StoredToken, readOwnTokenText, readTokens, writeTokens } from "./token-files.ts";
 import { createTokenText, hashOf, isSameHash, tokenId } from "./token-text.ts";
@@ -221,7 +221,7 @@ function labelOf(file: string): string {
 function checkRequest(request: TokenRequest): TokenRequest {
   const { label = "", scope, domains, expiresAt } = request;
   if (label.length > LABEL_LENGTH_MAX) throw invalid(`a label has at most ${LABEL_LENGTH_MAX} characters`);
-  if (!covers("admin", scope))
+  if (!SCOPES.includes(scope))
     throw invalid(`a scope must be "read", "write" or "admin", not ${JSON.stringify(scope)}`);
   if (domains !== undefined) {
     if (scope === "admin") throw invalid('a token of scope "admin" cannot be limited to domains');
