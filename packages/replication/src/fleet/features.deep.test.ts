@@ -1,9 +1,10 @@
 // What a single server does for its clients also works when they use different servers of a fleet.
+import { createHash } from "node:crypto";
 import { gCounter, orMap, parseActor, pnCounter } from "@coppice/crdt";
 import { encodeGroupId } from "@coppice/storage";
 import { encodeSharedSnapshot } from "@coppice/storage/fleet";
 import { SimulatedDisk } from "@coppice/storage/testing";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { checkValue } from "../access/checks.ts";
 import { agedCounter } from "../client/aged.test-support.ts";
 import { RunBuilder } from "../core/events/run-builder.ts";
@@ -76,6 +77,14 @@ test.each([
 );
 
 test("a client moves to another server without sending or receiving a vector of 1 000 writers", async () => {
+  // Two random actors share all four cells of a sketch once in 256 times, and then a larger sketch follows.
+  let draws = 0;
+  const seeded = vi.spyOn(crypto, "getRandomValues").mockImplementation((bytes) => {
+    const hash = createHash("shake128", { outputLength: (bytes as Uint8Array).length });
+    (bytes as Uint8Array).set(hash.update(String(draws++)).digest());
+    return bytes;
+  });
+  onTestFinished(() => seeded.mockRestore());
   await using lab = openLab();
   const [key, store] = [encodeGroupId(ID), await agedCounter(ID, 1000)];
   await store.open();
