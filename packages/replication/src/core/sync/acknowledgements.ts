@@ -5,7 +5,6 @@ import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { type Group, refOf } from "../directory/group.ts";
 import type { GroupEngine } from "../group/engine.ts";
-import { spansRestore } from "../group/restored-epoch.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Ack, Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -123,18 +122,17 @@ export class Acknowledgements {
     }
   }
 
-  /** A write of an earlier epoch goes on waiting if the present one has it, and fails once it is known not to. */
+  /** A client's write of an earlier epoch goes on waiting if the present one has it, and fails once it is known not to. */
   #followEpoch(group: Group): void {
-    const { isOfClient } = this.#core.selection;
+    if (!this.#core.selection.isOfClient) return;
     for (const waiting of this.#waiting.get(group.key) ?? []) {
-      // Members may still confirm a write that was deleted since.
-      if (isOfClient ? waiting.epoch >= group.epoch : !spansRestore(waiting.epoch, group.epoch)) continue;
+      if (waiting.epoch >= group.epoch) continue;
       if (group.vector.covers(waiting.actor, waiting.seq)) {
         waiting.epoch = group.epoch;
         waiting.answered.clear();
-      } else if (group.isCompared || (!isOfClient && group.phase === "deleted")) {
+      } else if (group.isCompared) {
         const message = `group ${formatGroupId(group.id)} was deleted or restored without the write; see node.superseded()`;
-        this.#end(group.key, waiting, new ReplicationError(isOfClient ? "FORBIDDEN" : "GROUP_DELETED", message));
+        this.#end(group.key, waiting, new ReplicationError("FORBIDDEN", message));
       }
     }
   }
