@@ -43,6 +43,8 @@ export class Rights {
   #isDeciding = false;
   #wasRecheck = false;
   #wasRetry = false;
+  /** Of the call under way. A group that was deselected meanwhile may have missed a recheck. */
+  #asked = new Set<string>();
   #identifying: "no" | "yes" | "failed" = "no";
   /** What the keys begin with that the next recheck concerns; undefined when none is due. */
   #recheck: string | undefined;
@@ -89,6 +91,7 @@ export class Rights {
   }
 
   deselect(key: string): void {
+    this.#asked.delete(key);
     this.#decided.delete(key);
     this.#wanted.delete(key);
     this.#failed.delete(key);
@@ -149,11 +152,13 @@ export class Rights {
     // Only a retry moves a group to the back: frequent rechecks must not restart the search for the one that fails.
     for (const key of keys) (this.#wasRetry ? this.#failed : this.#wanted).delete(key);
     this.#isDeciding = true;
+    this.#asked = new Set(keys);
     this.#environment.decide(this.user, keys.map(decodeGroupKey), (levels, yields = false) => {
       this.#isDeciding = false;
       // The end of a recheck asks again about every group without a decision.
       const defers = yields && this.isRechecking;
       for (const [index, key] of keys.entries()) {
+        if (!this.#asked.has(key)) continue;
         if (levels !== undefined) this.#failed.delete(key);
         if (!this.#environment.selected.has(key) || this.rules.levelOf(key) !== undefined) continue;
         if (levels === undefined) this.#failed.add(key);
