@@ -1,5 +1,5 @@
 // Members and clients that hold a group, and follow its restore or re-creation.
-import { exportGroups, gSet, importGroups, lwwMap, planRestore } from "coppice";
+import { createGroupStore, exportGroups, gSet, importGroups, lwwMap, planRestore } from "coppice";
 import { describe, expect, test } from "vitest";
 import { Stage } from "../acknowledgements/roles.ts";
 import { ACK, SOON, backupOf, newStorage, renewal, restored } from "./restored.ts";
@@ -75,28 +75,33 @@ describe.each(["member", "client"] as const)("a %s", (role) => {
   });
 });
 
-test("a plan says if a group was restored after the chosen time", async () => {
+test("a time before an earlier restore is out of reach", async () => {
   const [first, now] = [newStorage(), Date.now()];
   const node = await new Stage().start({ storage: first });
   await (await node.open("s", gSet())).mutate((set) => set.add(1));
   await using storage = await restored(await backupOf(node, first), now + 3_600_000);
   await storage.open();
   const plan = async (at: number) => (await planRestore(exportGroups(storage, { history: true }), { at }).next()).value;
-  expect(await plan(now + 1_800_000)).toMatchObject({ kind: "state", wasRestoredSince: true });
-  expect(await plan(now + 7_200_000)).not.toHaveProperty("wasRestoredSince");
+  expect(await plan(now + 1_800_000)).toMatchObject({ kind: "unreachable" });
+  expect(await plan(now + 7_200_000)).toMatchObject({ kind: "state" });
 });
 
-test("a re-creation after a restore is not taken for one, so the time before it is out of reach", async () => {
+test.each([1, 2])("the time before %i re-creations of a restored group is out of reach", async (times) => {
   const [stage, first, at] = [new Stage(), newStorage(), Date.now() - 1];
   const former = await stage.start({ storage: first });
   await (await former.open("g", map)).mutate((m) => m.set("a", 1));
-  const storage = await restored(await backupOf(former, first));
+  const storage = createGroupStore(stage.near.storage());
+  await storage.open();
+  await importGroups(storage, await backupOf(former, first), renewal());
+  await storage.close();
   const node = await stage.start({ storage });
-  await node.delete("g");
-  await (await node.open("g", map, { recreate: true })).mutate((m) => m.set("b", 1));
+  for (let n = 0; n < times; n++) {
+    await node.delete("g");
+    await (await node.open("g", map, { recreate: true })).mutate((m) => m.set("b", 1));
+  }
   await node.snapshot();
   const plan = planRestore(exportGroups(storage, { history: true }), { at });
-  expect([(node.group("g")?.epoch ?? 0) % 4, (await plan.next()).value]).toMatchObject([3, { kind: "unreachable" }]);
+  expect((await plan.next()).value).toMatchObject({ kind: "unreachable" });
 });
 
 test("a client keeps each state that it sets aside in one epoch", async () => {

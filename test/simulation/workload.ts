@@ -136,7 +136,13 @@ export class Workload {
     level: PeerAckLevel,
   ): void {
     const { replicas, durable, among } = level;
-    const handle = core.expectAcks(group, level, () => {
+    const handle = core.expectAcks(group, level, (refusal) => {
+      if (refusal !== undefined) {
+        const isDropped = group.epoch > event.epoch && !group.vector.covers(event.actor, event.seq);
+        if (!isDropped)
+          this.#world.violate("acknowledgement", `${process.name} rejected ${describe(event)}, which it has`);
+        return;
+      }
       this.#world.note(process.name, `has ${replicas} ${durable ? "durable " : ""}acks of ${event.actor}:${event.seq}`);
       const having = this.#world.machines.filter(
         (other) =>

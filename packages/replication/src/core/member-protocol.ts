@@ -13,7 +13,7 @@ import { ClockGuard } from "./peers/clock-guard.ts";
 import { Neighbours } from "./peers/neighbours.ts";
 import { PeerDifferences } from "./peers/peer-differences.ts";
 import { PeerExchange } from "./peers/peer-exchange.ts";
-import { isRestoredEpoch } from "./group/restored-epoch.ts";
+import { spansRestore } from "./group/restored-epoch.ts";
 import { decodeAnyMessage } from "./wire/member-codec.ts";
 import type { Peer } from "./peers/peer.ts";
 import { Rechecks } from "./peers/rechecks.ts";
@@ -33,9 +33,6 @@ import { Responder } from "./sync/responder.ts";
 import { Stability } from "./sync/stability.ts";
 import type { ClientProtocol, ClientProtocolEnvironment } from "./serving/protocol.ts";
 import { type Verdict, Verification } from "./sync/verification.ts";
-
-/** How far deletions and re-creations usually move an epoch while a member is away. */
-const DELETED_EPOCHS_MAX = 8;
 
 /** Responses, heartbeats, rosters, peer exchange, rechecks and an operator's questions; `PeerProtocol` hands them over. */
 export class MemberProtocol implements CoreRole {
@@ -124,13 +121,11 @@ export class MemberProtocol implements CoreRole {
    */
   isCutByRestore(group: Group, { key, epoch }: GroupRef): boolean {
     const { peers } = this.#environment.core;
-    // A restore that deletes a group shows only in the leap of its epoch.
-    const isRestore = isRestoredEpoch(epoch > group.epoch + DELETED_EPOCHS_MAX ? epoch - ((epoch - 1) % 4) : epoch);
     const keepsAll = ({ requests }: Peer): boolean => {
       const heard = requests.restored.get(key);
       return heard?.group.epoch === epoch && heard.kind === "vector" && heard.vector.includes(group.vector);
     };
-    return isRestore && !peers.of(group).some(keepsAll);
+    return spansRestore(group.epoch, epoch) && !peers.of(group).some(keepsAll);
   }
 
   /** Sends committed runs to the peers that the gossip rule selects. */

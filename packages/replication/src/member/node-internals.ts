@@ -1,11 +1,11 @@
 // What the server needs of a node to report on it, and to count repeated requests once.
 import { type AnyCrdtType, unixMs } from "@coppice/crdt";
-import type { GroupId } from "@coppice/storage";
+import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { abortable, nextTurn } from "@coppice/storage/basics";
 import type { AccessControl } from "../access/access-control.ts";
 import { type UserRate, perMinute } from "../core/serving/user-rates.ts";
 import { type Backlog, backlogOf, completeComparison } from "../core/sync/backlog.ts";
-import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
+import { spansRestore } from "../core/group/restored-epoch.ts";
 import { ALL_ACTORS } from "../core/sync/catch-up.ts";
 import { decodeSessionToken } from "../replica/session-token.ts";
 import { GroupHost } from "../replica/group-host.ts";
@@ -160,14 +160,16 @@ export class NodeInternals {
   }
 
   /**
-   * Whether an open group has been restored since a write, and lacks it; a write that changed nothing stands for the events of
+   * Whether an open or deleted group lacks a write after a restore; a write that changed nothing stands for the events of
    * its session token. `perhaps`: the restored state may be only on a member that is not linked. A write that a deletion has
    * removed counts as made.
    */
   lacksAfterRestore(id: GroupId, sessionToken: string): "no" | "perhaps" | "yes" {
-    const { key, epoch, vector, isCompared } = known(this.#driver, id);
+    const group = this.#driver.core.groups.get(encodeGroupId(id));
+    if (group === undefined) return "no";
+    const { key, epoch, vector, isCompared } = group;
     const point = sessionToken === "" ? undefined : decodeSessionToken(sessionToken).get(key);
-    if (point === undefined || epoch <= point.epoch || !isRestoredEpoch(epoch)) return "no";
+    if (point === undefined || !spansRestore(point.epoch, epoch)) return "no";
     const lacking = [...point.vector].filter(([actor, seq]) => actor !== ALL_ACTORS && !vector.covers(actor, seq));
     if (lacking.length === 0) return "no";
     const { peers } = this.#driver.core;
@@ -175,6 +177,13 @@ export class NodeInternals {
       (lacking.some(([actor]) => vector.get(actor) > 0) && isCompared)
       ? "yes"
       : "perhaps";
+  }
+
+  /** Unlike `Node.removeSuperseded`, it never takes the newest state for one without a serial. */
+  async removeSuperseded(id: GroupId, epoch: number, serial: number | undefined): Promise<void> {
+    await this.#driver.storage.removeSuperseded(id, epoch, serial);
+    await this.#driver.setAside.remove(id, epoch, serial);
+    this.#driver.tellTick();
   }
 
   /** Writes a warning to the node's log. */

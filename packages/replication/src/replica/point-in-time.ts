@@ -54,8 +54,6 @@ export interface RestoreStep {
   readonly kind: PointInTime["kind"] | "deleted";
   /** The earliest time to which it can be restored, in Unix milliseconds; 0 for any time. */
   readonly sinceMs: number;
-  /** Set if the group was restored after that time. Only a backup from before that restore has the writes that it dropped. */
-  readonly wasRestoredSince?: true;
 }
 
 export interface RestoreOptions {
@@ -81,8 +79,7 @@ export async function* planRestore(
       const { history } = group;
       const found = groupAt(history, at);
       const sinceMs = found.kind === "unreachable" ? found.sinceMs : reachOf(history);
-      const { id, epoch } = history.meta;
-      yield { id, kind: found.kind, sinceMs, ...(restoredAt(epoch) > at && { wasRestoredSince: true }) };
+      yield { id: history.meta.id, kind: found.kind, sinceMs };
     }
   }
 }
@@ -114,7 +111,7 @@ async function* restored(
     if (group.kind === "deleted") continue;
     const { history } = group;
     const found = groupAt(history, atMs);
-    if (found.kind === "unreachable" && !skipUnreachable) throw outOfReach(history.meta.id, atMs, found.sinceMs);
+    if (found.kind === "unreachable" && !skipUnreachable) throw outOfReach(history.meta, atMs, found.sinceMs);
     if (found.kind === "unreachable" || (found.kind === "absent" && !emptyNewer)) continue;
     const { snapshot, repeated, records } =
       found.kind === "state" ? found : { snapshot: undefined, repeated: 0, records: [] };
@@ -125,12 +122,14 @@ async function* restored(
   }
 }
 
-function outOfReach(id: GroupId, atMs: number, sinceMs: number): ReplicationError {
+function outOfReach({ id, epoch }: GroupMeta, atMs: number, sinceMs: number): ReplicationError {
   const since = new Date(sinceMs).toISOString();
   const reason =
-    sinceMs > Date.now()
-      ? `it has writes that are stamped in the future, at ${since}, and this backup does not say when they were made; correct the clocks, and restore an earlier backup as a whole`
-      : `the journal in this backup reaches back to ${since}; use a backup made soon after that time, or a later time`;
+    atMs < restoredAt(epoch)
+      ? `it was restored or re-created later, and this backup reaches back to ${since}; use a backup from before that`
+      : sinceMs > Date.now()
+        ? `it has writes that are stamped in the future, at ${since}, and this backup does not say when they were made; correct the clocks, and restore an earlier backup as a whole`
+        : `the journal in this backup reaches back to ${since}; use a backup made soon after that time, or a later time`;
   const message = `${formatGroupId(id)} cannot be restored as of ${new Date(atMs).toISOString()}: ${reason}`;
   return new ReplicationError("OUT_OF_REACH", message);
 }
@@ -151,15 +150,19 @@ export function digestOf(meta: Omit<GroupMeta, "digest">): Digest {
 /** From when on a group can be restored, in Unix milliseconds; 0 for all its life. Fails with `MALFORMED`. */
 export function reachOf(history: GroupHistory): number {
   const bases = basesOf(history);
-  if (bases.some(({ snapshot }) => snapshot === undefined)) return history.meta.epoch === 1 ? 0 : bornMs(history);
-  return Math.min(...bases.map(({ time }) => unixMs(time)));
+  const { epoch } = history.meta;
+  const times = bases.map(({ snapshot, time }) => (snapshot ? unixMs(time) : epoch === 1 ? 0 : bornMs(history)));
+  return Math.max(restoredAt(epoch), Math.min(...times));
 }
 
 /** The group as it was at the end of a millisecond. Fails with `MALFORMED` where the journal is damaged. */
 export function groupAt(history: GroupHistory, atMs: number): PointInTime {
   const until = hybridTime(atMs + 1) - 1;
   const base = basesOf(history).find(({ time }) => time <= until);
-  if (base === undefined) return { kind: "unreachable", sinceMs: reachOf(history) };
+  // This history lacks the writes that a restore has dropped.
+  const restoredMs = restoredAt(history.meta.epoch);
+  if (base === undefined || (restoredMs > 0 && atMs < restoredMs))
+    return { kind: "unreachable", sinceMs: reachOf(history) };
   const { snapshot } = base;
   const first = history.records[base.firstRecord];
   const [journal, vector] = [history.records.slice(base.firstRecord), snapshot?.vector.clone() ?? new VersionVector()];
@@ -167,14 +170,11 @@ export function groupAt(history: GroupHistory, atMs: number): PointInTime {
   // Such a stamp is wrong, so its event may be older than the time.
   const [doubtfulMs, futureMs] = [latestUndated(journal, vector), Date.now() + AHEAD_MS_MAX];
   if (doubtfulMs > futureMs && atMs <= futureMs) return { kind: "unreachable", sinceMs: doubtfulMs };
-  // The restored writes came from a peer while some were stamped in the future, so their first arrival times are gone.
-  const restoredMs = restoredAt(history.meta.epoch);
-  if (atMs < restoredMs && (history.records[0]?.arrivedAt ?? 0) >= restoredMs)
-    return { kind: "unreachable", sinceMs: restoredMs };
   if (vector.size === 0) {
-    // What an earlier epoch held went with its deletion. The time of a restore that has emptied the group is known.
+    // What an earlier epoch held went with its deletion. A re-creation can pass for a restore that has emptied
+    // the group, so only one that is still empty counts as absent.
     const { epoch } = history.meta;
-    return epoch === 1 || (restoredMs > 0 && restoredMs <= atMs)
+    return epoch === 1 || (restoredMs > 0 && history.records.length === 0)
       ? { kind: "absent" }
       : { kind: "unreachable", sinceMs: bornMs(history) };
   }

@@ -27,11 +27,11 @@ export class EpochClock {
 
   /**
    * An epoch above `known` with the parity of `like`, which says whether a group is deleted. That of a living group is 1
-   * modulo 4, so every node can tell a restore from the re-creation that follows it.
+   * modulo 4, and a tombstone follows such a number, so that no restore passes for a single deletion.
    */
   after(known: number, like: number): number {
     const least = Math.max(known + 1, this.#seconds);
-    const epoch = least + (like % 2 === 0 ? least % 2 : (5 - (least % 4)) % 4);
+    const epoch = least + ((5 - (least % 4)) % 4) + (like % 2 === 0 ? 1 : 0);
     if (epoch > this.#seconds + AHEAD_SECONDS_MAX) this.ahead++;
     else this.#highest = Math.max(this.#highest, epoch);
     return epoch;

@@ -77,7 +77,7 @@ const TOGETHER_MAX = 500;
 /**
  * Writes an export into a storage, and syncs at the end. Identical groups are skipped, so an interrupted import can be
  * run again. Fails with `EXISTS` at the first group with other content, unless an option allows that, and with
- * `CORRUPT` at the first damaged block. Earlier groups stay imported. An import that starts new epochs takes up to four
+ * `CORRUPT` at the first damaged block. Earlier groups stay imported. An import that starts new epochs takes up to five
  * seconds, until the clock has passed them.
  */
 export async function importGroups(

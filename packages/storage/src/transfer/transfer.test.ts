@@ -194,8 +194,8 @@ describe("export and import", () => {
     expect(await importGroups(store, stream(bytes), { overwrite: NEW, now: clockAt(1000) })).toMatchObject({
       deleted: 1,
     });
-    expect(await store.row("gone")).toMatchObject({ epoch: 1000, digest: [1000, 7] });
-    await store.commit({ created: [meta("gone", 0, 1001)] });
+    expect(await store.row("gone")).toMatchObject({ epoch: 1002, digest: [1002, 7] });
+    await store.commit({ created: [meta("gone", 0, 1003)] });
     const options = { overwrite: NEW, renew: NEW, now: clockAt(2000) };
     expect(await importGroups(store, stream(bytes), options)).toMatchObject({ deleted: 1 });
   });

@@ -5,6 +5,7 @@ import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { type Group, refOf } from "../directory/group.ts";
 import type { GroupEngine } from "../group/engine.ts";
+import { spansRestore } from "../group/restored-epoch.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Ack, Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -122,17 +123,18 @@ export class Acknowledgements {
     }
   }
 
-  /** A client's write of an earlier epoch goes on waiting if the present one has it, and fails once it is known not to. */
+  /** A write of an earlier epoch goes on waiting if the present one has it, and fails once it is known not to. */
   #followEpoch(group: Group): void {
-    if (!this.#core.selection.isOfClient) return;
+    const { isOfClient } = this.#core.selection;
     for (const waiting of this.#waiting.get(group.key) ?? []) {
-      if (waiting.epoch >= group.epoch) continue;
+      // Members may still confirm a write that was deleted since.
+      if (isOfClient ? waiting.epoch >= group.epoch : !spansRestore(waiting.epoch, group.epoch)) continue;
       if (group.vector.covers(waiting.actor, waiting.seq)) {
         waiting.epoch = group.epoch;
         waiting.answered.clear();
-      } else if (group.isCompared) {
+      } else if (group.isCompared || (!isOfClient && group.phase === "deleted")) {
         const message = `group ${formatGroupId(group.id)} was deleted or restored without the write; see node.superseded()`;
-        this.#end(group.key, waiting, new ReplicationError("FORBIDDEN", message));
+        this.#end(group.key, waiting, new ReplicationError(isOfClient ? "FORBIDDEN" : "GROUP_DELETED", message));
       }
     }
   }

@@ -111,17 +111,11 @@ async function restore({ streams, file, options, progress, size, signal }: Resto
   let left: Record<string, number> = {};
   if (at !== undefined) {
     // Before anything is written.
-    const { absent, unreachable, restoredSince } = await planned(
+    const { absent, unreachable } = await planned(
       told(readBackupFile(file, signal), progress, size),
       { ...selection, at },
       signal,
     );
-    if (restoredSince > 0) {
-      const remedy = "To get back the writes that it dropped, use a backup from before that restore";
-      streams.err(
-        `warning: another restore has replaced ${counted(restoredSince, "group")} since that time. ${remedy}.\n`,
-      );
-    }
     if (absent > 0 && !emptyNewer) {
       const remedy = "If they are partitions of a table, run the restore with --prefix and --empty-newer";
       streams.err(`warning: groups that did not exist at that time are left as they are (${absent}). ${remedy}.\n`);
@@ -154,13 +148,12 @@ async function planned(
   chunks: AsyncIterable<Uint8Array>,
   options: PlanOptions,
   signal: AbortSignal,
-): Promise<typeof NONE & { restoredSince: number }> {
-  const counts = { ...NONE, restoredSince: 0 };
+): Promise<typeof NONE> {
+  const counts = { ...NONE };
   const { planRestore } = await import("@coppice/replication");
-  for await (const { kind, wasRestoredSince } of planRestore(chunks, options)) {
+  for await (const { kind } of planRestore(chunks, options)) {
     signal.throwIfAborted();
     counts[kind]++;
-    if (wasRestoredSince === true) counts.restoredSince++;
   }
   return counts;
 }

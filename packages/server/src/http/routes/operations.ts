@@ -170,6 +170,9 @@ async function replay(
   { write, outcome }: NonNullable<KeyClaim["former"]>,
 ): Promise<Answer> {
   const group = context.node.group(id);
+  const lacks = (): string => keys.node.lacksAfterRestore(id, outcome.sessionToken);
+  if (group?.phase === "deleted" && lacks() !== "no")
+    throw new ReplicationError("GROUP_DELETED", "the group was deleted by or after a restore, and this write is gone");
   if (group === undefined || group.phase === "deleted") return outcome;
   let isDropped = false;
   try {
@@ -179,7 +182,6 @@ async function replay(
         if (write.event?.epoch === group.epoch)
           return await keys.node.acknowledgeAgain(id, context.types.get(group.type), write, wait);
         // The restored state may still be on its way.
-        const lacks = (): string => keys.node.lacksAfterRestore(id, outcome.sessionToken);
         const from = context.node.members(id).length - 1;
         if (lacks() !== "no" && from > 0) await replica.readBarrier({ from, signal });
         if (lacks() === "perhaps")
@@ -200,7 +202,7 @@ async function replay(
         : outcome;
     });
   } catch (error) {
-    throw new RequestFailure(error, { applied: !isDropped });
+    throw isDropped ? new RequestFailure(error, { applied: false }) : unacknowledged(error);
   }
 }
 
@@ -263,7 +265,7 @@ async function mutate(
     await write;
     return { ...outcome, ...value };
   } catch (error) {
-    throw context.fleet === undefined ? new RequestFailure(error, { applied: true }) : unacknowledged(error);
+    throw unacknowledged(error);
   }
 }
 

@@ -1,6 +1,7 @@
 import { gCounter } from "@coppice/crdt";
 import { createMemoryNetwork, createNode } from "@coppice/replication";
-import { expect, test } from "vitest";
+import { createGroupStore, memoryStorage } from "@coppice/storage";
+import { expect, test, vi } from "vitest";
 import { READ_TOKEN, serve } from "../gateway.test-support.ts";
 
 test("an administrator lists, reads and removes the states that were set aside", async () => {
@@ -17,4 +18,20 @@ test("an administrator lists, reads and removes the states that were set aside",
   expect(await call("GET", path, { token: READ_TOKEN })).toMatchObject({ status: 403 });
   expect((await call("GET", path)).body).toMatchObject({ value: 7 });
   expect([(await call("DELETE", path)).status, (await call("DELETE", path)).status]).toEqual([204, 404]);
+});
+
+test("a removal that its repetition overtakes leaves the other states of the epoch", async () => {
+  const storage = createGroupStore(memoryStorage());
+  const { node, call } = await serve({}, { storage });
+  await (await node.open("n", gCounter)).mutate((n) => n.increment());
+  await node.snapshot();
+  const state = (await storage.load("n"))?.snapshot;
+  if (state === undefined) throw new Error("no snapshot");
+  await storage.commit({ superseded: [state, { ...state, serial: 7 }] });
+  const remove = () => call("DELETE", "/v1/superseded/state?group=n&epoch=1");
+  const found = await node.readSuperseded("n", 1);
+  vi.spyOn(node, "readSuperseded").mockImplementationOnce(() => remove().then(() => found));
+  await remove();
+  expect(await remove()).toMatchObject({ status: 404 });
+  expect(await node.superseded()).toMatchObject([{ serial: 7 }]);
 });

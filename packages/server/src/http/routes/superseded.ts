@@ -1,3 +1,4 @@
+import { NodeInternals } from "@coppice/replication/internal";
 import { formatGroupId, parseGroupId } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
 import { ServerError } from "../../error.ts";
@@ -72,7 +73,7 @@ export function supersededRoutes(app: FastifyInstance, { node }: RouteContext): 
     },
     async ({ query }, reply) => {
       const { id, epoch, serial } = await find(query);
-      await node.removeSuperseded(id, epoch, serial);
+      await new NodeInternals(node).removeSuperseded(id, epoch, serial);
       return reply.code(204).send();
     },
   );

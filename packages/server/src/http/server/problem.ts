@@ -115,7 +115,7 @@ export class RequestFailure extends Error {
   }
 }
 
-/** The failure of a write's acknowledgement. A write that a fleet's journal has refused does not stay applied. */
+/** The failure of a write's acknowledgement. A write that a fleet's journal has refused, or a restore has dropped, does not stay applied. */
 export function unacknowledged(error: unknown): RequestFailure {
   const isRefused =
     error instanceof ReplicationError && (error.code === "TYPE_CONFLICT" || error.code === "GROUP_DELETED");
