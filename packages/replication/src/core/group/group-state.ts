@@ -82,7 +82,7 @@ export class GroupState {
     return this.past.frontier;
   }
 
-  /** The events that no known event follows. Whoever has them has all. */
+  /** The events that no known event follows. A replica that has these events has every earlier one. */
   get latest(): Issued[] {
     return this.frontier.map((actor) => ({ actor, seq: this.past.known(actor) }));
   }

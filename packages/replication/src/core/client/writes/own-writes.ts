@@ -77,6 +77,8 @@ export class OwnWrites {
   readonly #lost: LostEvents;
   /** Runs of which a notice has said that the server does not accept them yet. */
   readonly #reported = new WeakSet<Run>();
+  /** The server follows each refusal with the message `refused`, which has no epoch. */
+  #lastRefusal: Refusal | undefined;
 
   constructor(core: CoreEnvironment, environment: OwnWritesEnvironment, link: OwnWritesLink) {
     this.#core = core;
@@ -232,6 +234,7 @@ export class OwnWrites {
 
   /** The server names an event that it has refused. */
   onRefusal(server: Peer, group: Group, refusal: Refusal): void {
+    this.#lastRefusal = refusal;
     if (refusal.epoch !== group.epoch || !group.vector.covers(refusal.actor, refusal.seq)) return;
     if (refusal.cause !== "unavailable") this.plan(server, group, refusal);
     else if (fitsNow(group, this.records.of(group), refusal.bytesMax)) this.plan(server, group, refusal);
@@ -240,7 +243,9 @@ export class OwnWrites {
 
   /** The server has refused an event or an epoch. A released server does not say which, nor why. */
   onRefused(server: Peer, group: Group): void {
-    if (this.records.of(group).plan !== undefined) return;
+    const isOutdated = this.#lastRefusal?.key === group.key && this.#lastRefusal.epoch < group.epoch;
+    this.#lastRefusal = undefined;
+    if (isOutdated || this.records.of(group).plan !== undefined) return;
     const hasRuns = group.engine?.unacknowledged.isEmpty === false;
     if (hasRuns && this.uploads.isAnswered(group)) {
       askForTime(server);
