@@ -91,11 +91,10 @@ export class NodeInternals {
     return this.#services.checksums.compare(options);
   }
 
-  /** The limit on each user's new groups: that of the links, or a new one if the node takes no clients. */
+  /** The node's one limit on each user's new groups. */
   newGroupRate(): UserRate {
-    return (
-      this.#services.members.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax)
-    );
+    return (this.#services.newGroupRate ??=
+      this.#services.members.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax));
   }
 
   backlog(): Backlog {

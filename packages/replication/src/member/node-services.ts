@@ -18,6 +18,7 @@ import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { createGuard } from "./node-guard.ts";
 import { type Recorder, exportMetrics } from "./node-metrics.ts";
+import type { UserRate } from "../core/serving/user-rates.ts";
 import type { Receipts } from "./receipts.ts";
 import { checkMember } from "./rosters.ts";
 import type { UserWrites } from "./user-writes.ts";
@@ -35,6 +36,7 @@ export class NodeServices<OwnRole extends Role = Role> {
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
   receipts: Receipts | undefined;
   userWrites: UserWrites | undefined;
+  newGroupRate: UserRate | undefined;
   /** Of a server in a fleet; set before the role starts. */
   fleet: Fleet | undefined;
   readonly #driver: Driver;

@@ -44,6 +44,7 @@ type Server = Awaited<ReturnType<typeof start>>;
 
 interface Entrance {
   watch(id: string): void;
+  unwatch?(id: string): void;
   /** The last value, the code of an error, or `ended` with the credential. */
   seen(id: string): unknown;
   /** `written`, or the code of an error. */
@@ -87,6 +88,7 @@ async function http({ ws, call }: Server, token = "ann"): Promise<Entrance> {
   await once(socket, "open");
   return {
     watch: (watch) => socket.send(JSON.stringify({ watch })),
+    unwatch: (unwatch) => socket.send(JSON.stringify({ unwatch })),
     seen: (id) => (isEnded ? "ended" : seen.get(id)),
     write: async (id) => {
       const { body } = await call("POST", `/v1/groups/${id}/operations`, { token, body: INCREMENT });
@@ -219,6 +221,39 @@ describe.for([
     await expect.poll(() => server.notices).toContain(other === http ? "RATE_LIMITED" : "LIMIT_EXCEEDED");
     expect(server.node.group("d")).toBeUndefined();
   });
+});
+
+test.for([
+  ["answers", () => {}, { a: undefined }, "ACCESS_UNAVAILABLE"],
+  ["fails", fail, { a: "read" }, 1],
+] as const)("a new watch ignores a decide of the former watch that %s late", async ([, end, levels, seen]) => {
+  const server = await start();
+  const { app } = server;
+  app.user = ann({ read: ["b"] });
+  const release = hold(app, "afterDecide");
+  const entrance = await http(server);
+  const held = app.afterDecide;
+  app.afterDecide = async () => (await held(), end());
+  entrance.watch("a");
+  await expect.poll(() => app.asked).toContain("a");
+  Object.assign(app, { levels, afterDecide: () => {} });
+  entrance.unwatch?.("a");
+  for (const id of ["a", "b"]) entrance.watch(id);
+  await sees(entrance, undefined, 1);
+  release();
+  await sees(entrance, seen, 1);
+});
+
+test("a watch identifies its user again after decide has failed", { tags: "deep" }, async () => {
+  const server = await start();
+  const entrance = await http(server);
+  for (const id of ["a", "b"]) entrance.watch(id);
+  await sees(entrance, 1);
+  server.app.levels = {};
+  server.node.recheckAccess();
+  await expect.poll(() => server.notices).toContain("ACCESS_UNAVAILABLE");
+  server.app.user = undefined;
+  await sees(entrance, "ended");
 });
 
 test("a request is not answered by rules that a recheck has outdated meanwhile", async () => {

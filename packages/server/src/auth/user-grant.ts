@@ -56,7 +56,7 @@ export class UserGrant extends Grant {
       {
         selected: this.#selected,
         identify: (_credential, done) => void this.#identify(credential, done),
-        decide: (_user, groups, done) => void this.#decide(groups, done),
+        decide: (_user, groups, done) => void this.#decide(groups).then(done),
         answered: (keys) => this.#update(keys?.filter((key) => this.#selected.has(key)) ?? this.#decisions.keys()),
       },
       credential,
@@ -135,19 +135,18 @@ export class UserGrant extends Grant {
     this.#ask();
   }
 
-  /** A failure ends the wait for a first level. Other groups are retried in halves at once, until one fails alone. */
-  async #decide(groups: readonly GroupId[], done: (levels: readonly Level[] | undefined) => void): Promise<void> {
+  /** A failure ends the wait for a first level. The other groups are then asked about singly, so that one cannot delay the rest. */
+  async #decide(groups: readonly GroupId[]): Promise<readonly (Level | undefined)[]> {
+    const asked = groups.map((group) => this.#decisions.get(encodeGroupId(group)));
     try {
-      done(await this.#environment.access.decide(this.user, groups));
+      return await this.#environment.access.decide(this.user, groups);
     } catch (error) {
-      done(undefined);
-      for (const key of groups.map(encodeGroupId)) {
-        if (this.#decisions.get(key)?.level !== undefined) continue;
-        this.#decisions.get(key)?.reject(error);
-        this.#rights.deselect(key);
-      }
-      if (groups.length > 1 && !this.#isClosed) this.#rights.retry();
       this.#retryLater();
+      const levels = groups.map(async (group, index) => {
+        if (asked[index]?.level === undefined) return void asked[index]?.reject(error);
+        return groups.length === 1 || this.#isClosed ? undefined : (await this.#decide([group]))[0];
+      });
+      return await Promise.all(levels);
     }
   }
 
@@ -155,8 +154,7 @@ export class UserGrant extends Grant {
     // Further failures do not put it off.
     this.#retry ??= setTimeout(() => {
       this.#retry = undefined;
-      if (this.#isClosed || !this.#environment.isConnected()) this.close();
-      else if (this.#rights.retry()) this.#ask();
+      this.recheck("");
     }, RETRY_MS).unref();
   }
 }

@@ -10,11 +10,11 @@ export interface RightsEnvironment {
   /** Keys of the groups that the client has selected one by one. */
   readonly selected: ReadonlySet<string>;
   identify(credential: string, done: (identity: Identity) => void): void;
-  /** `levels` is undefined when the application gave no answer. With `yields`, a first "none" waits for a pending recheck. */
+  /** Undefined stands for no answer, about all groups or one. With `yields`, a first "none" waits for a pending recheck. */
   decide(
     user: User,
     groups: readonly GroupId[],
-    done: (levels: readonly Level[] | undefined, yields?: boolean) => void,
+    done: (levels: readonly (Level | undefined)[] | undefined, yields?: boolean) => void,
   ): void;
   /** An answer has come: the levels of these groups may have changed; without keys, anything may have. */
   answered(keys?: readonly string[]): void;
@@ -159,15 +159,16 @@ export class Rights {
       const defers = yields && this.isRechecking;
       for (const [index, key] of keys.entries()) {
         if (!this.#asked.has(key)) continue;
-        if (levels !== undefined) this.#failed.delete(key);
+        const level = levels?.[index];
+        if (level !== undefined) this.#failed.delete(key);
         if (!this.#environment.selected.has(key) || this.rules.levelOf(key) !== undefined) continue;
-        if (levels === undefined) this.#failed.add(key);
-        else if (!defers || levels[index] !== "none" || this.#decided.has(key))
-          this.#decided.set(key, levels[index] ?? "none");
+        if (level === undefined) this.#failed.add(key);
+        else if (!defers || level !== "none" || this.#decided.has(key)) this.#decided.set(key, level);
       }
-      if (levels === undefined) this.#retrySize = Math.min(this.#retrySize, Math.ceil(keys.length / 2));
+      const hasFailed = levels?.includes(undefined) ?? true;
+      if (hasFailed) this.#retrySize = Math.min(this.#retrySize, Math.ceil(keys.length / 2));
       else this.#retrySize = Math.min(2 * this.#retrySize, BATCH_MAX);
-      this.#mayRetry = this.#failed.size > 0 && (levels !== undefined || (this.#mayRetry && !this.#wasRetry));
+      this.#mayRetry = this.#failed.size > 0 && (!hasFailed || (this.#mayRetry && !this.#wasRetry));
       this.#environment.answered(keys);
     });
   }
