@@ -12,6 +12,7 @@ import {
 } from "@coppice/crdt";
 import { automergeDoc } from "@coppice/crdt/automerge";
 import { yjsDoc } from "@coppice/crdt/yjs";
+import { SimulatedDisk, SlowBackend } from "@coppice/storage/testing";
 import { expect, test } from "vitest";
 import { Application } from "../client/clients.test-support.ts";
 import type { UserWrite } from "../core/permissions/check.ts";
@@ -200,6 +201,23 @@ test("a server without the code of a checked type refuses the deletion of its gr
   await ann.delete(["m"]);
   await expect.poll(() => app.codes(), SOON).toContain("WRITE_REFUSED");
   expect(server.group(["m"])?.events).toBe(1);
+});
+
+test("the refusal of a write is not taken for that of a later deletion", async () => {
+  await using app = new Application();
+  const check = checkValue(["n"], pnCounter, ({ after = 0 }) => {
+    if (after < 5) return undefined;
+    void ann.delete(["n"]);
+    return "too much";
+  });
+  const server = await app.server({ types, access: { identify, checks: [check] } });
+  // The refusal must arrive while the deletion waits for the disk.
+  const ann = await app.client("ann", { types, storage: new SlowBackend(new SimulatedDisk().backend(), 20) });
+  const counter = await ann.open(["n"], pnCounter);
+  await counter.mutate((each) => each.increment(1), STORED);
+  counter.mutate((each) => each.increment(9));
+  await expect.poll(() => server.group(["n"])?.epoch, SOON).toBe(2);
+  expect(ann.group(["n"])?.epoch).toBe(2);
 });
 
 test("options that make no sense are rejected", async () => {
