@@ -244,6 +244,36 @@ test.for([
   await sees(entrance, seen, 1);
 });
 
+test.for(["identify", "decide"])("a watch behind an earlier %s is not opened by outdated claims", async (slow) => {
+  const pending: (() => void)[] = [];
+  let [isAllowed, isHeld] = [true, false];
+  const answer = <T>(value: T) => (isHeld ? new Promise<T>((resolve) => pending.push(() => resolve(value))) : value);
+  const server = await start({
+    identify: () => answer({ id: "ann", isAllowed }),
+    decide: (user, groups) => {
+      const levels = groups.map((): Level => ("isAllowed" in user && user.isAllowed ? "read" : "none"));
+      return String(groups) === "b" ? answer(levels) : levels;
+    },
+  });
+  const entrance = await http(server);
+  const revoke = () => ((isAllowed = false), server.node.recheckAccess());
+  const settle = () => new Promise((resolve) => setTimeout(resolve, 50));
+  isHeld = true;
+  if (slow === "identify") server.node.recheckAccess();
+  else entrance.watch("b");
+  await expect.poll(() => pending.length).toBe(1);
+  if (slow === "identify") revoke();
+  entrance.watch("a");
+  await settle();
+  if (slow === "decide") revoke();
+  pending.shift()?.();
+  await settle();
+  expect(entrance.seen("a")).toBeUndefined();
+  isHeld = false;
+  for (const release of pending) release();
+  await expect.poll(() => entrance.seen("a")).toBe(NO);
+});
+
 test("a watch identifies its user again after decide has failed", { tags: "deep" }, async () => {
   const server = await start();
   const entrance = await http(server);

@@ -6,6 +6,8 @@ import { type Following, Grant } from "./grant.ts";
 
 /** After the application has failed to answer. */
 const RETRY_MS = 2000;
+/** No key begins with this. */
+const NO_GROUPS = "\0";
 
 export interface UserGrantEnvironment {
   readonly access: AccessControl;
@@ -20,6 +22,8 @@ export interface UserGrantEnvironment {
 class Decision {
   readonly listeners = new Set<() => void>();
   level: Level | undefined;
+  /** Whether an `identify` has begun after it, which answers every earlier recheck. */
+  precedesIdentify = false;
   #resolve = (): void => {};
   /** Concerns the first answer only: later, no answer changes nothing. */
   reject: (error: unknown) => void = () => {};
@@ -45,6 +49,7 @@ export class UserGrant extends Grant {
   readonly #selected = new Set<string>();
   readonly #interval: NodeJS.Timeout;
   #retry: NodeJS.Timeout | undefined;
+  #identified: Promise<void> | undefined;
   #isClosed = false;
 
   constructor(credential: string, user: User, environment: UserGrantEnvironment) {
@@ -55,8 +60,9 @@ export class UserGrant extends Grant {
     this.#rights = new Rights(
       {
         selected: this.#selected,
-        identify: (_credential, done) => void this.#identify(credential, done),
-        decide: (_user, groups, done) => void this.#decide(groups).then(done),
+        retriesSingly: true,
+        identify: (_credential, done) => void (this.#identified = this.#identify(credential, done)),
+        decide: (_user, groups, done) => void this.#decide(groups, done),
         answered: (keys) => this.#update(keys?.filter((key) => this.#selected.has(key)) ?? this.#decisions.keys()),
       },
       credential,
@@ -82,7 +88,7 @@ export class UserGrant extends Grant {
     const decision = this.#decisions.get(key) ?? new Decision();
     if (decision.listeners.size === 0) {
       this.#decisions.set(key, decision);
-      if (!this.#rights.isRechecking || !this.isValid) this.#update([key]);
+      this.#update([key]);
     }
     decision.listeners.add(onChange);
     const stop = (): void => {
@@ -115,6 +121,7 @@ export class UserGrant extends Grant {
 
   /** Unlike a link, a request belongs to one user: its presence and idempotency keys are under that id. */
   async #identify(credential: string, done: (identity: Identity) => void): Promise<void> {
+    for (const decision of this.#decisions.values()) decision.precedesIdentify = true;
     const identity = await this.#environment.access.identify(credential).then(
       (user): Identity => (user?.id === this.user.id ? user : "refused"),
       (): Identity => "unavailable",
@@ -127,26 +134,33 @@ export class UserGrant extends Grant {
   #update(keys: Iterable<string>): void {
     if (this.#rights.isRevoked) this.revoke();
     for (const key of keys) {
-      if (!this.#selected.has(key)) this.#rights.select(key);
-      this.#selected.add(key);
+      if (!this.#selected.has(key)) {
+        if (this.#rights.isRechecking && this.#decisions.get(key)?.precedesIdentify !== true) continue;
+        this.#selected.add(key);
+        this.#rights.select(key);
+      }
       const level = this.#rights.levelOf(key);
       if (level !== undefined) this.#decisions.get(key)?.set(level);
     }
     this.#ask();
   }
 
-  /** A failure ends the wait for a first level. The other groups are then asked about singly, so that one cannot delay the rest. */
-  async #decide(groups: readonly GroupId[]): Promise<readonly (Level | undefined)[]> {
-    const asked = groups.map((group) => this.#decisions.get(encodeGroupId(group)));
+  /** A failure ends the wait for a first level. Other groups are retried at once, until one fails alone. */
+  async #decide(groups: readonly GroupId[], done: (levels: readonly Level[] | undefined) => void): Promise<void> {
+    const asked = groups.map(encodeGroupId).map((key) => [key, this.#decisions.get(key)] as const);
+    const first = asked.filter(([, decision]) => decision?.level === undefined);
+    // Claims that are being rechecked open nothing.
+    if (first.length > 0) await this.#identified;
     try {
-      return await this.#environment.access.decide(this.user, groups);
+      done(await this.#environment.access.decide(this.user, groups));
     } catch (error) {
+      done(undefined);
+      for (const [key, decision] of first) {
+        if (this.#decisions.get(key) === decision) this.#rights.deselect(key);
+        decision?.reject(error);
+      }
+      if (groups.length > 1 && !this.#isClosed) this.#rights.retry();
       this.#retryLater();
-      const levels = groups.map(async (group, index) => {
-        if (asked[index]?.level === undefined) return void asked[index]?.reject(error);
-        return groups.length === 1 || this.#isClosed ? undefined : (await this.#decide([group]))[0];
-      });
-      return await Promise.all(levels);
     }
   }
 
@@ -154,7 +168,8 @@ export class UserGrant extends Grant {
     // Further failures do not put it off.
     this.#retry ??= setTimeout(() => {
       this.#retry = undefined;
-      this.recheck("");
+      this.#rights.retry();
+      this.recheck(NO_GROUPS);
     }, RETRY_MS).unref();
   }
 }

@@ -9,12 +9,14 @@ export type Identity = User | "refused" | "unavailable";
 export interface RightsEnvironment {
   /** Keys of the groups that the client has selected one by one. */
   readonly selected: ReadonlySet<string>;
+  /** Whether failed groups are retried one by one. Halves take fewer calls, but a group that hangs costs a timeout for each. */
+  readonly retriesSingly?: boolean;
   identify(credential: string, done: (identity: Identity) => void): void;
-  /** Undefined stands for no answer, about all groups or one. With `yields`, a first "none" waits for a pending recheck. */
+  /** `levels` is undefined when the application gave no answer. With `yields`, a first "none" waits for a pending recheck. */
   decide(
     user: User,
     groups: readonly GroupId[],
-    done: (levels: readonly (Level | undefined)[] | undefined, yields?: boolean) => void,
+    done: (levels: readonly Level[] | undefined, yields?: boolean) => void,
   ): void;
   /** An answer has come: the levels of these groups may have changed; without keys, anything may have. */
   answered(keys?: readonly string[]): void;
@@ -136,10 +138,12 @@ export class Rights {
    * its revocation with bad ids.
    */
   #nextBatch(): string[] {
+    // A group that has failed would make the call about the others fail again.
+    for (const key of this.#failed) if (this.#wanted.delete(key)) this.#mayRetry = true;
     this.#wasRetry = this.#wanted.size === 0 || (this.#mayRetry && this.#failed.size > 0 && !this.#wasRetry);
     if (this.#wasRetry) {
       this.#mayRetry = false;
-      return [...this.#failed].slice(0, this.#retrySize);
+      return [...this.#failed].slice(0, this.#environment.retriesSingly ? 1 : this.#retrySize);
     }
     const wanted = [...this.#wanted];
     const others = wanted.filter((key) => this.#decided.has(key) !== this.#wasRecheck);
@@ -149,7 +153,6 @@ export class Rights {
 
   #decide(keys: readonly string[]): void {
     if (keys.length === 0) return;
-    // Only a retry moves a group to the back: frequent rechecks must not restart the search for the one that fails.
     for (const key of keys) (this.#wasRetry ? this.#failed : this.#wanted).delete(key);
     this.#isDeciding = true;
     this.#asked = new Set(keys);
@@ -159,16 +162,14 @@ export class Rights {
       const defers = yields && this.isRechecking;
       for (const [index, key] of keys.entries()) {
         if (!this.#asked.has(key)) continue;
-        const level = levels?.[index];
-        if (level !== undefined) this.#failed.delete(key);
         if (!this.#environment.selected.has(key) || this.rules.levelOf(key) !== undefined) continue;
-        if (level === undefined) this.#failed.add(key);
-        else if (!defers || level !== "none" || this.#decided.has(key)) this.#decided.set(key, level);
+        if (levels === undefined) this.#failed.add(key);
+        else if (!defers || levels[index] !== "none" || this.#decided.has(key))
+          this.#decided.set(key, levels[index] ?? "none");
       }
-      const hasFailed = levels?.includes(undefined) ?? true;
-      if (hasFailed) this.#retrySize = Math.min(this.#retrySize, Math.ceil(keys.length / 2));
-      else this.#retrySize = Math.min(2 * this.#retrySize, BATCH_MAX);
-      this.#mayRetry = this.#failed.size > 0 && (!hasFailed || (this.#mayRetry && !this.#wasRetry));
+      if (levels === undefined) this.#retrySize = Math.min(this.#retrySize, Math.ceil(keys.length / 2));
+      else if (this.#wasRetry || this.#failed.size === 0) this.#retrySize = Math.min(2 * this.#retrySize, BATCH_MAX);
+      this.#mayRetry = this.#failed.size > 0 && (levels !== undefined || (this.#mayRetry && !this.#wasRetry));
       this.#environment.answered(keys);
     });
   }
