@@ -1,4 +1,5 @@
 // The role of a member's core.
+import type { VersionVector } from "@coppice/crdt";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
 import type { CoreRole, Extras } from "./core-role.ts";
@@ -119,7 +120,9 @@ export class MemberProtocol implements CoreRole {
    * Whether a restore drops events of a group. They may have arrived after it, which no clock can rule out, and every other
    * node that has them drops them too.
    */
-  isCutByRestore(group: Group, { key, epoch }: GroupRef): boolean {
+  isCutByRestore(group: Group, { key, epoch }: GroupRef, theirs?: VersionVector): boolean {
+    // A tombstone lists the events that were deleted on purpose.
+    if (theirs?.includes(group.vector) === true) return false;
     const { peers } = this.#environment.core;
     const keepsAll = ({ requests }: Peer): boolean => {
       const heard = requests.restored.get(key);

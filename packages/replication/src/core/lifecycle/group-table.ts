@@ -24,7 +24,7 @@ export interface TableRole {
   /** Whether a client's group has writes of a former user. Their labels do not pass into another epoch. */
   hasOtherAuthors?(group: Group): boolean;
   /** Whether the whole state is set aside when the group enters that epoch. */
-  isCutByRestore?(group: Group, ref: GroupRef): boolean;
+  isCutByRestore?(group: Group, ref: GroupRef, theirs?: VersionVector): boolean;
 }
 
 /** What the table is given by the core. */
@@ -349,7 +349,7 @@ export class GroupTable {
    * that may be nowhere else are moved aside; false when the group must be loaded for that first.
    */
   enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean {
-    const keepsAll = this.#environment.role().isCutByRestore?.(group, ref) === true;
+    const keepsAll = this.#environment.role().isCutByRestore?.(group, ref, theirs) === true;
     // What a document holds that is no event yet must be counted, too.
     group.engine?.settleType();
     // A tombstone tells of the epoch right before it.

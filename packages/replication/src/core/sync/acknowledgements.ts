@@ -28,6 +28,8 @@ interface Waiting extends PeerAckLevel {
   seq: number;
   /** Whether it has changed nothing, and so depends on all events up to this one. */
   readonly isPast?: boolean;
+  /** The group's vector in the epoch of the write. */
+  readonly former: VersionVector;
   readonly answered: Set<PeerId>;
   /** Of a durable level: who has it, and cannot promise stable storage. */
   readonly undurable: Set<PeerId>;
@@ -61,7 +63,14 @@ export class Acknowledgements {
     write: PeerAckLevel & Dot & Pick<Waiting, "isPast">,
     done: (refusal?: Error) => void,
   ): AckHandle & { readonly waiting: Waiting } {
-    const waiting: Waiting = { ...write, epoch: group.epoch, answered: new Set(), undurable: new Set(), done };
+    const waiting: Waiting = {
+      ...write,
+      epoch: group.epoch,
+      former: group.vector,
+      answered: new Set(),
+      undurable: new Set(),
+      done,
+    };
     const others = this.#waiting.get(group.key) ?? new Set();
     others.add(waiting);
     this.#waiting.set(group.key, others);
@@ -127,12 +136,15 @@ export class Acknowledgements {
   #followEpoch(group: Group): void {
     const { isOfClient } = this.#core.selection;
     for (const waiting of this.#waiting.get(group.key) ?? []) {
+      const isRestore = spansRestore(waiting.epoch, group.epoch);
       // Members may still confirm a write that was deleted since.
-      if (isOfClient ? waiting.epoch >= group.epoch : !spansRestore(waiting.epoch, group.epoch)) continue;
+      if (isOfClient ? waiting.epoch >= group.epoch : !isRestore) continue;
+      // The peer may itself be fetching the restored state. Only that state has actors of earlier epochs.
+      const hasState = !isRestore || [...waiting.former].some(([actor]) => group.vector.get(actor) > 0);
       if (group.vector.covers(waiting.actor, waiting.seq)) {
         waiting.epoch = group.epoch;
         waiting.answered.clear();
-      } else if (group.isCompared || (!isOfClient && group.phase === "deleted")) {
+      } else if ((group.isCompared && hasState) || (isRestore && group.phase === "deleted")) {
         const message = `group ${formatGroupId(group.id)} was deleted or restored without the write; see node.superseded()`;
         this.#end(group.key, waiting, new ReplicationError(isOfClient ? "FORBIDDEN" : "GROUP_DELETED", message));
       }

@@ -111,7 +111,7 @@ async function restore({ streams, file, options, progress, size, signal }: Resto
   let left: Record<string, number> = {};
   if (at !== undefined) {
     // Before anything is written.
-    const { absent, unreachable } = await planned(
+    const { absent, unreachable, deleted } = await planned(
       told(readBackupFile(file, signal), progress, size),
       { ...selection, at },
       signal,
@@ -120,6 +120,8 @@ async function restore({ streams, file, options, progress, size, signal }: Resto
       const remedy = "If they are partitions of a table, run the restore with --prefix and --empty-newer";
       streams.err(`warning: groups that did not exist at that time are left as they are (${absent}). ${remedy}.\n`);
     }
+    if (deleted > 0)
+      streams.err(`warning: deleted groups are not restored (${deleted}). Use a backup from before their deletion.\n`);
     left = { "not there yet": emptyNewer ? 0 : absent, "out of reach": unreachable };
     if (unreachable > 0 && !skipUnreachable) {
       // Fails at the first of them.
