@@ -113,7 +113,9 @@ export class Rights {
 
   /** Asks what is due. Call at the end of a tick, so that all its groups go into one question. */
   ask(): void {
-    if (this.#recheck !== undefined && this.#identifying !== "yes") this.#identify(this.#recheck);
+    // The groups of a failed recheck were decided with the former claims.
+    if (this.#recheck !== undefined && this.#identifying !== "yes")
+      this.#identify(this.#identifying === "failed" ? "" : this.#recheck);
     if (!this.#isDeciding && (this.#wanted.size > 0 || this.#mayRetry)) this.#decide(this.#nextBatch());
   }
 
@@ -138,8 +140,6 @@ export class Rights {
    * its revocation with bad ids.
    */
   #nextBatch(): string[] {
-    // A group that has failed would make the call about the others fail again.
-    for (const key of this.#failed) if (this.#wanted.delete(key)) this.#mayRetry = true;
     this.#wasRetry = this.#wanted.size === 0 || (this.#mayRetry && this.#failed.size > 0 && !this.#wasRetry);
     if (this.#wasRetry) {
       this.#mayRetry = false;
@@ -153,6 +153,7 @@ export class Rights {
 
   #decide(keys: readonly string[]): void {
     if (keys.length === 0) return;
+    // Only a retry moves a group to the back: frequent rechecks must not restart the search for the one that fails.
     for (const key of keys) (this.#wasRetry ? this.#failed : this.#wanted).delete(key);
     this.#isDeciding = true;
     this.#asked = new Set(keys);
@@ -162,6 +163,7 @@ export class Rights {
       const defers = yields && this.isRechecking;
       for (const [index, key] of keys.entries()) {
         if (!this.#asked.has(key)) continue;
+        if (levels !== undefined) this.#failed.delete(key);
         if (!this.#environment.selected.has(key) || this.rules.levelOf(key) !== undefined) continue;
         if (levels === undefined) this.#failed.add(key);
         else if (!defers || levels[index] !== "none" || this.#decided.has(key))
