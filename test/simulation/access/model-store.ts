@@ -5,6 +5,7 @@ import {
   type CatalogueRow,
   type GroupCommit,
   type GroupMeta,
+  type GroupNote,
   type GroupSnapshot,
   type JournalEnd,
   type JournalRecord,
@@ -26,6 +27,8 @@ interface Entry {
 export class ModelStore {
   readonly groups: Map<string, Entry> = new Map();
   readonly superseded: GroupSnapshot[] = [];
+  /** By group key and name. */
+  readonly notes: Map<string, GroupNote> = new Map();
 
   readonly #marks = new Set<string>();
   #marked = 0;
@@ -73,7 +76,12 @@ export class ModelStore {
     snapshots = [],
     ends = [],
     deletions = [],
+    notes = [],
   }: GroupCommit): void {
+    for (const note of notes) {
+      if (note.bytes === undefined) this.notes.delete(encodeGroupId(note.id) + note.name);
+      else this.notes.set(encodeGroupId(note.id) + note.name, note);
+    }
     this.superseded.push(...superseded);
     for (const id of forgotten) this.groups.delete(encodeGroupId(id));
     for (const meta of created) this.#begin(meta);

@@ -1,6 +1,6 @@
 import { type Codec, CODEC_NONE } from "#platform";
 import { isBytes } from "@coppice/crdt/realm";
-import type { Entry } from "../backend.ts";
+import type { Entry, Op } from "../backend.ts";
 import { encodeGroupId, type GroupId } from "../group-id.ts";
 import { draftRecord, EPOCH_MAX, INLINE_BYTES_MAX, recordSeed } from "./formats/group-record.ts";
 import { type WriteState, UNKNOWN } from "./write-state.ts";
@@ -8,6 +8,7 @@ import type { GroupCommit, GroupMeta, GroupSnapshot, JournalEnd, JournalRecord }
 import { type PackedBody, packBody } from "./formats/packed-body.ts";
 import { type PackedParts, packParts, UNDIVIDED_BYTES_MAX } from "./parts/snapshot-parts.ts";
 import { encodeReceipt } from "./receipt-store.ts";
+import { encodeNote } from "./formats/group-note.ts";
 import { encodeSuperseded } from "./formats/superseded.ts";
 
 // Objects are spelled out here: a spread costs several times as much as a field, and there are very many of them.
@@ -24,6 +25,7 @@ export interface PackedCommit {
   /** States to keep, encoded. */
   readonly superseded: readonly { readonly key: string; readonly value: Uint8Array }[];
   readonly receipts: readonly Entry[];
+  readonly notes: readonly Op[];
 }
 
 export interface PackedGroup {
@@ -82,6 +84,7 @@ export function packCommit(commit: GroupCommit, codec: Codec, now: number): Mayb
   const forgotten = each(commit.forgotten, packGroup);
   const superseded = each(commit.superseded, (state) => packSuperseded(state, now));
   const receipts = each(commit.receipts, (receipt) => encodeReceipt(receipt, now));
+  const notes = each(commit.notes, encodeNote);
   const snapshots = eachOrLater(commit.snapshots, (group) => packSnapshot(group, codec));
   const records = eachOrLater(commit.records, (record) => packEntry(record, codec));
   if (snapshots instanceof Promise || records instanceof Promise) {
@@ -94,12 +97,13 @@ export function packCommit(commit: GroupCommit, codec: Codec, now: number): Mayb
         forgotten,
         superseded,
         receipts,
+        notes,
         snapshots: packed,
         records: entries,
       };
     });
   }
-  return { created, deletions, ends, repaired, forgotten, superseded, receipts, snapshots, records };
+  return { created, deletions, ends, repaired, forgotten, superseded, receipts, notes, snapshots, records };
 }
 
 /** All groups that commits write to, in lists: an iterator over all of them costs more than what is done with each. */
