@@ -43,11 +43,13 @@ function takeRights({ cursor, details, at, context }: Operation): boolean {
   const map = cursor.parent as Cursor;
   if (cursor.key.startsWith(RECLAIMED) || map.find() === undefined) return false;
   const rights = holdersAt(map);
-  const lacking = details.amount - (rights.get(cursor.begin().actor) ?? 0);
-  if (lacking <= 0) return true;
-  if (!context.isRetired(at.actor) || (rights.get(at.actor) ?? 0) < lacking) return false;
-  addToCounter(map.child(RECLAIMED + at.actor, KIND_GCOUNTER), lacking);
-  return true;
+  let lacking = details.amount - (rights.get(cursor.begin().actor) ?? 0);
+  for (const actor of lacking > 0 ? context.retired(at.actor) : []) {
+    const taken = Math.min(lacking, rights.get(actor) ?? 0);
+    if (taken > 0) addToCounter(map.child(RECLAIMED + actor, KIND_GCOUNTER), taken);
+    lacking -= Math.max(0, taken);
+  }
+  return lacking <= 0;
 }
 
 /** Returns false for the undo of an entry that was not rebased: an actor can hide only its own entries. */

@@ -57,6 +57,13 @@ class KernelRebaser implements Rebaser<KernelState> {
     return true;
   }
 
+  keysOf(delta: Uint8Array, at: Stamp): string[] {
+    if (this.#root.shape !== SHAPE_MAP) return [];
+    const { length, keys, paths } = this.#read(delta, at).operations;
+    const named = Array.from({ length }, (_, index) => paths[index]?.keys[0] ?? (keys[index] as string));
+    return [...new Set(named)].filter((key) => key !== "" && key !== STAMP);
+  }
+
   rewrite(
     state: KernelState,
     delta: Uint8Array,

@@ -25,7 +25,7 @@ export interface RebaseContext<State> {
   readonly former: State;
   readonly formerVector: VersionVector;
   readonly shift: TimeShift | undefined;
-  /** The times of the events that the server has refused, and of those that were dropped after them. */
+  /** The times of the events that are omitted. */
   readonly refusedTimes: ReadonlySet<HybridTime>;
   /** The event that a rebased one replaces; any other event itself. */
   originOf(event: Dot): Dot;
@@ -33,8 +33,8 @@ export interface RebaseContext<State> {
   successorOf(event: Dot): Dot | undefined;
   /** Whether an event of the former state is absent from the new one, and will not be rebased. */
   isLost(event: Dot): boolean;
-  /** Whether no further event of an actor can ever reach a member. */
-  isRetired(actor: Actor): boolean;
+  /** Of an actor and the actors of its rebased events, those of which no further event can ever reach a member. */
+  retired(actor: Actor): readonly Actor[];
 }
 
 /** @internal For the other packages of this project. */
@@ -46,6 +46,8 @@ export interface Rebaser<State> {
    * that `state` lacks; the caller then rolls the transaction back.
    */
   rewrite(state: State, delta: Uint8Array, at: Stamp, transaction: Transaction, context: RebaseContext<State>): boolean;
+  /** The top-level keys that an event names. */
+  keysOf?(delta: Uint8Array, at: Stamp): string[];
   /** For documents: the delta of an event that changes nothing; see `writeNoOp`. */
   readonly noOp?: Uint8Array;
   /** For documents, whose changes have ids of their own: a delta with all that `state` lacks of `former`, if anything. */

@@ -1,5 +1,6 @@
 // Turns what the inner type writes into boxes, and decides which of them are checkpoints.
 import type { Actor } from "../actor.ts";
+import type { Dot } from "../dotted-version-vector.ts";
 import { Writer } from "../codec.ts";
 import type { DocumentWatcher, Transaction } from "../type.ts";
 import { VersionVector } from "../vector.ts";
@@ -187,6 +188,10 @@ class InnerTransaction implements Transaction {
 
   get touched(): Set<string> | undefined {
     return this.#outer.touched && this.#writer.touched;
+  }
+
+  needs(event: Dot, isUndone?: boolean): void {
+    this.#outer.needs?.(event, isUndone);
   }
 
   begin(): void {

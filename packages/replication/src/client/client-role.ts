@@ -4,6 +4,7 @@ import type { CredentialSource } from "../access/access-options.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { ServerLink } from "../core/client/link.ts";
 import type { Group } from "../core/directory/group.ts";
+import { WRITE_NOTE } from "../core/group/write-notes.ts";
 import { ReplicationError } from "../error.ts";
 import { known } from "../node/groups.ts";
 import { LocalRole } from "../node/local-role.ts";
@@ -52,12 +53,18 @@ class ClientRole extends LocalRole {
     const { driver } = this;
     // The outbox record must name this start, or the next one would not trust it.
     if (Object.keys(this.#session.outbox?.groups ?? {}).length > 0) this.#link.outbox.changed();
-    await Promise.all([driver.setAside.load(), this.saveFiles()]);
+    await Promise.all([driver.setAside.load(), this.saveFiles(), this.#readNotes()]);
     await super.start(former, signal);
     if (former === undefined || former.nodeId === driver.id || driver.core.groups.size === 0) return;
     const message =
       "this client has another id than before, and cannot send its earlier writes: give it its transport from the first start";
     driver.notice("NOT_REPLICATED", message);
+  }
+
+  async #readNotes(): Promise<void> {
+    const { storage, core } = this.driver;
+    for await (const page of storage.listNotes?.({ prefix: WRITE_NOTE }) ?? [])
+      for (const note of page) core.notes.take(note, false);
   }
 
   /** A failure is a notice. */

@@ -16,6 +16,7 @@ import { type Counts, noCounts } from "./counts.ts";
 import type { Group } from "./directory/group.ts";
 import type { Groups } from "./directory/group-directory.ts";
 import type { Issued } from "./group/incarnation.ts";
+import { WriteNotes } from "./group/write-notes.ts";
 import { GroupTable } from "./lifecycle/group-table.ts";
 import { SweepPace } from "./lifecycle/sweep-pace.ts";
 import { Housekeeping } from "./lifecycle/housekeeping.ts";
@@ -68,6 +69,13 @@ export class Core {
   readonly broadcasts: Broadcasts;
   readonly watch: SyncWatch;
   readonly unseen: UnseenWrites;
+  readonly notes: WriteNotes = new WriteNotes(
+    (note) => {
+      this.pipeline.note(note);
+      this.#wake();
+    },
+    () => this.#options.now(),
+  );
   readonly counts: Counts = noCounts();
   readonly changes: ChangeLog = new ChangeLog();
   readonly #housekeeping: Housekeeping;
@@ -188,7 +196,8 @@ export class Core {
       engine: {
         limits: options.limits,
         unacknowledgedMax: () => this.role.unacknowledgedMax ?? Number(this.selection.isPartial),
-        sentBytesMax: () => this.role.messageBytesMax ?? options.sentBytesMax?.() ?? Number.POSITIVE_INFINITY,
+        sentBytesMax: () => this.#sentBytesMax,
+        noted: (key, event, note) => this.isJudged && this.notes.add(this.groups.get(key) as Group, event, note),
         wrote: (key, run, isNew) => this.role.wrote?.(this.groups.get(key) as Group, run, isNew),
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
         recounts: options.features?.includes("vouching") ?? true,
@@ -226,6 +235,15 @@ export class Core {
       },
       wake: this.#wake,
     });
+  }
+
+  get #sentBytesMax(): number {
+    return this.role.messageBytesMax ?? this.#options.sentBytesMax?.() ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Whether a server can refuse this node's writes: on a client, and in its tabs. */
+  get isJudged(): boolean {
+    return Number.isFinite(this.#sentBytesMax);
   }
 
   /**
@@ -282,6 +300,7 @@ export class Core {
       storage: this.pipeline,
       enterEpoch: (group, ref, theirs) => this.table.enterEpoch(group, ref, theirs),
       unseen: this.unseen,
+      notes: this.notes,
       watch: this.watch,
       counts: this.counts,
       compared: (group, isHeld) => this.table.compared(group, isHeld),
@@ -410,9 +429,7 @@ export class Core {
   expectAcks(group: Group, level: PeerAckLevel, done: (refusal?: Error) => void, event?: Issued): AckHandle {
     const issued = event ?? group.engine?.issued;
     if (issued === undefined) throw new TypeError("nothing was written");
-    // A tab may ask about an event that was rebased since.
-    const current = group.engine?.rebased?.renames.successorOf(issued) ?? issued;
-    return this.#sync.acknowledgements.expect(group, { ...current, ...level }, done);
+    return this.#sync.acknowledgements.expect(group, { ...issued, ...level }, done);
   }
 
   /** Waits for peers to have any event and all before it; see `Acknowledgements.expectPast`. */

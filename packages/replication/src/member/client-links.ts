@@ -66,6 +66,7 @@ export async function serveClients(
       new ClientProtocol(environment, {
         recheckIntervalMs: access.recheckIntervalMs,
         guard,
+        isSole: fleet === undefined && driver.options.transport === undefined,
         lookups: fleet?.clients,
         identify: (peer, credential, done) => void answer(() => identify(credential, peer), "unavailable", done),
         decide: (user, groups, done) =>

@@ -17,6 +17,7 @@ import {
   contentOf,
   findSuperseded,
   listSuperseded,
+  removeSuperseded,
 } from "../replica/superseded.ts";
 import type { PeerId } from "../transport.ts";
 import type { Driver } from "./driver.ts";
@@ -154,10 +155,7 @@ export class BaseNode implements AsyncDisposable {
   /** Permanently removes a set-aside state, and resolves to whether it existed. */
   async removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
     this.#driver.checkOpen();
-    const storage = await this.#driver.committed();
-    const found = serial ?? (await findSuperseded(storage, id, epoch, serial))?.serial;
-    const wasThere = await storage.removeSuperseded(id, epoch, found);
-    await this.#driver.setAside.remove(id, epoch, found);
+    const wasThere = await removeSuperseded(this.#driver, id, epoch, serial);
     this.#driver.tellTick();
     return wasThere;
   }

@@ -2,6 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import {
   type GroupId,
+  type GroupNote,
   type GroupSnapshot,
   type StoredGroup,
   type SupersededState,
@@ -9,6 +10,7 @@ import {
 } from "@coppice/storage";
 import { whenAborted } from "@coppice/storage/basics";
 import type { Issued } from "../core/group/incarnation.ts";
+import { WRITE_NOTE } from "../core/group/write-notes.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
@@ -16,6 +18,7 @@ import { tryToLoad } from "../node/groups.ts";
 import type { Role } from "../node/role.ts";
 import { invalid } from "../option-checks.ts";
 import { type ReadBarrierOptions, checkLoaded } from "../replica/group-host.ts";
+import { keptStates } from "../replica/superseded.ts";
 import type { MutateOptions } from "../replica/write.ts";
 import type { WaitOptions } from "../waiting.ts";
 import { type Copy, type Forwarded, type Packed, pack, packMeta, unpack } from "./messages.ts";
@@ -65,8 +68,18 @@ export class HolderCalls {
   }
 
   /** Subscribes to groups, and takes what the tab has written or moved aside. The tab's later calls wait for this one. */
-  async write(signal: AbortSignal, copies: readonly Copy[], aside: readonly Packed<GroupSnapshot>[]): Promise<void> {
-    for (const state of aside) this.#driver.core.pipeline.supersede(unpack(state));
+  async write(
+    signal: AbortSignal,
+    copies: readonly Copy[],
+    aside: readonly Packed<GroupSnapshot>[],
+    notes: readonly GroupNote[] = [],
+  ): Promise<void> {
+    const { core } = this.#driver;
+    for (const state of aside) core.pipeline.supersede(unpack(state));
+    for (const note of notes) {
+      if (note.name.startsWith(WRITE_NOTE)) core.notes.take(note, true);
+      else core.pipeline.note(note);
+    }
     const taken = copies.map(async (copy) => {
       (this.subscriptions.get(encodeGroupId(copy.id)) ?? (await this.#subscribe(copy, signal))).take(copy);
     });
@@ -175,7 +188,7 @@ export class HolderCalls {
   async superseded(_: AbortSignal, id: GroupId | undefined): Promise<Packed<SupersededState>[]> {
     const states: Packed<SupersededState>[] = [];
     const storage = await this.#driver.committed();
-    for await (const page of storage.listSuperseded(id === undefined ? {} : { id })) states.push(...page.map(pack));
+    for await (const state of keptStates(storage, id === undefined ? {} : { id })) states.push(pack(state));
     return states;
   }
 

@@ -13,13 +13,14 @@
 import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
-import type { Rename } from "../core/group/renames.ts";
+import type { WriteNote } from "../core/group/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";
 import type { Notice } from "../node/settings.ts";
 import type { Lag, PeerStatus } from "../node/node-reports.ts";
 import type { SaveFacts } from "../node/unsent-groups.ts";
 import type { PeerId } from "../transport.ts";
+import type { Rename } from "./released-renames.ts";
 
 export const VERSION = 1;
 
@@ -114,6 +115,8 @@ export interface Update extends Row {
 
 /** `vector` covers the tab's runs that this holder or an earlier one may have taken. */
 export interface TabRebase extends Packed<WithVector> {
+  /** The writes of the group that a rebase has omitted, by number. A released holder sends only `renames`. */
+  readonly omitted?: readonly (readonly [number, WriteNote])[];
   readonly renames: readonly Rename[] | undefined;
   readonly shift: TimeShift | undefined;
 }

@@ -56,6 +56,7 @@ export class TabDriver extends Driver {
     for (const [key, copy] of this.#copies) {
       if (copy.group.handles > 0 || copy.calls > 0 || copy.hasUnstored || copy.group.phase === "loading") continue;
       this.#copies.delete(key);
+      this.core.notes.unload(key);
       this.#unload(copy.group);
       this.link.post("release", [key]);
     }
@@ -68,11 +69,11 @@ export class TabDriver extends Driver {
   }
 
   /** Hands the holder what is new to it: this tab's own runs, and states that it has moved aside. */
-  async handOver({ records = [], superseded = [] }: GroupCommit): Promise<void> {
+  async handOver({ records = [], superseded = [], notes = [] }: GroupCommit): Promise<void> {
     for (const { id, bytes } of records) this.#copies.get(encodeGroupId(id))?.committed(decodeRuns(bytes));
     const written = [...this.#copies.values()].filter(({ outbox }) => outbox.length > 0);
-    if (written.length + superseded.length === 0) return;
-    await this.link.call("write", [written.map((copy) => copy.describe()), superseded.map(pack)]);
+    if (written.length + superseded.length + notes.length === 0) return;
+    await this.link.call("write", [written.map((copy) => copy.describe()), superseded.map(pack), notes]);
     for (const copy of written) copy.outbox = [];
   }
 

@@ -1,4 +1,4 @@
-import type { Actor, HybridTime, Transaction, Writer } from "@coppice/crdt";
+import type { Actor, Dot, HybridTime, Transaction, Writer } from "@coppice/crdt";
 import type { RunBuilder } from "./run-builder.ts";
 import type { UndoLog } from "./undo-log.ts";
 
@@ -17,6 +17,8 @@ export class GroupTransaction implements Transaction {
   serial = 0;
   scratch: unknown = undefined;
   touched: Set<string> | undefined = undefined;
+  /** What the type has said of the open event. An encrypted type writes that event only when it is settled. */
+  note: { needs?: Dot[]; undoes?: Dot[] } | undefined = undefined;
   readonly #undos: UndoLog;
   readonly #membership: Membership | undefined;
   #isOpen = false;
@@ -50,6 +52,10 @@ export class GroupTransaction implements Transaction {
     this.#membership?.checkMembership();
   }
 
+  needs({ actor, seq }: Dot, isUndone?: boolean): void {
+    ((this.note ??= {})[isUndone === true ? "undoes" : "needs"] ??= []).push({ actor, seq });
+  }
+
   onRollback<A, B, C>(undo: (first: A, second: B, third: C) => void, first?: A, second?: B, third?: C): void {
     this.#undos.push(undo as (first: unknown, second: unknown, third: unknown) => void, first, second, third);
   }
@@ -74,6 +80,7 @@ export class GroupTransaction implements Transaction {
   rollback(): void {
     this.#isOpen = false;
     this.#undos.rollback();
+    this.note = undefined;
     this.delta.reset(this.#start);
   }
 }

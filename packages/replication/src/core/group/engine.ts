@@ -1,5 +1,5 @@
 // The engine of one active group: orders its events and applies them to its CRDT.
-import type { Actor, AnyCrdtType, Encryption, HybridTime, TimeShift } from "@coppice/crdt";
+import type { Actor, AnyCrdtType, Dot, Encryption, HybridTime, TimeShift } from "@coppice/crdt";
 import { hybridTime, rebaserOf, recount, VersionVector } from "@coppice/crdt";
 import { type GroupMeta, type GroupSnapshot, type StoredGroup, formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
@@ -16,7 +16,7 @@ import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
 import { type RunEvent, bytesInRun, eventsOf, prefixOf } from "../events/run-parts.ts";
 import { Rebase, type RebaseRequest } from "./rebase.ts";
 import { RecentRuns } from "./recent-runs.ts";
-import type { Renames } from "./renames.ts";
+import type { WriteNote } from "./write-notes.ts";
 import { type Unacknowledged, unacknowledged } from "./unacknowledged.ts";
 
 /** What an engine is given by its node. */
@@ -27,6 +27,8 @@ export interface EngineEnvironment extends StateEnvironment, WriterEnvironment {
   sentBytesMax(): number;
   /** An own run is complete. `isNew`: it cannot have left this node before. */
   wrote(key: string, run: Run, isNew: boolean): void;
+  /** An own event depends on others in a way that its delta does not show. */
+  noted?(key: string, event: Dot, note: WriteNote): void;
   /** Whether this node may only read a group; and that its type has changed the state all the same, without an event. */
   isReadOnly(key: string): boolean;
   altered(key: string): void;
@@ -84,7 +86,7 @@ export class GroupEngine extends GroupState {
    */
   degraded = false;
   /** Of the rebase that has made this state. */
-  rebased: { readonly renames: Renames; readonly shift: TimeShift | undefined } | undefined;
+  shift: TimeShift | undefined;
 
   /** While it is set, the type reports the keys that it touches to the result of this, in place of the watchers' set. */
   tap: ((watched: Set<string> | undefined) => Set<string>) | undefined;
@@ -392,7 +394,12 @@ export class GroupEngine extends GroupState {
 
   /** The own events of this tick. */
   #ownEvents(): OwnEvents {
-    return (this.#own ??= new OwnEvents(this.#environment.builders, this.past, this.clock, this.incarnation));
+    return (this.#own ??= new OwnEvents(this.#environment.builders, this.past, this.clock, this));
+  }
+
+  /** For `OwnEvents`. */
+  noted(event: Dot, note: WriteNote): void {
+    this.#environment.noted?.(this.key, event, note);
   }
 
   /** A callback is over that began with `before` events in this tick. */

@@ -4,11 +4,14 @@ import { type GroupId, StorageError, type StoredGroup, domainOf, encodeGroupId, 
 import { ReplicationError, groupDeleted } from "../../error.ts";
 import type { ChangeLog } from "../directory/change-log.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
+import { eventsOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
 import type { StateTransfer } from "../group/changes.ts";
 import { equalDigest } from "../group/digest.ts";
 import { stateToKeep } from "../group/kept-state.ts";
 import type { Rebase } from "../group/rebase.ts";
+import { SetAsideStates } from "./set-aside-states.ts";
+import { type SetAsideWrite, setAsideWrite } from "../group/set-aside-writes.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import type { Group } from "../directory/group.ts";
 import { GroupDirectory } from "../directory/group-directory.ts";
@@ -63,6 +66,8 @@ export interface Replacement {
   readonly rebase?: Rebase | undefined;
   /** Whether the former state is kept, as that of a superseded epoch is. */
   readonly movesAside: boolean;
+  /** The writes for which it is kept. */
+  readonly writes?: readonly SetAsideWrite[] | undefined;
   readonly tellsWatchers: boolean;
 }
 
@@ -80,13 +85,14 @@ export class GroupTable {
   readonly #active = new Set<Group>();
   readonly #queue: LoadQueue;
   #hasToldFull = false;
-  #lastSerial = 0;
+  readonly setAside: SetAsideStates;
   readonly #loading = new Map<Group, ((group: Group) => void)[]>();
   /** Large groups that were read and are being decoded, each with its engine to be. */
   readonly #restoring = new Map<Group, GroupEngine>();
 
   constructor(environment: GroupTableEnvironment) {
     this.#environment = environment;
+    this.setAside = new SetAsideStates(environment.pipeline, environment.engine.now);
     this.#queue = new LoadQueue((group) => environment.read(group), environment.engine.limits.loadsMax);
     this.groups = new GroupDirectory((domain) => this.isInterestedIn(domain));
     for (const type of environment.types) this.#types.set(type.name, type.encryption?.keyless ?? type);
@@ -397,7 +403,14 @@ export class GroupTable {
   #moveAside(group: Group, events: number): void {
     const { engine } = group;
     const about = `epoch ${group.epoch} of group ${formatGroupId(group.id)} had ${events} events that may be nowhere else`;
-    if (engine !== undefined) this.#environment.pipeline.supersede(stateToKeep(engine));
+    if (engine !== undefined) {
+      // Only a client keeps all of its unconfirmed runs.
+      const runs = this.#environment.engine.unacknowledgedMax() > 1 ? engine.ownRuns() : [];
+      const writes = runs.flatMap((run) =>
+        Array.from(eventsOf(run), (event) => setAsideWrite(engine.type, event, "the group was deleted or restored")),
+      );
+      this.setAside.keep(stateToKeep(engine), writes);
+    }
     const what = engine === undefined ? "they cannot be read" : "its state is set aside";
     this.#environment.engine.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
   }
@@ -473,14 +486,11 @@ export class GroupTable {
    * Open handles go on with the new one.
    */
   replace(group: Group, { key, type, epoch }: GroupRef, replacement: Replacement, then: () => void = () => {}): void {
-    const { state, rebase, movesAside, tellsWatchers } = replacement;
-    const { pipeline, changes } = this.#environment;
+    const { state, rebase, movesAside, writes = [], tellsWatchers } = replacement;
+    const { changes } = this.#environment;
     const engine = group.engine;
     const former = engine?.snapshot();
-    if (movesAside && former !== undefined) {
-      this.#lastSerial = Math.max(this.#lastSerial + 1, Math.floor(this.#environment.engine.now()));
-      pipeline.supersede({ ...former, serial: this.#lastSerial });
-    }
+    if (movesAside && former !== undefined) this.setAside.keepRound(group.key, former, writes, rebase);
     this.forget(group, then);
     this.groups.add(group.id, key, type, epoch);
     changes.note(key);
@@ -488,7 +498,7 @@ export class GroupTable {
     const next = group.engine;
     if (state !== undefined) next?.joinState(state);
     for (const run of rebase?.runs ?? []) next?.adopt(run, former?.vector.get(run.actor) === 0);
-    if (next !== undefined) next.rebased = rebase && { renames: rebase.renames, shift: rebase.shift };
+    if (next !== undefined) next.shift = rebase?.shift;
     if (engine?.epoch === epoch || engine?.epoch === 1) next?.keepDocument(engine);
     if (tellsWatchers) next?.succeed(former);
     this.#environment.moved(group);

@@ -6,6 +6,7 @@ import type { StepQueue } from "../steps.ts";
 import type { Counts } from "../counts.ts";
 import type { Group } from "../directory/group.ts";
 import type { GroupDirectory } from "../directory/group-directory.ts";
+import type { WriteNotes } from "../group/write-notes.ts";
 import type { Limits } from "../limits.ts";
 import type { Feature } from "../wire/features.ts";
 import type { GroupRef, Relayed } from "../wire/messages.ts";
@@ -66,6 +67,7 @@ export interface CoreEnvironment {
   enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean;
   /** Which own writes no peer is known to have. */
   readonly unseen: UnseenWrites;
+  readonly notes: WriteNotes;
   /** Monitors convergence with the peers. */
   readonly watch: SyncWatch;
   readonly counts: Counts;

@@ -11,7 +11,7 @@ import { checkProtocol } from "../sync/peer-protocol.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
 import type { Responder } from "../sync/responder.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
-import { featureBits, sharedFeatures } from "../wire/features.ts";
+import { type Feature, featureBits, sharedFeatures } from "../wire/features.ts";
 import { unpackFrame } from "../wire/frames.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Message } from "../wire/messages.ts";
@@ -29,6 +29,8 @@ export interface ClientEffects extends Pick<ClientEnvironment, "identify" | "dec
   readonly recheckIntervalMs: number;
   readonly lookups?: ClientLookups | undefined;
   readonly guard: WriteGuard;
+  /** Whether no other member exists; see the feature `sole`. */
+  readonly isSole?: boolean | undefined;
   send(link: Link, frame: Uint8Array): boolean;
   pause(link: Link): void;
   resume(link: Link): void;
@@ -123,6 +125,10 @@ export class ClientProtocol {
       holds,
       ready: (client) => void this.#ready.add(client),
     });
+  }
+
+  get #features(): readonly Feature[] {
+    return this.#core.features.filter((feature) => feature !== "sole" || this.#effects.isSole === true);
   }
 
   get linked(): ReadonlyMap<PeerId, Client> {
@@ -278,7 +284,7 @@ export class ClientProtocol {
       case "features":
         client.features = sharedFeatures(this.#core.features, message.bits);
         this.uploads.offer(client, this.#core.now());
-        return client.post(encodeAnyMessage({ kind: "features", bits: featureBits(this.#core.features) }));
+        return client.post(encodeAnyMessage({ kind: "features", bits: featureBits(this.#features) }));
       case "credential":
         if (message.isReply) return;
         if (message.serial === client.login.serial) return this.#levels.tellLogin(client);

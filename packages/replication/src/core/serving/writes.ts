@@ -13,6 +13,7 @@ import { decodeGroupKey, formatGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import { prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
+import { HeldWrites } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { PeerMeter } from "../peers/peer-meter.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
@@ -134,6 +135,9 @@ export class ClientWrites {
     if (group?.vector.get(run.actor) === 0 && group.vector.size >= ACTORS_PART * actorsPerGroupMax) {
       return { cause: "unavailable", reason: "it has too many actors (actorsPerGroupMax)" };
     }
+    // A released client would rebase a write that is `invalid` here, and give it a new id.
+    if (group && new HeldWrites(group.vector).findOther(run.actor, group.vector.get(run.actor) + 1, run.lastSeq))
+      return { cause: "unavailable", reason: "the server has the same write under another actor" };
     const time = run.timeOf(run.count - 1);
     if (time <= hybridTime(this.#core.wallNow() + clockSkewMaxMs)) return undefined;
     // Where the group's own clock is that far ahead, every writer has to follow it.

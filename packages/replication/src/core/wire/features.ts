@@ -19,6 +19,8 @@ export const FEATURES = [
   "collection",
   // The member answers the message `known` with its lineage.
   "vouching",
+  // The server is the only member, so a write that it lacks is nowhere else. Other servers do not announce this to clients.
+  "sole",
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];
