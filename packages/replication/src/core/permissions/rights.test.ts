@@ -30,3 +30,40 @@ test.for(["new groups", "rechecks"])("%s that keep failing do not block the retr
   }
   expect(keys.map((key) => rights.levelOf(key))).toEqual(["read", "none", "none", "none"]);
 });
+
+test.for([false, true])("rechecks do not keep a group behind one that fails (retriesSingly: %s)", (retriesSingly) => {
+  for (const size of [3, 5, 40]) {
+    for (const [bad, revoked] of [
+      [0, 1],
+      [0, size - 1],
+      [size - 1, size - 2],
+    ] as const) {
+      const keys = Array.from({ length: size }, (_, index) => encodeGroupId(`g${index}`));
+      const calls: Parameters<RightsEnvironment["decide"]>[] = [];
+      const environment: RightsEnvironment = {
+        selected: new Set(keys),
+        retriesSingly,
+        identify: (_credential, done) => done({ id: "ann" }),
+        decide: (...call) => void calls.push(call),
+        answered: () => {},
+      };
+      const rights = new Rights(environment, "", { id: "ann" });
+      rights.ask();
+      calls.pop()?.[2](keys.map(() => "read"));
+      const key = encodeGroupId(`g${revoked}`);
+      // Each failure may cost a timeout, so their number bounds the delay.
+      let failures = 0;
+      for (let round = 0; round < 200 && rights.levelOf(key) !== "none"; round++) {
+        rights.recheck("");
+        rights.retry();
+        rights.ask();
+        const [, groups, done] = calls.pop() as (typeof calls)[number];
+        const fails = groups.map(String).includes(`g${bad}`);
+        failures += Number(fails);
+        done(fails ? undefined : groups.map((group) => (String(group) === `g${revoked}` ? "none" : "read")));
+      }
+      expect(rights.levelOf(key)).toBe("none");
+      expect(failures).toBeLessThanOrEqual(retriesSingly ? 3 : 2 * Math.ceil(Math.log2(size)) + 1);
+    }
+  }
+});

@@ -39,11 +39,16 @@ export class Rights {
   /** Groups to ask about at once, and those whose question has failed. */
   readonly #wanted = new Set<string>();
   readonly #failed = new Set<string>();
+  /** Those of the failed groups that have failed by themselves. They join no other call, which they would fail again. */
+  readonly #isolated = new Set<string>();
   /** Halved at each failure, which isolates a group that makes `decide` throw. */
   #retrySize = BATCH_MAX;
+  /** Whether the last call was a retry, and has succeeded. */
+  #isSearching = false;
   #mayRetry = false;
   #isDeciding = false;
-  #wasRecheck = false;
+  /** Whether the last retry, and the last other call, was about groups that have a level. */
+  readonly #wasDecided = { retry: false, other: false };
   #wasRetry = false;
   /** Of the call under way. A group that was deselected meanwhile may have missed a recheck. */
   #asked = new Set<string>();
@@ -84,7 +89,10 @@ export class Rights {
   #wantBelow(prefix: string): void {
     for (const key of this.#environment.selected) {
       if (this.rules.levelOf(key) !== undefined) this.deselect(key);
-      else if (key.startsWith(prefix) || !this.#decided.has(key)) this.#wanted.add(key);
+      else if (key.startsWith(prefix) || !this.#decided.has(key)) {
+        this.#wanted.add(key);
+        this.#mayRetry ||= this.#isolated.has(key);
+      }
     }
   }
 
@@ -97,6 +105,7 @@ export class Rights {
     this.#decided.delete(key);
     this.#wanted.delete(key);
     this.#failed.delete(key);
+    this.#isolated.delete(key);
   }
 
   /** Has the credential identified again, and then the groups decided whose keys begin with `prefix`. */
@@ -135,26 +144,35 @@ export class Rights {
     });
   }
 
-  /**
-   * Retries, rechecks and new groups take turns, and new groups never join the call of a recheck: a client must not block
-   * its revocation with bad ids.
-   */
+  /** Retries take turns with other calls. A recheck waits while retries succeed, because it would meet the failing group again. */
   #nextBatch(): string[] {
-    this.#wasRetry = this.#wanted.size === 0 || (this.#mayRetry && this.#failed.size > 0 && !this.#wasRetry);
-    if (this.#wasRetry) {
-      this.#mayRetry = false;
-      return [...this.#failed].slice(0, this.#environment.retriesSingly ? 1 : this.#retrySize);
-    }
-    const wanted = [...this.#wanted];
-    const others = wanted.filter((key) => this.#decided.has(key) !== this.#wasRecheck);
-    if (others.length > 0) this.#wasRecheck = !this.#wasRecheck;
-    return (others.length > 0 ? others : wanted).slice(0, BATCH_MAX);
+    const wanted = [...this.#wanted].filter((key) => !this.#isolated.has(key));
+    const mayRetry = this.#mayRetry && this.#failed.size > 0;
+    const due = mayRetry && this.#isSearching ? wanted.filter((key) => !this.#decided.has(key)) : wanted;
+    if (!mayRetry && due.length === 0) return [];
+    this.#wasRetry = mayRetry && (due.length === 0 || !this.#wasRetry);
+    if (!this.#wasRetry) return this.#inTurn("other", due).slice(0, BATCH_MAX);
+    this.#mayRetry = false;
+    const failed = this.#inTurn("retry", [...this.#failed]);
+    if (this.#environment.retriesSingly || this.#isolated.has(failed[0] as string)) return failed.slice(0, 1);
+    return failed.filter((key) => !this.#isolated.has(key)).slice(0, this.#retrySize);
+  }
+
+  /** Groups with a level and new groups take turns, and never share a call: a client must not block its revocation with bad ids. */
+  #inTurn(kind: "retry" | "other", keys: string[]): string[] {
+    const others = keys.filter((key) => this.#decided.has(key) !== this.#wasDecided[kind]);
+    if (others.length === 0) return keys;
+    this.#wasDecided[kind] = !this.#wasDecided[kind];
+    return others;
   }
 
   #decide(keys: readonly string[]): void {
     if (keys.length === 0) return;
-    // Only a retry moves a group to the back: frequent rechecks must not restart the search for the one that fails.
-    for (const key of keys) (this.#wasRetry ? this.#failed : this.#wanted).delete(key);
+    for (const key of keys) {
+      this.#wanted.delete(key);
+      // Only a retry moves a group to the back: frequent rechecks must not restart the search for the one that fails.
+      if (this.#wasRetry) this.#failed.delete(key);
+    }
     this.#isDeciding = true;
     this.#asked = new Set(keys);
     this.#environment.decide(this.user, keys.map(decodeGroupKey), (levels, yields = false) => {
@@ -163,14 +181,19 @@ export class Rights {
       const defers = yields && this.isRechecking;
       for (const [index, key] of keys.entries()) {
         if (!this.#asked.has(key)) continue;
+        this.#isolated.delete(key);
         if (levels !== undefined) this.#failed.delete(key);
         if (!this.#environment.selected.has(key) || this.rules.levelOf(key) !== undefined) continue;
-        if (levels === undefined) this.#failed.add(key);
-        else if (!defers || levels[index] !== "none" || this.#decided.has(key))
+        if (levels === undefined) {
+          this.#failed.add(key);
+          if (keys.length === 1) this.#isolated.add(key);
+        } else if (!defers || levels[index] !== "none" || this.#decided.has(key))
           this.#decided.set(key, levels[index] ?? "none");
       }
-      if (levels === undefined) this.#retrySize = Math.min(this.#retrySize, Math.ceil(keys.length / 2));
-      else if (this.#wasRetry || this.#failed.size === 0) this.#retrySize = Math.min(2 * this.#retrySize, BATCH_MAX);
+      if (this.#failed.size === this.#isolated.size) this.#retrySize = BATCH_MAX;
+      else if (levels === undefined && keys.length > 1)
+        this.#retrySize = Math.min(this.#retrySize, Math.ceil(keys.length / 2));
+      this.#isSearching = this.#wasRetry && levels !== undefined;
       this.#mayRetry = this.#failed.size > 0 && (levels !== undefined || (this.#mayRetry && !this.#wasRetry));
       this.#environment.answered(keys);
     });
