@@ -73,3 +73,19 @@ test("a deletion that is restored a second after another restore sets confirmed 
   await expect.poll(() => near.group("n")?.phase, SOON).toBe("deleted");
   expect(await near.readSuperseded("n", 60_000_001)).toMatchObject({ value: 11 });
 });
+
+test("a member sets its state aside when another member passes a restored deletion on", async () => {
+  const stage = new Stage();
+  const { state, deletion } = await backups(stage);
+  const near = await stage.node("member", { types: [gCounter], storage: await restored(state, EARLIER) });
+  const other = await stage.start({
+    transport: stage.network.transport("other"),
+    storage: await restored(state, EARLIER),
+  });
+  await near.connect("memory:/other");
+  await (await near.open("n", gCounter)).mutate((n) => n.increment(), ACK);
+  await stage.peer("member", { storage: await restored(deletion) });
+  await other.connect("memory:/far");
+  await expect.poll(() => near.group("n")?.phase, SOON).toBe("deleted");
+  expect(await near.readSuperseded("n", 60_000_001)).toMatchObject({ value: 11 });
+});

@@ -362,7 +362,8 @@ export class GroupTable {
     if (unseen > 0) this.#moveAside(group, unseen);
     const former = group.vector.clone();
     if (known !== undefined) former.merge(known);
-    this.#restart(group, ref.epoch, ref.type, former);
+    // A tombstone lists what was deleted on purpose. With the events that a restore has cut, other members would keep none of them.
+    this.#restart(group, ref.epoch, ref.type, keepsAll ? theirs : former);
     // So a deletion does not take one comparison interval for each hop.
     if (group.phase === "deleted") this.#storeDeletion(group, () => this.#environment.spread(group));
     else if (theirs?.size === 0 && former.size > 0) this.#storeEmpty(group);
