@@ -75,6 +75,7 @@ export class Device {
           levelsChanged: () => {},
           loginChanged: () => {},
           credentials: (give) => this.login.fetch(this.host.whileAlive(give)),
+          readRetained: (id, done) => this.host.readRetained(id, done),
           ...this.#outbox.open(),
         },
       }),

@@ -4,6 +4,7 @@ import type { CredentialSource } from "../access/access-options.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { ServerLink } from "../core/client/link.ts";
 import type { Group } from "../core/directory/group.ts";
+import { RETAINED_INDEX } from "../core/client/writes/retained-runs.ts";
 import { WRITE_NOTE } from "../core/group/write-notes.ts";
 import { ReplicationError } from "../error.ts";
 import { known } from "../node/groups.ts";
@@ -62,9 +63,8 @@ class ClientRole extends LocalRole {
   }
 
   async #readNotes(): Promise<void> {
-    const { storage, core } = this.driver;
-    for await (const page of storage.listNotes?.({ prefix: WRITE_NOTE }) ?? [])
-      for (const note of page) core.notes.take(note, false);
+    for (const note of await this.#session.listNotes(WRITE_NOTE)) this.driver.core.notes.take(note, false);
+    for (const note of await this.#session.listNotes(RETAINED_INDEX)) this.#link.retention.runs.take(note);
   }
 
   /** A failure is a notice. */

@@ -1,7 +1,9 @@
 // The I/O that a client's core needs: its credentials and its small files.
+import type { GroupId, GroupNote } from "@coppice/storage";
 import { type CredentialSource, checkCredentials } from "../access/access-options.ts";
 import { callWithin } from "../access/deadline.ts";
 import type { OutboxRecord } from "../core/client/writes/outbox.ts";
+import { RETAINED_BATCH } from "../core/client/writes/retained-runs.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { OwnLevel } from "../core/client/own-levels.ts";
 import { type ClientRoleEnvironment, ServerLink } from "../core/client/link.ts";
@@ -95,6 +97,22 @@ export class ClientSession implements ClientRoleEnvironment {
     return (this.#written = this.#written
       .then(() => writeLevels(storage, core.levels.entries))
       .catch((error: unknown) => this.driver.notice("STORAGE_FAILED", `the levels of groups: ${String(error)}`)));
+  }
+
+  async listNotes(prefix: string, id?: GroupId): Promise<GroupNote[]> {
+    const notes: GroupNote[] = [];
+    for await (const page of this.driver.storage.listNotes?.(id === undefined ? { prefix } : { prefix, id }) ?? [])
+      notes.push(...page);
+    return notes;
+  }
+
+  readRetained(id: GroupId, done: (notes: readonly GroupNote[] | undefined) => void): void {
+    const { driver } = this;
+    void this.listNotes(RETAINED_BATCH, id)
+      .catch((error: unknown) => {
+        if (!driver.isStopped) driver.notice("STORAGE_FAILED", `retained writes: ${String(error)}`, { group: id });
+      })
+      .then((notes) => driver.isStopped || done(notes ?? undefined));
   }
 
   saveOutbox(record: OutboxRecord, done: (isSaved: boolean) => void): void {

@@ -166,6 +166,7 @@ export class Core {
       unstoredRuns: options.unstoredRuns,
       publishesAtOnce: (group) => options.publishesAtOnce?.(group.domain, group.key) === true,
       hasClients: (group) => this.peerTable.audience(group).some(({ id }) => !this.peerTable.members.has(id)),
+      committing: (commit) => this.role.committing?.(commit),
       commit: (commit, sync) => {
         const write = (failure?: Error): void =>
           failure === undefined ? this.#effects.commit(commit, sync) : this.committed(failure);

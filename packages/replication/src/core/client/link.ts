@@ -19,12 +19,15 @@ import { Outbox, type OutboxEnvironment } from "./writes/outbox.ts";
 import { OwnCredentials, type OwnCredentialsEnvironment } from "./own-credentials.ts";
 import type { OwnLevel } from "./own-levels.ts";
 import { OwnWrites, type OwnWritesEnvironment } from "./writes/own-writes.ts";
+import type { RetainedRunsEnvironment } from "./writes/retained-runs.ts";
+import { Retention } from "./writes/retention.ts";
+import type { Commit } from "../lifecycle/commit-contents.ts";
 import { PartialMessages } from "../wire/partial-messages.ts";
 import { ServerClock } from "./server-clock.ts";
 
 /** What a core needs to be a client. */
 export interface ClientRoleEnvironment
-  extends Pick<OwnCredentialsEnvironment, "credentials" | "loginChanged">, OutboxEnvironment {
+  extends Pick<OwnCredentialsEnvironment, "credentials" | "loginChanged">, OutboxEnvironment, RetainedRunsEnvironment {
   /** The levels of the last run. */
   readonly levels: ReadonlyMap<string, OwnLevel>;
   /** Store `Core.levels` for the next run. */
@@ -67,6 +70,7 @@ export class ServerLink implements CoreRole {
   readonly writes: OwnWrites;
   readonly outbox: Outbox;
   readonly clock: ServerClock;
+  readonly retention: Retention;
   readonly #greeting: Greeting;
   readonly #downloads = new PartialMessages();
   #server: Peer | undefined;
@@ -102,10 +106,12 @@ export class ServerLink implements CoreRole {
     });
     this.outbox = new Outbox(client, () => environment.wake());
     this.clock = new ServerClock(this.outbox, () => core.wallNow());
+    this.retention = new Retention(core, environment, client, this);
     this.writes = new OwnWrites(core, environment, {
       client,
       outbox: this.outbox,
       clock: this.clock,
+      retention: this.retention,
       answering: (key) =>
         this.credentials.isAccepted && !this.writes.authors.expectsLogin && this.#isAnswered(key)
           ? this.#server
@@ -116,6 +122,7 @@ export class ServerLink implements CoreRole {
       excludes: (key) => environment.levels.get(key) === "none" || this.#answers.get(key) === "unavailable",
       withholds: (group) => this.writes.hidesEpoch(group),
       equal: (group) => this.writes.onEqual(group),
+      confirmed: (group, run) => this.retention.confirmed(group, run),
       keeps: (key) => this.#keeps(key),
       released: (key) => {
         this.#answers.delete(key);
@@ -147,6 +154,10 @@ export class ServerLink implements CoreRole {
   wrote(group: Group, run: Run, isNew: boolean): void {
     if (isNew) this.writes.authors.wrote(run);
     this.writes.uploads.wrote(group, run, isNew);
+  }
+
+  committing(commit: Omit<Commit, "ticket">): void {
+    this.retention.runs.committing(commit);
   }
 
   /** What the outbox says about a write is stored before the write is. */
@@ -221,6 +232,7 @@ export class ServerLink implements CoreRole {
     server.sentBytesMax = this.messageBytesMax;
     this.#users = undefined;
     this.writes.uploads.linkUp();
+    this.retention.linkUp(server);
     server.fragmentBytes = CLIENT_FRAGMENT_BYTES;
     this.#heard = 0;
     this.#answers.clear();
@@ -501,6 +513,7 @@ export class ServerLink implements CoreRole {
     // The answers that are missing wait behind the message that is arriving.
     const isReceiving = server.reassembly.fragments > 0 && now - server.requests.progressAt < RECEIVING_MS;
     if (!isReceiving) this.writes.retry(server, now, (key) => this.#isAnswered(key));
+    this.retention.tick(server);
   }
 
   /** Ends a long pause between retries: a rebase may have waited for the group's key. */

@@ -58,14 +58,16 @@ export class Unacknowledged {
     return this.#runs[index] as Run;
   }
 
-  /** A node has all that `vector` covers. True when nothing is left. */
-  acknowledge(vector: VersionVector): boolean {
+  /** A node has all that `vector` covers. `confirmed` gets each run that leaves. True when nothing is left. */
+  acknowledge(vector: VersionVector, confirmed?: (run: Run) => void): boolean {
     if (this.#runs.length === 0) return false;
     const isOpen = ({ actor, lastSeq }: Run): boolean => vector.get(actor) < lastSeq;
     const oldest = this.#runs.findIndex(isOpen);
     // Runs are acknowledged in order, and there may be very many: an acknowledgement need not look at them all.
-    if (oldest > 0 && vector.size === 1) this.#runs.splice(0, oldest);
-    else this.#runs = this.#runs.filter(isOpen);
+    const isPrefix = oldest > 0 && vector.size === 1;
+    const removed = isPrefix ? this.#runs.splice(0, oldest) : this.#runs.filter((run) => !isOpen(run));
+    if (!isPrefix) this.#runs = this.#runs.filter(isOpen);
+    for (const run of removed) confirmed?.(run);
     return this.#runs.length === 0;
   }
 }

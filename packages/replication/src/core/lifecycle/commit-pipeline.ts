@@ -46,6 +46,8 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   /** A group's runs may now leave this node. */
   publish(group: Group, fresh: readonly FreshRun[]): void;
   superseded(state: Superseded): void;
+  /** A commit is assembled. Notes can still be added to it. */
+  committing(commit: Omit<Commit, "ticket">): void;
   /** A group's digest may have changed. */
   changed(group: Group): void;
   /** Undefined for a client, whose vectors confirm nothing. */
@@ -437,6 +439,7 @@ export class CommitPipeline {
       for (const { resolve } of this.#takeWaiters(++this.#lastTicket)) resolve();
       return this.#passBarriers(() => true);
     }
+    this.#environment.committing({ parts, changes: this.#next });
     this.#inFlight = { ticket: ++this.#lastTicket, parts, changes: this.#next };
     this.#next = new CatalogueChanges();
     const isSynced =

@@ -1,5 +1,5 @@
 import type { VersionVector } from "@coppice/crdt";
-import type { GroupId } from "@coppice/storage";
+import type { GroupId, GroupNote } from "@coppice/storage";
 import type { PeerId } from "../../transport.ts";
 import type { NoticeSubject } from "../notice.ts";
 import type { StepQueue } from "../steps.ts";
@@ -62,6 +62,8 @@ export interface CoreEnvironment {
     readonly failure: unknown;
     withholds(group: Group): boolean;
     concealUnstored(): void;
+    dirty(group: Group): void;
+    note(note: GroupNote): void;
   };
   /** See `GroupTable.enterEpoch`. */
   enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean;

@@ -11,7 +11,7 @@ export interface GroupWrites {
   readonly epoch: number;
   plan?: Plan | undefined;
   /** What the server was first seen to lack some of, and its last answer; see `LostEvents`. */
-  lack?: { readonly vector: VersionVector; server: Peer; at: number; answers: number } | undefined;
+  lack?: { readonly vector: VersionVector; missing: number; server: Peer; at: number; answers: number } | undefined;
   sent?: Sent | undefined;
   /** Kept from a rebase until its runs are confirmed. */
   base?: KnownBase | undefined;

@@ -24,6 +24,8 @@ export interface OutboxRecord {
   clockStepMs?: number;
   /** The largest message that the last server accepted. */
   messageBytesMax?: number;
+  /** The server process with which all groups with retained runs were compared. See `Retention`. */
+  comparedWith?: string | undefined;
   /** By group key. */
   readonly groups: Record<string, GroupNotes>;
 }

@@ -2,6 +2,7 @@
 import { type Actor, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../../directory/group.ts";
+import { prefixOf } from "../../events/run-parts.ts";
 import { Run } from "../../events/run.ts";
 import { successorPrefix } from "../../group/actor-layout.ts";
 import type { Rebase, RebaseRequest } from "../../group/rebase.ts";
@@ -22,7 +23,7 @@ import {
 } from "../../wire/messages.ts";
 import { Backoff } from "../backoff.ts";
 import { Authors } from "./authors.ts";
-import { confirmedVector, followsMissing, takeBackOwnRuns } from "./confirmed-runs.ts";
+import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
 import { fitsNow } from "./full-documents.ts";
 import { type Plan, WriteRecords } from "./group-writes.ts";
 import { stateAt } from "./known-base.ts";
@@ -33,6 +34,7 @@ import { OwnEpochs } from "./own-epochs.ts";
 import type { OwnLevels } from "../own-levels.ts";
 import { allows } from "../../permissions/rules.ts";
 import { Replacements } from "./replacements.ts";
+import type { Retention } from "./retention.ts";
 import { SentEvents } from "./sent-events.ts";
 import type { ServerClock } from "../server-clock.ts";
 import { Uploads } from "./uploads.ts";
@@ -50,6 +52,7 @@ export interface OwnWritesLink {
   readonly client: { unserved?(domain: string): void; findKeys?(group: Group): void };
   readonly outbox: Outbox;
   readonly clock: ServerClock;
+  readonly retention: Retention;
   /** The server, once it has accepted the newest credentials and sent the group's level. */
   answering(key: string): Peer | undefined;
 }
@@ -136,12 +139,17 @@ export class OwnWrites {
 
   /** Whether this client holds events that the server lacks and that are not among its unconfirmed writes. */
   isLacking(group: Group): boolean {
-    return this.#lost.lackedMs(group) !== undefined;
+    return this.#lost.lackedMs(group) !== undefined || this.#link.retention.isWaiting(group);
   }
 
   /** Whether something is to be done with a group. */
   isUnsettled(group: Group): boolean {
-    return this.owes(group) || this.#lost.isOpen(group) || !keepsState(nextStep(this.#factsOf(group)));
+    return (
+      this.owes(group) ||
+      this.isLacking(group) ||
+      this.#lost.isOpen(group) ||
+      !keepsState(nextStep(this.#factsOf(group)))
+    );
   }
 
   /** Whether a vector of the group must stay here: the server would take its epoch for a deletion by the present user. */
@@ -292,7 +300,7 @@ export class OwnWrites {
     const answer = this.#completed(server, group, received);
     const { group: ref, vector } = answer;
     if (isSameGroup(group, ref)) {
-      this.#takeBack(group, vector);
+      if (!this.#takeBack(group, vector)) return received.kind === "state";
       this.#acknowledge(server, group, vector);
     }
     const isCopied = isSameGroup(group, ref) && group.engine?.isDocument === false && hasCopies(vector, group.vector);
@@ -324,6 +332,7 @@ export class OwnWrites {
   /** True when a run has copies of events that this client holds. It must not be applied beside them. */
   onEvents(server: Peer, group: Group, message: Events): boolean {
     const { engine } = group;
+    this.uploads.pushed(group, message);
     if (engine?.isDocument !== false || message.group.epoch !== group.epoch) return false;
     // Only the first run of an actor needs the search, because the others wait for it.
     const { actor, firstSeq, lastSeq } = Run.decode(message.run);
@@ -343,8 +352,7 @@ export class OwnWrites {
   /** An answer about a group that is not selected by itself lacks something. The group is selected until that is settled. */
   onLack(server: Peer, group: Group, answer: State | Vector): void {
     if (!isSameGroup(group, answer.group) || group.hasJournalTail) return;
-    this.#takeBack(group, answer.vector);
-    if (answer.kind === "vector") this.#compare(server, group, answer.vector);
+    if (this.#takeBack(group, answer.vector) && answer.kind === "vector") this.#compare(server, group, answer.vector);
     if (this.isUnsettled(group)) this.#core.selection.add(group.key);
   }
 
@@ -354,10 +362,14 @@ export class OwnWrites {
       this.uploads.answered(group, new VersionVector(), true);
   }
 
-  /** Call before a state is joined, which ends the recent runs. */
-  #takeBack(group: Group, theirs: VersionVector): void {
-    if (group.engine !== undefined && this.#mayWrite(group))
-      for (const run of takeBackOwnRuns(group.engine, theirs)) this.#sent.wereHeld(group, run);
+  /** Returns false if the answer must be ignored, because the retained runs are still being read. */
+  #takeBack(group: Group, theirs: VersionVector): boolean {
+    const runs = this.#link.retention.takeBack(group, theirs, this.#mayWrite(group), () => {
+      const server = this.#link.answering(group.key);
+      if (server !== undefined && this.#core.groups.get(group.key) === group) this.advance(server, group);
+    });
+    for (const run of runs ?? []) this.#sent.wereHeld(group, run);
+    return runs !== undefined;
   }
 
   /** An answer stands in for an acknowledgement that was lost, which a reader could not ask for again. */
@@ -453,6 +465,11 @@ export class OwnWrites {
   /** Without a rebase, all unconfirmed writes are set aside. */
   #replace(group: Group, ref: GroupRef, state?: State, rebase?: Rebase): void {
     const record = this.records.of(group);
+    // The server may have accepted only the first events of a run.
+    for (const run of state !== undefined && isSameGroup(group, ref) ? (group.engine?.ownRuns() ?? []) : []) {
+      const accepted = prefixOf(run, state?.vector.get(run.actor) ?? 0);
+      if (accepted !== undefined) this.#link.retention.confirmed(group, accepted);
+    }
     const replacing = {
       ref,
       state,
@@ -490,6 +507,7 @@ export class OwnWrites {
       return group === undefined || !(group.hasJournalTail || this.owes(group));
     };
     this.#core.notes.sweep(isSettled);
+    this.#link.retention.runs.sweep((group) => this.isLacking(group));
     for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;
     const { shared } = this.#environment.table.setAside;
     for (const key of shared.keys()) if (isSettled(key)) shared.delete(key);

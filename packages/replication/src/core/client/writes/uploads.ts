@@ -1,13 +1,14 @@
 // Sends a client's runs to its server: in order, within a window, and only those that the server can accept.
 import { VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
-import type { Run } from "../../events/run.ts";
+import { Run } from "../../events/run.ts";
 import type { FreshRun } from "../../group/changes.ts";
 import type { GroupEngine } from "../../group/engine.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import { encodeEvents } from "../../sync/acknowledgements.ts";
 import type { SyncParts } from "../../sync/sync-parts.ts";
+import type { Events } from "../../wire/messages.ts";
 import type { Authors } from "./authors.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
@@ -101,6 +102,15 @@ export class Uploads {
     else upload.known.merge(theirs);
     upload.isComplete = isComplete;
     upload.stalled = undefined;
+    this.resume(group);
+  }
+
+  /** A server that lacked events passes some of them on, so the own runs that follow those need not wait for an answer. */
+  pushed(group: Group, message: Events): void {
+    const upload = this.#of(group);
+    if (upload?.isComplete !== false || message.group.epoch !== group.epoch) return;
+    const { actor, lastSeq } = Run.decode(message.run);
+    upload.known.merge(new VersionVector([[actor, lastSeq]]));
     this.resume(group);
   }
 
