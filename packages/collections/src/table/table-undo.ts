@@ -96,7 +96,7 @@ export class TableUndo implements TableUndoManager<unknown> {
     return transact(() => {
       const shows = new Map<TableGroup | undefined, (key: string) => unknown>();
       const step = this.#history[way]((group) => {
-        writeRows(this.author, group, (_mutator, wrote) => void shows.set(group, wrote));
+        writeRows(this.author, group, (_mutator, wrote) => void shows.set(group, wrote), true);
       });
       if (step === undefined) return nothingWritten(store.groups, undefined);
       const former = step.keys.map((text) => table.intact(table.rows.get(text)));

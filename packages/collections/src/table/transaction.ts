@@ -108,6 +108,7 @@ class Transaction {
     group: TableGroup,
     isOne: boolean,
     change: (mutator: GroupMutator, wrote: (key: string) => AnyRow | undefined) => Result,
+    writesLater = false,
   ): TableWrite<Result> {
     const { mutator, wrote } = this.#groups.get(group) ?? this.#begin(author, group);
     const { version } = group.table;
@@ -120,7 +121,7 @@ class Transaction {
     try {
       stamp(author, mutator);
       const result = change(mutator, wrote);
-      if (group.table.version === version) this.reliesOn(group);
+      if (group.table.version === version && !writesLater) this.reliesOn(group);
       return new TransactedWrite(result, this.acknowledge);
     } catch (error) {
       // Part of several changes may be written, and can be taken back only with all the rest.
@@ -241,14 +242,19 @@ export function writeRow<Result>(
   return write;
 }
 
-/** Changes many rows of a group within a transaction; `change` tells `wrote` of each. */
+/**
+ * Changes many rows of a group within a transaction; `change` tells `wrote` of each.
+ *
+ * @param writesLater whether `change` only opens the event, which then is no sign that the rows were as wanted already
+ */
 export function writeRows(
   author: Author,
   group: TableGroup,
   change: (mutator: GroupMutator, wrote: (key: string) => AnyRow | undefined) => void,
+  writesLater: boolean = false,
 ): void {
   if (current === undefined) throw new TypeError("many rows are written in a transaction");
-  void current.write(author, group, false, change);
+  void current.write(author, group, false, change, writesLater);
 }
 
 /**
