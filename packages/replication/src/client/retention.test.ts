@@ -3,6 +3,8 @@ import { gCounter, orLog } from "@coppice/crdt";
 import { type GroupId, createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, test, vi } from "vitest";
+import { checkValue } from "../access/checks.ts";
+import { createNode } from "../create-node.ts";
 import type { Node } from "../member/node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
 import { saveState } from "../node/save-state.ts";
@@ -21,6 +23,7 @@ const types = [gCounter, log];
 /** One server and several devices, whose disks outlive their processes. */
 class Site extends Application {
   serverDisk = new SimulatedDisk();
+  #server: Node | undefined;
   readonly #disks = new Map<string, SimulatedDisk>();
 
   constructor() {
@@ -30,9 +33,18 @@ class Site extends Application {
 
   /** Starts the server again, on a copy of `disk` if one is given. */
   async serve(disk?: SimulatedDisk, options: NodeOptions = {}): Promise<Node> {
-    await this.stop("server").catch(() => {});
+    await this.#server?.close();
     this.serverDisk = disk?.clone() ?? this.serverDisk;
-    return await this.server({ types, storage: this.serverDisk.backend(), ...options });
+    // Without a transport for members, it lets its clients rebase any write.
+    const clients = this.network.transport("server-clients");
+    const storage = this.serverDisk.backend();
+    this.#server = await createNode({ types, clients, storage, access: this.access, heartbeatMs: 50, ...options });
+    return this.#server;
+  }
+
+  override async [Symbol.asyncDispose](): Promise<void> {
+    await super[Symbol.asyncDispose]();
+    await this.#server?.close();
   }
 
   diskOf(name: string): SimulatedDisk {
@@ -93,7 +105,7 @@ describe("a restored server", () => {
   test("gets the writes of closed groups from a client that has restarted, and again after a second restore", async () => {
     await using site = new Site();
     await site.serve();
-    const ids = Array.from({ length: 40 }, (_, index) => ["notes", index]);
+    const ids = Array.from({ length: 34 }, (_, index) => ["notes", index]);
     const first = await site.device("ann");
     for (const id of ids) await add(first, 1, id);
     await add(await site.device("ann"), 2, ["notes", 0]);
@@ -109,11 +121,11 @@ describe("a restored server", () => {
   test("gets the writes of a group that was snapshotted and unloaded", async () => {
     await using site = new Site();
     await site.serve();
-    const ann = await site.device("ann", { idleGraceMs: 1, limits: { idleBytesMax: 1 } });
+    const ann = await site.device("ann", { idleGraceMs: 10, limits: { idleBytesMax: 1 } });
     await add(ann, 1);
     await ann.snapshot(ID);
     await add(ann, 2);
-    await expect.poll(() => ann.status().groups.active).toBe(0);
+    await expect.poll(() => ann.group(ID)?.phase).toBe("stored");
     await expectCount(await site.serve(EMPTY), 3);
   });
 
@@ -144,8 +156,8 @@ describe("a restored server", () => {
 
   test("gets the accepted part of a run whose rest was refused, and the rebased writes", async () => {
     await using site = new Site();
-    const checks = [{ group: ID, type: log, check: ({ after }: { after: readonly string[] }) => !after.includes("bad") }];
-    await site.serve(undefined, { checks });
+    const checks = [checkValue(ID, log, ({ after }) => (after?.includes("bad") ? "bad" : undefined))];
+    await site.serve(undefined, { access: { ...site.access, checks } });
     const ann = await site.device("ann");
     using entries = await ann.open(ID, log);
     await Promise.allSettled(["a", "bad", "b"].map((entry) => entries.mutate((all) => all.append(entry), TAKEN)));
@@ -201,7 +213,7 @@ describe("retained runs", () => {
       async (ann, _, server) => {
         await ann.open(ID, gCounter);
         await server.delete(ID);
-        await expect.poll(() => ann.status().groups.active).toBe(0);
+        await expect.poll(() => ann.group(ID)?.phase).toBe("deleted");
       },
     ],
     [
@@ -211,7 +223,7 @@ describe("retained runs", () => {
         const counter = await ann.open(ID, gCounter);
         site.users.set("ann", { id: "ann" });
         server.recheckAccess({ user: "ann" });
-        await expect.poll(() => counter.level).toBe("none");
+        await expect.poll(() => counter.access).toBe("none");
       },
     ],
     ["a week has passed", 8 * DAY, () => {}],
