@@ -145,6 +145,11 @@ export interface NodeOptions {
    * no older copy of this node's storage will ever run: removed increments could count again. Default false.
    */
   readonly collectClientRows?: boolean;
+  /**
+   * Declares that this server has no other members, although it has a `transport`. Its clients may then rebase every write that it
+   * lacks. It has no effect once another member has linked. Default false.
+   */
+  readonly soleMember?: boolean;
   /** How often all groups are compared with a random peer, in milliseconds. Default 5 000. */
   readonly syncIntervalMs?: number;
   /**
@@ -176,6 +181,7 @@ export type OfMembers =
   | "domains"
   | "rosters"
   | "collectClientRows"
+  | "soleMember"
   | "redialKnownPeers"
   | "peerExchange";
 
@@ -212,6 +218,7 @@ export function checkNodeOptions(options: NodeOptions): void {
     domains: true,
     rosters: true,
     collectClientRows: true,
+    soleMember: true,
     redialKnownPeers: true,
     peerExchange: true,
     fleet: true,
@@ -220,8 +227,8 @@ export function checkNodeOptions(options: NodeOptions): void {
   checkNames("createNode", options, names);
   if (options.fleetPollMs !== undefined && options.fleet === undefined)
     throw invalid("fleetPollMs needs the option fleet");
-  if (typeof (options.collectClientRows ?? false) !== "boolean")
-    throw invalid("collectClientRows must be true or false");
+  for (const name of ["collectClientRows", "soleMember"] as const)
+    if (typeof (options[name] ?? false) !== "boolean") throw invalid(`${name} must be true or false`);
   checkTransport("clients", options.clients);
   checkRole(options);
   checkAccess(options.access);
@@ -261,6 +268,7 @@ export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
     replicate: checkReplicate(isClient ? { ...options, replicate: options.replicate ?? "opened" } : options),
     rosters: new Map(Object.entries(options.rosters ?? {}).map(([domain, ids]) => [domain, [...new Set(ids)]])),
     collectClientRows: options.collectClientRows,
+    soleMember: options.soleMember,
     redialKnownPeers: options.redialKnownPeers ?? true,
     peerExchange: options.peerExchange ?? true,
     syncIntervalMs: checkInterval("syncIntervalMs", options.syncIntervalMs ?? 5000),

@@ -47,6 +47,7 @@ export interface ResolvedNodeOptions {
   readonly replicate: readonly string[] | undefined;
   readonly rosters: ReadonlyMap<string, readonly PeerId[]>;
   readonly collectClientRows: boolean | undefined;
+  readonly soleMember: boolean | undefined;
   readonly redialKnownPeers: boolean;
   readonly peerExchange: boolean;
   readonly syncIntervalMs: number;

@@ -30,7 +30,7 @@ export interface ClientEffects extends Pick<ClientEnvironment, "identify" | "dec
   readonly lookups?: ClientLookups | undefined;
   readonly guard: WriteGuard;
   /** Whether no other member exists; see the feature `sole`. */
-  readonly isSole?: boolean | undefined;
+  isSole?(): boolean;
   send(link: Link, frame: Uint8Array): boolean;
   pause(link: Link): void;
   resume(link: Link): void;
@@ -128,7 +128,7 @@ export class ClientProtocol {
   }
 
   get #features(): readonly Feature[] {
-    return this.#core.features.filter((feature) => feature !== "sole" || this.#effects.isSole === true);
+    return this.#core.features.filter((feature) => feature !== "sole" || this.#effects.isSole?.() === true);
   }
 
   get linked(): ReadonlyMap<PeerId, Client> {
