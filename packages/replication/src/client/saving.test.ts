@@ -188,7 +188,7 @@ describe("a wrong clock", () => {
     const server = await site.serve(ahead(ms));
     const restored = await site.device(ahead(ms + 2 * HOUR));
     await restored.connect(DOOR);
-    await expect.poll(stateOf(restored)).toEqual({ ...SAVED, setAside: 1 });
+    await expect.poll(stateOf(restored)).toEqual(SAVED);
     expect((await server.open(ID, gCounter)).value()).toBe(1);
   });
 

@@ -92,7 +92,7 @@ export class Replacements {
     const { notes, groups } = this.#core;
     const parts = notes.of(group, event)?.parts ?? [];
     // Without a rebase no later write is left that the note could inform.
-    if (isRebased || note.reason !== undefined) notes.add(group, event, note);
+    if (isRebased) notes.add(group, event, note);
     for (const [key, , number] of parts) {
       const other = groups.get(key);
       if (other === undefined || (other === group && number === writeNumber(event))) continue;
