@@ -40,6 +40,7 @@ export { hasRepeatedLoads, removeRepeatedLoads } from "./loads/repeated-loads.ts
 export { revertLoads } from "./loads/revert-loads.ts";
 export { writeNoOp } from "./no-op.ts";
 export { rebaserOf } from "./rebase/kernel-rebaser.ts";
+export { retime } from "./rebase/times.ts";
 export type { RebaseContext, Rebaser, TimeShift } from "./rebase/rebaser.ts";
 export { type RowMap, type RowMapMutator, type RowMapView, type StoredRow, rowMap } from "./types/row-map.ts";
 export { type RwSetMutator, rwSet } from "./types/rw-set.ts";

@@ -57,6 +57,18 @@ export interface Transaction extends Stamp {
    */
   needs?(event: Dot, isUndone?: boolean): void;
   /**
+   * On a client with unconfirmed writes: the time from which a value may stem from one, and so may still be taken back.
+   *
+   * @internal For the other packages of this project.
+   */
+  readonly unconfirmedFrom?: HybridTime | undefined;
+  /**
+   * Reports that the last `bytes` of `delta` only repeat what an unconfirmed write may have done.
+   *
+   * @internal For the other packages of this project.
+   */
+  repeated?(delta: Writer, bytes: number): void;
+  /**
    * Registers a function that reverses one change. These functions run in reverse order if the callback throws. Their
    * arguments can be passed separately, so that a frequent operation needs no closure.
    */

@@ -11,7 +11,7 @@ export { type Identity, Rights } from "./core/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";
-export { sharedPresence, unchangedWrite } from "./replica/open-write.ts";
+export { hasUnconfirmed, sharedPresence, unchangedWrite } from "./replica/open-write.ts";
 
 /** Throws `TypeError` for what is no node. The methods throw `CLOSED` unless they say otherwise. */
 export function internalsOf(node: BaseNode): Internals {

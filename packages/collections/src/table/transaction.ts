@@ -120,7 +120,8 @@ class Transaction {
     try {
       stamp(author, mutator);
       const result = change(mutator, wrote);
-      if (group.table.version === version) this.reliesOn(group);
+      // A client writes again what is unconfirmed. If it makes no event, the acknowledgement of the open write waits.
+      if (group.table.version === version && !group.isJudged) this.reliesOn(group);
       return new TransactedWrite(result, this.acknowledge);
     } catch (error) {
       // Part of several changes may be written, and can be taken back only with all the rest.

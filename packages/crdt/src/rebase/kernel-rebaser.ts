@@ -15,7 +15,7 @@ import { STAMP } from "../types/schema-stamp.ts";
 import { carryListStructure, lacksTarget } from "./dependencies.ts";
 import { rewriteAppend, rewriteIncrement } from "./increments.ts";
 import type { Operation } from "./operation.ts";
-import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { replacedDots, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import { type RebaseContext, type Rebaser, documentRebasers } from "./rebaser.ts";
 
 const kernelRebasers = new WeakMap<AnyCrdtType, Rebaser<unknown>>();
@@ -77,6 +77,8 @@ class KernelRebaser implements Rebaser<KernelState> {
       new Cursor(context.former, undefined, this.#root.kind),
     ];
     let previous: Operation | undefined;
+    // Rows that the event inserts, and that exist because their deletion is omitted. Initial values would add to their values.
+    const undeleted = new Set<string | undefined>();
     for (let index = 0; index < operations.length; index++) {
       const [key, kind] = [operations.keys[index] as string, operations.kinds[index] as number];
       const [cursor, former] = roots.map((root) => cursorAt(root, operations.paths[index] as Path, key, kind));
@@ -90,10 +92,18 @@ class KernelRebaser implements Rebaser<KernelState> {
         at,
         context,
       };
+      if (undeleted.has(operations.paths[index]?.keys[0])) return false;
+      if (this.#isInsertion(operation) && context.refusedTimes.size > 0 && replacedDots(operation).length > 0)
+        undeleted.add(key);
       if (!this.#rewriteOperation(operation, previous)) return false;
       previous = operation;
     }
     return true;
+  }
+
+  #isInsertion({ cursor, value }: Operation): boolean {
+    const isRow = this.#withoutRefused !== undefined && cursor.kind === KIND_MVREGISTER && !cursor.parent?.parent;
+    return isRow && !Array.isArray(reveal(value));
   }
 
   #rewriteOperation(operation: Operation, previous: Operation | undefined): boolean {

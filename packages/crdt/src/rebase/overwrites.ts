@@ -57,14 +57,19 @@ function seenDots(
   });
 }
 
-export function rewriteWrite(operation: Operation, given: unknown): void {
+/** The live writes that a register write replaces in the new state. */
+export function replacedDots(operation: Operation): RegisterDot[] {
   const { cursor, former, at } = operation;
+  return seenDots(operation, namedBy(operation).set(at.actor, at.seq), cursor.find(), former.find());
+}
+
+export function rewriteWrite(operation: Operation, given: unknown): void {
+  const { cursor } = operation;
   const transaction = cursor.begin();
   const { delta, seq, time } = transaction;
   const { state } = cursor;
   const own = state.own(transaction);
-  const named = namedBy(operation).set(at.actor, at.seq);
-  const seen = seenDots(operation, named, cursor.find(), former.find()).filter(({ actor }) => actor !== own);
+  const seen = replacedDots(operation).filter(({ actor }) => actor !== own);
   cursor.writePath(delta);
   delta.uint(1 + seen.length);
   for (const dot of seen) {
@@ -120,7 +125,7 @@ class Observation {
       for (const { actor, seq } of seenDots(this.#operation, this.#named, store, twin))
         this.vector.set(actor, Math.max(seq, this.vector.get(actor) ?? 0));
       const live = store.shape === SHAPE_COUNTER ? store.rows.filter(isLiveRow) : [];
-      const rows = live.flatMap((row) => this.#row(row, named?.rows ?? []) ?? []);
+      const rows = live.flatMap((row) => this.#row(row, named?.rows ?? [], twin as CounterStore | undefined) ?? []);
       const children = new Map<string, readonly Cancels[]>();
       for (const [key, child] of store.shape === SHAPE_MAP ? store.children : []) {
         const inner = this.chain(child, (twin as MapStore | undefined)?.children.get(key), named?.children.get(key));
@@ -131,16 +136,21 @@ class Observation {
     return found;
   }
 
-  #row(row: CounterRow, original: readonly CancelledRow[]): CancelledRow | undefined {
+  #row(row: CounterRow, original: readonly CancelledRow[], former: CounterStore | undefined): CancelledRow | undefined {
     const { cursor, actors, context } = this.#operation;
     const actor = cursor.state.actors.name(row.actor);
     const last = context.originOf({ actor, seq: row.last });
-    const named = original.find((cancelled) => actors[cancelled.actor] === last.actor);
-    if (named === undefined) return undefined;
+    const start = context.originOf({ actor, seq: row.start }).seq;
+    let named = original.find((cancelled) => actors[cancelled.actor] === last.actor);
+    // The original could not name what an omitted removal had already cancelled.
+    const twin = former?.rows.find((other) => context.former.actors.name(other.actor) === last.actor);
+    if (twin !== undefined && context.refusedTimes.size > 0)
+      named ??= { ...twin, last: Math.max(twin.cancelled, twin.start - 1), total: twin.baseline };
+    if (named === undefined || named.last < start) return undefined;
     if (last.seq <= named.last) return { ...row };
     if (last.actor === actor) return { ...named, actor: row.actor };
     // A rebased row has other totals than the original names.
-    this.isUncertain ||= context.originOf({ actor, seq: row.start }).seq <= named.last;
+    this.isUncertain = true;
     return undefined;
   }
 }

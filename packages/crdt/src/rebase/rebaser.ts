@@ -6,13 +6,15 @@ import type { Stamp, Transaction } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
 
 /**
- * A correction of the writer's clock: times from `from` on move back by `by`.
+ * A correction of the writer's clock: times from `from` on move back, by `by` at most.
  *
  * @internal For the other packages of this project.
  */
 export interface TimeShift {
   readonly from: HybridTime;
   readonly by: number;
+  /** Times with their corrections, both ascending; see `retime`. A released leader tab sends none. */
+  readonly points?: readonly (readonly [HybridTime, HybridTime])[];
 }
 
 /**

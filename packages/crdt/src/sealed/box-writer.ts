@@ -202,6 +202,14 @@ class InnerTransaction implements Transaction {
     if (this.delta.length === 0) outer.onRollback(rollBack, writer);
   }
 
+  get unconfirmedFrom(): number | undefined {
+    return this.#outer.unconfirmedFrom;
+  }
+
+  repeated(delta: Writer, bytes: number): void {
+    this.#outer.repeated?.(delta, bytes);
+  }
+
   checkMembership(): void {
     this.#outer.checkMembership?.();
   }

@@ -2,9 +2,9 @@ import type { Cursor } from "../kernel/cursor.ts";
 import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord, liveChild, liveKeys } from "../kernel/map-view.ts";
-import { writeChildRegister } from "../kernel/register.ts";
+import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
-import { type MapStore, type Store, isAlive } from "../kernel/store.ts";
+import { type MapStore, type RegisterStore, type Store, isAlive } from "../kernel/store.ts";
 import { type Elements, ListCursor, type ListMutator, type ListView, readList } from "../list/list-cursor.ts";
 import { listBody } from "../list/list-format.ts";
 import { readRegister } from "./lww-register.ts";
@@ -198,6 +198,7 @@ function become(cursor: Cursor, data: JsonMapValue): void {
       become(inner, item);
       removeUncovered(inner, cursor);
     } else if (present === undefined || !isEqualValue(readRegister(present), item)) put(cursor, key, item);
+    else repeatChildRegister(cursor, key, present as RegisterStore);
   }
 }
 

@@ -137,7 +137,7 @@ export function revertRow(at: Cursor, change: RegisterChange, rows: RowMapMutato
     if (value === undefined) row.delete(field);
     else row.set(field, value);
   }
-  rows.set(at.key, Object.fromEntries(row), filledFields(change.after));
+  rows.set(at.key, Object.fromEntries(row), filledFields(change.after), []);
 }
 
 function fieldOf(row: StoredRow | undefined, field: string): Value | undefined {

@@ -42,6 +42,12 @@ export function unchangedWrite(
   return () => host.acknowledgeUnchanged(options);
 }
 
+/** Whether a replica has writes that a server may still refuse; undefined on a member. */
+export function hasUnconfirmed(replica: Replica<unknown, unknown>): boolean | undefined {
+  const engine = Replica.host(replica).engine();
+  return engine.isJudged ? engine.unconfirmedFrom !== undefined : undefined;
+}
+
 /**
  * An event that stays open beyond one callback, so that those of several groups can be kept or taken back together; what is
  * committed in one turn goes into one commit of the storage. It must be ended before the code that runs gives way to any other.

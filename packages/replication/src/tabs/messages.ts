@@ -107,6 +107,8 @@ export interface Update extends Row {
   readonly isReset: boolean;
   /** With a reset: what the tab needs to rebase the writes that the holder has not taken. */
   readonly rebase?: TabRebase | undefined;
+  /** See `Transaction.unconfirmedFrom`. A released holder does not send it. */
+  readonly unconfirmedFrom?: number | undefined;
   readonly runs: readonly Uint8Array[];
   readonly state: { readonly whole: boolean; readonly body: Uint8Array } | undefined;
   readonly presence: ReadonlyMap<PeerId, Uint8Array> | undefined;

@@ -32,6 +32,7 @@ export class Subscription {
   #engine: GroupEngine | undefined;
   #version: number | undefined;
   #told: Row | undefined;
+  #unconfirmedFrom: number | undefined;
   #needsReset: boolean;
   #hasPresence = true;
 
@@ -96,6 +97,7 @@ export class Subscription {
     return {
       ...this.#told,
       isReset,
+      unconfirmedFrom: (this.#unconfirmedFrom = engine?.unconfirmedFrom),
       rebase,
       // Of a view, the whole buffer would be cloned.
       runs: runs?.map(({ bytes }) => bytes.slice()) ?? [],
@@ -121,6 +123,7 @@ export class Subscription {
     const { engine, key, isCompared } = this.group;
     if (this.#needsReset || this.#hasPresence || this.broadcasts.length > 0) return true;
     if (engine !== this.#engine || engine?.version !== this.#version) return true;
+    if (engine?.unconfirmedFrom !== this.#unconfirmedFrom) return true;
     return isCompared !== this.#told?.isCompared || this.#core.levels.get(key) !== this.#told.level;
   }
 

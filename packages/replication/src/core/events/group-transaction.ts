@@ -19,10 +19,14 @@ export class GroupTransaction implements Transaction {
   touched: Set<string> | undefined = undefined;
   /** What the type has said of the open event. An encrypted type writes that event only when it is settled. */
   note: { needs?: Dot[]; undoes?: Dot[] } | undefined = undefined;
+  unconfirmedFrom: HybridTime | undefined = undefined;
   readonly #undos: UndoLog;
   readonly #membership: Membership | undefined;
   #isOpen = false;
   #start = 0;
+  #repeatedBytes = 0;
+  /** An encrypted type writes into a buffer of its own, which holds one event. */
+  #repeatedIn: Writer | undefined;
 
   constructor(builder: RunBuilder, membership?: Membership) {
     this.delta = builder.deltas;
@@ -42,6 +46,17 @@ export class GroupTransaction implements Transaction {
   /** How many bytes it has written. */
   get bytes(): number {
     return this.delta.length - this.#start;
+  }
+
+  /** Whether the callback has only repeated what unconfirmed writes may have done. */
+  get onlyRepeats(): boolean {
+    const delta = this.#repeatedIn;
+    return this.#repeatedBytes > 0 && this.#repeatedBytes === (delta === this.delta ? this.bytes : delta?.length);
+  }
+
+  repeated(delta: Writer, bytes: number): void {
+    this.#repeatedIn = delta;
+    this.#repeatedBytes += bytes;
   }
 
   begin(): void {
@@ -66,6 +81,7 @@ export class GroupTransaction implements Transaction {
     this.seq = seq;
     this.touched = touched;
     this.serial++;
+    this.#repeatedBytes = 0;
     this.#start = this.delta.length;
     this.#isOpen = true;
   }

@@ -1,4 +1,4 @@
-import { type AnyCrdtType, type Dot, type HybridClock, rebaserOf } from "@coppice/crdt";
+import { type AnyCrdtType, type Dot, type HybridClock, type HybridTime, rebaserOf } from "@coppice/crdt";
 import type { CausalPast } from "./causal-past.ts";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import type { IncarnationEnvironment, Incarnation } from "./incarnation.ts";
@@ -58,10 +58,15 @@ export class OwnEvents {
     return this.#transaction.isOpen;
   }
 
+  get onlyRepeats(): boolean {
+    return this.#transaction.onlyRepeats;
+  }
+
   /** Opens an event, to be ended by `commit` or `rollback`; returns its mutator. */
-  begin(type: AnyCrdtType, state: unknown, touched: Set<string> | undefined): unknown {
+  begin(type: AnyCrdtType, state: unknown, touched: Set<string> | undefined, unconfirmedFrom?: HybridTime): unknown {
     if (this.isOpen) throw new TypeError("mutate() was called inside a mutate() callback of the same group");
     this.#start(touched).note = undefined;
+    this.#transaction.unconfirmedFrom = unconfirmedFrom;
     try {
       return this.#mutatorOf(type, state);
     } catch (error) {

@@ -9,6 +9,7 @@ import {
   type TimeShift,
   VersionVector,
   rebaserOf,
+  retime,
 } from "@coppice/crdt";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import { RunBuilder } from "../events/run-builder.ts";
@@ -228,11 +229,10 @@ export class Rebase {
     const rebaser = this.#rebaser;
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
-    const { shift } = context;
     this.#current = event;
     const transaction = this.#begin(
       event,
-      this.#timeOf(event) - (shift !== undefined && event.time >= shift.from ? shift.by : 0),
+      retime(this.#timeOf(event), context.shift),
     );
     let isRewritten = false;
     try {

@@ -437,7 +437,7 @@ export class OwnWrites {
       base,
       runs,
       mayWrite: this.#mayWrite(group),
-      shift: this.#link.clock.shiftFor(runs, toleranceMs, base?.time ?? 0),
+      shift: this.#link.clock.shiftFor(runs, toleranceMs, base),
       isUnsent: (event) => server.features.has("sole") || this.#sent.isUnsent(group, event, server.link),
       refusalOf: ({ actor, seq }) => invalid.get(actor + seq),
       notes: this.#core.notes.in(group),
