@@ -76,7 +76,7 @@ export class ClientLevels {
     const { selections, login } = client;
     if (!selections.has(selection)) {
       if (selections.size >= this.#core.limits.clientSelectionsMax) {
-        client.tell({ kind: "access", level: "unavailable", selection });
+        client.tell({ kind: "access", level: client.features.has("bundle") ? "full" : "unavailable", selection });
         return false;
       }
       this.#core.peers.select(client, selection, true);

@@ -3,6 +3,7 @@ import { decodeGroupKey, domainOf } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
 import type { Link, PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
+import type { GroupTable } from "../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Bucket } from "../peers/peer-meter.ts";
 import type { Rosters } from "../sync/closed-membership.ts";
@@ -15,6 +16,7 @@ import { type Feature, featureBits, sharedFeatures } from "../wire/features.ts";
 import { unpackFrame } from "../wire/frames.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Message } from "../wire/messages.ts";
+import { ClientBundles } from "./bundles.ts";
 import { ClientGate } from "./gate.ts";
 import { ClientLevels, type ClientLookups } from "./levels.ts";
 import { ClientPresence } from "./presence.ts";
@@ -44,6 +46,7 @@ export interface ClientProtocolEnvironment extends SyncParts {
   readonly responder: Responder;
   readonly confirmations: Confirmations;
   readonly core: CoreEnvironment;
+  readonly table: GroupTable;
   readonly self: PeerId;
   readonly domains: readonly string[] | undefined;
   readonly rosters: Rosters;
@@ -113,15 +116,17 @@ export class ClientProtocol {
     const holds = (key: string): boolean =>
       core.selection.replicates(key) && (domains?.includes(domainOf(decodeGroupKey(key))) ?? true);
     this.#levels = new ClientLevels(core, { ...environment, clientPresence, holds, lookups: effects.lookups });
+    const writes = new ClientWrites(core, {
+      ...environment,
+      guard: effects.guard,
+      takeNewGroup: this.takeNewGroup,
+      notice: (...what) => this.#notice(...what),
+    });
     this.#gate = new ClientGate(core, {
       ...environment,
       clientPresence,
-      writes: new ClientWrites(core, {
-        ...environment,
-        guard: effects.guard,
-        takeNewGroup: this.takeNewGroup,
-        notice: (...what) => this.#notice(...what),
-      }),
+      writes,
+      bundles: new ClientBundles(core, { ...environment, writes }),
       holds,
       ready: (client) => void this.#ready.add(client),
     });
