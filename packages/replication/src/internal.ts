@@ -65,6 +65,11 @@ class Internals {
     if (!this.#role.isStopped) this.#role.driver.notice(code, message, group === undefined ? {} : { group });
   }
 
+  /** Whether a server can refuse this node's writes. */
+  get isJudged(): boolean {
+    return this.#role.driver.core.isJudged;
+  }
+
   /** Throws `STORAGE_FAILED` after a failed commit, until one succeeds. */
   checkStorage(): void {
     this.#role.driver.core.pipeline.check();

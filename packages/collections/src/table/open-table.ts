@@ -27,7 +27,7 @@ import {
   type Author,
   type TableWrite,
   nothingWritten,
-  transact,
+  transactByGroup,
   transactEach,
   writeRow,
   writeRows,
@@ -280,7 +280,7 @@ export class OpenTable {
     const byGroup = new Map<TableGroup, string[]>();
     for (const { key, row } of found) addTo(byGroup, store.groupOfRow(key, row), key);
     const isAll = Object.keys(range).length === 0;
-    return transact(() => {
+    return transactByGroup(() => {
       void nothingWritten(store.groupsOf(range), undefined);
       for (const [group, keys] of byGroup) {
         writeRows(this.#author, group, (mutator, wrote) => {

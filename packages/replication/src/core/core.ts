@@ -405,6 +405,8 @@ export class Core {
 
   /** Deletes a group for good: its next epoch is a tombstone. Calls back once that is on stable storage. */
   delete(group: Group, then: () => void): void {
+    for (const [number, { parts, omit }] of this.notes.in(group))
+      if (parts !== undefined && omit === undefined) this.notes.add(group, number, { isNeedless: true });
     this.table.delete(group, () => {
       const clients = this.peerTable.audience(group).filter(({ id }) => !this.peers.has(id));
       for (const client of clients) this.#sync.antiEntropy.tell(client, group, "tell");

@@ -316,7 +316,7 @@ export class ServerLink implements CoreRole {
       if (group === undefined) return false;
       if (message.kind === "refusal") this.writes.onRefusal(server, group, message);
       else if (message.kind === "point") this.writes.onPoint(server, group, message);
-      else this.writes.uploads.resume(group);
+      else this.writes.uploads.acknowledged(group);
     }
     return false;
   }
@@ -393,6 +393,7 @@ export class ServerLink implements CoreRole {
       const group = this.#isAnswered(key) ? groups.get(key) : undefined;
       return group && this.writes.onRefused(server, group);
     }
+    this.writes.uploads.bundles.onAccess(key, level);
     const isSingle = selection.selections.groups.has(key) || !isPrefix(key);
     // No rule covers this group below a prefix, so it needs a decision.
     if (level === "unselected" && isSingle && selection.selections.covers(key) && selection.add(key))
@@ -401,7 +402,7 @@ export class ServerLink implements CoreRole {
     if (selection.selections.has(key) === (level === "unselected")) return void server.unanswered.add(key);
     const wasAsked = server.unanswered.delete(key);
     if (level === "unselected") return;
-    if (level === "unavailable") return this.#onUnavailable(key, isSingle);
+    if (level === "unavailable" || level === "full") return this.#onUnavailable(key, isSingle);
     if (!isSingle) return this.#fallBehind();
     const isNew = this.#answers.get(key) !== level;
     const wasExcluded = !selection.replicates(key);

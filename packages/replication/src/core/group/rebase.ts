@@ -192,7 +192,7 @@ export class Rebase {
       else if (voided.has(event)) this.#omit(event, { omit: "void", shares: voided.get(event) });
       else if (!mayCount || !((!isUnfit && this.#keep(event)) || this.#rewrite(event, context)))
         this.#omit(event, { omit: "aside", reason });
-      else if (!this.#find(event)) this.#omit(event, { omit: "void" });
+      else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
       this.#open.delete(writeNumber(event));
     }
     return hasExcluded;

@@ -53,8 +53,12 @@ export class Unacknowledged {
   /** Divides the run at an index if it is longer than `bytesMax`; returns the run that is there now. */
   divide(index: number, bytesMax: number): Run {
     const run = this.#runs[index] as Run;
-    if (run.count > 1 && run.bytes.length > bytesMax)
-      this.#runs = [...this.#runs.slice(0, index), ...divideRun(run, bytesMax), ...this.#runs.slice(index + 1)];
+    return run.count > 1 && run.bytes.length > bytesMax ? this.replace(index, divideRun(run, bytesMax)) : run;
+  }
+
+  /** Puts shorter runs with the same events in place of the run at an index; returns the first. */
+  replace(index: number, runs: readonly Run[]): Run {
+    if (runs.length > 1) this.#runs = [...this.#runs.slice(0, index), ...runs, ...this.#runs.slice(index + 1)];
     return this.#runs[index] as Run;
   }
 

@@ -13,8 +13,12 @@ export interface WriteNote {
   readonly needs?: readonly Dot[];
   /** The writes that this one undoes. It needs them, too. */
   readonly undoes?: readonly Dot[];
-  /** All parts of its transaction. */
+  /** The parts of its transaction. Of a large one only the first part lists all, and the others list the first. */
   readonly parts?: readonly (readonly [key: string, epoch: number, number: number])[];
+  /** Of a part: it deletes a row. */
+  readonly removes?: boolean;
+  /** Of a part: the others count without it, because it had nothing left to change, or this client has deleted its group. */
+  readonly isNeedless?: boolean;
   /** The write is never sent. It is set aside, or it is `void`: the result is the same without it. */
   readonly omit?: "aside" | "void";
   readonly reason?: string | undefined;

@@ -121,8 +121,11 @@ export class ClientBundles {
     this.#setCredit(client, credit);
     if (credit < unknown.length) return [];
     const created = unknown.flatMap(({ ref }) => this.#core.add(decodeGroupKey(ref.key), ref) ?? []);
-    // Nothing of them is stored, so they are loaded at once.
-    for (const group of created) this.#core.load(group, () => {});
+    // Nothing is stored of a group or an epoch that has just begun, so it is loaded at once.
+    for (const { ref } of shares) {
+      const group = this.#core.groups.get(ref.key);
+      if (group !== undefined) this.#core.load(group, () => {});
+    }
     return created;
   }
 

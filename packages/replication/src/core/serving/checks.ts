@@ -41,7 +41,13 @@ export class ClientChecks {
    * The first event of a run, or of the `later` ones that follow it, that must not be applied. With the cause `failed` the client
    * is to send it again.
    */
-  judge(client: Client, user: User, engine: GroupEngine, run: Run, later: readonly Run[] = []): RefusedEvent | undefined {
+  judge(
+    client: Client,
+    user: User,
+    engine: GroupEngine,
+    run: Run,
+    later: readonly Run[] = [],
+  ): RefusedEvent | undefined {
     const guard = this.#guard;
     if (engine.vector.covers(run.actor, run.lastSeq)) return undefined;
     const total = later.reduce((sum, { bytes }) => sum + bytes.length, run.bytes.length);

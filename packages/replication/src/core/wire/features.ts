@@ -21,6 +21,8 @@ export const FEATURES = [
   "vouching",
   // The server is the only member, so a write that it lacks is nowhere else. Other servers do not announce this to clients.
   "sole",
+  // The server applies the message `bundle`, and the client knows the answer `full`.
+  "bundle",
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];

@@ -311,10 +311,11 @@ export interface Select {
 
 /**
  * A level, or to a client also: `unselected`, it has not selected that; `unavailable`, this node does not serve that;
- * `refused`, what it has sent of the group can never count.
+ * `refused`, what it has sent of the group can never count; `full`, it has too many selections (`unavailable` without the
+ * feature `bundle`).
  */
-export type AccessAnswer = Level | "unselected" | "unavailable" | "refused";
-export const ACCESS_ANSWERS: readonly AccessAnswer[] = [...LEVELS, "unselected", "unavailable", "refused"];
+export type AccessAnswer = Level | "unselected" | "unavailable" | "refused" | "full";
+export const ACCESS_ANSWERS: readonly AccessAnswer[] = [...LEVELS, "unselected", "unavailable", "refused", "full"];
 
 /** The answer: what the sender of `select` may do with these groups. */
 export interface Access {

@@ -253,6 +253,7 @@ export class OwnWrites {
   onRefusal(server: Peer, group: Group, refusal: Refusal): void {
     this.#lastRefusal = refusal;
     if (refusal.epoch !== group.epoch || !group.vector.covers(refusal.actor, refusal.seq)) return;
+    if (refusal.cause === "unavailable") this.uploads.bundles.obstruct(group.key, refusal.reason);
     if (refusal.cause !== "unavailable") this.plan(server, group, refusal);
     else if (fitsNow(group, this.records.of(group), refusal.bytesMax)) this.plan(server, group, refusal);
     else if (this.#reportWaiting(group, refusal.reason)) this.#link.client.unserved?.(group.domain);

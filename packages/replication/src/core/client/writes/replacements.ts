@@ -90,7 +90,7 @@ export class Replacements {
   /** The other parts of the write's transaction are omitted with it. */
   #note(group: Group, event: Dot, note: WriteNote, isRebased: boolean): void {
     const { notes, groups } = this.#core;
-    const parts = notes.of(group, event)?.parts ?? [];
+    const parts = note.isNeedless === true ? [] : (notes.of(group, event)?.parts ?? []);
     // Without a rebase no later write is left that the note could inform.
     if (isRebased || note.reason !== undefined) notes.add(group, event, note);
     for (const [key, , number] of parts) {
