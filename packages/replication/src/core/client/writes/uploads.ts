@@ -1,7 +1,7 @@
 // Sends a client's runs to its server: in order, within a window, and only those that the server can accept.
 import { VersionVector } from "@coppice/crdt";
 import { type Group, refOf } from "../../directory/group.ts";
-import type { Run } from "../../events/run.ts";
+import { Run } from "../../events/run.ts";
 import type { FreshRun } from "../../group/changes.ts";
 import type { GroupEngine } from "../../group/engine.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
@@ -115,6 +115,15 @@ export class Uploads {
     upload.isComplete = isComplete;
     upload.stalled = upload.waiting = undefined;
     this.acknowledged(group);
+  }
+
+  /** A server that lacked events passes some of them on, so the own runs that follow those need not wait for an answer. */
+  pushed(group: Group, message: Events): void {
+    const upload = this.#of(group);
+    if (upload?.isComplete !== false || message.group.epoch !== group.epoch) return;
+    const { actor, lastSeq } = Run.decode(message.run);
+    upload.known.merge(new VersionVector([[actor, lastSeq]]));
+    this.resume(group);
   }
 
   #begin({ engine }: Group): Upload {
