@@ -74,6 +74,7 @@ export class Device {
           levels: this.#levels,
           levelsChanged: () => {},
           loginChanged: () => {},
+          claim: () => `claim of ${this.login.user}`,
           credentials: (give) => this.login.fetch(this.host.whileAlive(give)),
           ...this.#outbox.open(),
         },
@@ -98,6 +99,7 @@ export class Device {
     this.fates = new Fates(stage, accounts, ledger, this.host, this.login);
     this.#saveState = new SaveState(stage, ledger, this.host);
     this.#watchRecovered();
+    this.host.core.serverLink?.claim();
     if (stage.fault("wrong clock", 0.4)) this.setClock();
   }
 
@@ -268,12 +270,14 @@ export class Device {
     this.#stage.log?.(this.host.name, "starts again");
     this.fates.crashed(isCleared, this.#outbox.hasFailed);
     this.#outbox.crash(isCleared);
-    if (this.#outbox.open().outbox?.user === undefined) this.login.reset();
+    const { user, pending } = this.#outbox.open().outbox ?? {};
+    if ((user ?? pending) === undefined) this.login.reset();
     // The levels are written apart from the groups, so they may be older.
     if (this.#stage.random.chance(0.7)) this.#levels = new Map(this.host.core.levels.entries);
     if (isCleared) [this.host.store, this.#levels, this.#isPinned] = [new ModelStore(), new Map(), false];
     this.#open.clear();
     this.host.start();
+    this.host.core.serverLink?.claim();
     this.#watchRecovered();
   }
 

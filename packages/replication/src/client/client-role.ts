@@ -54,10 +54,15 @@ class ClientRole extends LocalRole {
     if (Object.keys(this.#session.outbox?.groups ?? {}).length > 0) this.#link.outbox.changed();
     await Promise.all([driver.setAside.load(), this.saveFiles()]);
     await super.start(former, signal);
-    if (former === undefined || former.nodeId === driver.id || driver.core.groups.size === 0) return;
-    const message =
-      "this client has another id than before, and cannot send its earlier writes: give it its transport from the first start";
-    driver.notice("NOT_REPLICATED", message);
+    this.#link.claim();
+    if (former === undefined || former.nodeId === driver.id) return;
+    // A server takes no events of another node. As lacking events they count as unsent, until it has them or they are set aside.
+    for (const group of driver.core.groups.values())
+      if (group.hasJournalTail || !group.isEmpty) this.#link.outbox.edit(group).lackedMs ??= 0;
+    this.#link.outbox.changedVitally();
+    await new Promise<void>((resolve, reject) =>
+      this.#link.beforeCommit((failure) => (failure === undefined ? resolve() : reject(failure))),
+    );
   }
 
   /** A failure is a notice. */

@@ -9,6 +9,7 @@ import type { Group } from "../core/directory/group.ts";
 import { Driver, type DriverHooks } from "../node/driver.ts";
 import type { NodeParts } from "../node/start-node.ts";
 import { Watchers } from "../watchers.ts";
+import { claimOf } from "./claim.ts";
 import { ServerDialler } from "./server-dialler.ts";
 import { writeLevels } from "./stored-levels.ts";
 import { writeOutbox } from "./stored-outbox.ts";
@@ -54,6 +55,10 @@ export class ClientSession implements ClientRoleEnvironment {
 
   credentials(answer: (credentials: readonly string[] | undefined) => void): void {
     void this.#fetch().then((credentials) => (this.driver.isStopped ? undefined : answer(credentials)));
+  }
+
+  claim(fetched?: readonly string[]): string | undefined {
+    return claimOf(this.driver.options, fetched);
   }
 
   async #fetch(): Promise<readonly string[] | undefined> {

@@ -1,13 +1,13 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
-import { type GroupId, type NodeRecord, domainOf, formatGroupId } from "@coppice/storage";
+import { type GroupId, type NodeRecord } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
 import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
+import { checkDomain } from "../node/settings.ts";
 import type { NodeParts } from "../node/start-node.ts";
-import { invalid } from "../option-checks.ts";
 import type { PeerId } from "../transport.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
@@ -76,10 +76,7 @@ export class MemberRole extends LocalRole {
   }
 
   checkDomain(id: GroupId): void {
-    const { domains } = this.driver.options;
-    if (domains?.includes(domainOf(id)) ?? true) return;
-    const known = domains?.map((domain) => JSON.stringify(domain)).join(", ");
-    throw invalid(`group ${formatGroupId(id)}: this node replicates the domains ${known} only; add that of the group`);
+    checkDomain(this.driver.options, id);
   }
 
   protected override probe(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {

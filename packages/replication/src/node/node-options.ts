@@ -106,6 +106,11 @@ export interface NodeOptions {
    */
   readonly credential?: CredentialSource;
   /**
+   * For a client, any stable name of its user, so that the storage knows whose writes it holds before a server has accepted
+   * the credential. Only a hash is stored, and it is not sent. Default: derived from the credential.
+   */
+  readonly user?: string | undefined;
+  /**
    * When events are stored: `snapshot`, only with the next snapshot; `log`, in the journal before they are sent;
    * `sync`, in the journal on stable storage. Default: `log` on a durable storage, otherwise `snapshot`.
    */
@@ -185,6 +190,7 @@ export const COMMON_OPTIONS: OptionNames<Omit<NodeOptions, OfMembers>> = {
   tabs: true,
   transport: true,
   credential: true,
+  user: true,
   durability: true,
   publish: true,
   replicate: true,
@@ -238,7 +244,9 @@ export function checkNodeOptions(options: NodeOptions): void {
 
 /** Checks the other options and fills in defaults. Throws `ReplicationError` `INVALID_OPTIONS`. */
 export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
-  const { types = [], tabs, credential } = options;
+  const { types = [], tabs, credential, user } = options;
+  if (user !== undefined && (typeof user !== "string" || user === "" || credential === undefined))
+    throw invalid("user must be a name, and needs a credential");
   if (tabs !== undefined && typeof tabs?.start !== "function")
     throw invalid("tabs must be sharedTabs() of coppice/tabs");
   const isClient = credential !== undefined;
@@ -255,6 +263,7 @@ export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
     transport: checkTransport("transport", options.transport),
     clients: options.clients,
     credential: !isClient || typeof credential === "function" ? credential : checkCredentials(credential),
+    user,
     access: options.access,
     ...checkPolicies(options, policy),
     domains: options.domains && [...options.domains],

@@ -89,7 +89,11 @@ export class Candidate {
         return await kind.start(
           { ...options, onNotice, ...(transport && { transport: transport() }) },
           signal,
-          findKeys,
+          (driver, group) => {
+            // A rebase needs the type, and the tab that has the group open has it.
+            if (group.handles > 0 && driver.core.type(group.typeName) === undefined && !signal.aborted) this.#lineUp();
+            findKeys(driver, group);
+          },
         );
       } catch (error) {
         if (!(error instanceof StorageError) || error.code !== "LOCKED" || tries === LOCKED_TRIES) throw error;

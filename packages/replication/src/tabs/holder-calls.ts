@@ -9,6 +9,7 @@ import {
 } from "@coppice/storage";
 import { whenAborted } from "@coppice/storage/basics";
 import type { Issued } from "../core/group/incarnation.ts";
+import { unknownType } from "../core/group/unknown-type.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
@@ -58,10 +59,9 @@ export class HolderCalls {
     else this.#opened.set(key, replica);
   }
 
+  /** A tab of another version of the application may have a type that this one lacks. Its events are stored and sent unread. */
   #type(name: string): AnyCrdtType {
-    const type = this.#driver.core.type(name);
-    if (type !== undefined) return type;
-    throw invalid(`the leader tab lacks the type ${name}: reload the other tabs`);
+    return this.#driver.core.type(name) ?? { ...unknownType, name };
   }
 
   /** Subscribes to groups, and takes what the tab has written or moved aside. The tab's later calls wait for this one. */
@@ -76,6 +76,8 @@ export class HolderCalls {
 
   async #subscribe(copy: Copy, signal: AbortSignal): Promise<Subscription> {
     const { core } = this.#driver;
+    if (copy.readsOpaque !== true && core.type(copy.type) === undefined)
+      throw invalid(`the leader tab lacks the type ${copy.type}: reload the other tabs`);
     const type = this.#type(copy.type);
     const known = core.groups.get(encodeGroupId(copy.id));
     const isOther = known !== undefined && (known.phase === "deleted" || known.typeName !== type.name);

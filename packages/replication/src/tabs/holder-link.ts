@@ -93,7 +93,7 @@ export class HolderLink {
   #pack(request: Request): Request {
     if (request.method !== "write") return { ...request, readsChanges: true };
     const [copies, aside] = request.args as [readonly Copy[], unknown];
-    const packed = copies.map((copy) => this.#sent.pack(encodeGroupId(copy.id), copy));
+    const packed = copies.map((copy) => this.#sent.pack(encodeGroupId(copy.id), { ...copy, readsOpaque: true }));
     return { ...request, readsChanges: true, args: [packed, aside] };
   }
 

@@ -108,6 +108,8 @@ export interface Update extends Row {
   readonly rebase?: TabRebase | undefined;
   readonly runs: readonly Uint8Array[];
   readonly state: { readonly whole: boolean; readonly body: Uint8Array } | undefined;
+  /** The holder lacks the type, so the body of the state is that of `stateToKeep`. */
+  readonly isOpaque?: boolean;
   readonly presence: ReadonlyMap<PeerId, Uint8Array> | undefined;
   readonly broadcasts: readonly (readonly [Uint8Array, PeerId])[];
 }
@@ -126,6 +128,8 @@ export interface Copy extends WithVector {
   readonly runs: readonly Uint8Array[];
   /** Its state is not what its vector says; see `OwnLevel.isAltered`. */
   readonly isAltered: boolean;
+  /** The tab understands `Update.isOpaque`. */
+  readonly readsOpaque?: true;
 }
 
 export interface WithVector {

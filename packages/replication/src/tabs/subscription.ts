@@ -4,6 +4,7 @@ import type { Core } from "../core/core.ts";
 import type { Group, GroupView } from "../core/directory/group.ts";
 import { Run } from "../core/events/run.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
+import { stateToKeep } from "../core/group/kept-state.ts";
 import type { Driver } from "../node/driver.ts";
 import type { GroupHost } from "../replica/group-host.ts";
 import type { PeerId } from "../transport.ts";
@@ -81,7 +82,9 @@ export class Subscription {
     engine?.settleType();
     const isReset = this.#needsReset || engine !== this.#engine || !group.vector.includes(this.#vector);
     const runs = isReset ? undefined : engine?.runsSince(this.#vector);
-    const state = runs === undefined ? engine?.stateFor(isReset ? new VersionVector() : this.#vector) : undefined;
+    const isOpaque = runs === undefined && engine?.hasUnknownType === true;
+    const since = isReset ? new VersionVector() : this.#vector;
+    const state = isOpaque ? { ...stateToKeep(engine), whole: true } : runs ? undefined : engine?.stateFor(since);
     const presence = this.#hasPresence ? this.#core.presence.states(group) : undefined;
     this.#told = rowOf(this.#core, group);
     this.#vector = group.vector.clone();
@@ -97,6 +100,7 @@ export class Subscription {
       // Of a view, the whole buffer would be cloned.
       runs: runs?.map(({ bytes }) => bytes.slice()) ?? [],
       state: state && { whole: state.whole, body: state.body },
+      isOpaque,
       presence,
       broadcasts: this.broadcasts.splice(0),
     };

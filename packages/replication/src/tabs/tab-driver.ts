@@ -3,13 +3,14 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupCommit, encodeGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { decodeRuns } from "../core/events/run.ts";
+import { keptBody } from "../core/group/kept-state.ts";
 import { Driver, type DriverHooks, type DriverParts } from "../node/driver.ts";
 import type { SaveFacts } from "../node/unsent-groups.ts";
 import { invalid } from "../option-checks.ts";
 import type { GroupHost, HostEnvironment } from "../replica/group-host.ts";
 import { GroupCopy } from "./group-copy.ts";
 import type { HolderLink } from "./holder-link.ts";
-import { type HolderStatus, type News, type Row, pack } from "./messages.ts";
+import { type HolderStatus, type News, type Row, type Update, pack } from "./messages.ts";
 import { TabHost } from "./tab-host.ts";
 
 export class TabDriver extends Driver {
@@ -83,12 +84,19 @@ export class TabDriver extends Driver {
     for (const update of updates) {
       const copy = this.#copies.get(update.key);
       if (copy === undefined) this.#list(update);
-      else if (copy.isSubscribed) copy.apply(update);
+      else if (copy.isSubscribed) copy.apply(this.#readable(update, copy.group));
     }
     if (welcome !== undefined) this.#subscribeAgain();
     for (const { code, message, ...about } of notices) this.notice(code, message, about);
     this.core.flush();
     this.tellTick();
+  }
+
+  #readable(update: Update, group: Group): Update {
+    const { state, isOpaque, type } = update;
+    if (isOpaque !== true || state === undefined) return update;
+    const body = keptBody({ type: "", body: state.body }, this.core.table.typeOf(group, type));
+    return { ...update, state: { ...state, body } };
   }
 
   /** Nobody holds the store, or this tab cannot work with the one that does. It counts until the next news. */

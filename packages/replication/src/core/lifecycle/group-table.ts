@@ -9,6 +9,7 @@ import type { StateTransfer } from "../group/changes.ts";
 import { equalDigest } from "../group/digest.ts";
 import { stateToKeep } from "../group/kept-state.ts";
 import type { Rebase } from "../group/rebase.ts";
+import { unknownType } from "../group/unknown-type.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import type { Group } from "../directory/group.ts";
 import { GroupDirectory } from "../directory/group-directory.ts";
@@ -104,7 +105,8 @@ export class GroupTable {
   /** Gives the core code for a type; groups of that type that were stored without code become usable. */
   register(given: AnyCrdtType): void {
     const type = given.encryption?.keyless ?? given;
-    if (this.#types.has(type.name)) return;
+    // A leader tab opens groups of other tabs with a named copy of `unknownType`.
+    if (this.#types.has(type.name) || type.apply === unknownType.apply) return;
     this.#types.set(type.name, type);
     for (const group of this.#active) group.engine?.register(type);
   }

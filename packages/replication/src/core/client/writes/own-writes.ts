@@ -107,13 +107,17 @@ export class OwnWrites {
   }
 
   /** The server has accepted the newest credentials. Returns whether they are another user's than the last ones. */
-  loggedIn(users: readonly string[] | undefined): boolean {
-    const { groups } = this.#core;
-    const mayOwe = (group: Group): boolean =>
-      group.hasJournalTail || group.phase === "active" || this.epochs.owes(group);
-    const hasChanged = this.authors.loggedIn(users, () => [...groups.values()].filter(mayOwe));
+  loggedIn(users: readonly string[] | undefined, expires: boolean): boolean {
+    const hasChanged = this.authors.loggedIn(users, expires, () => this.mayOwe());
     for (const group of this.#environment.table.active) this.uploads.resume(group);
     return hasChanged;
+  }
+
+  /** The groups that may hold unconfirmed writes or deletions. */
+  mayOwe(): Group[] {
+    return [...this.#core.groups.values()].filter(
+      (group) => group.hasJournalTail || group.phase === "active" || this.epochs.owes(group),
+    );
   }
 
   /** Whether the server is not known to have every own write and deletion. */
