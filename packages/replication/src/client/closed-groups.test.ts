@@ -32,7 +32,9 @@ test.for([3, 330])("of %i closed groups, only the revoked and deleted ones are r
   for (const id of revoked) app.grant("ann", id, "none");
   ann = await visit(2);
   const { core } = openRole(ann).driver;
-  await expect.poll(() => [...core.levels.entries.values()].filter(({ level }) => level === "none")).toHaveLength(count - 2);
+  await expect
+    .poll(() => [...core.levels.entries.values()].filter(({ level }) => level === "none"))
+    .toHaveLength(count - 2);
   await expect.poll(() => ann.group(deleted)).toBeUndefined();
   await expect.poll(() => core.selection.selections.size).toBeLessThanOrEqual(256);
   expect(revoked.every((id) => ann.group(id) !== undefined)).toBe(true);

@@ -96,7 +96,8 @@ describe("writes before the sign-up", () => {
     await using site = new Site();
     await site.serve();
     await write(await site.visit());
-    for (const _ of [1, 2]) expect(saveState(await site.visit({ credential: "ann" })).getSnapshot().hasUnsent).toBe(true);
+    for (const _ of [1, 2])
+      expect(saveState(await site.visit({ credential: "ann" })).getSnapshot().hasUnsent).toBe(true);
     const ann = await site.signIn({ credential: "ann" });
     await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
     expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x" });

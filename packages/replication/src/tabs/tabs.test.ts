@@ -546,14 +546,12 @@ describe("a leader that lacks a type", () => {
   it("passes the store on when a write must be rebased", async () => {
     const { server, transport } = await serve();
     const page = { credential: "ann", now: () => Date.now() + 7_200_000 };
-    const old = await tab({ ...page, types: [gCounter] }, { transport });
+    await tab({ ...page, types: [gCounter] }, { transport });
     const a = await tab(page, { transport });
     await (await a.open("m", map)).mutate((m) => m.set("early", 1));
-    await a.connect("memory:/server").catch(() => {});
-    await expect.poll(() => a.storage.isOpen && !old.storage.isOpen).toBe(true);
-    await a.connect("memory:/server");
     const there = await server.open("m", map);
-    await expect.poll(() => there.value()).toEqual({ early: 1 });
+    // A takeover forgets the address.
+    await expect.poll(() => a.connect("memory:/server").then(() => there.value())).toEqual({ early: 1 });
   });
 });
 

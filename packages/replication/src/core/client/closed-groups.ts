@@ -32,6 +32,8 @@ export class ClosedGroups {
   constructor(core: CoreEnvironment, environment: ClosedGroupsEnvironment) {
     this.#core = core;
     this.#environment = environment;
+    // The first login saves it.
+    environment.outbox.record.review ??= [core.wallNow(), ""];
   }
 
   /** Call at each heartbeat while the login is accepted. */
@@ -52,7 +54,7 @@ export class ClosedGroups {
     const { groups, selection } = this.#core;
     const { outbox } = this.#environment;
     const now = this.#core.wallNow();
-    const [at, after] = (outbox.record.review ??= [now, ""]);
+    const [at, after] = outbox.record.review ?? [now, ""];
     if (Math.abs(now - at) < REVIEW_EVERY_MS) return;
     this.#left ??= [...groups.keys()].filter((key) => key > after).sort();
     const batch = this.#left.splice(0, BATCH);
@@ -66,6 +68,7 @@ export class ClosedGroups {
   onPoint({ key, epoch }: PointMessage): void {
     const group = this.asked.delete(key) ? this.#core.groups.get(key) : undefined;
     // After a restore, the copy may hold confirmed writes that must be set aside when it is opened.
-    if (group !== undefined && epoch > group.epoch && !spansRestore(group.epoch, epoch)) this.#environment.remove(group);
+    if (group !== undefined && epoch > group.epoch && !spansRestore(group.epoch, epoch))
+      this.#environment.remove(group);
   }
 }

@@ -135,7 +135,8 @@ export class ServerLink implements CoreRole {
         if (!core.groups.has(key)) environment.levels.set(key, undefined);
       },
     });
-    for (const [key, { level }] of environment.levels.entries) if (level === "none" && this.#hasRoom()) core.selection.add(key);
+    for (const [key, { level }] of environment.levels.entries)
+      if (level === "none" && this.#hasRoom()) core.selection.add(key);
   }
 
   /** The largest message that the server accepts, as far as that is known. */
