@@ -27,7 +27,7 @@ async function start(app: Application, options: NodeOptions = {}) {
       .mutate((each) => each.at(key).increment(amount), STORED)
       .then(
         () => "counts",
-        (error: Error) => error.message,
+        (error: unknown) => (error as Error).message,
       );
   return { server, ann, here, add, there: await server.open(["stock"], stock) };
 }
