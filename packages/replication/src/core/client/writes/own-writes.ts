@@ -123,13 +123,17 @@ export class OwnWrites {
   }
 
   /** The server has accepted the newest credentials. Returns whether they are another user's than the last ones. */
-  loggedIn(users: readonly string[] | undefined): boolean {
-    const { groups } = this.#core;
-    const mayOwe = (group: Group): boolean =>
-      group.hasJournalTail || group.phase === "active" || this.epochs.owes(group);
-    const hasChanged = this.authors.loggedIn(users, () => [...groups.values()].filter(mayOwe));
+  loggedIn(users: readonly string[] | undefined, expires: boolean): boolean {
+    const hasChanged = this.authors.loggedIn(users, expires, () => this.mayOwe());
     for (const group of this.#environment.table.active) this.uploads.resume(group);
     return hasChanged;
+  }
+
+  /** The groups that may hold unconfirmed writes or deletions. */
+  mayOwe(): Group[] {
+    return [...this.#core.groups.values()].filter(
+      (group) => group.hasJournalTail || group.phase === "active" || this.epochs.owes(group),
+    );
   }
 
   /** Whether the server is not known to have every own write and deletion. */
@@ -261,6 +265,7 @@ export class OwnWrites {
   onRefusal(server: Peer, group: Group, refusal: Refusal): void {
     this.#lastRefusal = refusal;
     if (refusal.epoch !== group.epoch || !group.vector.covers(refusal.actor, refusal.seq)) return;
+    if (refusal.cause === "unavailable") this.uploads.bundles.obstruct(group.key, refusal.reason);
     if (refusal.cause !== "unavailable") this.plan(server, group, refusal);
     else if (fitsNow(group, this.records.of(group), refusal.bytesMax)) this.plan(server, group, refusal);
     else if (this.#reportWaiting(group, refusal.reason)) this.#link.client.unserved?.(group.domain);
@@ -449,7 +454,7 @@ export class OwnWrites {
       base,
       runs,
       mayWrite: this.#mayWrite(group),
-      shift: this.#link.clock.shiftFor(runs, toleranceMs, base?.time ?? 0),
+      shift: this.#link.clock.shiftFor(runs, toleranceMs, base),
       isUnsent: (event) => server.features.has("sole") || this.#sent.isUnsent(group, event, server.link),
       refusalOf: ({ actor, seq }) => invalid.get(actor + seq),
       notes: this.#core.notes.in(group),
