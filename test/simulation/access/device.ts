@@ -39,6 +39,8 @@ export class Device {
   #frame: readonly Message[] = [];
   #isPinned = false;
   #levels: ReadonlyMap<string, OwnLevel> = new Map();
+  /** Puts back the storage that an earlier process has left. */
+  #restore: (() => void) | undefined;
 
   readonly port: Port = {
     linkUp: (link) => {
@@ -63,12 +65,13 @@ export class Device {
     this.#stage = stage;
     this.#accounts = accounts;
     this.#ledger = ledger;
-    this.login = new Login(stage, name, accounts, ledger);
+    this.login = new Login(stage, name, accounts);
     this.#outbox = new OutboxFile(stage, (key) => this.fates.released(key));
     this.host = new Host(stage, name, {
       options: () => ({
         // Only the server knows its limit.
         limits: { ...stage.limits, clientMessageBytesMax: DEFAULT_LIMITS.clientMessageBytesMax },
+        ...(ledger.isSole && { features: undefined }),
         selections: this.#isPinned ? [PIN] : [],
         client: {
           levels: this.#levels,
@@ -142,7 +145,6 @@ export class Device {
   }
 
   #received(message: Message): void {
-    this.login.received(message);
     this.#saveState.received(message);
     if (message.kind === "credential") this.#outbox.knowsLimit = true;
     const claim = claimOf(message);
@@ -155,7 +157,7 @@ export class Device {
   }
 
   changeUser(restarts: boolean): void {
-    if (!this.login.change()) return;
+    this.login.change();
     if (restarts) this.crash(false);
     else this.host.core.serverLink?.renewCredential();
   }
@@ -201,7 +203,7 @@ export class Device {
     const group = this.#open.get(key);
     if (group === undefined || group.phase === "deleted") return this.open(key);
     core.load(group, () => {});
-    if (!this.#may(key, "write") || this.login.isChanging) return;
+    if (!this.#may(key, "write")) return;
     const stage = this.#stage;
     const paddings = stage.fault("large batch", 0.05)
       ? LARGE_BATCH
@@ -220,7 +222,7 @@ export class Device {
   #wrote(group: Group, write: Write): void {
     const { core, name } = this.host;
     const stage = this.#stage;
-    write.user = this.login.accepted;
+    write.user = this.login.user;
     this.fates.wrote(write, !this.#outbox.knowsLimit);
     if (stage.random.chance(0.1)) core.presence.set(group, Buffer.from(write.id));
     if (!stage.random.chance(0.3)) return;
@@ -240,7 +242,7 @@ export class Device {
 
   delete(key: string): void {
     const group = this.host.core.groups.get(key);
-    if (group === undefined || group.phase === "deleted" || !this.#may(key, "delete") || this.login.isChanging) return;
+    if (group === undefined || group.phase === "deleted" || !this.#may(key, "delete")) return;
     this.#stage.log?.(this.host.name, `deletes ${key}`);
     this.fates.deleted(key);
     this.host.core.delete(group, () => {});
@@ -268,15 +270,39 @@ export class Device {
   }
 
   crash(isCleared: boolean): void {
+    this.#stop(isCleared);
+    this.#restore = this.#backUp();
+    this.#start();
+  }
+
+  /** Starts on a copy of the storage from its last crash. */
+  restore(): void {
+    this.#stop(false);
+    this.#stage.log?.(this.host.name, "is restored");
+    this.#restore?.();
+    this.#start();
+  }
+
+  #backUp(): () => void {
+    const [store, levels] = [this.host.store.clone(), this.#levels];
+    const parts = [this.fates.backUp(), this.#outbox.backUp()];
+    return () => {
+      [this.host.store, this.#levels] = [store.clone(), levels];
+      for (const restore of parts) restore();
+    };
+  }
+
+  #stop(isCleared: boolean): void {
     this.#stage.log?.(this.host.name, "starts again");
     this.fates.crashed(isCleared, this.#outbox.hasFailed);
     this.#outbox.crash(isCleared);
-    const { user, pending } = this.#outbox.open().outbox ?? {};
-    if ((user ?? pending) === undefined) this.login.reset();
     // The levels are written apart from the groups, so they may be older.
     if (this.#stage.random.chance(0.7)) this.#levels = new Map(this.host.core.levels.entries);
     if (isCleared) [this.host.store, this.#levels, this.#isPinned] = [new ModelStore(), new Map(), false];
     this.#open.clear();
+  }
+
+  #start(): void {
     this.host.start();
     this.host.core.serverLink?.claim();
     this.#watchRecovered();

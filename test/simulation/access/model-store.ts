@@ -33,10 +33,12 @@ export class ModelStore {
   readonly #marks = new Set<string>();
   #marked = 0;
 
-  /** A backup of the groups. Entries are never changed, so the copy shares them. */
+  /** A backup. Entries are never changed, so the copy shares them. */
   clone(): ModelStore {
     const copy = new ModelStore();
     for (const [key, entry] of this.groups) copy.groups.set(key, entry);
+    for (const [key, note] of this.notes) copy.notes.set(key, note);
+    copy.superseded.push(...this.superseded);
     return copy;
   }
 
