@@ -34,7 +34,7 @@ export { jsonTrouble, parseExactJson } from "./exact-json.ts";
 export { fromJSON } from "./types/plain-data.ts";
 export { type PnCounterMutator, type PnCounterView, pnCounter } from "./types/pn-counter.ts";
 export { type DeadRows, deadRows } from "./kernel/dead-rows.ts";
-export { recount } from "./kernel/recount.ts";
+export { recount } from "./kernel/rules.ts";
 export { noteLoad } from "./loads/load-note.ts";
 export { hasRepeatedLoads, removeRepeatedLoads } from "./loads/repeated-loads.ts";
 export { revertLoads } from "./loads/revert-loads.ts";

@@ -1,9 +1,5 @@
-// Applies a clock correction to the times that rows and trees keep inside their values.
+// Corrects the times of a writer whose clock was ahead.
 import type { HybridTime } from "../clock.ts";
-import { KIND_MVREGISTER, KIND_TREE } from "../kernel/kinds.ts";
-import { isPosition, retimePosition } from "../kernel/position.ts";
-import { PARENT } from "../types/tree.ts";
-import type { Operation } from "./operation.ts";
 import type { TimeShift } from "./rebaser.ts";
 
 /**
@@ -26,18 +22,4 @@ export function retime(time: HybridTime, shift: TimeShift | undefined): HybridTi
   // The half step of a default is kept.
   const fraction = time % 1;
   return Math.max(0, first + Math.ceil((time - fraction - start) * ((last - first) / (end - start) || 0))) + fraction;
-}
-
-export function shiftTimesIn(value: unknown, { cursor, at, context: { shift } }: Operation): unknown {
-  if (shift === undefined || at.time < (shift.points?.[0]?.[0] ?? shift.from) || !Array.isArray(value)) return value;
-  const parts: readonly unknown[] = value;
-  if (cursor.key === PARENT && cursor.parent?.parent?.kind === KIND_TREE) {
-    const [parent, former, position] = parts;
-    return isPosition(position) ? [parent, former, retimePosition(position, (time) => retime(time, shift))] : value;
-  }
-  // A row is `[row, time, ...marks]`; see `row-map.ts`.
-  if (cursor.kind !== KIND_MVREGISTER || typeof parts[1] !== "number") return value;
-  const shifted = (time: unknown): unknown => (typeof time === "number" && time <= at.time ? retime(time, shift) : time);
-  const marks = parts.slice(2).map((mark) => (Array.isArray(mark) ? mark.map(shifted) : mark));
-  return [parts[0], shifted(parts[1]), ...marks];
 }

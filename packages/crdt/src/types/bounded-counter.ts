@@ -6,6 +6,8 @@ import { kernelType } from "../kernel/kernel-type.ts";
 import { KIND_GCOUNTER, KIND_MAP } from "../kernel/kinds.ts";
 import type { KernelState } from "../kernel/state.ts";
 import { type CounterStore, type MapStore, type Store, inChain } from "../kernel/store.ts";
+import { incrementRewriter } from "../rebase/increments.ts";
+import { takeRights } from "../rebase/rights.ts";
 import type { CrdtType } from "../type.ts";
 import { ADDED, HANDED, RECLAIMED, TAKEN, holdersAt } from "./bounded-rights.ts";
 
@@ -117,8 +119,7 @@ export function readBounded(root: Store | undefined): number {
 const { nesting: _, ...ofWholeGroups } = kernelType<number, BoundedCounterMutator, BoundedCounterView>(
   "boundedcounter",
   { kind: KIND_MAP, bind: (cursor) => new BoundedCounterCursor(cursor), read: readBounded },
-  ["increment", "decrement", "transfer", "reclaim", "get", "rights"],
-);
+  ["increment", "decrement", "transfer", "reclaim", "get", "rights"], { rewriter: () => incrementRewriter(takeRights) });
 
 /**
  * A counter that never goes below 0 on any replica, even during a partition. An increment gives its actor the rights to

@@ -5,6 +5,7 @@ import { freezeRecord, liveChild, liveKeys } from "../kernel/map-view.ts";
 import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
 import { type MapStore, type RegisterStore, type Store, isAlive } from "../kernel/store.ts";
+import { NESTED_RULES } from "../rebase/nested.ts";
 import { type Elements, ListCursor, type ListMutator, type ListView, readList } from "../list/list-cursor.ts";
 import { listBody } from "../list/list-format.ts";
 import { readRegister } from "./lww-register.ts";
@@ -261,5 +262,4 @@ function readMap(store: Store | undefined): JsonMapValue {
 export const jsonMap: NestableType<JsonMapValue, JsonMapMutator, JsonMapView> = kernelType(
   "ormap",
   { kind: KIND_MAP, bind: (cursor) => new JsonMapCursor(cursor), read: readMap },
-  ["set", "get", "has", "assign", "fromJSON", "toJSON", "delete", "setList"],
-);
+  ["set", "get", "has", "assign", "fromJSON", "toJSON", "delete", "setList"], NESTED_RULES);

@@ -5,6 +5,7 @@ import { KIND_ORLOG } from "../kernel/kinds.ts";
 import { appendToLog, visibleEntries } from "../kernel/log.ts";
 import { reveal } from "../kernel/register.ts";
 import type { LogEntry, LogStore, Store } from "../kernel/store.ts";
+import { rewriteAppend } from "../rebase/appends.ts";
 import type { Storable, Value } from "../value.ts";
 
 /** An entry of a log, with the time of its event. */
@@ -82,8 +83,7 @@ function readLog(store: Store | undefined): readonly unknown[] {
 const dynamic: NestableType<readonly unknown[], OrLogMutator<unknown>, OrLogView<unknown>> = kernelType(
   "orlog",
   { kind: KIND_ORLOG, bind: (cursor) => new OrLogCursor(cursor), read: readLog },
-  ["append", "at", "range", "tail"],
-);
+  ["append", "at", "range", "tail"], { rewriter: () => rewriteAppend });
 
 /**
  * Returns the type of an append-only log. Entries have the same order on every replica: by time, actor, sequence number

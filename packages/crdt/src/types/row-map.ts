@@ -24,6 +24,7 @@ import { liveDots, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
 import { repeat } from "../kernel/repeat.ts";
 import { type MapStore, type RegisterDot, type RegisterStore, Sealed, type Store, inChain } from "../kernel/store.ts";
+import { ROW_RULES } from "../rebase/rows.ts";
 import { STAMP, type Stamped, readStamp, writeStamp } from "./schema-stamp.ts";
 import { type StructFields, type StructMutator, type StructValue, struct } from "./struct.ts";
 import type { Value } from "../value.ts";
@@ -36,7 +37,6 @@ import {
   rowOf,
   timeOf,
   versionOf,
-  withoutRefusedFields,
 } from "./row-version.ts";
 
 export type { StoredRow };
@@ -283,15 +283,10 @@ export function rowMapOf<FieldMutator>(
     bind: (cursor) => new RowMapCursor(cursor, fields),
     read: (store) => freezeRecord(readRows(fields, store as MapStore | undefined)),
   };
-  // On the type, so that only programs with rows load it.
-  return Object.assign(
-    kernelType<{ readonly [key: string]: StoredRow }, RowMapMutator<StoredRow, FieldMutator>, RowMapView<StoredRow>>(
+  return     kernelType<{ readonly [key: string]: StoredRow }, RowMapMutator<StoredRow, FieldMutator>, RowMapView<StoredRow>>(
       "rowmap",
       nesting,
-      OPERATIONS,
-    ),
-    { withoutRefusedFields },
-  );
+      OPERATIONS, ROW_RULES);
 }
 
 /** The result of {@link rowMap}. */

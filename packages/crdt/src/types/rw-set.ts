@@ -4,6 +4,7 @@ import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
 import { KIND_DWFLAG, KIND_RWSET } from "../kernel/kinds.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
+import { gcInfo } from "../kernel/collect.ts";
 import type { Storable, Value } from "../value.ts";
 
 /** Changes a remove-wins set. */
@@ -33,8 +34,7 @@ class RwSetCursor<T> extends SetCursor<T> implements RwSetMutator<T> {
 const dynamic: NestableType<readonly unknown[], RwSetMutator<unknown>, SetView<unknown>> = kernelType(
   "rwset",
   { kind: KIND_RWSET, bind: (cursor) => new RwSetCursor(cursor), read: (store) => readSet(store, KIND_DWFLAG) },
-  ["add", "delete", "has"],
-);
+  ["add", "delete", "has"], { gcInfo });
 
 /**
  * A set in which a removal wins over a concurrent addition, also of an element that the remover did not see. Each

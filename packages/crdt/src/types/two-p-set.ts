@@ -4,6 +4,7 @@ import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
 import { KIND_DWFLAG, KIND_TWOPSET } from "../kernel/kinds.ts";
 import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
+import { gcInfo } from "../kernel/collect.ts";
 import type { Storable, Value } from "../value.ts";
 
 /** Changes a two-phase set. */
@@ -42,8 +43,7 @@ class TwoPSetCursor<T> extends SetCursor<T> implements TwoPSetMutator<T> {
 const dynamic: NestableType<readonly unknown[], TwoPSetMutator<unknown>, SetView<unknown>> = kernelType(
   "twopset",
   { kind: KIND_TWOPSET, bind: (cursor) => new TwoPSetCursor(cursor), read: (store) => readSet(store, KIND_DWFLAG) },
-  ["add", "delete", "has"],
-);
+  ["add", "delete", "has"], { gcInfo });
 
 /**
  * Returns the type of a set whose elements can be added once and removed once. Each removed element leaves a permanent
