@@ -1,4 +1,4 @@
-// The I/O of a member for its clients. Loaded only by nodes with the option `clients`, so that pages stay small.
+// The I/O of a member for its clients.
 import type { GroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { Shares } from "../access/shares.ts";

@@ -9,6 +9,7 @@ import type { NodeHooks } from "../node/role.ts";
 import { checkDomain } from "../node/settings.ts";
 import type { NodeParts } from "../node/start-node.ts";
 import type { PeerId } from "../transport.ts";
+import { serveClients } from "./client-links.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
 import { keepKnownMembers } from "./stored-members.ts";
@@ -40,7 +41,6 @@ export class MemberRole extends LocalRole {
     await super.start(former, signal);
     const { options, subscriptions } = this.driver;
     if (options.clients !== undefined) {
-      const { serveClients } = await import("./client-links.ts");
       const events = await serveClients(this.driver, this.#services, options.clients);
       this.#clientEvents.attach({ ...events, damaged: () => {} });
     }
