@@ -2,7 +2,7 @@
 
 /** What a rebase knows of the types. They in turn bring their rules for it. */
 const FORMATS =
-  "types/bounded-rights.ts types/capped-format.ts types/row-version.ts types/schema-stamp.ts types/tree-format.ts undo/own-operations.ts";
+  "types/bounded-rights.ts types/capped-format.ts types/row-version.ts types/schema-stamp.ts types/tree-format.ts";
 
 /**
  * The packages, lowest first: each may import those before it. Within a package, a key is a folder or a file below `src`, and its

@@ -113,7 +113,9 @@ export function planUpdate(
   const checked = plainRow(output);
   const named = Object.keys(changes);
   const { row, filled } =
-    output === given ? { row: checked, filled: undefined } : reconcile(schema, { held, given, checked, changes }, merged);
+    output === given
+      ? { row: checked, filled: undefined }
+      : reconcile(schema, { held, given, checked, changes }, merged);
   const write = { row, filled, merged, named };
   if (!definition.keepsUnknownFields) return write;
   const least = erased(definition, stored, held, { versionOf });

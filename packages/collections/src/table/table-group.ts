@@ -72,7 +72,8 @@ export class TableGroup {
     this.#replica = replica;
     this.#definition = table.definition;
     this.isJudged = hasUnconfirmed(replica) !== undefined;
-    this.#isMade = this.isJudged || this.#definition.read !== undefined || Object.keys(this.#definition.fields).length > 0;
+    this.#isMade =
+      this.isJudged || this.#definition.read !== undefined || Object.keys(this.#definition.fields).length > 0;
     this.#onConflict = onConflict;
     this.#repair = notesLoads({ node, definition: this.#definition }) ? new LoadRepair(this) : undefined;
     const groups = groupsOf.get(node) ?? new Map<string, Set<TableGroup>>();

@@ -1,10 +1,9 @@
 // Rebases counter increments.
-import { addToCounter, findRow } from "../kernel/counter.ts";
+import { addToCounter, findRow, lowerOwn } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { COUNTER_ADD, COUNTER_FIRST } from "../kernel/delta.ts";
 import type { KernelRules } from "../kernel/rules.ts";
 import type { CounterStore } from "../kernel/store.ts";
-import { lowerOwn } from "../undo/own-operations.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 
 export const COUNTER_RULES: KernelRules = { rewriter: incrementRewriter };

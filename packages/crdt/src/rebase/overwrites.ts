@@ -171,7 +171,10 @@ function remove(
     const first = map.children.get(key) as Store;
     // `applyRemoval` cannot be rolled back, so it works on a copy.
     transaction.onRollback(reattach, map, key, first);
-    map.children.set(key, copyChain(first, map, (actor) => actor));
+    map.children.set(
+      key,
+      copyChain(first, map, (actor) => actor),
+    );
     applyRemoval(cursor.state.actors, map, key, { vector, cancels }, { actor: own, seq });
   }
   prune(map);

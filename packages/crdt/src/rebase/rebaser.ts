@@ -2,7 +2,7 @@
 import type { Actor } from "../actor.ts";
 import type { HybridTime } from "../clock.ts";
 import type { Dot } from "../dotted-version-vector.ts";
-import type { Stamp, Transaction } from "../type.ts";
+import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
 
 /**
@@ -55,6 +55,11 @@ export interface Rebaser<State> {
   /** For documents, whose changes have ids of their own: a delta with all that `state` lacks of `former`, if anything. */
   difference?(state: State, former: State): Uint8Array | undefined;
   /**
+   * The `difference` in parts of at most `bytesMax`; undefined if it cannot be divided so. With `room`, the bytes that the server
+   * still accepts, the parts leave out the content that `former` has deleted. See `registerRebaser`.
+   */
+  restoring?(type: AnyCrdtType, state: State, former: State, bytesMax: number, room?: number): Uint8Array[] | undefined;
+  /**
    * For a type that cannot roll a change back: divides its delta into deltas of at most `bytesMax`, to be applied in order.
    * A part that cannot be divided stays larger.
    */
@@ -64,6 +69,8 @@ export interface Rebaser<State> {
 
   /** A delta that only deletes what `state` has and `former` has deleted, if there is any such content. */
   deletions?(state: State, former: State): Uint8Array | undefined;
+  /** The size of a state without its deleted content. */
+  condensedBytes?(type: AnyCrdtType, state: State): number;
   /** Whether a delta adds no content. Throws `CrdtError` `MALFORMED`. */
   onlyDeletes?(delta: Uint8Array): boolean;
 

@@ -14,7 +14,8 @@ export function shiftTimesIn(value: unknown, { cursor, at, context: { shift } }:
   }
   // A row is `[row, time, ...marks]`; see `row-map.ts`.
   if (cursor.kind !== KIND_MVREGISTER || typeof parts[1] !== "number") return value;
-  const shifted = (time: unknown): unknown => (typeof time === "number" && time <= at.time ? retime(time, shift) : time);
+  const shifted = (time: unknown): unknown =>
+    typeof time === "number" && time <= at.time ? retime(time, shift) : time;
   const marks = parts.slice(2).map((mark) => (Array.isArray(mark) ? mark.map(shifted) : mark));
   return [parts[0], shifted(parts[1]), ...marks];
 }

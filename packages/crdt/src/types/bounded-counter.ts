@@ -119,7 +119,9 @@ export function readBounded(root: Store | undefined): number {
 const { nesting: _, ...ofWholeGroups } = kernelType<number, BoundedCounterMutator, BoundedCounterView>(
   "boundedcounter",
   { kind: KIND_MAP, bind: (cursor) => new BoundedCounterCursor(cursor), read: readBounded },
-  ["increment", "decrement", "transfer", "reclaim", "get", "rights"], { rewriter: () => incrementRewriter(takeRights) });
+  ["increment", "decrement", "transfer", "reclaim", "get", "rights"],
+  { rewriter: () => incrementRewriter(takeRights) },
+);
 
 /**
  * A counter that never goes below 0 on any replica, even during a partition. An increment gives its actor the rights to

@@ -104,8 +104,18 @@ const dynamicMap: Nesting<unknown, DynamicMapMutator> = {
 };
 
 const DYNAMIC_OPERATIONS = ["get", "has", "delete", "clear"];
-const dynamicOrMap: AnyNestableType = kernelType<unknown, DynamicMapMutator>("ormap", dynamicMap, DYNAMIC_OPERATIONS, NESTED_RULES);
-const dynamicStruct: AnyNestableType = kernelType<unknown, DynamicMapMutator>("struct", dynamicMap, DYNAMIC_OPERATIONS, NESTED_RULES);
+const dynamicOrMap: AnyNestableType = kernelType<unknown, DynamicMapMutator>(
+  "ormap",
+  dynamicMap,
+  DYNAMIC_OPERATIONS,
+  NESTED_RULES,
+);
+const dynamicStruct: AnyNestableType = kernelType<unknown, DynamicMapMutator>(
+  "struct",
+  dynamicMap,
+  DYNAMIC_OPERATIONS,
+  NESTED_RULES,
+);
 
 /** Rows are shown with whatever stands beside them under their key. */
 const dynamicRowMap: AnyNestableType = rowMapOf({
@@ -135,7 +145,9 @@ const dynamicList: AnyNestableType = kernelType(
     bind: (cursor) => new DynamicListCursor(cursor, dynamicElements),
     read: (store) => readList(listBody(store), dynamicElements),
   },
-  LIST_OPERATIONS, NESTED_RULES);
+  LIST_OPERATIONS,
+  NESTED_RULES,
+);
 
 const LEAVES: readonly AnyNestableType[] = [
   gCounter,

@@ -47,4 +47,6 @@ class GCounterCursor implements GCounterMutator {
 export const gCounter: NestableType<number, GCounterMutator, GCounterView> = kernelType(
   "gcounter",
   { kind: KIND_GCOUNTER, bind: (cursor) => new GCounterCursor(cursor), read: readCounter },
-  ["increment", "get"], COUNTER_RULES);
+  ["increment", "get"],
+  COUNTER_RULES,
+);

@@ -262,4 +262,6 @@ function readMap(store: Store | undefined): JsonMapValue {
 export const jsonMap: NestableType<JsonMapValue, JsonMapMutator, JsonMapView> = kernelType(
   "ormap",
   { kind: KIND_MAP, bind: (cursor) => new JsonMapCursor(cursor), read: readMap },
-  ["set", "get", "has", "assign", "fromJSON", "toJSON", "delete", "setList"], NESTED_RULES);
+  ["set", "get", "has", "assign", "fromJSON", "toJSON", "delete", "setList"],
+  NESTED_RULES,
+);

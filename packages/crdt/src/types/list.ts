@@ -80,6 +80,8 @@ export function list(element: AnyNestableType = lwwRegister()): AnyNestableType 
       bind: (cursor) => new ListCursor(cursor, elements),
       read: (store) => readList(listBody(store), elements),
     },
-    LIST_OPERATIONS, NESTED_RULES);
+    LIST_OPERATIONS,
+    NESTED_RULES,
+  );
   return { ...inColumns(type), parts: { child: element } };
 }

@@ -83,7 +83,9 @@ function readLog(store: Store | undefined): readonly unknown[] {
 const dynamic: NestableType<readonly unknown[], OrLogMutator<unknown>, OrLogView<unknown>> = kernelType(
   "orlog",
   { kind: KIND_ORLOG, bind: (cursor) => new OrLogCursor(cursor), read: readLog },
-  ["append", "at", "range", "tail"], { rewriter: () => rewriteAppend });
+  ["append", "at", "range", "tail"],
+  { rewriter: () => rewriteAppend },
+);
 
 /**
  * Returns the type of an append-only log. Entries have the same order on every replica: by time, actor, sequence number

@@ -121,6 +121,8 @@ export function orMap<Child extends AnyNestableType>(
       bind: (cursor) => new OrMapCursor(cursor, nesting),
       read: (store) => freezeRecord(readEntries(nesting, store)),
     },
-    ["get", "has", "delete", "clear"], NESTED_RULES);
+    ["get", "has", "delete", "clear"],
+    NESTED_RULES,
+  );
   return { ...type, parts: { child } };
 }

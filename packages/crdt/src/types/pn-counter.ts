@@ -70,4 +70,6 @@ class PnCounterCursor implements PnCounterMutator {
 export const pnCounter: NestableType<number, PnCounterMutator, PnCounterView> = kernelType(
   "pncounter",
   { kind: KIND_PNCOUNTER, bind: (cursor) => new PnCounterCursor(cursor), read: readCounter },
-  ["increment", "decrement", "get", "update"], COUNTER_RULES);
+  ["increment", "decrement", "get", "update"],
+  COUNTER_RULES,
+);

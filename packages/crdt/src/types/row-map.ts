@@ -29,15 +29,7 @@ import { STAMP, type Stamped, readStamp, writeStamp } from "./schema-stamp.ts";
 import { type StructFields, type StructMutator, type StructValue, struct } from "./struct.ts";
 import type { Value } from "../value.ts";
 import { isEqualValue } from "../value-equality.ts";
-import {
-  type StoredRow,
-  type Version,
-  isRecord,
-  merge,
-  rowOf,
-  timeOf,
-  versionOf,
-} from "./row-version.ts";
+import { type StoredRow, type Version, isRecord, merge, rowOf, timeOf, versionOf } from "./row-version.ts";
 
 export type { StoredRow };
 
@@ -283,10 +275,11 @@ export function rowMapOf<FieldMutator>(
     bind: (cursor) => new RowMapCursor(cursor, fields),
     read: (store) => freezeRecord(readRows(fields, store as MapStore | undefined)),
   };
-  return     kernelType<{ readonly [key: string]: StoredRow }, RowMapMutator<StoredRow, FieldMutator>, RowMapView<StoredRow>>(
-      "rowmap",
-      nesting,
-      OPERATIONS, ROW_RULES);
+  return kernelType<
+    { readonly [key: string]: StoredRow },
+    RowMapMutator<StoredRow, FieldMutator>,
+    RowMapView<StoredRow>
+  >("rowmap", nesting, OPERATIONS, ROW_RULES);
 }
 
 /** The result of {@link rowMap}. */

@@ -34,7 +34,9 @@ class RwSetCursor<T> extends SetCursor<T> implements RwSetMutator<T> {
 const dynamic: NestableType<readonly unknown[], RwSetMutator<unknown>, SetView<unknown>> = kernelType(
   "rwset",
   { kind: KIND_RWSET, bind: (cursor) => new RwSetCursor(cursor), read: (store) => readSet(store, KIND_DWFLAG) },
-  ["add", "delete", "has"], { gcInfo });
+  ["add", "delete", "has"],
+  { gcInfo },
+);
 
 /**
  * A set in which a removal wins over a concurrent addition, also of an element that the remover did not see. Each

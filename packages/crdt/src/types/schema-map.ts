@@ -172,7 +172,9 @@ export function schemaMap<const Fields extends SchemaFields, Previous extends An
   const type = kernelType<SchemaMapValue<Fields>, SchemaMapMutator<Fields>, SchemaMapView<Fields>>(
     "struct",
     { kind: KIND_MAP, bind: bindStamping, read: readMigrated },
-    [], NESTED_RULES);
+    [],
+    NESTED_RULES,
+  );
   return { ...type, version: own.version, parts: { fields: types } };
 }
 

@@ -73,6 +73,8 @@ export function struct<const Fields extends StructFields>(
       bind: (cursor) => bindFields(list, cursor) as StructMutator<Fields> & StructView<Fields>,
       read: (store) => read(store) as StructValue<Fields>,
     },
-    [], NESTED_RULES);
+    [],
+    NESTED_RULES,
+  );
   return { ...type, parts: { fields } };
 }

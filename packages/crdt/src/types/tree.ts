@@ -308,7 +308,9 @@ function readTree(store: Store | undefined): readonly TreeNode<unknown>[] {
 const dynamic: NestableType<readonly TreeNode<unknown>[], TreeMutator<unknown>, TreeView<unknown>> = kernelType(
   "tree",
   { kind: KIND_TREE, bind: (cursor) => new TreeCursor(cursor), read: readTree },
-  ["create", "set", "move", "delete", "get", "has", "parent", "children", "fromJSON", "toJSON"], NESTED_RULES);
+  ["create", "set", "move", "delete", "get", "has", "parent", "children", "fromJSON", "toJSON"],
+  NESTED_RULES,
+);
 
 /**
  * Returns the type of a tree whose nodes have ids, values and a sibling order, and can be moved without forming a

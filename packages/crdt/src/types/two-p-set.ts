@@ -43,7 +43,9 @@ class TwoPSetCursor<T> extends SetCursor<T> implements TwoPSetMutator<T> {
 const dynamic: NestableType<readonly unknown[], TwoPSetMutator<unknown>, SetView<unknown>> = kernelType(
   "twopset",
   { kind: KIND_TWOPSET, bind: (cursor) => new TwoPSetCursor(cursor), read: (store) => readSet(store, KIND_DWFLAG) },
-  ["add", "delete", "has"], { gcInfo });
+  ["add", "delete", "has"],
+  { gcInfo },
+);
 
 /**
  * Returns the type of a set whose elements can be added once and removed once. Each removed element leaves a permanent

@@ -11,7 +11,6 @@ import { CommitPipeline, type Durability } from "./lifecycle/commit-pipeline.ts"
 import type { CoreEnvironment } from "./peers/core-environment.ts";
 import type { CoreEffects, CoreOptions } from "./core-options.ts";
 import type { CoreRole } from "./core-role.ts";
-import { ChangeLog } from "./directory/change-log.ts";
 import { type Counts, noCounts } from "./counts.ts";
 import type { Group } from "./directory/group.ts";
 import type { Groups } from "./directory/group-directory.ts";
@@ -77,7 +76,6 @@ export class Core {
     () => this.#options.now(),
   );
   readonly counts: Counts = noCounts();
-  readonly changes: ChangeLog = new ChangeLog();
   readonly #housekeeping: Housekeeping;
   readonly #backpressure: Backpressure;
   readonly pipeline: CommitPipeline;
@@ -192,7 +190,6 @@ export class Core {
       replicates: (key) => this.selection.replicates(key),
       pipeline: this.pipeline,
       unseen: this.unseen,
-      changes: this.changes,
       steps: this.#steps,
       engine: {
         limits: options.limits,

@@ -2,6 +2,8 @@
 import type { VersionVector } from "@coppice/crdt";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
+import { stealRequests, stealWanted } from "./sync/work-stealing.ts";
+import { ChangeLog } from "./directory/change-log.ts";
 import type { CoreRole, Extras } from "./core-role.ts";
 import type { Core, RoleEnvironment } from "./core.ts";
 import type { Group } from "./directory/group.ts";
@@ -52,6 +54,7 @@ export class MemberProtocol implements CoreRole {
   readonly unstored: UnstoredGroups;
   readonly router: Router;
   readonly collection: Collection;
+  readonly changes: ChangeLog = new ChangeLog();
   /** Of a node that takes clients. */
   clients: ClientProtocol | undefined;
   #compareAt: number;
@@ -96,6 +99,9 @@ export class MemberProtocol implements CoreRole {
       { ...environment, snapshot: (group) => owner.requestSnapshot(group) },
       this.#stability,
     );
+    environment.table.changeListeners.add((key) => this.changes.note(key));
+    antiEntropy.requests.onIdle = (peer, since) => stealRequests(core, antiEntropy.requests, peer, since);
+    antiEntropy.missing.onIdle = (peer, since) => stealWanted(core, antiEntropy.missing, peer, since);
     this.#warnings = new ActorWarnings(core);
     this.#compareAt = core.now() + environment.syncIntervalMs;
   }

@@ -17,13 +17,13 @@ import {
   contentOf,
   findSuperseded,
   listSuperseded,
-  removeSuperseded,
 } from "../replica/superseded.ts";
 import type { PeerId } from "../transport.ts";
 import type { Driver } from "./driver.ts";
 import { type GroupListOptions, listGroups } from "./group-list.ts";
 import { statusOf } from "./group-status.ts";
 import type { PeerStatus } from "./node-reports.ts";
+import { removeSuperseded } from "./remove-superseded.ts";
 import type { OpenOptions, Role } from "./role.ts";
 import { checkType } from "./settings.ts";
 

@@ -93,7 +93,8 @@ export class GroupCopy {
     const { engine } = group;
     // The holder cannot speak of writes that it has not got yet.
     const own = vector.includes(group.vector) ? undefined : engine?.unconfirmedFrom;
-    if (engine !== undefined) engine.unconfirmedInTab = own ? Math.min(own, update.unconfirmedFrom ?? own) : update.unconfirmedFrom;
+    if (engine !== undefined)
+      engine.unconfirmedInTab = own ? Math.min(own, update.unconfirmedFrom ?? own) : update.unconfirmedFrom;
     group.isCompared = update.isCompared;
     if (level !== undefined && level !== former) {
       if (this.#mustBeReset()) this.#link.post("write", [[this.describe()], []]);

@@ -115,7 +115,7 @@ export class TabDriver extends Driver {
   }
 
   #list(row: Row): void {
-    const { table, levels, changes } = this.core;
+    const { table, levels } = this.core;
     const known = table.groups.get(row.key);
     if (known?.epoch === row.epoch && row.hasJournalTail) return;
     if (known?.epoch !== row.epoch || !row.vector.includes(known.vector)) this.#forget(row.key);
@@ -124,7 +124,7 @@ export class TabDriver extends Driver {
     group.describe(row);
     group.isCompared = row.isCompared;
     levels.set(row.key, row.level);
-    if (table.groups.update(group) || (group.phase === "deleted" && known !== undefined)) changes.note(row.key);
+    if (table.groups.update(group) || (group.phase === "deleted" && known !== undefined)) table.tellChanged(row.key);
   }
 
   #forget(key: string): void {

@@ -230,10 +230,7 @@ export class Rebase {
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
     this.#current = event;
-    const transaction = this.#begin(
-      event,
-      retime(this.#timeOf(event), context.shift),
-    );
+    const transaction = this.#begin(event, retime(this.#timeOf(event), context.shift));
     let isRewritten = false;
     try {
       isRewritten = rebaser.rewrite(this.#state, event.delta, event, transaction, context);
@@ -251,15 +248,9 @@ export class Rebase {
   #addDifference(): boolean {
     const { type, now, deltaBytesMax } = this.#source;
     const { base, condenseTo } = this.#request;
-    if (this.#rebaser?.difference === undefined) return false;
-    const state = condenseTo === undefined ? this.#source.state : condensedCopy(type, this.#source.state);
-    const delta = this.#rebaser.difference(this.#state, state);
-    // The server counts an event with its full size, so the room that it frees has to be freed before it.
-    const needsRoom = (base?.body.length ?? 0) + (delta?.length ?? 0) > (condenseTo ?? Number.POSITIVE_INFINITY);
-    const deltas = [needsRoom ? this.#rebaser.deletions?.(this.#state, state) : undefined, delta].flatMap((whole) =>
-      whole === undefined ? [] : (this.#rebaser?.divide?.(this.#state, whole, deltaBytesMax) ?? [whole]),
-    );
-    if (deltas.some(({ length }) => length > deltaBytesMax)) return false;
+    const room = condenseTo === undefined ? undefined : condenseTo - (base?.body.length ?? 0);
+    const deltas = this.#rebaser?.restoring?.(type, this.#state, this.#source.state, deltaBytesMax, room);
+    if (deltas === undefined) return false;
     let shares: Dot | undefined;
     for (const part of deltas) {
       writePart(type, this.#state, part, this.#begin(undefined, now));
@@ -298,11 +289,6 @@ export class Rebase {
     this.#collector.add({ actor, seq, time, delta: delta.peek(), dependencies: this.#past.extend(actor, seq) });
     return { actor, seq };
   }
-}
-
-/** A live document keeps deleted content for its undo managers. A copy does not. */
-export function condensedCopy(type: AnyCrdtType, state: unknown): unknown {
-  return type.decode(type.encode(state));
 }
 
 /** Writes a result of a rebaser's `difference` or `divide`. */

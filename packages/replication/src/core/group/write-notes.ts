@@ -1,7 +1,6 @@
 // What a client knows about its writes beside their events. Each note is stored with the commit of its write.
-import type { Dot, HybridTime } from "@coppice/crdt";
+import type { Dot, HybridTime, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
-import type { Group } from "../directory/group.ts";
 import { HeldWrites, writeNumber } from "./write-ids.ts";
 
 /** How the names of the stored records begin. The number of the write follows. */
@@ -30,7 +29,7 @@ export interface WriteNote {
   readonly at?: number;
 }
 
-type Named = Pick<Group, "id" | "key">;
+type Named = { readonly id: GroupId; readonly key: string };
 /** The event that stands for a write now; the note of an omitted write; or undefined if the write is unknown. */
 export type Outcome = Dot | WriteNote | undefined;
 export type NotesOfGroup = ReadonlyMap<number, WriteNote>;
@@ -53,11 +52,11 @@ export class WriteNotes {
   }
 
   /** By the number of the write. */
-  in({ key }: Pick<Group, "key">): NotesOfGroup {
+  in({ key }: Pick<Named, "key">): NotesOfGroup {
     return this.#groups.get(key)?.notes ?? NONE;
   }
 
-  of({ key }: Pick<Group, "key">, event: Dot): WriteNote | undefined {
+  of({ key }: Pick<Named, "key">, event: Dot): WriteNote | undefined {
     return this.#groups.get(key)?.notes.get(writeNumber(event));
   }
 
@@ -89,7 +88,11 @@ export class WriteNotes {
     else this.set(group, number, note);
   }
 
-  outcomeOf(group: Group, event: Dot, held: HeldWrites = new HeldWrites(group.vector)): Outcome {
+  outcomeOf(
+    group: Named & { readonly vector: VersionVector },
+    event: Dot,
+    held: HeldWrites = new HeldWrites(group.vector),
+  ): Outcome {
     const note = this.of(group, event);
     if (note?.shares !== undefined) return this.outcomeOf(group, note.shares, held) ?? { omit: "aside" };
     return held.find(event) ?? (note?.time === undefined ? undefined : note);

@@ -2,7 +2,6 @@
 import { type AnyCrdtType, SEQ_MAX, type VersionVector, unixMs } from "@coppice/crdt";
 import { type GroupId, StorageError, type StoredGroup, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { ReplicationError, groupDeleted } from "../../error.ts";
-import type { ChangeLog } from "../directory/change-log.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
 import { eventsOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
@@ -41,7 +40,6 @@ export interface GroupTableEnvironment {
   readonly pipeline: CommitPipeline;
   readonly steps: StepQueue;
   readonly unseen: UnseenWrites;
-  readonly changes: ChangeLog;
   readonly engine: EngineEnvironment;
   /** Read what is stored of a group, then call `loaded` or `loadFailed`. */
   read(group: Group): void;
@@ -79,6 +77,8 @@ const NONE: ReadonlySet<number> = new Set();
  * epochs.
  */
 export class GroupTable {
+  /** Called with the key of each group whose events have changed. */
+  readonly changeListeners: Set<(key: string) => void> = new Set();
   readonly #environment: GroupTableEnvironment;
   readonly #types = new Map<string, AnyCrdtType>();
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
@@ -191,7 +191,11 @@ export class GroupTable {
 
   /** The group's content may have changed. */
   changed(group: Group): void {
-    if (this.groups.update(group)) this.#environment.changes.note(group.key);
+    if (this.groups.update(group)) this.tellChanged(group.key);
+  }
+
+  tellChanged(key: string): void {
+    for (const listener of this.changeListeners) listener(key);
   }
 
   /**
@@ -490,13 +494,12 @@ export class GroupTable {
    */
   replace(group: Group, { key, type, epoch }: GroupRef, replacement: Replacement, then: () => void = () => {}): void {
     const { state, rebase, movesAside, writes = [], tellsWatchers } = replacement;
-    const { changes } = this.#environment;
     const engine = group.engine;
     const former = engine?.snapshot();
     if (movesAside && former !== undefined) this.setAside.keepRound(group.key, former, writes, rebase);
     this.forget(group, then);
     this.groups.add(group.id, key, type, epoch);
-    changes.note(key);
+    this.tellChanged(key);
     this.load(group);
     const next = group.engine;
     if (state !== undefined) next?.joinState(state);
