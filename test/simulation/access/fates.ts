@@ -18,7 +18,7 @@ interface Fate {
   isCommitted: boolean;
   /** A confirmation has reached the client. */
   isConfirmed: boolean;
-  /** The application has made the client forget the group since. */
+  /** The client no longer retains it: the application has made it forget the group, or its storage was restored. */
   isForgotten: boolean;
   /** The pairs of client process and server process between which it was sent. */
   readonly routes: Set<string>;
@@ -162,10 +162,16 @@ export class Fates {
 
   /** Returns a function that makes the fates those of a copy of the present storage. */
   backUp(): () => void {
-    const copies = Array.from(this.#fates.values(), (fate) => ({ ...fate }));
+    const copies = Array.from(this.#fates.values(), (fate) => ({ ...fate, known: fate.write.events.length }));
     return () => {
       this.#fates.clear();
-      for (const fate of copies) this.#fates.set(fate.write.id, { ...fate });
+      for (const { known, ...fate } of copies) {
+        const { id, key, epoch, events } = fate.write;
+        const stored = this.#host.store.vectorOf(key, epoch);
+        // A rebase after the backup has replaced the original, and only the lost storage has retained its result.
+        fate.isForgotten ||= events.slice(known).some(({ actor, seq }) => !stored.covers(actor, seq));
+        this.#fates.set(id, fate);
+      }
     };
   }
 
@@ -233,7 +239,7 @@ export class Fates {
       // A write that has reached a member ends with its epoch, even if the deletion overtakes its commit.
       const wasTaken = wasStored || write.events.some((event) => this.#ledger.wasTaken(key, write.epoch, event));
       if (wasTaken && (epoch !== write.epoch || (this.#ledger.epochs.get(key) ?? 1) > write.epoch)) continue;
-      // The client retains nothing of a forgotten group, and sends nothing again without the right or the author.
+      // The client sends a write again only if it retains it, may write, and its author is signed in.
       const isGivenUp = fate.isForgotten || (!isCompared && (this.#wasBelowWrite(write) || write.user !== user));
       if (wasStored && fate.isConfirmed && isGivenUp) continue;
       if (this.#waits(fate, user)) continue;
