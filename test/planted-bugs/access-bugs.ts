@@ -140,7 +140,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     ]),
   ].map((each) => ({ ...each, hasChecks: true })),
   // Selections and bounds
-  bug("a selection outlives its link", "serving/protocol", "this.#core.peers.deselect(client);", ""),
+  bug("a selection outlives its link", "serving/protocol", "this.#core.peers.selectors?.deselect(client);", ""),
   bug("a tombstone is in a section", "directory/group-directory", " || rows.has(row, DELETED)", ""),
   bug("any number of selections", "serving/levels", "this.#core.limits.clientSelectionsMax", "Infinity"),
   bug("any number of messages wait", "serving/client", "WAITING_MAX = 256", "WAITING_MAX = Infinity"),

@@ -4,6 +4,7 @@ import { validateWriteOptions } from "./access/checks.ts";
 import { prepareClient } from "./client/client-role.ts";
 import { MemberInquiries } from "./member/member-inquiries.ts";
 import { MemberRole } from "./member/member-role.ts";
+import { mergeGroup } from "./member/merge-group.ts";
 import { NodeServices } from "./member/node-services.ts";
 import { Node } from "./member/node.ts";
 import type { LocalRole } from "./node/local-role.ts";
@@ -33,6 +34,7 @@ export async function createNode(options: NodeOptions, starting: SignalOptions =
 const KIND: NodeKind<Node> = {
   start: (options, signal, findKeys) =>
     startNode(options, createGroupStore, (parts) => assemble({ ...parts, findKeys }), signal),
+  mergeGroup,
   ofTab(storage, createRole) {
     const services = new NodeServices(storage, createRole);
     return new Node(services, services.role);

@@ -79,7 +79,36 @@ export class MemberRole extends LocalRole {
     checkDomain(this.driver.options, id);
   }
 
+  protected override needsProbe(key: string): boolean {
+    return super.needsProbe(key) || this.#isTombstone(key);
+  }
+
+  /** A member that selects does not hear when a group of which it has a tombstone is created again. */
+  #isTombstone(key: string): boolean {
+    const { selection, groups } = this.driver.core;
+    return selection.isPartial && groups.get(key)?.phase === "deleted";
+  }
+
   protected override probe(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
+    const ask = (): Promise<boolean> => this.#ask(key, typeName, signal);
+    return this.driver.core.selection.isPartial ? this.#whileSelected(key, ask) : ask();
+  }
+
+  /** Peers tell only of selected groups. */
+  async #whileSelected(key: string, ask: () => Promise<boolean>): Promise<boolean> {
+    const { selection, groups } = this.driver.core;
+    selection.add(key);
+    try {
+      return await ask();
+    } catch (error) {
+      selection.unselect(key, groups.get(key));
+      throw error;
+    } finally {
+      if (this.#isTombstone(key)) selection.unselect(key, groups.get(key));
+    }
+  }
+
+  #ask(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
     if (this.driver.core.peers.size === 0) return Promise.resolve(false);
     // The requests of a busy server come in separate ticks. In the next turn they share a frame to each peer.
     this.#nextTurn ??= nextTurn().then(() => (this.#nextTurn = undefined));

@@ -8,7 +8,7 @@ import { type Logger, silentLogger, unfailing } from "../logger.ts";
 import { type OptionNames, checkInterval, checkNames, checkStrings, invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
-import type { FindKeys } from "./driver.ts";
+import type { FindKeys, MergeGroup } from "./driver.ts";
 import type { Inquiries, NodeHooks, Role } from "./role.ts";
 import {
   type Notice,
@@ -46,6 +46,8 @@ export interface GroupPolicy extends DomainPolicy {
 export interface NodeKind<Made extends BaseNode = BaseNode> {
   /** Starts a node that has the store and the transport itself. */
   start(options: StartOptions, signal: AbortSignal | undefined, findKeys?: FindKeys): Promise<Made>;
+  /** Of a kind that makes members. */
+  readonly mergeGroup?: MergeGroup;
   /** Makes the node of a tab. */
   ofTab(storage: GroupStorage, createRole: (hooks: NodeHooks) => Role & Inquiries): Made;
 }

@@ -72,7 +72,7 @@ export class Candidate {
     try {
       const notices: Notice[] = [];
       const node = await this.#start(notices, signal);
-      await takeIn(node, formerStores);
+      await takeIn(node, formerStores, this.#environment.kind);
       void new Holder(name, node, notices, signal);
       await whenAborted(signal);
       await (this.#life.signal.aborted ? node.close() : abandon(node, options.storage, release));

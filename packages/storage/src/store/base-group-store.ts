@@ -146,7 +146,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   }
 
   protected pack(commit: GroupCommit): MaybeLater<PackedCommit> {
-    return packCommit(commit, this.codec, this.now());
+    const now = this.now();
+    return packCommit(commit, this.codec, now, this.receipts?.entries(commit.receipts ?? [], now) ?? []);
   }
 
   async load(id: GroupId, options: { signal?: AbortSignal } = {}): Promise<StoredGroup | undefined> {

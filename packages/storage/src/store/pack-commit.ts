@@ -7,7 +7,6 @@ import { type WriteState, UNKNOWN } from "./write-state.ts";
 import type { GroupCommit, GroupMeta, GroupSnapshot, JournalEnd, JournalRecord } from "./storage-types.ts";
 import { type PackedBody, packBody } from "./formats/packed-body.ts";
 import { type PackedParts, packParts, UNDIVIDED_BYTES_MAX } from "./parts/snapshot-parts.ts";
-import { encodeReceipt } from "./receipt-store.ts";
 import { encodeNote } from "./formats/group-note.ts";
 import { encodeSuperseded } from "./formats/superseded.ts";
 
@@ -74,7 +73,12 @@ export type MaybeLater<Value> = Value | Promise<Value>;
  * Encodes ids and meta data at once, and compresses bodies. Throws `TypeError`, or rejects with it, for what makes no
  * sense.
  */
-export function packCommit(commit: GroupCommit, codec: Codec, now: number): MaybeLater<PackedCommit> {
+export function packCommit(
+  commit: GroupCommit,
+  codec: Codec,
+  now: number,
+  receipts: readonly Entry[],
+): MaybeLater<PackedCommit> {
   // All but large bodies is encoded before this returns: the caller may go on changing its vectors.
   for (const group of commit.snapshots ?? NONE) checkEpoch(group, 1);
   const created = each(commit.created, (group) => packEpoch(group, 1));
@@ -83,7 +87,6 @@ export function packCommit(commit: GroupCommit, codec: Codec, now: number): Mayb
   const repaired = each(commit.repaired, packGroup);
   const forgotten = each(commit.forgotten, packGroup);
   const superseded = each(commit.superseded, (state) => packSuperseded(state, now));
-  const receipts = each(commit.receipts, (receipt) => encodeReceipt(receipt, now));
   const notes = each(commit.notes, encodeNote);
   const snapshots = eachOrLater(commit.snapshots, (group) => packSnapshot(group, codec));
   const records = eachOrLater(commit.records, (record) => packEntry(record, codec));

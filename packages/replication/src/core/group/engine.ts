@@ -607,12 +607,6 @@ export class GroupEngine extends GroupState {
 
   // For peers and the journal
 
-  /** Whether a peer has the same events with other content; see `RecentRuns.contradicts`. */
-  contradicts(run: Run): boolean {
-    this.#seal();
-    return this.recent.contradicts(run);
-  }
-
   /** The runs that a replica at `vector` lacks; undefined when it needs the state. */
   runsSince(vector: VersionVector): Run[] | undefined {
     this.#seal();

@@ -79,7 +79,7 @@ export class ClientLevels {
         client.tell({ kind: "access", level: client.features.has("bundle") ? "full" : "unavailable", selection });
         return false;
       }
-      this.#core.peers.select(client, selection, true);
+      this.#core.peers.selectors?.select(client, selection, true);
       if (selections.groups.has(selection)) for (const rights of login.rights) rights.select(selection);
     }
     if (selections.prefixes.has(selection)) this.#tellPrefix(client, selection);
@@ -88,7 +88,7 @@ export class ClientLevels {
 
   #deselect(client: Client, selection: string): void {
     if (client.selections.prefixes.has(selection)) this.#environment.lookups?.prefixes(client);
-    this.#core.peers.select(client, selection, false);
+    this.#core.peers.selectors?.select(client, selection, false);
     for (const rights of client.login.rights) rights.deselect(selection);
     this.#set(client, selection, undefined);
     client.tell({ kind: "access", level: "unselected", selection });

@@ -181,7 +181,7 @@ export class ClientProtocol {
     this.downloads.left(client);
     this.uploads.left(client, this.#core.now());
     this.#expireTransfers();
-    this.#core.peers.deselect(client);
+    this.#core.peers.selectors?.deselect(client);
     client.takeWaiting();
     client.levels.clear();
     for (const key of client.present.keys()) this.#presence.leave(client, key);
