@@ -31,12 +31,14 @@ test.for([3, 330])("of %i closed groups, only the revoked and deleted ones are r
   await (await server.open(kept, notes)).mutate((map) => map.set("b", "x"));
   for (const id of revoked) app.grant("ann", id, "none");
   ann = await visit(2);
-  const { core } = openRole(ann).driver;
+  const { core, serverLink } = openRole(ann).driver;
   await expect
     .poll(() => [...core.levels.entries.values()].filter(({ level }) => level === "none"))
     .toHaveLength(count - 2);
   await expect.poll(() => ann.group(deleted)).toBeUndefined();
   await expect.poll(() => core.selection.selections.size).toBeLessThanOrEqual(256);
+  // Otherwise the next visit would continue this review, and leave the first keys to that of the next day.
+  await expect.poll(() => serverLink?.outbox.record.review?.[0]).toBeGreaterThan(Date.now() + DAY_MS);
   expect(revoked.every((id) => ann.group(id) !== undefined)).toBe(true);
 
   ann = await visit(10);

@@ -176,6 +176,11 @@ export class ServerLink implements CoreRole {
 
   committing(commit: Omit<Commit, "ticket">): void {
     this.retention.runs.committing(commit);
+    for (const [group, { repeated }] of commit.parts) {
+      const [run] = repeated;
+      if (run !== undefined && this.writes.uploads.bundles.noteOf(group, run)?.follows === undefined)
+        this.#core.notes.add(group, { actor: run.actor, seq: run.firstSeq }, { follows: run.follows });
+    }
   }
 
   /** What the outbox says about a write is stored before the write is. */

@@ -53,8 +53,14 @@ export class ServerClock {
    * measured, the newest event gets the present time. Each corrected time stays above all that its event had seen.
    *
    * @param base the server's state
+   * @param follows the noted time that the first run follows
    */
-  shiftFor(runs: readonly Run[], toleranceMs: number, base: StateTransfer | undefined): TimeShift | undefined {
+  shiftFor(
+    runs: readonly Run[],
+    toleranceMs: number,
+    base: StateTransfer | undefined,
+    follows: HybridTime | undefined = runs[0]?.follows,
+  ): TimeShift | undefined {
     const groupTime = base?.time ?? 0;
     const times = runs.flatMap((run) => Array.from(eventsOf(run), ({ time }) => time)).sort((a, b) => b - a);
     const [now, last = 0] = [this.#now(0), times[0]];
@@ -62,7 +68,7 @@ export class ServerClock {
     const by = Math.max(((this.#outbox.record.clockStepMs ?? 0) - LINK_DELAY_MS) * CLOCK_STEPS_PER_MS, last - now);
     // The clock may have jumped in a pause that is as long as its error. Events before that pause keep their times.
     const kept = times.findIndex((time, index) => time <= now && time < (times[index - 1] ?? 0) - by);
-    const after = Math.max(Math.min(seenBy(runs, base), groupTime), times[kept] ?? 0);
+    const after = Math.max(Math.min(seenBy(runs, base, follows), groupTime), times[kept] ?? 0);
     const wrong = times.filter((time, index) => time > after && time !== times[index + 1]).reverse();
     // Positions in a tree need room between two times, but no time may be ahead again.
     const room = Math.max(1, Math.min(CLOCK_STEPS_PER_MS, Math.floor((this.#now(toleranceMs) - after) / wrong.length)));
@@ -79,12 +85,12 @@ export class ServerClock {
 }
 
 /** A time above which the runs have seen only each other; infinite if that is not known. */
-function seenBy(runs: readonly Run[], base: StateTransfer | undefined): HybridTime {
+function seenBy(runs: readonly Run[], base: StateTransfer | undefined, follows: HybridTime | undefined): HybridTime {
   const events = runs.flatMap((run) => [...eventsOf(run)]);
   const own = new Set(runs.map(({ actor }) => actor));
   const hasSeenMore = events.some(
     ({ actor, seq, dependencies }, index) =>
       base?.vector.covers(actor, seq) === true || (index > 0 && dependencies.some((dot) => !own.has(dot.actor))),
   );
-  return (hasSeenMore ? undefined : runs[0]?.follows) ?? Number.POSITIVE_INFINITY;
+  return (hasSeenMore ? undefined : follows) ?? Number.POSITIVE_INFINITY;
 }

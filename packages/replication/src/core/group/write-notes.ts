@@ -18,6 +18,10 @@ export interface WriteNote {
   readonly removes?: boolean;
   /** Of a part: the others count without it, because it had nothing left to change, or this client has deleted its group. */
   readonly isNeedless?: boolean;
+  /** Of a part: a server has confirmed writes of its group and lost them. */
+  readonly wasLost?: boolean;
+  /** Of the oldest unconfirmed write in a snapshot, which hides the time that it followed; see `Run.follows`. */
+  readonly follows?: HybridTime | undefined;
   /** The write is never sent. It is set aside, or it is `void`: the result is the same without it. */
   readonly omit?: "aside" | "void";
   readonly reason?: string | undefined;
@@ -34,10 +38,10 @@ type Named = { readonly id: GroupId; readonly key: string };
 export type Outcome = Dot | WriteNote | undefined;
 export type NotesOfGroup = ReadonlyMap<number, WriteNote>;
 
-/** A write that is confirmed may be sent again to a restored server for so long. */
-const KEPT_MS = 7 * 24 * 3_600_000;
+/** Longer than a confirmed write is retained: its note is older by the time for which the write was unsent; see `RetainedRuns`. */
+const KEPT_MS = 30 * 24 * 3_600_000;
 /** Every start reads all notes, so only so many of confirmed and omitted writes stay. */
-const SETTLED_MAX = 1000;
+const SETTLED_MAX = 10_000;
 const NONE: NotesOfGroup = new Map();
 
 export class WriteNotes {
@@ -98,14 +102,15 @@ export class WriteNotes {
     return held.find(event) ?? (note?.time === undefined ? undefined : note);
   }
 
-  /** Drops old notes of the groups that have nothing to send. */
-  sweep(isSettled: (key: string) => boolean): void {
+  /** Drops old notes of the groups that have nothing to send. Returns the time of the newest that was dropped for room, or 0. */
+  sweep(isSettled: (key: string) => boolean): number {
     const settled = [...this.#groups.values()]
       .filter(({ key }) => isSettled(key))
       .flatMap((group) => Array.from(group.notes, ([number, { at = 0 }]) => ({ group, number, at })));
     if (settled.length > SETTLED_MAX) settled.sort((a, b) => b.at - a.at);
     for (const [index, { group, number, at }] of settled.entries())
       if (index >= SETTLED_MAX || this.#now() - at > KEPT_MS) this.#remove(group.id, group.key, number);
+    return settled[SETTLED_MAX]?.at ?? 0;
   }
 
   #remove(id: GroupId, key: string, number: number): void {

@@ -1,5 +1,5 @@
 // Finds what must travel with a part of a transaction. See "Transactions" in `docs/internals/client-protocol.md`.
-import type { Dot } from "@coppice/crdt";
+import type { Dot, VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
 import { RunCollector, eventsOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
@@ -23,6 +23,8 @@ export interface BundlesEnvironment {
    * waiting runs up to it, or as many as the window has. Undefined if the group is not waiting at a part.
    */
   through(group: Group, run: Run): readonly Run[] | undefined;
+  /** See `Retention.served`. */
+  served(key: string): VersionVector | undefined;
   resume(group: Group): void;
   blocked(server: Peer, group: Group): void;
 }
@@ -142,6 +144,7 @@ export class Bundles {
       this.#environment.blocked(server, owner);
     };
     const open: Bundle = new Map();
+    const wasLost = this.noteOf(owner, run)?.wasLost === true;
     for (const [key, , number] of this.#partsOf(owner, run)) {
       const [group, note] = [groups.get(key), notes.in({ key }).get(number)];
       if (note?.isNeedless === true || this.#unselected.has(key)) continue;
@@ -157,13 +160,15 @@ export class Bundles {
         if (reason !== undefined && this.#hasWaited(runs[0] ?? part, OBSTACLE_INTERVALS * syncIntervalMs))
           return omit({ omit: "aside", reason });
         open.set(part, group);
-      } else if (
-        ![...(group?.vector ?? [])].some(([actor, seq]) => seqUnder({ actor }) > 0 && seqUnder({ actor }) <= seq)
-      ) {
-        // A new leader takes the groups of a tab one by one.
-        if (!this.#hasWaited(run, heartbeatMs)) return undefined;
-        return omit({ omit: "aside", reason: "a group of its transaction was deleted or restored" });
+        continue;
       }
+      // A server that has lost one part may have lost the others, although it has confirmed them.
+      const held = wasLost ? this.#environment.served(key) : (group?.vector ?? []);
+      if (held === undefined) return undefined;
+      if ([...held].some(([actor, seq]) => seqUnder({ actor }) > 0 && seqUnder({ actor }) <= seq)) continue;
+      // A new leader takes the groups of a tab one by one.
+      if (!this.#hasWaited(run, heartbeatMs)) return undefined;
+      return omit({ omit: "aside", reason: "a group of its transaction was deleted or restored" });
     }
     return open;
   }

@@ -109,6 +109,7 @@ export class OwnWrites {
       sent: this.#sent,
       authors: this.authors,
       clock: link.clock,
+      served: (key) => link.retention.served(key),
       recipient: (group) => {
         const { plan, replacement } = this.records.of(group);
         const isHeld = plan !== undefined || replacement?.isStored === false || !this.#mayWrite(group);
@@ -454,7 +455,12 @@ export class OwnWrites {
       base,
       runs,
       mayWrite: this.#mayWrite(group),
-      shift: this.#link.clock.shiftFor(runs, toleranceMs, base),
+      shift: this.#link.clock.shiftFor(
+        runs,
+        toleranceMs,
+        base,
+        runs[0] && this.uploads.bundles.noteOf(group, runs[0])?.follows,
+      ),
       isUnsent: (event) => server.features.has("sole") || this.#sent.isUnsent(group, event, server.link),
       refusalOf: ({ actor, seq }) => invalid.get(actor + seq),
       notes: this.#core.notes.in(group),
@@ -511,8 +517,8 @@ export class OwnWrites {
       const group = groupOf(key);
       return group === undefined || !(group.hasJournalTail || this.owes(group));
     };
-    this.#core.notes.sweep(isSettled);
-    this.#link.retention.runs.sweep((group) => this.isLacking(group));
+    const forgottenAt = this.#core.notes.sweep(isSettled);
+    this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt);
     for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;
     const { shared } = this.#environment.table.setAside;
     for (const key of shared.keys()) if (isSettled(key)) shared.delete(key);

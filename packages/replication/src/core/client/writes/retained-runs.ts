@@ -116,8 +116,12 @@ export class RetainedRuns {
     for (const { id } of changes.deletions) this.#store(encodeGroupId(id));
   }
 
-  /** Removes what has expired or was revoked, and frees memory. Call only while everything is stored. */
-  sweep(isUnsettled: (group: Group) => boolean): void {
+  /**
+   * Removes what has expired or was revoked, and frees memory. Call only while everything is stored.
+   *
+   * @param forgottenAt the notes of writes up to this time are gone, so those writes must not be sent again
+   */
+  sweep(isUnsettled: (group: Group) => boolean, forgottenAt: number): void {
     const now = this.#core.wallNow();
     for (const [key, retained] of this.groups) {
       const { batches, removed } = retained;
@@ -132,7 +136,8 @@ export class RetainedRuns {
       }
       const count = removed.length;
       // The clock may have been set back.
-      while (Math.abs(now - (batches[0]?.at ?? now)) > KEPT_MS) removeOldest(retained);
+      while (batches[0] && (Math.abs(now - batches[0].at) > KEPT_MS || batches[0].at <= forgottenAt))
+        removeOldest(retained);
       if (removed.length > count || this.#levels.get(key) === "none") this.#store(key);
     }
   }

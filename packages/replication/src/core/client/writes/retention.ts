@@ -1,5 +1,5 @@
 // Makes a client owe its confirmed writes again when a server lacks them. See "Retention" in `docs/internals/client-protocol.md`.
-import type { VersionVector } from "@coppice/crdt";
+import { VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
 import type { Run } from "../../events/run.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
@@ -36,6 +36,8 @@ export class Retention {
   #server: string | undefined;
   #due = new Set<string>();
   readonly #held = new Map<string, () => void>();
+  /** What that server holds of the groups that were due. */
+  readonly #served = new Map<string, VersionVector>();
 
   constructor(
     core: CoreEnvironment,
@@ -51,6 +53,13 @@ export class Retention {
 
   confirmed(group: Group, run: Run): void {
     this.runs.add(group, run, this.#userOf(group, run));
+    this.#served.get(group.key)?.merge(new VersionVector([[run.actor, run.lastSeq]]));
+  }
+
+  /** What the server holds of a group, as far as this user can learn; undefined while it is being asked. */
+  served(key: string): VersionVector | undefined {
+    if (!this.#served.has(key)) this.#due.add(key);
+    return this.#due.has(key) ? undefined : this.#served.get(key);
   }
 
   /** See `Authors` for the labels. */
@@ -81,7 +90,7 @@ export class Retention {
       return undefined;
     }
     this.#waiting.delete(key);
-    this.#due.delete(key);
+    if (this.#due.delete(key)) this.#served.set(key, theirs.clone());
     const { outbox } = this.#link;
     // Nobody knows whose the runs are that a server without names of users has confirmed.
     const named = batches.filter(({ user }) => user !== "" || outbox.record.user === undefined);
@@ -95,6 +104,8 @@ export class Retention {
       labels.sort((a, b) => a[1] - b[1]);
       outbox.changedVitally();
     }
+    const { notes } = this.#core;
+    for (const [number, { parts }] of notes.in(group)) if (parts) notes.add(group, number, { wasLost: true });
     const runs = lost.map(({ run }) => run).toReversed();
     engine.unacknowledged.putBack(runs);
     // A snapshot journals the unconfirmed runs, so they stay owed after a restart, and do not expire.
@@ -109,6 +120,7 @@ export class Retention {
     const server = `${peer} ${incarnation}`;
     if (server === this.#server) return;
     this.#server = server;
+    this.#served.clear();
     this.#due = new Set(server === this.#link.outbox.record.comparedWith ? [] : this.runs.groups.keys());
     this.#finish();
   }
@@ -116,8 +128,12 @@ export class Retention {
   /** Requests the next groups that are due. Call at each heartbeat while the login is accepted. */
   tick(server: Peer): void {
     const link = this.#link;
-    for (const key of this.#due)
-      if (!this.runs.groups.has(key) || link.answerTo(key) === "unavailable") this.#due.delete(key);
+    for (const key of this.#due) {
+      const answer = link.answerTo(key);
+      if (this.#core.groups.has(key) && answer !== "unavailable" && answer !== "none") continue;
+      this.#due.delete(key);
+      this.#served.set(key, new VersionVector());
+    }
     for (const [key, release] of this.#held) {
       const group = this.#due.has(key) ? this.#core.groups.get(key) : undefined;
       if (group === undefined) {

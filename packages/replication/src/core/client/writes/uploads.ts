@@ -29,6 +29,8 @@ export interface UploadsEnvironment extends Pick<SyncParts, "acknowledgements" |
   readonly heartbeatMs: number;
   readonly syncIntervalMs: number;
   random(): number;
+  /** See `Retention.served`. */
+  served(key: string): VersionVector | undefined;
   /** The server, if writes to the group may go to it now. */
   recipient(group: Group): Peer | undefined;
   /** The next run can never be sent as it is. */
