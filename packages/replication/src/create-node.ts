@@ -7,6 +7,7 @@ import { MemberRole } from "./member/member-role.ts";
 import { mergeGroup } from "./member/merge-group.ts";
 import { NodeServices } from "./member/node-services.ts";
 import { Node } from "./member/node.ts";
+import { tabInquiries } from "./member/tab-inquiries.ts";
 import type { LocalRole } from "./node/local-role.ts";
 import { type NodeKind, type NodeOptions, checkNodeOptions } from "./node/node-options.ts";
 import { resolveStorage } from "./node/node-storage.ts";
@@ -37,7 +38,7 @@ const KIND: NodeKind<Node> = {
   mergeGroup,
   ofTab(storage, createRole) {
     const services = new NodeServices(storage, createRole);
-    return new Node(services, services.role);
+    return new Node(services, tabInquiries(services.role));
   },
 };
 

@@ -3,6 +3,7 @@ import type { VersionVector } from "@coppice/crdt";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
 import { stealRequests, stealWanted } from "./sync/work-stealing.ts";
+import { writerOf } from "./sync/catch-up.ts";
 import { DotConflicts } from "./sync/dot-conflicts.ts";
 import { PeerMeter } from "./peers/peer-meter.ts";
 import { Selectors } from "./peers/selectors.ts";
@@ -106,6 +107,7 @@ export class MemberProtocol implements CoreRole {
       { ...environment, snapshot: (group) => owner.requestSnapshot(group) },
       this.#stability,
     );
+    environment.catchUp.writerOf = writerOf;
     core.peers.selectors = new Selectors();
     const conflicts = new DotConflicts(core);
     environment.gossip.onKnown = (...known) => conflicts.check(...known);

@@ -9,7 +9,7 @@ import { type OptionNames, checkInterval, checkNames, checkStrings, invalid } fr
 import type { PeerId, Transport } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
 import type { FindKeys, MergeGroup } from "./driver.ts";
-import type { Inquiries, NodeHooks, Role } from "./role.ts";
+import type { NodeHooks, Role, TabCalls } from "./role.ts";
 import {
   type Notice,
   type Policies,
@@ -49,7 +49,7 @@ export interface NodeKind<Made extends BaseNode = BaseNode> {
   /** Of a kind that makes members. */
   readonly mergeGroup?: MergeGroup;
   /** Makes the node of a tab. */
-  ofTab(storage: GroupStorage, createRole: (hooks: NodeHooks) => Role & Inquiries): Made;
+  ofTab(storage: GroupStorage, createRole: (hooks: NodeHooks) => Role & TabCalls): Made;
 }
 
 /** The options of a node, after a storage URI was resolved. */

@@ -195,7 +195,9 @@ export class ClientLevels {
     client.levels.set(key, level);
     if (!isHeld || !isTold)
       client.tell({ kind: "access", level: isHeld || level === "none" ? level : "unavailable", selection: key });
-    if (level !== "none") presence.greetIn(client, key);
+    for (const [origin, { clock, state }] of level === "none" ? [] : presence.entriesIn(key))
+      if (state.length > 0 && !client.isOriginOf(origin))
+        client.postIfRoom(encodeAnyMessage({ kind: "presence", key, origin, clock, state }));
   }
 }
 
