@@ -7,7 +7,7 @@ const MAIN = fileURLToPath(new URL("../dist/client-writes/main.js", import.meta.
 const TIMEOUT_MS = 1_200_000;
 
 // A virtual clock takes a whole process, so each fault gets its own.
-it.concurrent.for(FAULTS)(
+it.for(FAULTS)(
   "every case of up to three writes holds with the fault %s",
   { timeout: TIMEOUT_MS },
   async (fault, { expect, signal }) => {

@@ -41,14 +41,14 @@ export function isPossible(write: Write, shown: State, previous: Write | undefin
  * Returns the state after a write that counts.
  *
  * @param past the state before each write, up to and including this one
- * @param shown what the client showed when it made the write
+ * @param shown what the client showed before each write, up to this one at least
  */
-export function apply(write: Write, past: readonly State[], shown: State): State {
+export function apply(write: Write, past: readonly State[], shown: readonly State[]): State {
   const index = past.length - 1;
   const { p, q } = past[index] ?? START;
   switch (write) {
     case "update":
-      return { p: { ...(p ?? { ...(shown.p as Row), ...NO_MERGED_FIELDS }), ...VALUES.update(index) }, q };
+      return { p: { ...(p ?? { ...(shown[index]?.p as Row), ...NO_MERGED_FIELDS }), ...VALUES.update(index) }, q };
     case "put":
       return { p: { ...(p ?? NO_MERGED_FIELDS), ...VALUES.put() }, q };
     case "insert":
@@ -62,14 +62,20 @@ export function apply(write: Write, past: readonly State[], shown: State): State
     case "move":
       return { p: undefined, q: { ...(q ?? NO_MERGED_FIELDS), ...VALUES.move(index) } };
     case "undo":
-      return past[index - 1] ?? START;
+      return past[stepOf(index, shown)] ?? START;
   }
+}
+
+/** The position of the write that an undo reverts. A write that has changed nothing on the client is no step. */
+export function stepOf(undo: number, shown: readonly State[]): number {
+  const texts = shown.slice(0, undo + 1).map(formatState);
+  return texts.findLastIndex((text) => text !== texts[undo]);
 }
 
 /** What the offline client shows before each write, and after the last. */
 export function shownStates(writes: readonly Write[]): State[] {
   const states = [START];
-  for (const write of writes) states.push(apply(write, states, states.at(-1) as State));
+  for (const write of writes) states.push(apply(write, states, states));
   return states;
 }
 

@@ -1,6 +1,6 @@
 // Which writes of a case may count. There is one answer, except where the guarantees leave a choice.
 import type { Case } from "./cases.ts";
-import { START, type State, apply, formatState, shownStates } from "./model.ts";
+import { START, type State, apply, formatState, shownStates, stepOf } from "./model.ts";
 
 export interface Outcome {
   /** For each write, false if it is set aside. */
@@ -26,7 +26,7 @@ export function permittedOutcomes(testCase: Case, circumstances: Circumstances):
     const write = writes[index];
     if (write === undefined) return [outcome];
     const before = states[index] as State;
-    const after = apply(write, states, shown[index] as State);
+    const after = apply(write, states, shown);
     const counted = { counts: [...counts, true], states: [...states, after] };
     const setAside = { counts: [...counts, false], states: [...states, before] };
     const need = needOf(testCase, shown, outcome);
@@ -37,7 +37,7 @@ export function permittedOutcomes(testCase: Case, circumstances: Circumstances):
     if (need !== "missing" && (!isRefused || isUnseen)) choices.push(counted);
     // A rebase omits an undo together with its step. Both count then, whatever the server would have said.
     const isRebased = circumstances.rebasesFirst || refused.some((other) => other < index);
-    if (writes[index + 1] === "undo" && isRebased)
+    if (writes[index + 1] === "undo" && stepOf(index + 1, shown) === index && isRebased)
       choices.push({ counts: [...counts, true, true], states: [...states, after, before] });
     return choices.flatMap(continuations);
   };
@@ -54,7 +54,7 @@ function needOf(
   const hasRow = states[index]?.p !== undefined;
   const showedRow = (at: number): boolean => shown[at]?.p !== undefined;
   if (writes[index] === "add") return hasRow ? "met" : "missing";
-  if (writes[index] === "undo") return counts[index - 1] === true ? "met" : "doubtful";
+  if (writes[index] === "undo") return counts[stepOf(index, shown)] === true ? "met" : "doubtful";
   if (writes[index] !== "insert") return "met";
   // The existing row would ignore the initial values.
   if (hasRow && !showedRow(index)) return "missing";

@@ -148,6 +148,7 @@ export class World {
     };
     const received = (message: Message): void => {
       show("  server:", message);
+      if (message.kind === "refusal") this.refuser.heard(message);
       if (message.kind === "refusal") this.onMoment("refusal");
       if (message.kind !== "state" || this.refuser.firstWriteAt === undefined) return;
       this.downloads.set(message.group.key, (this.downloads.get(message.group.key) ?? 0) + 1);
