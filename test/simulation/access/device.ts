@@ -45,6 +45,7 @@ export class Device {
   readonly port: Port = {
     linkUp: (link) => {
       this.fates.linked(link);
+      this.#saveState.linkUp();
       this.host.core.linkUp(link);
       this.#fragmentUploads(link);
     },
@@ -330,7 +331,12 @@ export class Device {
       const outcome = { epoch: member.core.groups.get(key)?.epoch ?? 1, content: member.contentOf(key) };
       const missing = this.fates.findMissing(key, outcome, user.id, isCompared);
       if (missing !== undefined) return ["delivery", missing];
-      if (!isCompared || this.fates.waitsForOtherUser(key, user.id)) continue;
+      if (this.fates.waitsForOtherUser(key, user.id)) continue;
+      // A rebase that is still to come could make a write count twice.
+      const group = core.groups.get(key);
+      if (group !== undefined && core.serverLink.writes.isLacking(group))
+        return ["delivery", `${name} still holds events of ${key} that its server lacks`];
+      if (!isCompared) continue;
       const [ours, theirs] = [this.host.stateOf(key), member.stateOf(key)];
       if (!isDeepStrictEqual(ours, theirs))
         return ["selection", `${name} has ${key} as ${JSON.stringify(ours)}, members as ${JSON.stringify(theirs)}`];
