@@ -11,6 +11,8 @@ export interface Observation extends Circumstances {
   readonly promises: readonly string[];
   /** The writes that `superseded()` lists; undefined if its entries name none. */
   readonly listed: ReadonlySet<number> | undefined;
+  /** Whether the list is that of a copy of the device from before the promises were settled. */
+  readonly isDeviceRestored?: boolean;
   /** Why the client has not come to rest, if so. */
   readonly unrest: string | undefined;
   /** The most downloads and stored states of one group; undefined after a fault, which may add some. */
@@ -43,7 +45,10 @@ export function judge(testCase: Case, observation: Observation): Failure | undef
     return fail("value", `got ${server}, expected ${[...new Set(permitted.map(resultOf))].join(" or ")}`);
   const ofPromises = ofValue.filter(({ counts }) => counts.every((count, index) => agrees(promises[index], count)));
   if (ofPromises.length === 0) return fail("promise", `the value means ${formatFates(ofValue)}`);
-  if (listed && !ofPromises.some(({ counts }) => counts.every((count, index) => listed.has(index) !== count)))
+  // A restored device rebases by itself. It cannot know that the server had refused a step which it omits with its undo.
+  const again = permittedOutcomes(testCase, { ...observation, rebasesFirst: true });
+  const ofDevice = observation.isDeviceRestored ? again.filter((outcome) => resultOf(outcome) === server) : ofPromises;
+  if (listed && !ofDevice.some(({ counts }) => counts.every((count, index) => listed.has(index) !== count)))
     return fail("listed", `superseded() lists the writes [${[...listed].join()}], expected ${formatFates(ofPromises)}`);
   if (cost !== undefined && (cost.downloads > 1 || cost.storedStates > 1))
     return fail("cost", `one group took ${cost.downloads} downloads and ${cost.storedStates} stored states`);

@@ -62,6 +62,7 @@ async function observe(world: World, fault: Fault): Promise<Observation> {
     promises: world.promises,
     refusals: world.refuser.refusals,
     rebasesFirst: fault === "clock",
+    isDeviceRestored: fault === "device-restore",
     listed: times && new Set(times.map((time) => world.refuser.writeAt(time))),
     unrest,
     cost: fault === "none" ? cost : undefined,

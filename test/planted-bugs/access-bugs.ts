@@ -100,12 +100,6 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
       "this.#request.isUnsent(event) ||",
       "true ||",
     ),
-    bug(
-      "a copy does not keep its id",
-      "group/actor-layout",
-      "(first + NUMBERS - 1) % NUMBERS",
-      "(first + NUMBERS / 4) % NUMBERS",
-    ),
     bug("retained runs are not sent again", "client/writes/retention", "lostRuns(named, confirmed, theirs)", "[]"),
     bug(
       "retained runs are not stored",

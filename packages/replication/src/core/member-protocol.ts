@@ -109,6 +109,7 @@ export class MemberProtocol implements CoreRole {
     );
     environment.catchUp.writerOf = writerOf;
     core.peers.selectors = new Selectors();
+    core.peers.encoderFor = encoderFor;
     const conflicts = new DotConflicts(core);
     environment.gossip.onKnown = (...known) => conflicts.check(...known);
     environment.table.changeListeners.add((key) => this.changes.note(key));

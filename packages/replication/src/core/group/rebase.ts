@@ -187,7 +187,9 @@ export class Rebase {
       // The server may have refused an encrypted write only for the checkpoint that came with it.
       const delta = isUnfit ? this.#rebaser?.lean?.(event.delta, event) : undefined;
       const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
-      const mayCount = !isExcluded && request.condenseTo === undefined && this.#hasNeeds(note);
+      // A device that was restored finds copies of later writes. The rebase that made them has omitted this one.
+      const wasOmitted = this.#inBase.findOther(event.actor, event.seq + 1, this.#source.vector.get(event.actor));
+      const mayCount = !isExcluded && !wasOmitted && request.condenseTo === undefined && this.#hasNeeds(note);
       hasExcluded ||= isExcluded;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
       else if (voided.has(event)) this.#omit(event, { omit: "void", shares: voided.get(event) });

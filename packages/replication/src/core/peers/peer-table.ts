@@ -2,13 +2,16 @@ import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
 import type { Broadcast, Presence } from "../wire/messages.ts";
 import type { Peer } from "./peer.ts";
+import type { encoderFor } from "./relay.ts";
 import type { Selectors } from "./selectors.ts";
 
 /** The linked peers, and which of them replicate a group: every sender asks here. */
 export class PeerTable {
   readonly #members = new Map<PeerId, Peer>();
   /** Of a member. A client's server selects nothing. */
-  selectors: Selectors | undefined;
+  declare selectors?: Selectors;
+  /** Of a member, too: a client sends each message once. */
+  declare encoderFor?: typeof encoderFor;
   /** Gets each presence and broadcast message that is passed on, for the other servers of a fleet. */
   declare onRelay?: (message: Presence | Broadcast, from: Peer | undefined) => void;
 

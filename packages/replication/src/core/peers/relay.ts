@@ -21,7 +21,8 @@ export function topicOf(core: CoreEnvironment, key: string): Topic | undefined {
 /** Queues a presence or broadcast message for the peers that need it. Returns how many queues had no room for it. */
 export function relay(core: CoreEnvironment, group: Topic, message: Presence | Broadcast, from?: Peer): number {
   const { peers, via } = core.route(group, { source: from?.id, via: message.via });
-  const encode = encoderFor(core, via, (named) => encodeMessage({ ...message, via: named }));
+  const encodeVia = (named?: PeerId): Uint8Array => encodeMessage({ ...message, via: named });
+  const encode = core.peers.encoderFor?.(core, via, encodeVia) ?? ((): Uint8Array => encodeVia());
   let dropped = 0;
   core.peers.onRelay?.(message, from);
   for (const peer of peers) if (!peer.isOriginOf(message.origin) && !peer.postIfRoom(encode(peer))) dropped++;

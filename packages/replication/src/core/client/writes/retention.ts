@@ -121,7 +121,12 @@ export class Retention {
     if (server === this.#server) return;
     this.#server = server;
     this.#served.clear();
-    this.#due = new Set(server === this.#link.outbox.record.comparedWith ? [] : this.runs.groups.keys());
+    const { outbox } = this.#link;
+    const isCompared = server === outbox.record.comparedWith;
+    this.#due = new Set(isCompared ? [] : this.runs.groups.keys());
+    // The former server may never get what this one confirms.
+    if (!isCompared) outbox.record.comparedWith = undefined;
+    if (!isCompared) outbox.changed();
     this.#finish();
   }
 
