@@ -170,14 +170,15 @@ export class Rebase {
     const request = this.#request;
     for (const { time } of request.notes?.values() ?? []) if (time !== undefined) this.#refusedTimes.add(time);
     // A tab still has the writes that its leader has omitted.
-    const events = request.runs
+    const all = request.runs
       .flatMap((run) => [...eventsOf(run)])
-      .filter((event) => !this.#find(event) && this.#noteOf(event)?.time === undefined);
+      .filter((event) => this.#noteOf(event)?.time === undefined);
+    const events = all.filter((event) => !this.#find(event));
     for (const event of events) this.#open.add(writeNumber(event));
-    const voided = undonePairs(events, {
+    const voided = undonePairs(all, {
       undoes: (event) => this.#noteOf(event)?.undoes,
       isOmitted: (event) => request.refusalOf?.(event) !== undefined || this.#noteOf(event)?.omit !== undefined,
-      mayOmit: (event) => request.isUnsent(event) && !request.isExcluded(event),
+      mayOmit: (event) => !this.#find(event) && request.isUnsent(event) && !request.isExcluded(event),
     });
     let hasExcluded = false;
     for (const event of events) {
