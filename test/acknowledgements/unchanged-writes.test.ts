@@ -76,7 +76,7 @@ describe.for(LEVELS.map((level) => [JSON.stringify(level.ack), level] as const))
     expect(await results(repeats)).toEqual(routes.all("acknowledged"));
     await results(first);
     // A client writes a value again until its server has confirmed it.
-    if (CLIENTS.includes(role)) await expect.poll(() => saveState(node).getSnapshot().hasUnsent).toBe(false);
+    await expect.poll(() => CLIENTS.includes(role) && saveState(node).getSnapshot().hasUnsent).toBe(false);
     hold(stage);
     expect(await results(routes.start(options))).toEqual(routes.all("acknowledged"));
   });

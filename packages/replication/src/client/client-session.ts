@@ -117,6 +117,7 @@ export class ClientSession implements ClientRoleEnvironment {
       .catch((error: unknown) => {
         if (!driver.isStopped) driver.notice("STORAGE_FAILED", `retained writes: ${String(error)}`, { group: id });
       })
+      // oxlint-disable-next-line promise/no-callback-in-promise -- the core has no promises
       .then((notes) => driver.isStopped || done(notes ?? undefined));
   }
 

@@ -149,8 +149,10 @@ export class Bundles {
       const [group, note] = [groups.get(key), notes.in({ key }).get(number)];
       if (note?.isNeedless === true || this.#unselected.has(key)) continue;
       if (note?.omit !== undefined) return omit({ omit: note.omit, reason: note.reason });
-      if (group?.hasJournalTail === true && group.phase !== "failed")
-        return void this.#core.load(group, () => this.#environment.resume(owner));
+      if (group?.hasJournalTail === true && group.phase !== "failed") {
+        this.#core.load(group, () => this.#environment.resume(owner));
+        return undefined;
+      }
       // The epoch does not matter: a new device's first writes pass into the server's epoch, and a restored state may have the part.
       const seqUnder = ({ actor }: Pick<Dot, "actor">): number => (number - actorNumber(actor) + NUMBERS) % NUMBERS;
       const runs = group?.engine?.ownRuns() ?? [];
