@@ -46,7 +46,6 @@ const INTERNAL = new Set([
   "placeBetween",
   "rebaserOf",
   "recount",
-  "retime",
   "removeRepeatedLoads",
   "revertLoads",
   "sealedState",

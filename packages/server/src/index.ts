@@ -231,7 +231,6 @@ export {
   type SignalOptions,
   sessionTokenConcerns,
   type SubscribeOptions,
-  type SetAsideWrite,
   type SupersededContent,
   type SupersededGroup,
   type Transport,

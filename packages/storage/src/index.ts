@@ -63,7 +63,6 @@ export type {
   Receipt,
   ScannedSnapshot,
   StoredGroup,
-  GroupNote,
   SupersededState,
 } from "./store/storage-types.ts";
 export { BaseGroupStore } from "./store/base-group-store.ts";

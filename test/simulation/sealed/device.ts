@@ -71,7 +71,6 @@ export class Device {
               1,
               this.host.whileAlive(() => give([name])),
             ),
-          readRetained: (id, done) => this.host.readRetained(id, done),
           ...this.#outbox.open(),
         },
       }),

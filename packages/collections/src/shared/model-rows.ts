@@ -31,8 +31,7 @@ export class ModelRows {
   }
 
   #terms(write?: RowWrite): WriteTerms {
-    const { filled = null, merged = null, named = null } = write ?? {};
-    return { version: this.#definition.version ?? null, filled, merged, named };
+    return { version: this.#definition.version ?? null, filled: write?.filled ?? null, merged: write?.merged ?? null };
   }
 
   async get(key: unknown): Promise<AnyRow | undefined> {

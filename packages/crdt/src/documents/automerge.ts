@@ -14,8 +14,7 @@ import * as A from "@automerge/automerge";
 import { unixMs } from "../clock.ts";
 import { Reader, Writer, malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
-import { registerRebaser } from "../rebase/documents.ts";
-import type { Rebaser } from "../rebase/rebaser.ts";
+import { type Rebaser, documentRebasers } from "../rebase/rebaser.ts";
 import type { CrdtType, Stamp, Transaction } from "../type.ts";
 import { changesFor, readHashes, summaryOf, writeHashes } from "./automerge-summary.ts";
 
@@ -292,7 +291,7 @@ export function automergeDoc<T extends object = Record<string, unknown>>(): Crdt
   AutomergeMutator<T>,
   AutomergeView<T>
 > {
-  registerRebaser(applyDelta, rebaser);
+  documentRebasers.set(applyDelta, rebaser);
   return {
     name: "automerge",
     create: () => new AutomergeState(A.init<T>()),

@@ -2,9 +2,8 @@ import type { Cursor } from "../kernel/cursor.ts";
 import { elementKey } from "../kernel/element.ts";
 import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
 import { KIND_DWFLAG, KIND_TWOPSET } from "../kernel/kinds.ts";
-import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
+import { writeChildRegister } from "../kernel/register.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
-import { gcInfo } from "../kernel/collect.ts";
 import type { Storable, Value } from "../value.ts";
 
 /** Changes a two-phase set. */
@@ -23,20 +22,17 @@ class TwoPSetCursor<T> extends SetCursor<T> implements TwoPSetMutator<T> {
   add(element: T): boolean {
     const key = elementKey(element);
     this.cursor.begin();
-    const register = this.register(key);
-    if (register === undefined) writeChildRegister(this.cursor, key, KIND_DWFLAG, true);
-    else if (this.has(element)) repeatChildRegister(this.cursor, key, register);
-    else return false;
+    if (this.register(key) !== undefined) return this.has(element);
+    writeChildRegister(this.cursor, key, KIND_DWFLAG, true);
     return true;
   }
 
   delete(element: T): boolean {
     const key = elementKey(element);
     this.cursor.begin();
-    const [register, wasThere] = [this.register(key), this.has(element)];
-    if (wasThere) writeChildRegister(this.cursor, key, KIND_DWFLAG, false);
-    else if (register?.value === false) repeatChildRegister(this.cursor, key, register);
-    return wasThere;
+    if (!this.has(element)) return false;
+    writeChildRegister(this.cursor, key, KIND_DWFLAG, false);
+    return true;
   }
 }
 
@@ -44,7 +40,6 @@ const dynamic: NestableType<readonly unknown[], TwoPSetMutator<unknown>, SetView
   "twopset",
   { kind: KIND_TWOPSET, bind: (cursor) => new TwoPSetCursor(cursor), read: (store) => readSet(store, KIND_DWFLAG) },
   ["add", "delete", "has"],
-  { gcInfo },
 );
 
 /**

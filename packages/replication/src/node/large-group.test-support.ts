@@ -68,12 +68,11 @@ export async function keysOf(node: BaseNode, kind: Kind): Promise<string[]> {
 }
 
 /** Returns a function that says how many bytes were written to the disk since this call. */
-export function meter(disk: SimulatedDisk): (counts?: (key: string) => boolean) => number {
+export function meter(disk: SimulatedDisk): () => number {
   const start = disk.history.length;
-  return (counts = () => true) =>
+  return () =>
     disk.history
       .slice(start)
       .flatMap(({ ops }) => ops)
-      .filter((op) => counts("key" in op ? op.key : ""))
       .reduce((sum, op) => sum + ("key" in op ? op.key : op.log).length + ("value" in op ? op.value.length : 0), 0);
 }

@@ -1,20 +1,14 @@
-import { type AnyCrdtType, type Dot, type HybridClock, type HybridTime, rebaserOf } from "@coppice/crdt";
+import { type AnyCrdtType, type HybridClock, rebaserOf } from "@coppice/crdt";
 import type { CausalPast } from "./causal-past.ts";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import type { IncarnationEnvironment, Incarnation } from "./incarnation.ts";
 import type { RunBuilder, RunBuilders } from "../events/run-builder.ts";
 import { writePart } from "./rebase.ts";
 import type { Run } from "../events/run.ts";
-import type { WriteNote } from "./write-notes.ts";
 
 /** What a group needs of its node to write. */
 export interface WriterEnvironment extends IncarnationEnvironment {
   readonly builders: RunBuilders;
-}
-
-interface WritingGroup {
-  readonly incarnation: Incarnation;
-  noted(event: Dot, note: WriteNote): void;
 }
 
 /**
@@ -25,7 +19,6 @@ export class OwnEvents {
   readonly #builders: RunBuilders;
   readonly #past: CausalPast;
   readonly #clock: HybridClock;
-  readonly #group: WritingGroup;
   readonly #incarnation: Incarnation;
   readonly #builder: RunBuilder;
   readonly #transaction: GroupTransaction;
@@ -33,8 +26,7 @@ export class OwnEvents {
   #mutator: unknown;
   #type: AnyCrdtType | undefined;
 
-  constructor(builders: RunBuilders, past: CausalPast, clock: HybridClock, group: WritingGroup) {
-    const { incarnation } = (this.#group = group);
+  constructor(builders: RunBuilders, past: CausalPast, clock: HybridClock, incarnation: Incarnation) {
     this.#builders = builders;
     this.#past = past;
     this.#clock = clock;
@@ -58,15 +50,10 @@ export class OwnEvents {
     return this.#transaction.isOpen;
   }
 
-  get onlyRepeats(): boolean {
-    return this.#transaction.onlyRepeats;
-  }
-
   /** Opens an event, to be ended by `commit` or `rollback`; returns its mutator. */
-  begin(type: AnyCrdtType, state: unknown, touched: Set<string> | undefined, unconfirmedFrom?: HybridTime): unknown {
+  begin(type: AnyCrdtType, state: unknown, touched: Set<string> | undefined): unknown {
     if (this.isOpen) throw new TypeError("mutate() was called inside a mutate() callback of the same group");
-    this.#start(touched).note = undefined;
-    this.#transaction.unconfirmedFrom = unconfirmedFrom;
+    this.#start(touched);
     try {
       return this.#mutatorOf(type, state);
     } catch (error) {
@@ -137,9 +124,6 @@ export class OwnEvents {
     if (!hasWritten) return;
     this.#incarnation.issue(seq);
     this.#builder.add(transaction, this.#past.extend(actor, seq));
-    if (transaction.note === undefined) return;
-    this.#group.noted({ actor, seq }, transaction.note);
-    transaction.note = undefined;
   }
 
   /** Ends the tick: the events made, as a run; undefined when there are none. */

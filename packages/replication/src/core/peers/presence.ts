@@ -140,10 +140,14 @@ export class PresenceTable {
     for (const [group, all] of this.#own) for (const [origin, own] of all) tell(group, origin, own);
   }
 
-  /** The entries of one group, by origin. */
-  entriesIn(key: string): (readonly [PeerId, { readonly clock: number; readonly state: Uint8Array }])[] {
+  /** Sends the states in one group to a client that has just come to read it. */
+  greetIn(peer: Peer, key: string): void {
     const group = this.#own.size > 0 ? this.#core.groups.get(key) : undefined;
-    return [...(this.#entries.get(key)?.entries ?? []), ...((group && this.#own.get(group)) ?? [])];
+    const own = group && this.#own.get(group);
+    for (const [origin, { clock, state }] of [...(this.#entries.get(key)?.entries ?? []), ...(own ?? [])]) {
+      if (state.length > 0 && !peer.isOriginOf(origin))
+        peer.postIfRoom(encodeMessage(message({ key }, origin, clock, state)));
+    }
   }
 
   tick(): void {

@@ -6,7 +6,6 @@ import {
   encodeWith,
   readDigest,
   readDomain,
-  readEvents,
   readFlag,
   readHash,
   readMany,
@@ -87,8 +86,6 @@ function readAny(reader: Reader, kind: string | undefined): Message | undefined 
   switch (kind) {
     case "limit":
       return { kind, messageBytesMax: reader.uint() };
-    case "bundle":
-      return { kind, parts: readMany(reader, 5, readEvents) };
     case "want":
       return { kind, hashes: readMany(reader, 1, readHash) };
     case "more":
