@@ -67,3 +67,29 @@ test.for([false, true])("rechecks do not keep a group behind one that fails (ret
     }
   }
 });
+
+test.for([false, true])("a revocation after an outage takes a few calls (retriesSingly: %s)", (retriesSingly) => {
+  for (const failures of [1, 3, 12]) {
+    const keys = Array.from({ length: 500 }, (_, index) => encodeGroupId(`g${index}`));
+    const calls: Parameters<RightsEnvironment["decide"]>[] = [];
+    const environment: RightsEnvironment = {
+      selected: new Set(keys),
+      retriesSingly,
+      identify: (_credential, done) => done({ id: "ann" }),
+      decide: (...call) => void calls.push(call),
+      answered: () => {},
+    };
+    const rights = new Rights(environment, "", { id: "ann" });
+    const answer = (level: "read" | "none" | undefined): void => {
+      rights.retry();
+      rights.ask();
+      for (const [, groups, done] of calls.splice(0)) done(level && groups.map(() => level));
+    };
+    answer("read");
+    rights.recheck("");
+    for (let round = 0; round < failures; round++) answer(undefined);
+    rights.recheck("");
+    for (let round = 0; round < failures + 4; round++) answer("none");
+    expect(keys.filter((key) => rights.levelOf(key) !== "none")).toEqual([]);
+  }
+});

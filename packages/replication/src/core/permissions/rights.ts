@@ -24,6 +24,9 @@ export interface RightsEnvironment {
 
 /** Groups in one call of `decide`. */
 const BATCH_MAX = 1000;
+/** After so many successful retries in a row, the failure was probably an outage. Each wrong guess multiplies the number. */
+const RECOVERY_STREAK = 2;
+const RECOVERY_FACTOR = 32;
 
 /**
  * The rights of one credential on one link or HTTP request. One `identify` and one `decide` are under way at most, so
@@ -43,6 +46,9 @@ export class Rights {
   readonly #isolated = new Set<string>();
   /** Halved at each failure, which isolates a group that makes `decide` throw. */
   #retrySize = BATCH_MAX;
+  /** Successful retries since the last failed one, and after how many all failed groups are retried at once. */
+  #streak = 0;
+  #recoveryStreak = RECOVERY_STREAK;
   /** Whether the last call was a retry, and has succeeded. */
   #isSearching = false;
   #mayRetry = false;
@@ -154,8 +160,10 @@ export class Rights {
     if (!this.#wasRetry) return this.#inTurn("other", due).slice(0, BATCH_MAX);
     this.#mayRetry = false;
     const failed = this.#inTurn("retry", [...this.#failed]);
+    const together = failed.filter((key) => !this.#isolated.has(key));
+    if (this.#streak >= this.#recoveryStreak && together.length > 0) return together.slice(0, BATCH_MAX);
     if (this.#environment.retriesSingly || this.#isolated.has(failed[0] as string)) return failed.slice(0, 1);
-    return failed.filter((key) => !this.#isolated.has(key)).slice(0, this.#retrySize);
+    return together.slice(0, this.#retrySize);
   }
 
   /** Groups with a level and new groups take turns, and never share a call: a client must not block its revocation with bad ids. */
@@ -164,6 +172,13 @@ export class Rights {
     if (others.length === 0) return keys;
     this.#wasDecided[kind] = !this.#wasDecided[kind];
     return others;
+  }
+
+  #countRetry(hasSucceeded: boolean, groups: number): void {
+    if (!hasSucceeded && groups > 1 && this.#streak >= this.#recoveryStreak) this.#recoveryStreak *= RECOVERY_FACTOR;
+    const isOver = this.#failed.size === this.#isolated.size;
+    if (isOver) this.#recoveryStreak = RECOVERY_STREAK;
+    this.#streak = hasSucceeded && !isOver ? this.#streak + 1 : 0;
   }
 
   #decide(keys: readonly string[]): void {
@@ -193,6 +208,7 @@ export class Rights {
       if (this.#failed.size === this.#isolated.size) this.#retrySize = BATCH_MAX;
       else if (levels === undefined && keys.length > 1)
         this.#retrySize = Math.min(this.#retrySize, Math.ceil(keys.length / 2));
+      if (this.#wasRetry) this.#countRetry(levels !== undefined, keys.length);
       this.#isSearching = this.#wasRetry && levels !== undefined;
       this.#mayRetry = this.#failed.size > 0 && (levels !== undefined || (this.#mayRetry && !this.#wasRetry));
       this.#environment.answered(keys);
