@@ -20,6 +20,8 @@ export async function writeBundle(root) {
     external: (id) => !/^[.#]/.test(id) && !isAbsolute(id),
     preserveEntrySignatures: "strict",
     plugins: [builtModules(root)],
+    // The maps name each module already.
+    experimental: { attachDebugInfo: "none" },
     onLog(_, log) {
       // The other warnings concern lazy imports of modules that another entry point loads at once, and build times.
       if (log.code === "UNRESOLVED_IMPORT" || log.code === "SOURCEMAP_BROKEN") throw new Error(log.message);

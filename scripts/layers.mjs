@@ -1,5 +1,9 @@
 // Which part of the source may import which. `layers.test.mjs` holds the source to this table.
 
+/** What a rebase knows of the types. They in turn bring their rules for it. */
+const FORMATS =
+  "types/bounded-rights.ts types/capped-format.ts types/row-version.ts types/schema-stamp.ts types/tree-format.ts";
+
 /**
  * The packages, lowest first: each may import those before it. Within a package, a key is a folder or a file below `src`, and its
  * value lists what it may import. It may also import whatever those may, and the files that lie directly in its parent folders
@@ -8,17 +12,19 @@
 export const LAYERS = {
   crdt: {
     ".": [],
-    kernel: [],
+    "rebase/rebaser.ts": [],
+    kernel: ["rebase/rebaser.ts"],
     "list stepwise": ["kernel"],
     columns: ["list", "stepwise"],
     "sealed/box.ts": [],
     "sealed/box-set.ts": ["sealed/box.ts"],
     "sealed/sealed-log.ts": ["sealed/box-set.ts"],
-    types: ["columns", "sealed/sealed-log.ts"],
+    [FORMATS]: ["kernel"],
+    rebase: ["list", ...FORMATS.split(" ")],
+    types: ["rebase", "columns", "sealed/sealed-log.ts"],
     "undo trial": ["types"],
-    rebase: ["undo"],
     loads: ["undo", "trial"],
-    "documents sealed no-op.ts": ["rebase"],
+    "documents sealed no-op.ts": ["undo"],
     "index.ts testing": ["*"],
   },
   storage: {

@@ -17,7 +17,7 @@ export async function trimPackages(root) {
       const file = join(dist, name);
       const read = () => readFileSync(file, "utf8").replace(MAP_COMMENT, "");
       if (name.endsWith(".js")) writeFileSync(file, await trimModule(read(), file));
-      else if (declarations.has(file)) writeFileSync(file, read());
+      else if (declarations.has(file)) writeFileSync(file, indentWithTabs(read()));
       else if (/\.(map|d\.ts)$/.test(name)) rmSync(file);
     }
   }
@@ -37,6 +37,10 @@ export async function trimModule(code, file) {
     if (multiline.some(({ start, end }) => start < at && at < end) || /[@#]__|@license/.test(text)) return text;
     return text.endsWith("\n") ? "" : "\t".repeat(text.length / 4);
   });
+}
+
+function indentWithTabs(declarations) {
+  return declarations.replaceAll(/^(?: {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4));
 }
 
 /** What Node.js and bundlers read from the nearest package.json. That of the workspace names sources, and is not packed. */

@@ -1,6 +1,6 @@
 // A write that changes nothing is acknowledged when the value that it has found is: by level, role and route.
 import { setTimeout as delay } from "node:timers/promises";
-import { type AckLevel, type GroupId, type MutateOptions, type Node, createDomains } from "coppice";
+import { type AckLevel, type GroupId, type MutateOptions, type Node, createDomains, saveState } from "coppice";
 import { defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { describe, expect, it } from "vitest";
 import { type Role, Stage } from "./roles.ts";
@@ -75,6 +75,8 @@ describe.for(LEVELS.map((level) => [JSON.stringify(level.ack), level] as const))
     release(stage);
     expect(await results(repeats)).toEqual(routes.all("acknowledged"));
     await results(first);
+    // A client writes a value again until its server has confirmed it.
+    await expect.poll(() => CLIENTS.includes(role) && saveState(node).getSnapshot().hasUnsent).toBe(false);
     hold(stage);
     expect(await results(routes.start(options))).toEqual(routes.all("acknowledged"));
   });

@@ -44,8 +44,8 @@ async function downloadOf(program: string): Promise<number> {
 }
 
 it.for([
-  { what: "types, node, IndexedDB and the WebSocket link", program: PAGE, kilobytes: 122 },
-  { what: "these with shared tabs and the save state", program: PAGE + TABS, kilobytes: 132 },
+  { what: "types, node, IndexedDB and the WebSocket link", program: PAGE, kilobytes: 128 },
+  { what: "these with shared tabs and the save state", program: PAGE + TABS, kilobytes: 138 },
 ])("$what are below $kilobytes kB gzipped", async ({ program, kilobytes }, { annotate }) => {
   const bytes = await downloadOf(program);
   await annotate(`${bytes} bytes`);

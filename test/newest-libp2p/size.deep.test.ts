@@ -23,21 +23,21 @@ test.for([
   {
     what: "libp2pTransport",
     program: CREATED,
-    kilobytes: 310,
+    kilobytes: 316,
     without: /circuit-relay|libp2p\/relay\/|libp2p\/pairing\//,
   },
-  { what: "pairing", program: PAIRING, kilobytes: 315, without: /circuit-relay|libp2p\/relay\// },
+  { what: "pairing", program: PAIRING, kilobytes: 321, without: /circuit-relay|libp2p\/relay\// },
   {
     what: "relays",
     program: `${PAIRING} import { relays } from "coppice/relay"; console.log(relays);`,
-    kilobytes: 325,
+    kilobytes: 331,
     without: /relay-server/,
   },
   { what: "its own libp2p", program: LENT, kilobytes: 300, isLending: true },
   {
     what: "WebRTC",
     program: `${exampleWith("@libp2p/webrtc")} console.log(startDevice);`,
-    kilobytes: 310,
+    kilobytes: 316,
     isLending: true,
   },
 ])("a member page with $what stays small", async ({ program, kilobytes, without, isLending = false }, context) => {

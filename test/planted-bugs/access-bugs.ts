@@ -41,7 +41,12 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     ...passed(kind, "members.take(client, message)"),
     also: bug("the gate has the handlers of members", "member-protocol", "isKnownType:", "members: this, isKnownType:"),
   })),
-  bug("a later epoch needs no right to delete", "serving/gate", 'if (level !== "delete")', "if (false)"),
+  bug(
+    "a later epoch needs no right to delete",
+    "serving/gate",
+    'if (client.levels.get(key) === "delete")',
+    "if (true)",
+  ),
   bug("any epoch counts", "serving/writes", "EPOCH_STEP_MAX = 64", "EPOCH_STEP_MAX = Infinity"),
   bug("any actor counts", "serving/writes", "actorNode(run.actor) !== client.node", "false"),
   bug("any time counts", "serving/writes", "run.timeOf(run.count - 1)", "0"),
@@ -65,11 +70,11 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   bug("a snapshot drops own events", "lifecycle/commit-contents", "[...engine.unacknowledged.runs]", "[]"),
   bug(
     "refused writes are not kept",
-    "client/writes/own-writes",
+    "client/writes/replacements",
     "{ state, rebase, movesAside,",
     "{ state, rebase, movesAside: false,",
   ),
-  bug("refused writes are not told", "client/writes/own-writes", "if (!isRefused)", "if (true)"),
+  bug("refused writes are not told", "client/writes/replacements", "if (!isRefused)", "if (true)"),
   ...noticedBy("delivery", [
     bug(
       "a batch above the size limit is not divided",
@@ -95,6 +100,24 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
       "this.#request.isUnsent(event) ||",
       "true ||",
     ),
+    bug("retained runs are not sent again", "client/writes/retention", "lostRuns(named, confirmed, theirs)", "[]"),
+    bug(
+      "retained runs are not stored",
+      "client/writes/retained-runs",
+      "encodeRuns(batch.runs ?? [])",
+      "encodeRuns([])",
+    ),
+    bug(
+      "closed groups are not compared after a restore",
+      "client/writes/retention",
+      "COMPARED_MAX = 32",
+      "COMPARED_MAX = 0",
+    ),
+    bug("a write is in doubt with a sole server", "client/writes/own-writes", 'server.features.has("sole") ||', ""),
+    bug("one of two members is sole", "serving/protocol", "this.#effects.isSole?.() === true", "true"),
+  ]),
+  ...noticedBy("integrity", [
+    bug("a store learns its user only from the server", "client/link", "this.#client.claim?.(fetched)", "undefined"),
   ]),
   ...noticedBy("confirmation", [
     bug("a failed commit is acknowledged", "lifecycle/commit-pipeline", "part.afterwards.length = 0;", ";"),
@@ -134,13 +157,13 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
       bug(
         "a refusal takes the later writes with it",
         "client/writes/own-writes",
-        "invalid.has(actor + seq)",
-        "invalid.has(actor + seq) || invalid.has(actor + (seq - 1))",
+        "invalid.get(actor + seq)",
+        "invalid.get(actor + seq) ?? invalid.get(actor + (seq - 1))",
       ),
     ]),
   ].map((each) => ({ ...each, hasChecks: true })),
   // Selections and bounds
-  bug("a selection outlives its link", "serving/protocol", "this.#core.peers.deselect(client);", ""),
+  bug("a selection outlives its link", "serving/protocol", "this.#core.peers.selectors?.deselect(client);", ""),
   bug("a tombstone is in a section", "directory/group-directory", " || rows.has(row, DELETED)", ""),
   bug("any number of selections", "serving/levels", "this.#core.limits.clientSelectionsMax", "Infinity"),
   bug("any number of messages wait", "serving/client", "WAITING_MAX = 256", "WAITING_MAX = Infinity"),

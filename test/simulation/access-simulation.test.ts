@@ -27,6 +27,15 @@ test("the oracles hold with checks that refuse at random", () => {
   expect(violations(1, 4, true)).toEqual([]);
 });
 
+test("a tenth of the seeds rebase a write, with a sole server and with two members", { tags: "deep" }, () => {
+  const outcomes = Array.from({ length: 150 }, (_, index) => new AccessWorld(index + 1).run());
+  for (const isSole of [true, false]) {
+    const worlds = outcomes.filter((outcome) => outcome.isSole === isSole);
+    expect(worlds.length).toBeGreaterThan(40);
+    expect(worlds.filter(({ rebased }) => rebased > 0).length).toBeGreaterThanOrEqual(worlds.length / 10);
+  }
+});
+
 test.for([5, 105])("the oracles hold with checks on 100 seeds from %i", { tags: "deep" }, (from) => {
   expect(violations(from, 100, true)).toEqual([]);
 });

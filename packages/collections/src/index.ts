@@ -43,6 +43,7 @@ export {
 } from "./files/import-rows.ts";
 export type { FileSource } from "./files/text-source.ts";
 export type { Range } from "./order/range.ts";
+export { type SetAsideTableWrite, setAsideWrites } from "./table/set-aside-writes.ts";
 export type { OpenProgress, OpenTableOptions } from "./table/store.ts";
 export {
   type RowSource,

@@ -1,6 +1,7 @@
 import type { Actor } from "./actor.ts";
 import type { HybridTime } from "./clock.ts";
 import type { Writer } from "./codec.ts";
+import type { Dot } from "./dotted-version-vector.ts";
 import type { VersionVector } from "./vector.ts";
 
 /** The actor, sequence number (from 1) and time of an event. `(actor, seq)` is the event's dot. */
@@ -49,6 +50,24 @@ export interface Transaction extends Stamp {
   begin(): void;
   /** Throws unless the set of writers is closed and known. If this method is absent, the caller must ensure that. */
   checkMembership?(): void;
+  /**
+   * Records that this event must not count without an earlier own one, which it undoes if `isUndone` is true.
+   *
+   * @internal For the other packages of this project.
+   */
+  needs?(event: Dot, isUndone?: boolean): void;
+  /**
+   * On a client with unconfirmed writes: the time from which a value may stem from one, and so may still be taken back.
+   *
+   * @internal For the other packages of this project.
+   */
+  readonly unconfirmedFrom?: HybridTime | undefined;
+  /**
+   * Reports that the last `bytes` of `delta` only repeat what an unconfirmed write may have done.
+   *
+   * @internal For the other packages of this project.
+   */
+  repeated?(delta: Writer, bytes: number): void;
   /**
    * Registers a function that reverses one change. These functions run in reverse order if the callback throws. Their
    * arguments can be passed separately, so that a frequent operation needs no closure.

@@ -3,6 +3,7 @@ import { memoryStorage } from "@coppice/storage";
 import { expect, it, onTestFinished } from "vitest";
 import { createClient, createMemoryNetwork, createNode } from "./index.ts";
 import { NodeInternals } from "./internal.ts";
+import { saveState } from "./node/save-state.ts";
 
 const map = lwwMap<number>();
 
@@ -41,16 +42,11 @@ it("says what is for createNode", async () => {
   expect(() => new NodeInternals(local as never)).toThrow(/a node of createNode/);
 });
 
-it("says so when a first transport gives it another id than its writes have", async () => {
-  const codes: string[] = [];
-  const options = {
-    storage: memoryStorage(),
-    credential: "ann",
-    onNotice: ({ code }: { code: string }) => codes.push(code),
-  };
+it("counts its writes as unsent when a first transport gives it another id than they have", async () => {
+  const options = { storage: memoryStorage(), credential: "ann" };
   const alone = await createClient(options);
   await (await alone.open("m", map)).mutate((m) => m.set("a", 1));
   await alone.close();
-  await (await createClient({ ...options, transport: createMemoryNetwork().transport("ann") })).close();
-  expect(codes).toEqual(["NOT_REPLICATED"]);
+  await using linked = await createClient({ ...options, transport: createMemoryNetwork().transport("ann") });
+  expect(saveState(linked).getSnapshot().hasUnsent).toBe(true);
 });

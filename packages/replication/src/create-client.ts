@@ -2,6 +2,7 @@
 import { BaseGroupStore, type GroupStorage, type StorageBackend } from "@coppice/storage";
 import type { CredentialSource } from "./access/access-options.ts";
 import { prepareClient } from "./client/client-role.ts";
+import type { CoreRole } from "./core/core-role.ts";
 import { BaseNode } from "./node/base-node.ts";
 import { Driver } from "./node/driver.ts";
 import { LocalRole } from "./node/local-role.ts";
@@ -15,7 +16,7 @@ export interface ClientOptions extends Omit<NodeOptions, OfMembers> {
   readonly storage: StorageBackend | GroupStorage;
   /**
    * The user's credential. A function is called again before the credential expires, and after a refusal. It is
-   * required with `transport` or `tabs`; without those, writes stay local.
+   * required with `transport` or `tabs`; without those, writes stay local until a start that has one.
    */
   readonly credential?: CredentialSource;
 }
@@ -38,15 +39,19 @@ const KIND: NodeKind = {
       (...args) => new BaseGroupStore(...args),
       (parts) => assemble({ ...parts, findKeys }),
       signal,
+      true,
     ),
   ofTab: (_storage, createRole) => new BaseNode(createRole({})),
 };
 
 async function assemble(parts: NodeParts): Promise<{ node: BaseNode; role: LocalRole }> {
-  const { credential } = parts.options;
+  const { credential, policy } = parts.options;
+  // A server takes events and no states, so the journal keeps them for the first login.
+  const hasJournal = parts.storage.durability("-").durable && policy.durability !== "snapshot";
+  const createRole = (): CoreRole => ({ unacknowledgedMax: hasJournal ? Number.POSITIVE_INFINITY : 0 });
   const role =
     credential === undefined
-      ? new LocalRole(new Driver(parts, {}), parts.pins, {})
+      ? new LocalRole(new Driver(parts, { createRole }), parts.pins, {})
       : (await prepareClient(parts, credential))({});
   return { node: new BaseNode(role), role };
 }

@@ -4,8 +4,10 @@ import { validateWriteOptions } from "./access/checks.ts";
 import { prepareClient } from "./client/client-role.ts";
 import { MemberInquiries } from "./member/member-inquiries.ts";
 import { MemberRole } from "./member/member-role.ts";
+import { mergeGroup } from "./member/merge-group.ts";
 import { NodeServices } from "./member/node-services.ts";
 import { Node } from "./member/node.ts";
+import { tabInquiries } from "./member/tab-inquiries.ts";
 import type { LocalRole } from "./node/local-role.ts";
 import { type NodeKind, type NodeOptions, checkNodeOptions } from "./node/node-options.ts";
 import { resolveStorage } from "./node/node-storage.ts";
@@ -33,9 +35,10 @@ export async function createNode(options: NodeOptions, starting: SignalOptions =
 const KIND: NodeKind<Node> = {
   start: (options, signal, findKeys) =>
     startNode(options, createGroupStore, (parts) => assemble({ ...parts, findKeys }), signal),
+  mergeGroup,
   ofTab(storage, createRole) {
     const services = new NodeServices(storage, createRole);
-    return new Node(services, services.role);
+    return new Node(services, tabInquiries(services.role));
   },
 };
 

@@ -73,6 +73,7 @@ export {
   type TransportContext,
   type TransportEvents,
 } from "./transport.ts";
+export type { SetAsideWrite } from "./core/group/set-aside-writes.ts";
 export type { SupersededContent, SupersededGroup } from "./replica/superseded.ts";
 export type { WaitOptions } from "./waiting.ts";
 export { Acknowledged } from "./replica/acknowledged.ts";

@@ -11,7 +11,7 @@ export { type Identity, Rights } from "./core/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";
-export { sharedPresence, unchangedWrite } from "./replica/open-write.ts";
+export { hasUnconfirmed, sharedPresence, unchangedWrite } from "./replica/open-write.ts";
 
 /** Throws `TypeError` for what is no node. The methods throw `CLOSED` unless they say otherwise. */
 export function internalsOf(node: BaseNode): Internals {
@@ -63,6 +63,11 @@ class Internals {
   /** Raises a notice, unless the node is closed. */
   notice(code: string, message: string, group?: GroupId): void {
     if (!this.#role.isStopped) this.#role.driver.notice(code, message, group === undefined ? {} : { group });
+  }
+
+  /** Whether a server can refuse this node's writes. */
+  get isJudged(): boolean {
+    return this.#role.driver.core.isJudged;
   }
 
   /** Throws `STORAGE_FAILED` after a failed commit, until one succeeds. */

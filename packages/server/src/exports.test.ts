@@ -46,6 +46,7 @@ const INTERNAL = new Set([
   "placeBetween",
   "rebaserOf",
   "recount",
+  "retime",
   "removeRepeatedLoads",
   "revertLoads",
   "sealedState",

@@ -231,6 +231,7 @@ export {
   type SignalOptions,
   sessionTokenConcerns,
   type SubscribeOptions,
+  type SetAsideWrite,
   type SupersededContent,
   type SupersededGroup,
   type Transport,

@@ -28,6 +28,7 @@ const COMMIT_PARTS = Object.keys({
   forgotten: true,
   deletions: true,
   receipts: true,
+  notes: true,
 } satisfies Record<keyof GroupCommit, true>);
 
 /** Throws `INVALID_OPTIONS`, also for a misspelt part: the commit would succeed without storing it. */

@@ -63,6 +63,7 @@ export type {
   Receipt,
   ScannedSnapshot,
   StoredGroup,
+  GroupNote,
   SupersededState,
 } from "./store/storage-types.ts";
 export { BaseGroupStore } from "./store/base-group-store.ts";

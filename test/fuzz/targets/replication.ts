@@ -57,6 +57,17 @@ const RARE: readonly Message[] = [
   { kind: "levels", levels: ["write", undefined] },
   { kind: "access", level: "write", selection: "sa!" },
   { kind: "resume", id: 2 ** 52 + 7, fragments: 3 },
+  { kind: "access", level: "full", selection: "sa!" },
+  {
+    kind: "bundle",
+    parts: ["sa!", "sb!"].map((key) => ({
+      kind: "events",
+      group: { key, type: "ormap", epoch: 1 },
+      repaired: false,
+      wants: "applied",
+      run: Uint8Array.of(1, 2, 3),
+    })),
+  },
   { kind: "users", users: ["a", "b"] },
   {
     kind: "refusal",

@@ -16,14 +16,18 @@ export async function runAccessSeeds(
 ): Promise<boolean> {
   const faults = new Map<string, number>();
   const exceptions = new Map<string, number>();
-  let [violations, taken, rebased, longestMs] = [0, 0, 0, 0];
+  const soleExceptions = new Map<string, number>();
+  let [violations, taken, rebased, longestMs, soleSeeds, rebasingSeeds] = [0, 0, 0, 0, 0, 0];
   for (let done = 1; done <= count; done++) {
     const seed = from + done - 1;
     const { violation, ...outcome } = new AccessWorld(seed, isTraced ? console.log : undefined, hasChecks).run();
     for (const [kind, times] of outcome.faults) faults.set(kind, (faults.get(kind) ?? 0) + times);
     taken += outcome.taken;
     rebased += outcome.rebased;
-    for (const kind of outcome.exceptions) exceptions.set(kind, (exceptions.get(kind) ?? 0) + 1);
+    if (outcome.rebased > 0) rebasingSeeds++;
+    if (outcome.isSole) soleSeeds++;
+    const counts = outcome.isSole ? soleExceptions : exceptions;
+    for (const kind of outcome.exceptions) counts.set(kind, (counts.get(kind) ?? 0) + 1);
     longestMs = Math.max(longestMs, outcome.healingMs);
     if (violation !== undefined) {
       violations++;
@@ -35,7 +39,9 @@ export async function runAccessSeeds(
     await new Promise(setImmediate);
   }
   console.log(`faults of ${faults.size} kinds: ${listed(faults)}`);
-  console.log(`writes set aside, by exception: ${listed(exceptions)}`);
+  console.log(`writes set aside in ${soleSeeds} seeds with a sole server: ${listed(soleExceptions)}`);
+  console.log(`writes set aside in ${count - soleSeeds} seeds with two members: ${listed(exceptions)}`);
+  console.log(`${rebasingSeeds} seeds rebase a write (${((100 * rebasingSeeds) / count).toFixed(1)} %)`);
   console.log(`${taken} events of clients taken, ${rebased} writes rebased, longest healing ${longestMs} ms`);
   if (violations > 0 && !isTraced)
     console.log(`replay: npm run sim -- --access${hasChecks ? " --checks" : ""} --from SEED --trace`);

@@ -136,7 +136,7 @@ export class CollectionWorld {
     const { random, soon } = this.#stage;
     const outbox = new OutboxFile(this.#stage);
     const isMarked = !isReleased || this.#omissions.marksReleased === true;
-    return this.#host(name, () => {
+    const host: Host = this.#host(name, () => {
       const drawn = createActor(nodeBytes(name), random.bytes(8));
       const mark = (actor: typeof drawn): typeof drawn => (isMarked ? markRecounting(actor) : actor);
       return {
@@ -148,10 +148,12 @@ export class CollectionWorld {
           levelsChanged: () => {},
           loginChanged: () => {},
           credentials: (give) => void soon.push(() => give([name])),
+          readRetained: (id, done) => host.readRetained(id, done),
           ...outbox.open(),
         },
       };
     });
+    return host;
   }
 
   run(): CollectionOutcome {

@@ -48,6 +48,8 @@ export class SaveState {
   readonly #host: Host;
   /** The last answer about each group on this link, raised by later acknowledgements, and when it came. */
   readonly #answers = new Map<string, Claim & { readonly atMs: number }>();
+  /** What the client held when this link began. Later events may be newer than an answer. */
+  readonly #held = new Map<string, Claim>();
   /** The epochs of the tombstones that the application has made, by key. */
   readonly #deletions = new Map<string, number>();
 
@@ -60,6 +62,12 @@ export class SaveState {
   deleted(key: string, epoch: number): void {
     this.#deletions.set(key, epoch);
     this.#ledger.deletions.add(key + epoch + this.#host.name);
+  }
+
+  linkUp(): void {
+    this.#held.clear();
+    for (const { key, epoch, vector } of this.#host.core.groups.views())
+      this.#held.set(key, { key, epoch, vector: vector.clone() });
   }
 
   linkDown(): void {
@@ -96,7 +104,11 @@ export class SaveState {
     if (storedEpoch < (this.#deletions.get(key) ?? 0)) return "no member has stored its deletion";
     const answer = this.#answers.get(key);
     const isKnown = answer !== undefined && answer.epoch <= epoch && this.#stage.now() - answer.atMs > HEARTBEAT_MS;
+    const held = this.#held.get(key);
     for (const [actor, seq] of epoch % 2 === 1 ? vector : []) {
+      const earlier = held?.epoch === epoch ? Math.min(seq, held.vector.get(actor)) : 0;
+      if (isKnown && answer.vector.get(actor) < earlier)
+        return `its server has answered that it lacks event ${earlier} of ${actor}`;
       if (clientOf(actor) !== this.#host.name) continue;
       // The client cannot know of a restore before its server answers.
       if (storedEpoch <= epoch && !this.#ledger.wasStored(key, epoch, { actor, seq }))

@@ -39,10 +39,13 @@ export class Device {
   #frame: readonly Message[] = [];
   #isPinned = false;
   #levels: ReadonlyMap<string, OwnLevel> = new Map();
+  /** Puts back the storage that an earlier process has left. */
+  #restore: (() => void) | undefined;
 
   readonly port: Port = {
     linkUp: (link) => {
       this.fates.linked(link);
+      this.#saveState.linkUp();
       this.host.core.linkUp(link);
       this.#fragmentUploads(link);
     },
@@ -63,18 +66,21 @@ export class Device {
     this.#stage = stage;
     this.#accounts = accounts;
     this.#ledger = ledger;
-    this.login = new Login(stage, name, accounts, ledger);
+    this.login = new Login(stage, name, accounts);
     this.#outbox = new OutboxFile(stage, (key) => this.fates.released(key));
     this.host = new Host(stage, name, {
       options: () => ({
         // Only the server knows its limit.
         limits: { ...stage.limits, clientMessageBytesMax: DEFAULT_LIMITS.clientMessageBytesMax },
+        ...(ledger.isSole && { features: undefined }),
         selections: this.#isPinned ? [PIN] : [],
         client: {
           levels: this.#levels,
           levelsChanged: () => {},
           loginChanged: () => {},
+          claim: () => `claim of ${this.login.user}`,
           credentials: (give) => this.login.fetch(this.host.whileAlive(give)),
+          readRetained: (id, done) => this.host.readRetained(id, done),
           ...this.#outbox.open(),
         },
       }),
@@ -98,6 +104,7 @@ export class Device {
     this.fates = new Fates(stage, accounts, ledger, this.host, this.login);
     this.#saveState = new SaveState(stage, ledger, this.host);
     this.#watchRecovered();
+    this.host.core.serverLink?.claim();
     if (stage.fault("wrong clock", 0.4)) this.setClock();
   }
 
@@ -139,7 +146,6 @@ export class Device {
   }
 
   #received(message: Message): void {
-    this.login.received(message);
     this.#saveState.received(message);
     if (message.kind === "credential") this.#outbox.knowsLimit = true;
     const claim = claimOf(message);
@@ -152,7 +158,7 @@ export class Device {
   }
 
   changeUser(restarts: boolean): void {
-    if (!this.login.change()) return;
+    this.login.change();
     if (restarts) this.crash(false);
     else this.host.core.serverLink?.renewCredential();
   }
@@ -198,7 +204,7 @@ export class Device {
     const group = this.#open.get(key);
     if (group === undefined || group.phase === "deleted") return this.open(key);
     core.load(group, () => {});
-    if (!this.#may(key, "write") || this.login.isChanging) return;
+    if (!this.#may(key, "write")) return;
     const stage = this.#stage;
     const paddings = stage.fault("large batch", 0.05)
       ? LARGE_BATCH
@@ -217,7 +223,7 @@ export class Device {
   #wrote(group: Group, write: Write): void {
     const { core, name } = this.host;
     const stage = this.#stage;
-    write.user = this.login.accepted;
+    write.user = this.login.user;
     this.fates.wrote(write, !this.#outbox.knowsLimit);
     if (stage.random.chance(0.1)) core.presence.set(group, Buffer.from(write.id));
     if (!stage.random.chance(0.3)) return;
@@ -237,7 +243,7 @@ export class Device {
 
   delete(key: string): void {
     const group = this.host.core.groups.get(key);
-    if (group === undefined || group.phase === "deleted" || !this.#may(key, "delete") || this.login.isChanging) return;
+    if (group === undefined || group.phase === "deleted" || !this.#may(key, "delete")) return;
     this.#stage.log?.(this.host.name, `deletes ${key}`);
     this.fates.deleted(key);
     this.host.core.delete(group, () => {});
@@ -265,15 +271,41 @@ export class Device {
   }
 
   crash(isCleared: boolean): void {
+    this.#stop(isCleared);
+    this.#restore = this.#backUp();
+    this.#start();
+  }
+
+  /** Starts on a copy of the storage from its last crash. */
+  restore(): void {
+    this.#stop(false);
+    this.#stage.log?.(this.host.name, "is restored");
+    this.#restore?.();
+    this.#start();
+  }
+
+  #backUp(): () => void {
+    const [store, levels] = [this.host.store.clone(), this.#levels];
+    const parts = [this.fates.backUp(), this.#outbox.backUp()];
+    return () => {
+      [this.host.store, this.#levels] = [store.clone(), levels];
+      for (const restore of parts) restore();
+    };
+  }
+
+  #stop(isCleared: boolean): void {
     this.#stage.log?.(this.host.name, "starts again");
     this.fates.crashed(isCleared, this.#outbox.hasFailed);
     this.#outbox.crash(isCleared);
-    if (this.#outbox.open().outbox?.user === undefined) this.login.reset();
     // The levels are written apart from the groups, so they may be older.
     if (this.#stage.random.chance(0.7)) this.#levels = new Map(this.host.core.levels.entries);
     if (isCleared) [this.host.store, this.#levels, this.#isPinned] = [new ModelStore(), new Map(), false];
     this.#open.clear();
+  }
+
+  #start(): void {
     this.host.start();
+    this.host.core.serverLink?.claim();
     this.#watchRecovered();
   }
 
@@ -299,7 +331,12 @@ export class Device {
       const outcome = { epoch: member.core.groups.get(key)?.epoch ?? 1, content: member.contentOf(key) };
       const missing = this.fates.findMissing(key, outcome, user.id, isCompared);
       if (missing !== undefined) return ["delivery", missing];
-      if (!isCompared || this.fates.waitsForOtherUser(key, user.id)) continue;
+      if (this.fates.waitsForOtherUser(key, user.id)) continue;
+      // A rebase that is still to come could make a write count twice.
+      const group = core.groups.get(key);
+      if (group !== undefined && core.serverLink.writes.isLacking(group))
+        return ["delivery", `${name} still holds events of ${key} that its server lacks`];
+      if (!isCompared) continue;
       const [ours, theirs] = [this.host.stateOf(key), member.stateOf(key)];
       if (!isDeepStrictEqual(ours, theirs))
         return ["selection", `${name} has ${key} as ${JSON.stringify(ours)}, members as ${JSON.stringify(theirs)}`];

@@ -6,7 +6,7 @@ import { type Content, contentIn, idsIn, markOf, timesIn } from "./content.ts";
 import { DOCUMENT } from "./document.ts";
 import type { Host } from "./host.ts";
 import type { Ledger, Write } from "./ledger.ts";
-import { type Login, usersOf } from "./login.ts";
+import type { Login } from "./login.ts";
 import type { Stage } from "./stage.ts";
 import type { WireEnd } from "./wire.ts";
 
@@ -18,7 +18,7 @@ interface Fate {
   isCommitted: boolean;
   /** A confirmation has reached the client. */
   isConfirmed: boolean;
-  /** The application has made the client forget the group since. */
+  /** The client no longer retains it: the application has made it forget the group, or its storage was restored. */
   isForgotten: boolean;
   /** The pairs of client process and server process between which it was sent. */
   readonly routes: Set<string>;
@@ -160,6 +160,21 @@ export class Fates {
     }
   }
 
+  /** Returns a function that makes the fates those of a copy of the present storage. */
+  backUp(): () => void {
+    const copies = Array.from(this.#fates.values(), (fate) => ({ ...fate, known: fate.write.events.length }));
+    return () => {
+      this.#fates.clear();
+      for (const { known, ...fate } of copies) {
+        const { id, key, epoch, events } = fate.write;
+        const stored = this.#host.store.vectorOf(key, epoch);
+        // A rebase after the backup has replaced the original, and only the lost storage has retained its result.
+        fate.isForgotten ||= events.slice(known).some(({ actor, seq }) => !stored.covers(actor, seq));
+        this.#fates.set(id, fate);
+      }
+    };
+  }
+
   /** Whether the group holds unconfirmed writes of another user than `user`, which wait for their own (rule 16). */
   waitsForOtherUser(key: string, user: string): boolean {
     return this.#of(key).some((fate) => this.#waits(fate, user));
@@ -173,7 +188,7 @@ export class Fates {
 
   /**
    * The exception that permits the client to set a write aside now. The rules of docs/internals/client-protocol.md are:
-   * `refused` 32; `level` 21 and 23; `epoch` 14 and 31; `size` and `user` 7 and 33; `restore` 10 and 15; `row` and `base` 34;
+   * `refused` 32; `level` 21 and 23; `epoch` 14 and 31; `size` and `user` 7 and 33; `forgotten` 10; `row` and `base` 34;
    * `doubt` 35.
    */
   #exception(fate: Fate): string | undefined {
@@ -181,9 +196,8 @@ export class Fates {
     const { key, epoch, user } = write;
     const ledger = this.#ledger;
     const stores = [...ledger.stores.values()];
-    const users = user === undefined ? usersOf(write.author) : [user];
     if (ledger.verdicts?.refused.has(write.id) === true) return "refused";
-    if (users.some((each) => this.#accounts.wasBelowWrite(each, key, write.trueMs))) return "level";
+    if (this.#wasBelowWrite(write)) return "level";
     if ((ledger.epochs.get(key) ?? 1) > epoch || stores.some((store) => store.epochOf(key) < epoch)) return "epoch";
     if (fate.isBlind && write.padding > this.#stage.limits.clientMessageBytesMax) return "size";
     const stored = ledger.stores.get(this.#server?.peer ?? "")?.vectorOf(key, epoch);
@@ -193,9 +207,9 @@ export class Fates {
       other.author === write.author &&
       other.key === key &&
       other.user !== user &&
-      (other.trueMs >= write.trueMs || (other.user === this.#login.accepted && !isOnServer(other)));
+      (other.trueMs >= write.trueMs || (other.user === this.#login.user && !isOnServer(other)));
     if (ledger.writes.some(isOfNextUser)) return "user";
-    if (fate.isConfirmed && !isOnServer(write)) return "restore";
+    if (fate.isForgotten && !isOnServer(write)) return "forgotten";
     const row = write.kind === "tally" ? ledger.writes.find(({ id }) => id === write.target) : undefined;
     if (row !== undefined && !isOnServer(row)) return "row";
     // An edit of a Yjs document builds on the earlier ones, which may be another user's or too large to send.
@@ -205,10 +219,15 @@ export class Fates {
       (write.seen.marks.includes(markOf(other.id)) || other.seen === write.seen) &&
       !isOnServer(other);
     if (this.#stage.typeOf(key) === DOCUMENT && ledger.writes.some(isUnsendableBase)) return "base";
+    if (ledger.isSole) return undefined;
     const isCounted = write.kind === "increment" || write.kind === "tally" || write.kind === "append";
     const needsRebase =
       stored?.includes(write.past) !== true || write.stampMs > write.trueMs + this.#stage.limits.clockSkewMaxMs;
     return isCounted && needsRebase && [...fate.routes].some((route) => route !== this.#route()) ? "doubt" : undefined;
+  }
+
+  #wasBelowWrite({ user = "", key, trueMs }: Write): boolean {
+    return this.#accounts.wasBelowWrite(user, key, trueMs);
   }
 
   /** The first write that the members lack without an exception. `isCompared`: the client compares the group. */
@@ -220,7 +239,9 @@ export class Fates {
       // A write that has reached a member ends with its epoch, even if the deletion overtakes its commit.
       const wasTaken = wasStored || write.events.some((event) => this.#ledger.wasTaken(key, write.epoch, event));
       if (wasTaken && (epoch !== write.epoch || (this.#ledger.epochs.get(key) ?? 1) > write.epoch)) continue;
-      if (wasStored && fate.isConfirmed && (fate.isForgotten || !isCompared)) continue;
+      // The client sends a write again only if it retains it, may write, and its author is signed in.
+      const isGivenUp = fate.isForgotten || (!isCompared && (this.#wasBelowWrite(write) || write.user !== user));
+      if (wasStored && fate.isConfirmed && isGivenUp) continue;
       if (this.#waits(fate, user)) continue;
       const what = `${write.kind} ${write.id} in ${key}`;
       if (!this.#isSuperseded(write)) return `${what} is neither with the members nor in a superseded state`;

@@ -1,7 +1,7 @@
 // What members and clients of an access world have in common: a core on a store, which can crash and start again.
 import { createActor, unixMs } from "@coppice/crdt";
 import { Core, type CoreEffects, type CoreOptions, type Group, nodeBytes } from "@coppice/replication/testing";
-import type { GroupCommit } from "@coppice/storage";
+import { type GroupCommit, type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
 import { drawProtocol } from "../features.ts";
 import { type Content, TYPES, contentIn, drawOperation, perform } from "./content.ts";
 import type { Ledger, Write } from "./ledger.ts";
@@ -93,6 +93,8 @@ export class Host {
       const isAtEnd = journalEnd?.position === nextPosition;
       core.addStored(isAtEnd ? { ...row, journalEnd } : row, records.length > 0);
     }
+    for (const note of this.store.notes.values()) if (note.name.startsWith("w")) core.notes.take(note, false);
+    for (const note of this.store.notes.values()) if (note.name === "i") core.serverLink?.retention.runs.take(note);
     for (const group of core.groups.values()) if (group.hasJournalTail) core.load(group, nothing);
     return core;
   }
@@ -120,6 +122,13 @@ export class Host {
       notice: nothing,
       ...this.#role.effects,
     };
+  }
+
+  /** Reads a group's retained runs, as a client's session does. */
+  readRetained(id: GroupId, done: (notes: readonly GroupNote[] | undefined) => void): void {
+    const prefix = `${encodeGroupId(id)}r`;
+    const notes = [...this.store.notes].flatMap(([key, note]) => (key.startsWith(prefix) ? note : []));
+    this.#onDisk(() => done(notes));
   }
 
   #onDisk(run: () => void): void {

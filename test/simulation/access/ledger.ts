@@ -20,7 +20,7 @@ export interface EventId {
 
 export interface Write extends Operation {
   readonly author: string;
-  /** Undefined for a member, and for a client that has never logged in. */
+  /** Undefined for a member. */
   user: string | undefined;
   readonly key: string;
   readonly epoch: number;
@@ -39,6 +39,8 @@ export interface Write extends Operation {
 export class Ledger {
   /** Of a world whose members have checks. */
   verdicts: Verdicts | undefined;
+  /** Whether the world has one member, which announces the feature `sole`. */
+  isSole = false;
   readonly writes: Write[] = [];
   /** What any member has taken of clients, by key, epoch and actor. The first that takes something answers for it. */
   readonly taken: Map<string, number> = new Map();

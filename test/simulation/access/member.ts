@@ -78,7 +78,7 @@ export class Member {
     this.#ledger = ledger;
     this.#lacksType = stage.fault("missing type", 0.2);
     this.host = new Host(stage, name, {
-      options: () => (this.#lacksType ? { types: [] } : {}),
+      options: () => ({ ...(this.#lacksType && { types: [] }), ...(ledger.isSole && { features: undefined }) }),
       stored: () => ledger.committed(this.host.store),
       check: () => this.#check(),
       effects: {
@@ -121,6 +121,7 @@ export class Member {
       (environment) =>
         new ClientProtocol(environment, {
           recheckIntervalMs: RECHECK_MS,
+          isSole: () => this.#ledger.isSole,
           guard: new WriteGuard({
             checks: this.#ledger.verdicts?.checksOf(host.name) ?? [],
             groupBytesMax: this.#stage.limits.userGroupBytesMax,

@@ -5,6 +5,7 @@ import {
   type CatalogueRow,
   type GroupCommit,
   type GroupMeta,
+  type GroupNote,
   type GroupSnapshot,
   type JournalEnd,
   type JournalRecord,
@@ -26,14 +27,18 @@ interface Entry {
 export class ModelStore {
   readonly groups: Map<string, Entry> = new Map();
   readonly superseded: GroupSnapshot[] = [];
+  /** By group key and name. */
+  readonly notes: Map<string, GroupNote> = new Map();
 
   readonly #marks = new Set<string>();
   #marked = 0;
 
-  /** A backup of the groups. Entries are never changed, so the copy shares them. */
+  /** A backup. Entries are never changed, so the copy shares them. */
   clone(): ModelStore {
     const copy = new ModelStore();
     for (const [key, entry] of this.groups) copy.groups.set(key, entry);
+    for (const [key, note] of this.notes) copy.notes.set(key, note);
+    copy.superseded.push(...this.superseded);
     return copy;
   }
 
@@ -73,7 +78,12 @@ export class ModelStore {
     snapshots = [],
     ends = [],
     deletions = [],
+    notes = [],
   }: GroupCommit): void {
+    for (const note of notes) {
+      if (note.bytes === undefined) this.notes.delete(encodeGroupId(note.id) + note.name);
+      else this.notes.set(encodeGroupId(note.id) + note.name, note);
+    }
     this.superseded.push(...superseded);
     for (const id of forgotten) this.groups.delete(encodeGroupId(id));
     for (const meta of created) this.#begin(meta);

@@ -46,7 +46,8 @@ export class Outages {
     const stage = this.#stage;
     if (stage.fault("lost link", 0.05)) this.#disconnect(stage.random.pick(["m0", ...CLIENTS]), 0);
     else if (stage.fault("offline client", 0.02)) this.#disconnect(host.name, stage.random.pick(OFFLINE_MS));
-    else if (stage.fault("long partition", 0.006)) this.#disconnect("m0", LONG_PARTITION_MS);
+    else if (this.#members.length > 1 && stage.fault("long partition", 0.006))
+      this.#disconnect("m0", LONG_PARTITION_MS);
     else return false;
     return true;
   }
@@ -56,6 +57,10 @@ export class Outages {
     if (stage.fault("crash of a client", 0.03)) {
       this.#disconnect(device.host.name, stage.fault("offline start", 0.5) ? stage.random.pick(OFFLINE_MS) : 0);
       device.crash(stage.fault("cleared storage", 0.2));
+    } else if (this.#members.length === 1 && stage.fault("restored device", 0.02)) {
+      // With several members, a copy of a device cannot know where its writes have been sent since.
+      this.#disconnect(device.host.name, 0);
+      device.restore();
     } else if (stage.fault("clock jump", 0.015)) device.setClock();
     else if (stage.fault("changed user", 0.01)) {
       const restarts = stage.random.chance(0.5);

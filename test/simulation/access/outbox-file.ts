@@ -55,6 +55,15 @@ export class OutboxFile {
     });
   }
 
+  /** Returns a function that puts the present file back. Call both while no process runs. */
+  backUp(): () => void {
+    const saved = this.#saved;
+    return () => {
+      this.#saved = saved;
+      this.knowsLimit = saved?.knowsLimit === true;
+    };
+  }
+
   crash(isCleared: boolean): void {
     if (this.#stage.random.chance(0.5)) this.#writes[0]?.();
     this.#writes = [];

@@ -1,4 +1,4 @@
-// An access world: two members, two honest clients and a hostile one, under faults and then in calm.
+// An access world: one or two members, two honest clients and a hostile one, under faults and then in calm.
 import { isDeepStrictEqual } from "node:util";
 import { Random } from "../random.ts";
 import { Accounts } from "./accounts.ts";
@@ -16,6 +16,7 @@ import { type Party, type Port, type Uplink, WireEnd } from "./wire.ts";
 const ACTIONS = 45;
 /** Each refusal adds a download and a rebase, so these worlds are shorter. */
 const ACTIONS_WITH_CHECKS = 30;
+const SOLE_SHARE = 0.4;
 const HEALING_MS_MAX = 120_000;
 /** Hosts dial at this interval while a long time passes. */
 const REDIAL_MS = 1000;
@@ -24,6 +25,7 @@ export interface AccessOutcome {
   readonly violation: Violation | undefined;
   readonly faults: ReadonlyMap<string, number>;
   readonly healingMs: number;
+  readonly isSole: boolean;
   /** Events of clients that members took, writes that clients rebased, and the exception of each that they set aside. */
   readonly taken: number;
   readonly rebased: number;
@@ -38,30 +40,30 @@ export class AccessWorld {
   readonly #stage: Stage;
   readonly #accounts: Accounts;
   readonly #ledger = new Ledger();
-  readonly #members: readonly [Member, Member];
+  readonly #members: readonly [Member] | readonly [Member, Member];
   readonly #devices: readonly Device[];
   readonly #intruder: Intruder;
   /** By who dials. */
   readonly #links = new Map<string, WireEnd>();
   readonly #outages: Outages;
-  readonly #strandsWrites: boolean;
 
   constructor(seed: number, print?: (line: string) => void, hasChecks: boolean = false) {
     const stage = (this.#stage = new Stage(seed, print));
     if (hasChecks) this.#ledger.verdicts = new Verdicts(stage, seed);
     const shared = [(this.#accounts = new Accounts(stage)), this.#ledger] as const;
-    this.#members = [new Member(stage, "m0", ...shared), new Member(stage, "m1", ...shared)];
+    this.#ledger.isSole = new Random(seed, "sole server").chance(SOLE_SHARE);
+    const first = new Member(stage, "m0", ...shared);
+    this.#members = this.#ledger.isSole ? [first] : [first, new Member(stage, "m1", ...shared)];
     this.#devices = ["ann", "bob"].map((name) => new Device(stage, name, ...shared));
     this.#intruder = new Intruder(stage, ...shared);
     this.#outages = new Outages(stage, this.#members, this.#links);
-    this.#strandsWrites = new Random(seed, "stranded writes").chance(0.05);
   }
 
   run(): AccessOutcome {
     const stage = this.#stage;
     let healingMs = 0;
     try {
-      if (this.#strandsWrites) this.#strandWrites();
+      this.#open();
       this.#relink(0.8);
       for (
         let left = this.#ledger.verdicts === undefined ? ACTIONS : ACTIONS_WITH_CHECKS;
@@ -83,21 +85,63 @@ export class AccessWorld {
     const taken = [...this.#ledger.taken.values()].reduce((sum, seq) => sum + seq, 0);
     const rebased = this.#ledger.writes.filter(({ events }) => events.length > 1).length;
     const exceptions = this.#devices.flatMap(({ fates }) => fates.exceptions());
-    return { violation: stage.violation, faults: stage.faults, healingMs, taken, rebased, exceptions };
+    const { isSole } = this.#ledger;
+    return { violation: stage.violation, faults: stage.faults, healingMs, isSole, taken, rebased, exceptions };
+  }
+
+  /** Some worlds begin with a sequence that independent faults hardly ever produce. */
+  #open(): void {
+    const [first, second] = this.#members;
+    const draw = new Random(this.#stage.seed, "stranded writes");
+    if (second === undefined) {
+      if (draw.chance(0.25)) this.#loseBase(first);
+    } else if (draw.chance(0.05)) this.#strandWrites(first, second);
+  }
+
+  #link(device: Device, { host, door }: Member): WireEnd {
+    const link = WireEnd.lay(this.#stage, party(device.host, device.port), party(host, door));
+    this.#links.set(device.host.name, link);
+    return link;
+  }
+
+  /**
+   * The server loses what a client's writes follow, so the client rebases those that were confirmed and those that were not.
+   * The device may then return to a copy that still owes the originals.
+   */
+  #loseBase(server: Member): void {
+    const stage = this.#stage;
+    const [key, device] = [stage.random.pick(KEYS), stage.random.pick(this.#devices)];
+    stage.isCalm = true;
+    const link = this.#link(device, server);
+    server.write(key);
+    device.open(key);
+    stage.run(3 * HEARTBEAT_MS);
+    for (let left = 4; left > 0; left--) {
+      if (stage.random.chance(0.3)) link.cut();
+      device.write(key);
+      stage.run(stage.random.pick([10, 100]));
+    }
+    link.cut();
+    device.crash(false);
+    server.crash(true);
+    const second = this.#link(device, server);
+    stage.run(LONG_PARTITION_MS);
+    if (stage.random.chance(0.5)) {
+      second.cut();
+      device.restore();
+    }
+    stage.isCalm = false;
   }
 
   /**
    * One member stores writes whose acknowledgement is lost, and the client rebases them on the other member before the two
-   * meet. Only this sequence can make a write count twice, and independent faults hardly ever produce it.
+   * meet.
    */
-  #strandWrites(): void {
+  #strandWrites(holder: Member, other: Member): void {
     const stage = this.#stage;
     const [key, device] = [stage.random.pick(KEYS), stage.random.pick(this.#devices)];
-    const [holder, other] = this.#members;
-    const linkTo = ({ host, door }: Member): WireEnd =>
-      WireEnd.lay(stage, party(device.host, device.port), party(host, door));
     stage.isCalm = true;
-    const link = linkTo(holder);
+    const link = this.#link(device, holder);
     holder.write(key);
     device.open(key);
     stage.run(3 * HEARTBEAT_MS);
@@ -108,7 +152,7 @@ export class AccessWorld {
       );
     for (let left = 200; left > 0 && !isStored(); left--) stage.run(0.5);
     link.cut();
-    this.#links.set(device.host.name, linkTo(other));
+    this.#link(device, other);
     stage.run(LONG_PARTITION_MS);
     stage.isCalm = false;
   }
@@ -134,8 +178,9 @@ export class AccessWorld {
       const { host, door } = former ?? random.pick(this.#members);
       this.#links.set(client.name, WireEnd.lay(stage, client, party(host, door), uplink));
     };
-    const [{ host: first }, { host: second }] = this.#members;
-    if (dials("m0")) this.#links.set("m0", WireEnd.lay(stage, party(first, first.core), party(second, second.core)));
+    const [first, second] = [this.#members[0].host, this.#members[1]?.host];
+    if (second !== undefined && dials("m0"))
+      this.#links.set("m0", WireEnd.lay(stage, party(first, first.core), party(second, second.core)));
     for (const { host, port } of this.#devices) {
       if (!dials(host.name)) continue;
       const isNarrow = stage.fault("narrow uplink", 0.3);
@@ -199,7 +244,7 @@ export class AccessWorld {
   }
 
   #unsettled(): readonly [string, string] | undefined {
-    const [{ host: first }, { host: second }] = this.#members;
+    const [{ host: first }, { host: second } = { host: first }] = this.#members;
     const differing = KEYS.find((key) => !isDeepStrictEqual(first.stateOf(key), second.stateOf(key)));
     if (differing !== undefined) return ["convergence", `the members differ in ${differing}`];
     return this.#devices.map((device) => device.unsettled(first)).find((found) => found !== undefined);

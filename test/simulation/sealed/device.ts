@@ -71,6 +71,7 @@ export class Device {
               1,
               this.host.whileAlive(() => give([name])),
             ),
+          readRetained: (id, done) => this.host.readRetained(id, done),
           ...this.#outbox.open(),
         },
       }),

@@ -1,8 +1,9 @@
 // Offers to recover the changes that the server did not get.
 import type { SupersededContent } from "coppice";
+import { setAsideWrites } from "coppice/collections";
 import { useSaveState } from "coppice/react";
 import { type ReactNode, useEffect, useState } from "react";
-import { text } from "../model.ts";
+import { notes, shares, text } from "../model.ts";
 import { summarize } from "./library.ts";
 import type { Workspace } from "./workspace.ts";
 
@@ -14,14 +15,15 @@ interface Offer {
 
 export function SetAside({ workspace }: { workspace: Workspace }): ReactNode {
   const { node } = workspace;
-  const { setAside } = useSaveState(node);
+  const { setAside, status } = useSaveState(node);
   const [states, setStates] = useState<readonly SupersededContent[]>([]);
   const read = async (): Promise<void> => {
     const listed = await node.superseded();
     const found = await Promise.all(listed.map(({ id, epoch, serial }) => node.readSuperseded(id, epoch, serial)));
     setStates(found.filter((state) => state !== undefined));
   };
-  useEffect(() => void read().catch(console.warn), [setAside]);
+  // A state gains writes until the server has judged all that were waiting.
+  useEffect(() => void read().catch(console.warn), [setAside, status]);
   return states.map((state) => {
     const { id, epoch, serial } = state;
     const Banner = state.type === text.name ? Note : Rows;
@@ -47,9 +49,17 @@ function Note({ workspace, state, discard }: Offer): ReactNode {
 /** Rows are not written back unseen: an old row of `shares` would grant access again. */
 function Rows({ state, discard }: Offer): ReactNode {
   const href = `data:application/json,${encodeURIComponent(JSON.stringify(state.value, undefined, 2))}`;
+  const writes = [...setAsideWrites(notes, state), ...setAsideWrites(shares, state)];
   return (
     <div role="alert" className="banner">
       <span>The server lacks some changes to your lists of notes and shares.</span>
+      <ul>
+        {writes.map(({ id, time, keys, reason }) => (
+          <li key={id}>
+            {new Date(time).toLocaleString()}, {keys.map((key) => key.join("/")).join(", ")}: {reason}
+          </li>
+        ))}
+      </ul>
       <a href={href} download="lists.json">
         Download this device’s copy
       </a>

@@ -197,7 +197,7 @@ async function saveIfUnchanged(table: OpenTable, change: RowChange, terms: Write
 async function writeRow(table: OpenTable, { key, to }: RowChange, terms: WriteTerms): Promise<StoredRow> {
   const row = without(to, table.definition.fieldNames);
   const write = table.write(
-    { row, filled: terms.filled ?? undefined, merged: terms.merged ?? undefined },
+    { row, filled: terms.filled ?? undefined, merged: terms.merged ?? undefined, named: terms.named ?? undefined },
     { version: terms.version ?? undefined },
   );
   const stored = table.stored(key);

@@ -31,7 +31,8 @@ export class ModelRows {
   }
 
   #terms(write?: RowWrite): WriteTerms {
-    return { version: this.#definition.version ?? null, filled: write?.filled ?? null, merged: write?.merged ?? null };
+    const { filled = null, merged = null, named = null } = write ?? {};
+    return { version: this.#definition.version ?? null, filled, merged, named };
   }
 
   async get(key: unknown): Promise<AnyRow | undefined> {

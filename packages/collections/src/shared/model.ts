@@ -155,9 +155,13 @@ function store(definition: TableDefinition, rows: ModelRows, known: Known, given
     return rows.save(given, undefined, planWhole);
   const changed = [...differingFields(row.shown, given), ...differingFields(saving, given)];
   const changes = Object.fromEntries(changed.map((field) => [field, given[field]]));
-  return rows.save(given, row.stored, (stored) =>
-    stored === undefined ? planWhole(undefined) : planUpdate(definition, stored, changes),
-  );
+  return rows.save(given, row.stored, (stored) => {
+    if (stored === undefined) return planWhole(undefined);
+    // A save names the whole object, except for what others have changed since it was read.
+    const others = differingFields(row.shown, readOrStored(definition, stored));
+    const named = Object.keys(given).filter((field) => !others.includes(field));
+    return { ...planUpdate(definition, stored, changes), named: [...named, ...changed] };
+  });
 }
 
 async function save(definition: TableDefinition, rows: ModelRows, object: object): Promise<void> {

@@ -40,6 +40,8 @@ export interface WriteTerms {
   readonly version: NonNullable<TableDefinition["version"]> | null;
   readonly filled: readonly string[] | null;
   readonly merged: AnyRow | null;
+  /** Releases up to 0.2.0 neither send nor read it. */
+  readonly named?: readonly string[] | null;
 }
 
 export interface RowService {

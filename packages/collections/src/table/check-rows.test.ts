@@ -13,7 +13,8 @@ import {
 import { expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
 import { checkRows } from "./check-rows.ts";
-import { defineTable } from "./definition.ts";
+import { defineTable, unchecked } from "./definition.ts";
+import { setAsideWrites } from "./set-aside-writes.ts";
 import { openTable } from "./table.ts";
 import { transact } from "./transaction.ts";
 
@@ -250,4 +251,21 @@ test("precheck makes a write throw at once, and judges a transaction by its resu
   stop();
   await rows.update("a", { price: 0 });
   expect(rows.get("a")).toMatchObject({ price: 0, title: "t" });
+});
+
+test("a refused write is listed with the keys of its rows", async () => {
+  const lines = defineTable({
+    name: "lines",
+    key: ["order", "line"],
+    schema: unchecked<{ order: string; line: number }>(),
+  });
+  const { client } = await start([checkRows(lines, () => "the order is closed")]);
+  const { node } = await client("bob");
+  const table = await openTable(node, lines);
+  await expect(transact(() => table.put({ order: "o1", line: 7 }), STORED)).rejects.toThrow("closed");
+  const states = await node.superseded();
+  expect(states.flatMap((state) => setAsideWrites(lines, state))).toMatchObject([
+    { keys: [["o1", 7]], reason: "the order is closed" },
+  ]);
+  expect(states.flatMap((state) => setAsideWrites(cards, state))).toEqual([]);
 });

@@ -14,6 +14,8 @@ export interface RowWrite {
   readonly row: AnyRow;
   /** Fields that a default or `read` supplied. They lose against a concurrent edit. */
   readonly filled: readonly string[] | undefined;
+  /** The fields that the caller has named, if not all. A client writes them again while their values are unconfirmed. */
+  readonly named?: readonly string[] | undefined;
   /** Values that the caller passed for merged fields. */
   readonly merged: AnyRow | undefined;
   /** Whether `merged` replaces the initial values that an earlier row of the same call gave to this key. */
@@ -90,7 +92,9 @@ export function planPart(
 ): RowWrite {
   const stored = part && find(part.keyed);
   const whole = part && stored && { ...without(shownOf(definition, stored), part.fields), ...input };
-  return planPut(definition, whole ?? input, part === undefined ? find : () => stored, { migrates: false, versionOf });
+  const terms = { migrates: false, versionOf };
+  const write = planPut(definition, whole ?? input, part === undefined ? find : () => stored, terms);
+  return whole === undefined ? write : { ...write, named: part?.fields };
 }
 
 /** The write that changes some fields of a stored row: `undefined` removes one. Throws `INVALID_VALUE`. */
@@ -107,10 +111,12 @@ export function planUpdate(
   const given = { ...held, ...changes };
   const output = validateChange(schema, given, () => held);
   const checked = plainRow(output);
-  const write =
+  const named = Object.keys(changes);
+  const { row, filled } =
     output === given
-      ? { row: checked, filled: undefined, merged }
+      ? { row: checked, filled: undefined }
       : reconcile(schema, { held, given, checked, changes }, merged);
+  const write = { row, filled, merged, named };
   if (!definition.keepsUnknownFields) return write;
   const least = erased(definition, stored, held, { versionOf });
   const kept = ifReadAlike(definition, least, stored, held);
@@ -207,7 +213,7 @@ function throughRead(
   // `read` may need a dropped field even after its results are stored.
   const row = least === full || isEqualValue(readBack(least), readBack(full)) ? least : full;
   const filled = differingFields(without(stored, definition.fieldNames), row);
-  return { row, filled: filled.filter((field) => !changed.includes(field)), merged: write.merged };
+  return { ...write, row, filled: filled.filter((field) => !changed.includes(field)) };
 }
 
 /** The plain fields of a row as the program sees them. */

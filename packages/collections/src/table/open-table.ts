@@ -27,7 +27,7 @@ import {
   type Author,
   type TableWrite,
   nothingWritten,
-  transact,
+  transactByGroup,
   transactEach,
   writeRow,
   writeRows,
@@ -256,14 +256,15 @@ export class OpenTable {
     const text = keyText(store.definition, key);
     if (!store.rows.rows.has(text)) store.checkLoaded(text, key);
     const group = store.groupIfOpen(text, key);
-    if (group === undefined || !store.rows.rows.has(text)) return nothingWritten(group ? [group] : [], false);
+    const isThere = store.rows.rows.has(text);
+    if (group === undefined || !(isThere || group.hasUnconfirmed)) return nothingWritten(group ? [group] : [], false);
     return writeRow(
       author,
       group,
       text,
       true,
       (mutator) => mutator.delete(text),
-      () => true,
+      () => isThere,
     );
   }
 
@@ -280,7 +281,7 @@ export class OpenTable {
     const byGroup = new Map<TableGroup, string[]>();
     for (const { key, row } of found) addTo(byGroup, store.groupOfRow(key, row), key);
     const isAll = Object.keys(range).length === 0;
-    return transact(() => {
+    return transactByGroup(() => {
       void nothingWritten(store.groupsOf(range), undefined);
       for (const [group, keys] of byGroup) {
         writeRows(this.#author, group, (mutator, wrote) => {
@@ -444,7 +445,8 @@ type BulkWrite = TableWrite<AnyRow | undefined>;
 
 /** Opens no write for an unchanged row, because that needs the permission and leaves a version stamp. */
 function writeIfChanged(author: Author, group: TableGroup, text: string, write: RowWrite): BulkWrite {
-  return isNeedless(group, text, write) ? nothingWritten([group], undefined) : writeOne(author, group, text, write);
+  const isSkipped = !group.hasUnconfirmed && isNeedless(group, text, write);
+  return isSkipped ? nothingWritten([group], undefined) : writeOne(author, group, text, write);
 }
 
 /** Skips an unchanged row of a read-only group. It compares only after a refusal, so that new rows cost no lookup. */

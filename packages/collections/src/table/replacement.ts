@@ -7,7 +7,7 @@ import type { TableStore } from "./store.ts";
 import { checkUnique, isNeedless, rowAfter, storeRow } from "./store-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
-import { type Author, type TableWrite, nothingWritten, transact, writeRows } from "./transaction.ts";
+import { type Author, type TableWrite, nothingWritten, transactByGroup, writeRows } from "./transaction.ts";
 import { uniqueRefusals } from "./unique-refusals.ts";
 
 interface WantedRow {
@@ -63,7 +63,7 @@ export class Replacement {
     if (this.#leniency !== undefined && definition.unique.size > 0) this.#refuseDuplicates(planned);
     // Opening a write needs the permission and leaves a version stamp, even if no row of the group differs.
     for (const [key, { group, write }] of planned) if (isNeedless(group, key, write)) planned.delete(key);
-    return transact(() => {
+    return transactByGroup(() => {
       // It also relies on the absence of all other rows.
       void nothingWritten(store.groups, undefined);
       const former = new Map<string, AnyRow | undefined>();

@@ -35,13 +35,18 @@ export function storeRow(
 ): boolean {
   const { table } = group;
   const { definition } = table;
-  const { row, filled, merged, sourceId, restarts = false } = write;
+  const { row, filled, named, merged, sourceId, restarts = false } = write;
+  const typeOf = (field: string): AnyNestableType => definition.fields[field] as AnyNestableType;
   const initial = merged && initialValues(group, restarts ? undefined : mutator.get(key), merged);
   if (checksUnique && definition.unique.size > 0) {
     const held = table.intact(table.rows.get(key));
     checkUnique(table, key, rowAfter(definition, write, restarts ? undefined : held), held);
   }
-  let differs = mutator.set(key, row as StoredRow, filled);
+  // An existing row ignores the initial values, so this write cannot take the place of a refused insertion.
+  const needsRow =
+    group.isJudged &&
+    Object.entries(merged ?? {}).some(([field, value]) => !isEqualValue(value, emptyValue(typeOf(field))));
+  let differs = mutator.set(key, row as StoredRow, filled, named, needsRow);
   if (restarts) {
     // Only a deletion resets every type of field. The write above has shown that the row can be stored.
     mutator.delete(key);
@@ -49,7 +54,6 @@ export function storeRow(
   }
   if (initial === undefined) return differs;
   const fields = mutator.at(key);
-  const typeOf = (field: string): AnyNestableType => definition.fields[field] as AnyNestableType;
   for (const [field, value] of initial) fromJSON(typeOf(field), fields[field], value);
   if (sourceId !== undefined && !Array.from(initial.keys(), typeOf).some(enclosesEdits))
     noteLoad(mutator, key, sourceId, group.events);

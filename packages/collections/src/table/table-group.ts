@@ -14,7 +14,7 @@ import {
   type ReplicaOf,
   watchKeys,
 } from "@coppice/replication";
-import { internalsOf, unchangedWrite } from "@coppice/replication/internal";
+import { hasUnconfirmed, internalsOf, unchangedWrite } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import type { RowMap } from "@coppice/crdt";
 import { hasMutablePart } from "../copy-of.ts";
@@ -49,7 +49,9 @@ export class TableGroup {
   readonly table: TableRows;
   readonly #replica: ReplicaOf<RowMap<StoredRow, StructFields>>;
   readonly #definition: TableDefinition;
-  /** Whether what is stored is not yet the row that is read. */
+  /** Whether this node is a client, or a tab of one. */
+  readonly isJudged: boolean;
+  /** Whether a row that is equal to the shown one can be another object: it is computed, or a client has repeated it. */
   readonly #isMade: boolean;
   readonly #all: Set<TableGroup>;
   readonly #onConflict: (group: TableGroup, row: AnyRow, key: string) => void;
@@ -69,7 +71,9 @@ export class TableGroup {
     this.table = table;
     this.#replica = replica;
     this.#definition = table.definition;
-    this.#isMade = this.#definition.read !== undefined || Object.keys(this.#definition.fields).length > 0;
+    this.isJudged = hasUnconfirmed(replica) !== undefined;
+    this.#isMade =
+      this.isJudged || this.#definition.read !== undefined || Object.keys(this.#definition.fields).length > 0;
     this.#onConflict = onConflict;
     this.#repair = notesLoads({ node, definition: this.#definition }) ? new LoadRepair(this) : undefined;
     const groups = groupsOf.get(node) ?? new Map<string, Set<TableGroup>>();
@@ -93,6 +97,11 @@ export class TableGroup {
   /** The highest version of the schema that has written to the group; undefined if a wrapped type does not tell. */
   get schemaVersion(): number | undefined {
     return this.#replica.read((view) => view.schemaVersion?.());
+  }
+
+  /** Whether a server may still refuse a write. A write that seems to change nothing is then not skipped. */
+  get hasUnconfirmed(): boolean {
+    return this.isJudged && this.#isReadable() && hasUnconfirmed(this.#replica) === true;
   }
 
   /** How many events of the group this node has. */

@@ -1,5 +1,5 @@
 import type { AnyCrdtType } from "@coppice/crdt";
-import { Acknowledged, type MutateOptions, type BaseNode, type OpenWrite } from "@coppice/replication";
+import { Acknowledged, type MutateOptions, type BaseNode, OpenWrite } from "@coppice/replication";
 import { internalsOf } from "@coppice/replication/internal";
 import type { TableDefinition } from "./definition.ts";
 import type { AnyRow } from "./table-index.ts";
@@ -72,6 +72,8 @@ interface GroupWrites {
 /** All that one `transact` callback writes. */
 class Transaction {
   readonly #options: MutateOptions | undefined;
+  /** Whether a server must accept the writes to all groups, or none. */
+  readonly #isBundled: boolean;
   readonly #open = new Map<string, OpenEvent>();
   readonly #groups = new Map<TableGroup, GroupWrites>();
   /** Of the group that was written to last. */
@@ -82,8 +84,9 @@ class Transaction {
   #failure: { readonly error: unknown } | undefined;
   #acknowledged: readonly unknown[] = [];
 
-  constructor(options: MutateOptions | undefined) {
+  constructor(options: MutateOptions | undefined, isBundled = false) {
     this.#options = options;
+    this.#isBundled = isBundled;
   }
 
   readonly acknowledge = async (): Promise<void> => {
@@ -120,7 +123,8 @@ class Transaction {
     try {
       stamp(author, mutator);
       const result = change(mutator, wrote);
-      if (group.table.version === version) this.reliesOn(group);
+      // A client writes again what is unconfirmed. If it makes no event, the acknowledgement of the open write waits.
+      if (group.table.version === version && !group.isJudged) this.reliesOn(group);
       return new TransactedWrite(result, this.acknowledge);
     } catch (error) {
       // Part of several changes may be written, and can be taken back only with all the rest.
@@ -170,9 +174,21 @@ class Transaction {
       for (const [key, before] of new Map(keys.map((each, at) => [each, replaced[at]] as const).toReversed()))
         write.checkRow(key, before, table.rows.get(key));
     }
-    const written = Array.from(this.#open.values(), ({ write }) => write.commit(undefined));
+    const isBundle = this.#isBundled && this.#open.size > 1 && internalsOf(this.#node as BaseNode).isJudged;
+    const written = Array.from(this.#open.values(), ({ write }) => write.commit(undefined, isBundle));
+    if (isBundle) this.#bundle();
     this.#acknowledged = [...written, ...Array.from(this.#reliesOn.values(), (acknowledge) => acknowledge())];
     this.#tell();
+  }
+
+  #bundle(): void {
+    const removing = new Set<unknown>();
+    for (const [{ key, table }, { keys }] of this.#groups)
+      if (keys.some((each) => !table.rows.has(each))) removing.add(this.#open.get(key)?.write);
+    OpenWrite.bundle(
+      Array.from(this.#open.values(), ({ write }) => write),
+      (write) => removing.has(write),
+    );
   }
 
   rollback(): void {
@@ -255,16 +271,30 @@ export function writeRows(
  * Writes atomically to several rows and tables of one node. `fn` reads its own writes, and an exception rolls them all
  * back. Subscribers are notified once. An asynchronous `fn` causes a `TypeError`.
  *
- * The transaction is one journal commit if the tables share a backend. Other nodes receive the rows of each group as
- * one event, so keep rows that must change together in one partition.
+ * The transaction is one journal commit if the tables share a backend. A client's server accepts all of it or none, if it
+ * fits into one message. Other nodes receive the rows of each group as one event, so they may show one group's change
+ * before another's.
  *
  * Awaiting the result waits for the acknowledgement of all writes, and yields what `fn` returned, or the result of a
  * write that `fn` returned. A nested transaction is part of the outer one.
  */
 export function transact<Result>(fn: () => TableWrite<Result> | Result, options?: MutateOptions): TableWrite<Result> {
   if (typeof fn !== "function") throw new TypeError(`transact takes a function, not ${typeof fn}`);
+  return run(fn, options, true);
+}
+
+/** A transaction of a bulk operation: a server accepts or refuses the writes to each group separately. */
+export function transactByGroup<Result>(fn: () => TableWrite<Result> | Result): TableWrite<Result> {
+  return run(fn, undefined, false);
+}
+
+function run<Result>(
+  fn: () => TableWrite<Result> | Result,
+  options: MutateOptions | undefined,
+  isBundled: boolean,
+): TableWrite<Result> {
   const outer = current;
-  const transaction = outer ?? new Transaction(options);
+  const transaction = outer ?? new Transaction(options, isBundled);
   current = transaction;
   try {
     const result = resultOf(fn());
@@ -290,7 +320,7 @@ export async function transactEach<Item>(items: readonly Item[], write: (item: I
   const writes: TableWrite<void>[] = [];
   for (let next = 0; next < items.length;) {
     let after: unknown;
-    const written = transact(() => {
+    const written = transactByGroup(() => {
       do after = write(items[next++] as Item);
       while (next < items.length && typeof after !== "function" && (isNested || current?.isLarge !== true));
     });

@@ -14,7 +14,8 @@ import * as A from "@automerge/automerge";
 import { unixMs } from "../clock.ts";
 import { Reader, Writer, malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
-import { type Rebaser, documentRebasers } from "../rebase/rebaser.ts";
+import { registerRebaser } from "../rebase/documents.ts";
+import type { Rebaser } from "../rebase/rebaser.ts";
 import type { CrdtType, Stamp, Transaction } from "../type.ts";
 import { changesFor, readHashes, summaryOf, writeHashes } from "./automerge-summary.ts";
 
@@ -291,7 +292,7 @@ export function automergeDoc<T extends object = Record<string, unknown>>(): Crdt
   AutomergeMutator<T>,
   AutomergeView<T>
 > {
-  documentRebasers.set(applyDelta, rebaser);
+  registerRebaser(applyDelta, rebaser);
   return {
     name: "automerge",
     create: () => new AutomergeState(A.init<T>()),

@@ -17,7 +17,7 @@
 import * as Y from "yjs";
 import { Reader, Writer, malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
-import { documentRebasers } from "../rebase/rebaser.ts";
+import { registerRebaser } from "../rebase/documents.ts";
 import type { CrdtType, DocumentWatcher, Stamp } from "../type.ts";
 import { explainYjsError } from "./yjs-copies.ts";
 import { yjsRebaser } from "./yjs-rebaser.ts";
@@ -212,7 +212,7 @@ export function yjsDoc<const Shape extends YjsShape>(
   options: YjsOptions = {},
 ): CrdtType<YjsState, YjsValue<Shape>, YjsMutator, YjsView> {
   const gc = gcOf(shape, options);
-  documentRebasers.set(applyDelta, yjsRebaser);
+  registerRebaser(applyDelta, yjsRebaser);
   const names = Object.entries(shape ?? {});
   const create = (): YjsState => {
     const state = new YjsState(gc);

@@ -242,3 +242,23 @@ export function beginRun(
     transaction.onRollback(() => Object.assign(row, before));
   }
 }
+
+/** Lowers this actor's row of a grow-only counter, by a new run with what is left: that replaces the former run. */
+export function lowerOwn(at: Cursor, row: CounterRow, amount: number): void {
+  const transaction = at.begin();
+  const { delta } = transaction;
+  const left = Math.max(0, row.total - row.baseline - amount);
+  // An increment of 0 records the former total. Without it, a rebase would take the new run for an increment.
+  at.writePath(delta);
+  delta.byte(COUNTER_ADD);
+  writeAmount(delta, at.kind, 0);
+  delta.uint(transaction.seq - row.start);
+  writeAmount(delta, at.kind, row.total - row.baseline);
+  at.writePath(delta);
+  delta.byte(COUNTER_FIRST);
+  writeAmount(delta, at.kind, left);
+  beginRun(at.find() as CounterStore, row, row.actor, left, transaction);
+  at.open.endOperation(delta, at.parent?.find() as MapStore | undefined);
+  at.touch(transaction);
+  at.recorder?.counted(at, -amount, true);
+}

@@ -2,8 +2,8 @@
 import type { Actor } from "../actor.ts";
 import type { AnyCrdtType } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
-import { collect } from "./collect.ts";
 import { SHAPE_COUNTER, SHAPE_MAP } from "./kinds.ts";
+import { removalRules } from "./rules.ts";
 import type { KernelState } from "./state.ts";
 import { type Store, isLiveRow } from "./store.ts";
 
@@ -17,12 +17,13 @@ export interface DeadRows {
 }
 
 /**
- * Counts the dead rows of the actors that pass a test. Undefined for a type with a `collect` of its own.
+ * Counts the dead rows of the actors that pass a test. Undefined for a type that has none, or a `collect` of its own.
  *
  * @internal For the other packages of this project.
  */
 export function deadRows(type: AnyCrdtType, state: unknown, mayDrop: (actor: Actor) => boolean): DeadRows | undefined {
-  if (Reflect.get(type, "collect") !== collect) return undefined;
+  const collect = removalRules()?.collect;
+  if (collect === undefined || Reflect.get(type, "collect") !== collect) return undefined;
   const kernel = state as KernelState;
   const passes = byIndex(kernel, mayDrop);
   let [count, stores] = [0, 0];

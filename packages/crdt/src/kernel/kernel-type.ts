@@ -2,10 +2,10 @@ import type { CrdtType } from "../type.ts";
 import { applyDelta } from "./apply.ts";
 import { applyEvents } from "./apply-events.ts";
 import { writeCanonical } from "./canonical.ts";
-import { collect, gcInfo } from "./collect.ts";
 import { Cursor } from "./cursor.ts";
 import { joinState } from "./join.ts";
 import type { Recorder } from "./recorder.ts";
+import { type KernelRules, kernelRules } from "./rules.ts";
 import { decodeState, encodeState, encodeWhole } from "./state-codec.ts";
 import { KernelState } from "./state.ts";
 import type { Store } from "./store.ts";
@@ -42,19 +42,17 @@ export interface NestableType<Value, Mutator extends View, View = Mutator> exten
 /** The `decode` of each kernel type, to tell it from one that a program has put in its place. */
 export const kernelDecoders: WeakSet<object> = new WeakSet();
 
-/** The names of the kernel types that this program uses. */
-export const kernelNames: Set<string> = new Set();
-
 /** Makes a type of a name, of how it reads and writes its store, and of its plain-data operations. */
 export function kernelType<Value, Mutator extends View, View = Mutator>(
   name: string,
   nesting: Nesting<Value, Mutator>,
   operations: readonly string[],
+  rules: KernelRules = {},
 ): NestableType<Value, Mutator, View> {
   const { kind } = nesting;
   const decode = (body: Uint8Array): KernelState => decodeState(kind, body);
   kernelDecoders.add(decode);
-  kernelNames.add(name);
+  kernelRules.set(name, rules);
   return {
     name,
     nesting,
@@ -71,8 +69,8 @@ export function kernelType<Value, Mutator extends View, View = Mutator>(
     decode,
     value: (state) => nesting.read(state.root),
     canonical: writeCanonical,
-    gcInfo,
-    collect,
+    gcInfo: rules.gcInfo ?? (() => ({ collectable: 0, tombstones: 0 })),
+    collect: rules.collect ?? (() => 0),
   };
 }
 

@@ -15,9 +15,8 @@ import { type CounterStore, type MapStore, NO_ACTOR, inChain } from "./store.ts"
  * Returns false if such a row remains, because its increment is not among `events`.
  *
  * @param events of each of their actors, all that the other replica lacks, the oldest first
- * @internal For the other packages of this project.
  */
-export function recount(
+export function recountRows(
   state: unknown,
   theirs: VersionVector,
   events: () => Iterable<Stamp & { readonly delta: Uint8Array }>,

@@ -2,6 +2,7 @@ import { Reader, type Writer } from "../codec.ts";
 import type { Transaction } from "../type.ts";
 import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX, type Value, readValue, writeValidValue, writeValue } from "../value.ts";
 import { type Cursor, noteChange } from "./cursor.ts";
+import { repeat } from "./repeat.ts";
 import {
   type ActorTable,
   type MapStore,
@@ -196,6 +197,12 @@ export function writeChildRegister(parent: Cursor, key: string, kind: number, va
   if (transaction.touched === undefined) return;
   if (parent.parent === undefined) transaction.touched.add(key);
   else parent.touch(transaction);
+}
+
+/** Writes the value of a register again if it may be unconfirmed. */
+export function repeatChildRegister(parent: Cursor, key: string, register: RegisterStore | undefined): void {
+  if (register === undefined) return;
+  repeat(parent.begin(), register.time, () => writeChildRegister(parent, key, register.kind, reveal(register.value)));
 }
 
 /** Appends a write to the delta, all or nothing; returns what to keep of the value. No key means the root. */

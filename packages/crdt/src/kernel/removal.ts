@@ -1,9 +1,11 @@
 import type { Writer } from "../codec.ts";
+import type { Transaction } from "../type.ts";
 import { type Cursor, noteChange, writeKey } from "./cursor.ts";
 import { cancelRow, findRow, writeAmount } from "./counter.ts";
 import { OP_CHILD, OP_CLEAR, OP_DELETE } from "./delta.ts";
 import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "./kinds.ts";
 import { liveDots, setDots } from "./register.ts";
+import { repeat } from "./repeat.ts";
 import {
   type ActorTable,
   type CounterRow,
@@ -132,7 +134,7 @@ export function removeKey(cursor: Cursor, key: string): boolean {
   const { state } = cursor;
   const map = cursor.find() as MapStore | undefined;
   const first = map?.children.get(key);
-  if (map === undefined || first === undefined || !isChainAlive(first)) return false;
+  if (map === undefined || first === undefined || !isChainAlive(first)) return repeatRemoval(cursor, transaction, key);
   const own = state.own(transaction);
   const vector = new Map<number, number>();
   const cancels = observe(first, vector) ? observeRows(first) : NOTHING;
@@ -161,7 +163,7 @@ export function clearMap(cursor: Cursor): boolean {
   const { delta } = transaction;
   const { state } = cursor;
   const map = cursor.find() as MapStore | undefined;
-  if (map === undefined) return false;
+  if (map === undefined) return repeatRemoval(cursor, transaction);
   const own = state.own(transaction);
   const vector = new Map<number, number>();
   const cancels: [string, readonly Cancels[]][] = [];
@@ -169,7 +171,7 @@ export function clearMap(cursor: Cursor): boolean {
     if (observe(first, vector)) cancels.push([key, observeRows(first)]);
     if (transaction.touched !== undefined && isChainAlive(first)) cursor.child(key, 0).touch(transaction);
   }
-  if (vector.size === 0 && cancels.length === 0) return false;
+  if (vector.size === 0 && cancels.length === 0) return repeatRemoval(cursor, transaction);
   cursor.writeMapPath(delta);
   delta.byte(OP_CLEAR);
   writeVector(cursor, delta, vector, own);
@@ -194,6 +196,30 @@ export function clearMap(cursor: Cursor): boolean {
   prune(map);
   cursor.open.endOperation(delta, map);
   return true;
+}
+
+/**
+ * Writes a removal that has seen nothing, of one key or of all. If an earlier removal is refused, the rebase gives this one
+ * what that had removed. The state does not say when something was removed, so any unconfirmed write may have done it.
+ */
+function repeatRemoval(cursor: Cursor, transaction: Transaction, key?: string): false {
+  if (transaction.unconfirmedFrom === undefined) return false;
+  repeat(transaction, transaction.time, () => {
+    const { delta } = transaction;
+    const start = delta.length;
+    try {
+      cursor.writeMapPath(delta);
+      delta.byte(key === undefined ? OP_CLEAR : OP_DELETE);
+      if (key !== undefined) writeKey(delta, key);
+      delta.uint(0);
+      delta.uint(0);
+      cursor.open.endOperation(delta, cursor.find() as MapStore | undefined);
+    } catch {
+      // A key that cannot be encoded has never been there.
+      delta.reset(start);
+    }
+  });
+  return false;
 }
 
 /** Puts a chain back under its key, and its map back where it was taken off because it had become empty. */

@@ -6,7 +6,7 @@ import { OP_DELETE } from "../kernel/delta.ts";
 import { KIND_MAP, SHAPE_COUNTER, isSigned } from "../kernel/kinds.ts";
 import { type CancelledRow, applyRemoval, reattach, writeCancels, writeVector } from "../kernel/removal.ts";
 import { type CounterRow, type MapStore, type Store, prune } from "../kernel/store.ts";
-import { copyChain } from "../trial/store-copy.ts";
+import { copyChain } from "../kernel/store-copy.ts";
 import { ownActor } from "../undo/changes.ts";
 import { type Load, leavesOf } from "./load-note.ts";
 

@@ -5,8 +5,8 @@ import { liveDots, writeRegister } from "../kernel/register.ts";
 import type { RegisterStore } from "../kernel/store.ts";
 import { ANCHOR, EXISTS, LIST, MOVED, isListPosition, spanOf } from "../list/list-format.ts";
 import { CAPPED, LIMIT } from "../types/capped-format.ts";
-import { PARENT, VALUE } from "../types/tree.ts";
-import type { Operation } from "./operation.ts";
+import { PARENT, VALUE } from "../types/tree-format.ts";
+import type { Operation } from "../kernel/rebased-operation.ts";
 
 /** The register without which changes at a cursor are not shown: that of a row, list element, grant or tree node. */
 function creationOf(cursor: Cursor): Cursor | undefined {

@@ -4,17 +4,14 @@ import { Reader } from "../codec.ts";
 import { applyDelta } from "../kernel/apply.ts";
 import { Cursor } from "../kernel/cursor.ts";
 import { DeltaReader, Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
-import { kernelNames } from "../kernel/kernel-type.ts";
 import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
+import { kernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
-import type { RegisterStore, Store } from "../kernel/store.ts";
+import type { Store } from "../kernel/store.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
-import type { withoutRefusedFields } from "../types/row-version.ts";
 import { STAMP } from "../types/schema-stamp.ts";
-import { carryListStructure, lacksTarget } from "./dependencies.ts";
-import { rewriteAppend, rewriteIncrement } from "./increments.ts";
-import type { Operation } from "./operation.ts";
+import type { Operation } from "../kernel/rebased-operation.ts";
 import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import { type RebaseContext, type Rebaser, documentRebasers } from "./rebaser.ts";
 
@@ -28,7 +25,7 @@ const kernelRebasers = new WeakMap<AnyCrdtType, Rebaser<unknown>>();
 export function rebaserOf(type: AnyCrdtType): Rebaser<unknown> | undefined {
   const apply: object = Reflect.get(type, "apply");
   if (apply !== applyDelta) return documentRebasers.get(apply);
-  if (!kernelNames.has(type.name)) return undefined;
+  if (!kernelRules.has(type.name)) return undefined;
   if (!kernelRebasers.has(type)) kernelRebasers.set(type, new KernelRebaser(type));
   return kernelRebasers.get(type);
 }
@@ -36,12 +33,9 @@ export function rebaserOf(type: AnyCrdtType): Rebaser<unknown> | undefined {
 class KernelRebaser implements Rebaser<KernelState> {
   readonly #name: string;
   readonly #root: Store;
-  /** Of a map of rows. */
-  readonly #withoutRefused: typeof withoutRefusedFields | undefined;
 
   constructor(type: AnyCrdtType) {
     this.#name = type.name;
-    this.#withoutRefused = Reflect.get(type, "withoutRefusedFields") as typeof withoutRefusedFields | undefined;
     this.#root = (type.create() as KernelState).root;
   }
 
@@ -57,6 +51,13 @@ class KernelRebaser implements Rebaser<KernelState> {
     return true;
   }
 
+  keysOf(delta: Uint8Array, at: Stamp): string[] {
+    if (this.#root.shape !== SHAPE_MAP) return [];
+    const { length, keys, paths } = this.#read(delta, at).operations;
+    const named = Array.from({ length }, (_, index) => paths[index]?.keys[0] ?? (keys[index] as string));
+    return [...new Set(named)].filter((key) => key !== "" && key !== STAMP);
+  }
+
   rewrite(
     state: KernelState,
     delta: Uint8Array,
@@ -69,13 +70,15 @@ class KernelRebaser implements Rebaser<KernelState> {
       new Cursor(state, transaction, this.#root.kind),
       new Cursor(context.former, undefined, this.#root.kind),
     ];
-    let previous: Operation | undefined;
+    const rewrite = kernelRules.get(this.#name)?.rewriter?.() ?? rewritePlain;
     for (let index = 0; index < operations.length; index++) {
       const [key, kind] = [operations.keys[index] as string, operations.kinds[index] as number];
-      const [cursor, former] = roots.map((root) => cursorAt(root, operations.paths[index] as Path, key, kind));
+      const path = operations.paths[index] as Path;
+      const [cursor, former] = roots.map((root) => cursorAt(root, path, key, kind));
       const operation: Operation = {
         cursor: cursor as Cursor,
         former: former as Cursor,
+        path,
         key,
         value: operations.values[index],
         details: operations.details[index] ?? PLAIN,
@@ -83,26 +86,8 @@ class KernelRebaser implements Rebaser<KernelState> {
         at,
         context,
       };
-      if (!this.#rewriteOperation(operation, previous)) return false;
-      previous = operation;
+      if (!rewrite(operation)) return false;
     }
-    return true;
-  }
-
-  #rewriteOperation(operation: Operation, previous: Operation | undefined): boolean {
-    const shape = shapeOf(operation.cursor.kind);
-    if (shape === SHAPE_MAP) return rewriteRemoval(operation);
-    if (lacksTarget(operation)) return false;
-    if (shape === SHAPE_COUNTER) return rewriteIncrement(operation, previous, this.#name === "boundedcounter");
-    if (shape === SHAPE_LOG) return rewriteAppend(operation);
-    carryListStructure(operation);
-    const { cursor, at, context } = operation;
-    let kept: unknown = reveal(operation.value);
-    if (this.#withoutRefused !== undefined && cursor.parent?.parent === undefined) {
-      kept = this.#withoutRefused(kept, cursor.find() as RegisterStore | undefined, at, context.refusedTimes);
-      if (kept === undefined) return false;
-    }
-    rewriteWrite(operation, kept);
     return true;
   }
 
@@ -111,6 +96,12 @@ class KernelRebaser implements Rebaser<KernelState> {
     reader.read(operations);
     return { operations, actors: reader.actors };
   }
+}
+
+function rewritePlain(operation: Operation): boolean {
+  if (shapeOf(operation.cursor.kind) === SHAPE_MAP) return rewriteRemoval(operation);
+  rewriteWrite(operation, reveal(operation.value));
+  return true;
 }
 
 /** A negative kind stands for the store at the end of the path. */

@@ -14,18 +14,17 @@ import {
 } from "../kernel/removal.ts";
 import {
   type CounterRow,
-  CounterStore,
-  LogStore,
-  MapStore,
+  type CounterStore,
+  type MapStore,
   type RegisterDot,
-  RegisterStore,
+  type RegisterStore,
   type Store,
   inChain,
   isLiveRow,
   prune,
 } from "../kernel/store.ts";
-import type { Operation } from "./operation.ts";
-import { shiftTimesIn } from "./times.ts";
+import { copyChain } from "../kernel/store-copy.ts";
+import type { Operation } from "../kernel/rebased-operation.ts";
 
 function dotsOf(store: Store | undefined): readonly RegisterDot[] {
   if (store?.shape === SHAPE_REGISTER) return liveDots(store);
@@ -57,21 +56,26 @@ function seenDots(
   });
 }
 
-export function rewriteWrite(operation: Operation, given: unknown): void {
+/** The live writes that a register write replaces in the new state. */
+export function replacedDots(operation: Operation): RegisterDot[] {
   const { cursor, former, at } = operation;
+  return seenDots(operation, namedBy(operation).set(at.actor, at.seq), cursor.find(), former.find());
+}
+
+export function rewriteWrite(operation: Operation, given: unknown): void {
+  const { cursor } = operation;
   const transaction = cursor.begin();
   const { delta, seq, time } = transaction;
   const { state } = cursor;
   const own = state.own(transaction);
-  const named = namedBy(operation).set(at.actor, at.seq);
-  const seen = seenDots(operation, named, cursor.find(), former.find()).filter(({ actor }) => actor !== own);
+  const seen = replacedDots(operation).filter(({ actor }) => actor !== own);
   cursor.writePath(delta);
   delta.uint(1 + seen.length);
   for (const dot of seen) {
     cursor.open.actors.write(delta, state.actors, dot.actor, own);
     delta.uint(dot.seq);
   }
-  const value = writeGiven(delta, shiftTimesIn(given, operation));
+  const value = writeGiven(delta, given);
   const register = cursor.ensure(transaction) as RegisterStore;
   const kept = liveDots(register).filter(({ actor }) => actor !== own && !seen.some((dot) => dot.actor === actor));
   keepForRollback(register, transaction);
@@ -81,13 +85,21 @@ export function rewriteWrite(operation: Operation, given: unknown): void {
   cursor.open.endOperation(delta, map);
 }
 
-/** Returns false if the part of a counter that the original had seen cannot be determined. */
-export function rewriteRemoval(operation: Operation): boolean {
+/** The part of a counter's row that a removal had seen; false if that cannot be determined. */
+export type SeenRow = (
+  operation: Operation,
+  row: CounterRow,
+  original: readonly CancelledRow[],
+  former: CounterStore | undefined,
+) => CancelledRow | false | undefined;
+
+/** Returns false if `seenRow` does. */
+export function rewriteRemoval(operation: Operation, seenRow?: SeenRow): boolean {
   const { cursor, former, details, key } = operation;
   const map = cursor.find() as MapStore | undefined;
   if (map === undefined) return true;
   const [formerMap, cancels] = [former.find() as MapStore | undefined, new Map(details.cancels)];
-  const observation = new Observation(operation);
+  const observation = new Observation(operation, seenRow);
   const keys = details.code === OP_DELETE ? [key] : [...map.children.keys()];
   const found = keys.map(
     (name) =>
@@ -105,8 +117,10 @@ class Observation {
   isUncertain = false;
   readonly #operation: Operation;
   readonly #named: ReadonlyMap<Actor, number>;
+  readonly #seenRow: SeenRow | undefined;
 
-  constructor(operation: Operation) {
+  constructor(operation: Operation, seenRow: SeenRow | undefined) {
+    this.#seenRow = seenRow;
     this.#operation = operation;
     this.#named = namedBy(operation);
   }
@@ -120,7 +134,9 @@ class Observation {
       for (const { actor, seq } of seenDots(this.#operation, this.#named, store, twin))
         this.vector.set(actor, Math.max(seq, this.vector.get(actor) ?? 0));
       const live = store.shape === SHAPE_COUNTER ? store.rows.filter(isLiveRow) : [];
-      const rows = live.flatMap((row) => this.#row(row, named?.rows ?? []) ?? []);
+      const seen = live.map((row) => this.#seenRow?.(this.#operation, row, named?.rows ?? [], twin as CounterStore));
+      const rows = seen.filter((row) => typeof row === "object");
+      this.isUncertain ||= seen.includes(false);
       const children = new Map<string, readonly Cancels[]>();
       for (const [key, child] of store.shape === SHAPE_MAP ? store.children : []) {
         const inner = this.chain(child, (twin as MapStore | undefined)?.children.get(key), named?.children.get(key));
@@ -129,19 +145,6 @@ class Observation {
       if (rows.length + children.size > 0) found.push({ kind, rows, children });
     }
     return found;
-  }
-
-  #row(row: CounterRow, original: readonly CancelledRow[]): CancelledRow | undefined {
-    const { cursor, actors, context } = this.#operation;
-    const actor = cursor.state.actors.name(row.actor);
-    const last = context.originOf({ actor, seq: row.last });
-    const named = original.find((cancelled) => actors[cancelled.actor] === last.actor);
-    if (named === undefined) return undefined;
-    if (last.seq <= named.last) return { ...row };
-    if (last.actor === actor) return { ...named, actor: row.actor };
-    // A rebased row has other totals than the original names.
-    this.isUncertain ||= context.originOf({ actor, seq: row.start }).seq <= named.last;
-    return undefined;
   }
 }
 
@@ -168,28 +171,12 @@ function remove(
     const first = map.children.get(key) as Store;
     // `applyRemoval` cannot be rolled back, so it works on a copy.
     transaction.onRollback(reattach, map, key, first);
-    map.children.set(key, copyOf(first, map));
+    map.children.set(
+      key,
+      copyChain(first, map, (actor) => actor),
+    );
     applyRemoval(cursor.state.actors, map, key, { vector, cancels }, { actor: own, seq });
   }
   prune(map);
   cursor.open.endOperation(delta, map);
-}
-
-/** Copies a store and its siblings. */
-function copyOf(store: Store, parent: MapStore): Store {
-  let copy: Store;
-  if (store.shape === SHAPE_REGISTER) {
-    copy = new RegisterStore(store.kind);
-    copy.assign(store.actor, store, store.value, store.more);
-  } else if (store.shape === SHAPE_COUNTER) {
-    copy = Object.assign(new CounterStore(store.kind), { rows: store.rows.map((row) => ({ ...row })) });
-  } else if (store.shape === SHAPE_LOG) {
-    copy = Object.assign(new LogStore(store.kind), store);
-  } else {
-    const map = (copy = new MapStore(store.kind, parent, store.key));
-    map.irregular = store.irregular;
-    for (const [key, child] of store.children) map.put(key, copyOf(child, map));
-  }
-  copy.sibling = store.sibling && copyOf(store.sibling, parent);
-  return copy;
 }

@@ -2,17 +2,19 @@
 import type { Actor } from "../actor.ts";
 import type { HybridTime } from "../clock.ts";
 import type { Dot } from "../dotted-version-vector.ts";
-import type { Stamp, Transaction } from "../type.ts";
+import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
 
 /**
- * A correction of the writer's clock: times from `from` on move back by `by`.
+ * A correction of the writer's clock: times from `from` on move back, by `by` at most.
  *
  * @internal For the other packages of this project.
  */
 export interface TimeShift {
   readonly from: HybridTime;
   readonly by: number;
+  /** Times with their corrections, both ascending; see `retime`. A released leader tab sends none. */
+  readonly points?: readonly (readonly [HybridTime, HybridTime])[];
 }
 
 /**
@@ -25,7 +27,7 @@ export interface RebaseContext<State> {
   readonly former: State;
   readonly formerVector: VersionVector;
   readonly shift: TimeShift | undefined;
-  /** The times of the events that the server has refused, and of those that were dropped after them. */
+  /** The times of the events that are omitted. */
   readonly refusedTimes: ReadonlySet<HybridTime>;
   /** The event that a rebased one replaces; any other event itself. */
   originOf(event: Dot): Dot;
@@ -33,8 +35,8 @@ export interface RebaseContext<State> {
   successorOf(event: Dot): Dot | undefined;
   /** Whether an event of the former state is absent from the new one, and will not be rebased. */
   isLost(event: Dot): boolean;
-  /** Whether no further event of an actor can ever reach a member. */
-  isRetired(actor: Actor): boolean;
+  /** Of an actor and the actors of its rebased events, those of which no further event can ever reach a member. */
+  retired(actor: Actor): readonly Actor[];
 }
 
 /** @internal For the other packages of this project. */
@@ -46,10 +48,17 @@ export interface Rebaser<State> {
    * that `state` lacks; the caller then rolls the transaction back.
    */
   rewrite(state: State, delta: Uint8Array, at: Stamp, transaction: Transaction, context: RebaseContext<State>): boolean;
+  /** The top-level keys that an event names. */
+  keysOf?(delta: Uint8Array, at: Stamp): string[];
   /** For documents: the delta of an event that changes nothing; see `writeNoOp`. */
   readonly noOp?: Uint8Array;
   /** For documents, whose changes have ids of their own: a delta with all that `state` lacks of `former`, if anything. */
   difference?(state: State, former: State): Uint8Array | undefined;
+  /**
+   * The `difference` in parts of at most `bytesMax`; undefined if it cannot be divided so. With `room`, the bytes that the server
+   * still accepts, the parts leave out the content that `former` has deleted. See `registerRebaser`.
+   */
+  restoring?(type: AnyCrdtType, state: State, former: State, bytesMax: number, room?: number): Uint8Array[] | undefined;
   /**
    * For a type that cannot roll a change back: divides its delta into deltas of at most `bytesMax`, to be applied in order.
    * A part that cannot be divided stays larger.
@@ -60,6 +69,8 @@ export interface Rebaser<State> {
 
   /** A delta that only deletes what `state` has and `former` has deleted, if there is any such content. */
   deletions?(state: State, former: State): Uint8Array | undefined;
+  /** The size of a state without its deleted content. */
+  condensedBytes?(type: AnyCrdtType, state: State): number;
   /** Whether a delta adds no content. Throws `CrdtError` `MALFORMED`. */
   onlyDeletes?(delta: Uint8Array): boolean;
 

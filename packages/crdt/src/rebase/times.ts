@@ -1,26 +1,25 @@
-// Applies a clock correction to the times that rows and trees keep inside their values.
-import { KIND_MVREGISTER, KIND_TREE } from "../kernel/kinds.ts";
-import { isPosition, retimePosition } from "../kernel/position.ts";
-import { PARENT } from "../types/tree.ts";
-import type { Operation } from "./operation.ts";
+// Corrects the times of a writer whose clock was ahead.
+import type { HybridTime } from "../clock.ts";
+import type { TimeShift } from "./rebaser.ts";
 
-export function shiftTimesIn(value: unknown, { cursor, at, context: { shift } }: Operation): unknown {
-  if (shift === undefined || !Array.isArray(value)) return value;
-  const parts: readonly unknown[] = value;
-  const { from, by } = shift;
-  if (cursor.key === PARENT && cursor.parent?.parent?.kind === KIND_TREE) {
-    const [parent, former, position] = parts;
-    if (!isPosition(position) || at.time < from) return value;
-    return [
-      parent,
-      former,
-      retimePosition(position, (time) => (time >= from ? time - by : Math.min(time, from - by - 1))),
-    ];
+/**
+ * The corrected time. Times before the first point stay, and those between two points keep their proportions, so the order
+ * of all times is kept.
+ *
+ * @internal For the other packages of this project.
+ */
+export function retime(time: HybridTime, shift: TimeShift | undefined): HybridTime {
+  if (shift === undefined) return time;
+  const { from, by, points = [[from, from - by]] } = shift;
+  let next = 0;
+  for (let end = points.length; next < end;) {
+    const middle = (next + end) >> 1;
+    if ((points[middle]?.[0] as number) <= time) next = middle + 1;
+    else end = middle;
   }
-  // A row is `[row, time, ...marks]`; see `row-map.ts`. Only times of the corrected events lie in this range.
-  if (cursor.kind !== KIND_MVREGISTER || typeof parts[1] !== "number") return value;
-  const shifted = (time: unknown): unknown =>
-    typeof time === "number" && time >= from && time <= at.time ? Math.max(0, time - by) : time;
-  const marks = parts.slice(2).map((mark) => (Array.isArray(mark) ? mark.map(shifted) : mark));
-  return [parts[0], shifted(parts[1]), ...marks];
+  const [start, first] = points[next - 1] ?? [time, time];
+  const [end, last] = points[next] ?? [start + 1, first + 1];
+  // The half step of a default is kept.
+  const fraction = time % 1;
+  return Math.max(0, first + Math.ceil((time - fraction - start) * ((last - first) / (end - start) || 0))) + fraction;
 }

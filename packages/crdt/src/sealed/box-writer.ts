@@ -1,5 +1,6 @@
 // Turns what the inner type writes into boxes, and decides which of them are checkpoints.
 import type { Actor } from "../actor.ts";
+import type { Dot } from "../dotted-version-vector.ts";
 import { Writer } from "../codec.ts";
 import type { DocumentWatcher, Transaction } from "../type.ts";
 import { VersionVector } from "../vector.ts";
@@ -189,12 +190,24 @@ class InnerTransaction implements Transaction {
     return this.#outer.touched && this.#writer.touched;
   }
 
+  needs(event: Dot, isUndone?: boolean): void {
+    this.#outer.needs?.(event, isUndone);
+  }
+
   begin(): void {
     const [outer, writer] = [this.#outer, this.#writer];
     outer.begin();
     writer.time = outer.time;
     writer.isQuiet = false;
     if (this.delta.length === 0) outer.onRollback(rollBack, writer);
+  }
+
+  get unconfirmedFrom(): number | undefined {
+    return this.#outer.unconfirmedFrom;
+  }
+
+  repeated(delta: Writer, bytes: number): void {
+    this.#outer.repeated?.(delta, bytes);
   }
 
   checkMembership(): void {

@@ -3,7 +3,7 @@ import { equals } from "uint8arrays/equals";
 import { Writer } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import { rebaserOf } from "../rebase/kernel-rebaser.ts";
-import { documentRebasers } from "../rebase/rebaser.ts";
+import { registerRebaser } from "../rebase/documents.ts";
 import type { AnyCrdtType, CrdtType, Encryption, MessageCipher, Transaction } from "../type.ts";
 import { boxesOf } from "./box-set.ts";
 import { TAIL_BYTES_MIN } from "./box-writer.ts";
@@ -161,7 +161,7 @@ function withKeys(binding: Binding, keys: BoxKeys): Sealed {
   };
   engineTypes.set(keys, type);
   const rebaser = rebaserOf(binding.inner);
-  if (rebaser !== undefined) documentRebasers.set(Reflect.get(type, "apply"), sealedRebaser(rebaser, keys, openedOf));
+  if (rebaser !== undefined) registerRebaser(Reflect.get(type, "apply"), sealedRebaser(rebaser, keys, openedOf));
   return type;
 }
 

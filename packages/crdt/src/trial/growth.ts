@@ -6,7 +6,7 @@ import { SHAPE_MAP } from "../kernel/kinds.ts";
 import { KernelState } from "../kernel/state.ts";
 import type { MapStore } from "../kernel/store.ts";
 import type { Stamp } from "../type.ts";
-import { type ActorMapping, copyChain, copyContent } from "./store-copy.ts";
+import { type ActorMapping, copyChain, copyContent } from "../kernel/store-copy.ts";
 
 /**
  * Applies consecutive events to a copy of the top-level keys that they name. The original state is never changed.

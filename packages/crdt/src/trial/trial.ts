@@ -14,7 +14,7 @@ import { type RowMapView, mergedRow } from "../types/row-map.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type Target, completeRemoval, completeWrite, hasWrite, mapAtPath, registerAt } from "./intent.ts";
 import { findMisfit } from "./misfit.ts";
-import { type ActorMapping, copyChain, copyContent } from "./store-copy.ts";
+import { type ActorMapping, copyChain, copyContent } from "../kernel/store-copy.ts";
 
 /**
  * How a trial reads a group.

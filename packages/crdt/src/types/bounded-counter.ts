@@ -6,6 +6,8 @@ import { kernelType } from "../kernel/kernel-type.ts";
 import { KIND_GCOUNTER, KIND_MAP } from "../kernel/kinds.ts";
 import type { KernelState } from "../kernel/state.ts";
 import { type CounterStore, type MapStore, type Store, inChain } from "../kernel/store.ts";
+import { incrementRewriter } from "../rebase/increments.ts";
+import { takeRights } from "../rebase/rights.ts";
 import type { CrdtType } from "../type.ts";
 import { ADDED, HANDED, RECLAIMED, TAKEN, holdersAt } from "./bounded-rights.ts";
 
@@ -118,6 +120,7 @@ const { nesting: _, ...ofWholeGroups } = kernelType<number, BoundedCounterMutato
   "boundedcounter",
   { kind: KIND_MAP, bind: (cursor) => new BoundedCounterCursor(cursor), read: readBounded },
   ["increment", "decrement", "transfer", "reclaim", "get", "rights"],
+  { rewriter: () => incrementRewriter(takeRights) },
 );
 
 /**

@@ -11,6 +11,7 @@ import { freezeRecord, liveChild, liveKeys, mapAt } from "../kernel/map-view.ts"
 import { writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
 import { type MapStore, type Store, isAlive } from "../kernel/store.ts";
+import { NESTED_RULES } from "../rebase/nested.ts";
 import { type Elements, LIST_OPERATIONS, ListCursor, readList } from "../list/list-cursor.ts";
 import { listBody } from "../list/list-format.ts";
 import { lwwMap } from "./lww-map.ts";
@@ -103,8 +104,18 @@ const dynamicMap: Nesting<unknown, DynamicMapMutator> = {
 };
 
 const DYNAMIC_OPERATIONS = ["get", "has", "delete", "clear"];
-const dynamicOrMap: AnyNestableType = kernelType<unknown, DynamicMapMutator>("ormap", dynamicMap, DYNAMIC_OPERATIONS);
-const dynamicStruct: AnyNestableType = kernelType<unknown, DynamicMapMutator>("struct", dynamicMap, DYNAMIC_OPERATIONS);
+const dynamicOrMap: AnyNestableType = kernelType<unknown, DynamicMapMutator>(
+  "ormap",
+  dynamicMap,
+  DYNAMIC_OPERATIONS,
+  NESTED_RULES,
+);
+const dynamicStruct: AnyNestableType = kernelType<unknown, DynamicMapMutator>(
+  "struct",
+  dynamicMap,
+  DYNAMIC_OPERATIONS,
+  NESTED_RULES,
+);
 
 /** Rows are shown with whatever stands beside them under their key. */
 const dynamicRowMap: AnyNestableType = rowMapOf({
@@ -135,6 +146,7 @@ const dynamicList: AnyNestableType = kernelType(
     read: (store) => readList(listBody(store), dynamicElements),
   },
   LIST_OPERATIONS,
+  NESTED_RULES,
 );
 
 const LEAVES: readonly AnyNestableType[] = [

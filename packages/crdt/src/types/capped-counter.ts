@@ -14,6 +14,7 @@ import { liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import type { MapStore, Store } from "../kernel/store.ts";
 import { uniqueId } from "../kernel/unique-id.ts";
+import { NESTED_RULES } from "../rebase/nested.ts";
 import { BoundedCounterCursor, checkAmount, readBounded } from "./bounded-counter.ts";
 import { CAPPED, LIMIT } from "./capped-format.ts";
 import { readRegister } from "./lww-register.ts";
@@ -180,4 +181,5 @@ export const cappedCounter: NestableType<number, CappedCounterMutator, CappedCou
   "cappedcounter",
   { kind: KIND_MAP, bind: (cursor) => new CappedCounterCursor(cursor), read: (store) => readCapped(cappedBody(store)) },
   ["raiseLimit", "increment", "decrement", "transfer", "reclaim", "get", "limit", "rights"],
+  NESTED_RULES,
 );

@@ -2,6 +2,7 @@ import { addToCounter, checkInteger, readCounter } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
 import { KIND_GCOUNTER } from "../kernel/kinds.ts";
+import { COUNTER_RULES } from "../rebase/increments.ts";
 
 /** Reads a grow-only counter. */
 export interface GCounterView {
@@ -47,4 +48,5 @@ export const gCounter: NestableType<number, GCounterMutator, GCounterView> = ker
   "gcounter",
   { kind: KIND_GCOUNTER, bind: (cursor) => new GCounterCursor(cursor), read: readCounter },
   ["increment", "get"],
+  COUNTER_RULES,
 );

@@ -2,7 +2,7 @@ import type { Cursor } from "../kernel/cursor.ts";
 import { elementKey } from "../kernel/element.ts";
 import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
 import { KIND_GSET, KIND_LWW } from "../kernel/kinds.ts";
-import { writeChildRegister } from "../kernel/register.ts";
+import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
 import type { Storable, Value } from "../value.ts";
 
@@ -23,9 +23,10 @@ class GSetCursor<T> extends SetCursor<T> implements GSetMutator<T> {
   add(element: T): boolean {
     const key = elementKey(element);
     this.cursor.begin();
-    if (this.register(key) !== undefined) return false;
-    writeChildRegister(this.cursor, key, KIND_LWW, null);
-    return true;
+    const register = this.register(key);
+    if (register === undefined) writeChildRegister(this.cursor, key, KIND_LWW, null);
+    else repeatChildRegister(this.cursor, key, register);
+    return register === undefined;
   }
 }
 

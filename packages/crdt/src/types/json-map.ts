@@ -2,9 +2,10 @@ import type { Cursor } from "../kernel/cursor.ts";
 import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord, liveChild, liveKeys } from "../kernel/map-view.ts";
-import { writeChildRegister } from "../kernel/register.ts";
+import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
-import { type MapStore, type Store, isAlive } from "../kernel/store.ts";
+import { type MapStore, type RegisterStore, type Store, isAlive } from "../kernel/store.ts";
+import { NESTED_RULES } from "../rebase/nested.ts";
 import { type Elements, ListCursor, type ListMutator, type ListView, readList } from "../list/list-cursor.ts";
 import { listBody } from "../list/list-format.ts";
 import { readRegister } from "./lww-register.ts";
@@ -198,6 +199,7 @@ function become(cursor: Cursor, data: JsonMapValue): void {
       become(inner, item);
       removeUncovered(inner, cursor);
     } else if (present === undefined || !isEqualValue(readRegister(present), item)) put(cursor, key, item);
+    else repeatChildRegister(cursor, key, present as RegisterStore);
   }
 }
 
@@ -261,4 +263,5 @@ export const jsonMap: NestableType<JsonMapValue, JsonMapMutator, JsonMapView> = 
   "ormap",
   { kind: KIND_MAP, bind: (cursor) => new JsonMapCursor(cursor), read: readMap },
   ["set", "get", "has", "assign", "fromJSON", "toJSON", "delete", "setList"],
+  NESTED_RULES,
 );

@@ -10,6 +10,7 @@ import {
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import { inChain } from "../kernel/store.ts";
+import { NESTED_RULES } from "../rebase/nested.ts";
 import {
   type Elements,
   LIST_OPERATIONS,
@@ -80,6 +81,7 @@ export function list(element: AnyNestableType = lwwRegister()): AnyNestableType 
       read: (store) => readList(listBody(store), elements),
     },
     LIST_OPERATIONS,
+    NESTED_RULES,
   );
   return { ...inColumns(type), parts: { child: element } };
 }

@@ -5,6 +5,7 @@ import { KIND_ORLOG } from "../kernel/kinds.ts";
 import { appendToLog, visibleEntries } from "../kernel/log.ts";
 import { reveal } from "../kernel/register.ts";
 import type { LogEntry, LogStore, Store } from "../kernel/store.ts";
+import { rewriteAppend } from "../rebase/appends.ts";
 import type { Storable, Value } from "../value.ts";
 
 /** An entry of a log, with the time of its event. */
@@ -83,6 +84,7 @@ const dynamic: NestableType<readonly unknown[], OrLogMutator<unknown>, OrLogView
   "orlog",
   { kind: KIND_ORLOG, bind: (cursor) => new OrLogCursor(cursor), read: readLog },
   ["append", "at", "range", "tail"],
+  { rewriter: () => rewriteAppend },
 );
 
 /**

@@ -11,6 +11,7 @@ import { KIND_MAP } from "../kernel/kinds.ts";
 import { countChildren, freezeRecord, liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
 import type { MapStore, Store } from "../kernel/store.ts";
+import { NESTED_RULES } from "../rebase/nested.ts";
 import type { ValueOf } from "../type.ts";
 
 /** Reads an observed-remove map. Keys come in no particular order. */
@@ -121,6 +122,7 @@ export function orMap<Child extends AnyNestableType>(
       read: (store) => freezeRecord(readEntries(nesting, store)),
     },
     ["get", "has", "delete", "clear"],
+    NESTED_RULES,
   );
   return { ...type, parts: { child } };
 }

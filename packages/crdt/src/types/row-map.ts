@@ -8,6 +8,7 @@
  * | `[row, time, ...marks]`     | a row whose fields, also those that it lacks, are of that time unless a mark says:  |
  * | mark `field`                | the field was written, or taken out, with this write                                |
  * | mark `[field, time]`        | it was at that time                                                                 |
+ * | mark `true`                 | a rebase must not make this write an insertion; readers ignore it                   |
  *
  * A field is its index among the keys of the row, or its name where the row lacks it. A field that a default filled in
  * gets its former time plus one half: it wins over the former value, and loses against every edit of that value.
@@ -21,21 +22,14 @@ import { KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { freezeRecord, mapAt } from "../kernel/map-view.ts";
 import { liveDots, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
+import { repeat } from "../kernel/repeat.ts";
 import { type MapStore, type RegisterDot, type RegisterStore, Sealed, type Store, inChain } from "../kernel/store.ts";
+import { ROW_RULES } from "../rebase/rows.ts";
 import { STAMP, type Stamped, readStamp, writeStamp } from "./schema-stamp.ts";
 import { type StructFields, type StructMutator, type StructValue, struct } from "./struct.ts";
 import type { Value } from "../value.ts";
 import { isEqualValue } from "../value-equality.ts";
-import {
-  type StoredRow,
-  type Version,
-  isRecord,
-  merge,
-  rowOf,
-  timeOf,
-  versionOf,
-  withoutRefusedFields,
-} from "./row-version.ts";
+import { type StoredRow, type Version, isRecord, merge, rowOf, timeOf, versionOf } from "./row-version.ts";
 
 export type { StoredRow };
 
@@ -60,12 +54,14 @@ export interface RowMapView<Row> {
 /** Changes a map of rows. */
 export interface RowMapMutator<Row, FieldMutator> extends RowMapView<Row> {
   /**
-   * Replaces the plain fields of a row, and returns whether any differed. Only those are written. Throws a `TypeError`
-   * with the path of a value that cannot be stored.
+   * Replaces the plain fields of a row, and returns whether any differed. Only those are written, and on a client the
+   * named ones whose value is unconfirmed. Throws a `TypeError` with the path of a value that cannot be stored.
    *
    * @param filled fields of an existing row that a default or a migration changed; they lose against a concurrent edit
+   * @param named the fields that the caller means to write; by default all, also those that `row` lacks
+   * @param needsRow whether the write must be set aside if the row's insertion is
    */
-  set(key: string, row: StoredRow, filled?: readonly string[]): boolean;
+  set(key: string, row: StoredRow, filled?: readonly string[], named?: readonly string[], needsRow?: boolean): boolean;
   /** Returns the mutators of a row's merged fields, which are visible once the row exists. */
   at(key: string): FieldMutator;
   /** Removes a row, with all its known writes, and returns whether it existed. */
@@ -113,10 +109,17 @@ function readRow(register: RegisterStore): StoredRow | undefined {
   return rowOf(value);
 }
 
-/** What to store so that the row reads as `row`; undefined when it does already. */
-function written(register: RegisterStore | undefined, row: StoredRow, filled?: readonly string[]): Value | undefined {
-  const seen = register === undefined ? undefined : storedVersion(register);
-  if (seen === undefined) return row;
+/**
+ * What to store so that the row reads as `row`; undefined when it does already.
+ *
+ * @param repeats whether to write a field although it is unchanged
+ */
+function written(
+  seen: Version,
+  row: StoredRow,
+  filled?: readonly string[],
+  repeats?: (field: string) => boolean,
+): Value[] | undefined {
   const value: Value[] = [row, seen.base];
   const former = Object.keys(seen.row);
   let differs = false;
@@ -125,7 +128,7 @@ function written(register: RegisterStore | undefined, row: StoredRow, filled?: r
   for (const field of Object.keys(row)) {
     const wasThere = former[index] === field || Object.hasOwn(seen.row, field);
     if (wasThere) kept++;
-    if (wasThere && isEqualValue(row[field], seen.row[field])) {
+    if (wasThere && isEqualValue(row[field], seen.row[field]) && repeats?.(field) !== true) {
       const time = seen.times.get(field);
       if (time !== undefined) value.push([index, time]);
     } else {
@@ -139,13 +142,16 @@ function written(register: RegisterStore | undefined, row: StoredRow, filled?: r
       if (Object.hasOwn(row, field)) continue;
       value.push(filled?.includes(field) === true ? [field, filledTime(seen, field)] : field);
     }
-  } else if (!differs) {
-    return undefined;
+    differs = true;
   }
+  if (!differs && repeats === undefined) return undefined;
   for (const [field, time] of seen.times) {
-    if (!Object.hasOwn(row, field) && !Object.hasOwn(seen.row, field)) value.push([field, time]);
+    if (Object.hasOwn(row, field) || Object.hasOwn(seen.row, field)) continue;
+    const isRepeated = repeats?.(field) === true;
+    differs ||= isRepeated;
+    value.push(isRepeated ? field : [field, time]);
   }
-  return value;
+  return differs ? value : undefined;
 }
 
 function filledTime(seen: Version, field: string): number {
@@ -185,12 +191,27 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
     return readRows(this.#fields, mapAt(this.#cursor));
   }
 
-  set(key: string, row: StoredRow, filled?: readonly string[]): boolean {
-    this.#cursor.begin();
+  set(key: string, row: StoredRow, filled?: readonly string[], named?: readonly string[], needsRow = false): boolean {
+    const transaction = this.#cursor.begin();
     if (!isRecord(row)) throw new TypeError("a row is an object of plain data by field");
-    const value = written(registerOf(mapAt(this.#cursor)?.children.get(key)), row, filled);
-    if (value !== undefined) writeChildRegister(this.#cursor, key, KIND_MVREGISTER, value);
-    return value !== undefined;
+    const register = registerOf(mapAt(this.#cursor)?.children.get(key));
+    const seen = register && storedVersion(register);
+    const changes = seen === undefined ? row : written(seen, row, filled);
+    const from = seen && transaction.unconfirmedFrom;
+    let value = changes;
+    if (seen !== undefined && from !== undefined) {
+      // A default has a fractional time, and stays a default.
+      const repeats = (field: string, time = timeOf(seen, field)): boolean =>
+        time >= from && Number.isInteger(time) && named?.includes(field) !== false;
+      value =
+        named === undefined && seen.base >= from
+          ? [row, transaction.time, ...(needsRow ? [true] : [])]
+          : written(seen, row, filled, repeats);
+    }
+    if (changes !== undefined) writeChildRegister(this.#cursor, key, KIND_MVREGISTER, value);
+    else if (value !== undefined)
+      repeat(transaction, transaction.time, () => writeChildRegister(this.#cursor, key, KIND_MVREGISTER, value));
+    return changes !== undefined;
   }
 
   at(key: string): FieldMutator {
@@ -254,15 +275,11 @@ export function rowMapOf<FieldMutator>(
     bind: (cursor) => new RowMapCursor(cursor, fields),
     read: (store) => freezeRecord(readRows(fields, store as MapStore | undefined)),
   };
-  // On the type, so that only programs with rows load it.
-  return Object.assign(
-    kernelType<{ readonly [key: string]: StoredRow }, RowMapMutator<StoredRow, FieldMutator>, RowMapView<StoredRow>>(
-      "rowmap",
-      nesting,
-      OPERATIONS,
-    ),
-    { withoutRefusedFields },
-  );
+  return kernelType<
+    { readonly [key: string]: StoredRow },
+    RowMapMutator<StoredRow, FieldMutator>,
+    RowMapView<StoredRow>
+  >("rowmap", nesting, OPERATIONS, ROW_RULES);
 }
 
 /** The result of {@link rowMap}. */

@@ -79,6 +79,7 @@ function setField(record: Record<string, Value>, field: string, value: Value): v
  * A write of a row repeats all its fields, so one that follows a refused write would bring the refused values back. Returns the
  * write with the register's values in their place. If the register holds no row, a write whose other fields all come from
  * refused writes becomes an insertion, which the server checks as a whole; for any other write the result is undefined.
+ * It is also undefined for a write that has left out its initial values because the row seemed to exist.
  */
 export function withoutRefusedFields(
   value: unknown,
@@ -87,8 +88,10 @@ export function withoutRefusedFields(
   refusedTimes: ReadonlySet<number>,
 ): unknown {
   const version = refusedTimes.size > 0 ? versionOf(value, at.time) : undefined;
-  if (version === undefined || version.base >= at.time) return value;
+  if (version === undefined) return value;
   const present = register && merge(liveDots(register));
+  if (present === undefined && Array.isArray(value) && value[2] === true) return undefined;
+  if (version.base >= at.time) return value;
   const isOwn = (time: number): boolean => time === at.time || refusedTimes.has(time);
   if (present === undefined && Object.keys(version.row).every((field) => isOwn(timeOf(version, field))))
     return version.row;

@@ -4,6 +4,7 @@ import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
 import { KIND_DWFLAG, KIND_RWSET } from "../kernel/kinds.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
+import { gcInfo } from "../kernel/collect.ts";
 import type { Storable, Value } from "../value.ts";
 
 /** Changes a remove-wins set. */
@@ -34,6 +35,7 @@ const dynamic: NestableType<readonly unknown[], RwSetMutator<unknown>, SetView<u
   "rwset",
   { kind: KIND_RWSET, bind: (cursor) => new RwSetCursor(cursor), read: (store) => readSet(store, KIND_DWFLAG) },
   ["add", "delete", "has"],
+  { gcInfo },
 );
 
 /**

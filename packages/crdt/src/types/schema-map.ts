@@ -3,6 +3,7 @@ import { type AnyNestableType, type NestableType, kernelType } from "../kernel/k
 import { KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord, mapAt } from "../kernel/map-view.ts";
 import { type MapStore, type Store, inChain, isAlive } from "../kernel/store.ts";
+import { NESTED_RULES } from "../rebase/nested.ts";
 import { STAMP, type Stamped, StampingTransaction, readStamp, writeStamp } from "./schema-stamp.ts";
 import { type StandardSchema, isStandardSchema } from "./standard-schema.ts";
 import { type StructMutator, type StructValue, type StructView, checkFields, struct } from "./struct.ts";
@@ -172,6 +173,7 @@ export function schemaMap<const Fields extends SchemaFields, Previous extends An
     "struct",
     { kind: KIND_MAP, bind: bindStamping, read: readMigrated },
     [],
+    NESTED_RULES,
   );
   return { ...type, version: own.version, parts: { fields: types } };
 }

@@ -100,6 +100,14 @@ export class StampingTransaction implements Transaction {
     this.#serial = this.#inner.serial;
   }
 
+  get unconfirmedFrom(): number | undefined {
+    return this.#inner.unconfirmedFrom;
+  }
+
+  repeated(delta: Writer, bytes: number): void {
+    this.#inner.repeated?.(delta, bytes);
+  }
+
   checkMembership(): void {
     this.#inner.checkMembership?.();
   }

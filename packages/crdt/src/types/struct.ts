@@ -10,6 +10,7 @@ import {
 import { KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord } from "../kernel/map-view.ts";
 import { type MapStore, type Store, inChain } from "../kernel/store.ts";
+import { NESTED_RULES } from "../rebase/nested.ts";
 import type { ValueOf } from "../type.ts";
 
 /** The declared fields of a struct. */
@@ -73,6 +74,7 @@ export function struct<const Fields extends StructFields>(
       read: (store) => read(store) as StructValue<Fields>,
     },
     [],
+    NESTED_RULES,
   );
   return { ...type, parts: { fields } };
 }

@@ -7,8 +7,10 @@ import { endPosition, isPosition, positionBetween } from "../kernel/position.ts"
 import { liveDots, reveal, writeChildRegister } from "../kernel/register.ts";
 import { removeKey } from "../kernel/removal.ts";
 import { type MapStore, type RegisterStore, type Store, inChain, isAlive } from "../kernel/store.ts";
+import { NESTED_RULES } from "../rebase/nested.ts";
 import type { Transaction } from "../type.ts";
 import type { Storable, Value } from "../value.ts";
+import { PARENT, VALUE } from "./tree-format.ts";
 
 /** A node as it is read, with its children in the order in which they were placed. */
 export interface TreeNode<T> {
@@ -61,8 +63,6 @@ export interface TreeMutator<T> extends TreeView<T> {
   fromJSON(nodes: readonly NewTreeNode<T>[], parent?: string): void;
 }
 
-export const PARENT = "p";
-export const VALUE = "v";
 const TOP = "";
 
 /** Where a node was put, and where it was before: there it goes back when the move would close a cycle. */
@@ -309,6 +309,7 @@ const dynamic: NestableType<readonly TreeNode<unknown>[], TreeMutator<unknown>, 
   "tree",
   { kind: KIND_TREE, bind: (cursor) => new TreeCursor(cursor), read: readTree },
   ["create", "set", "move", "delete", "get", "has", "parent", "children", "fromJSON", "toJSON"],
+  NESTED_RULES,
 );
 
 /**

@@ -2,8 +2,9 @@ import type { Cursor } from "../kernel/cursor.ts";
 import { elementKey } from "../kernel/element.ts";
 import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
 import { KIND_DWFLAG, KIND_TWOPSET } from "../kernel/kinds.ts";
-import { writeChildRegister } from "../kernel/register.ts";
+import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
+import { gcInfo } from "../kernel/collect.ts";
 import type { Storable, Value } from "../value.ts";
 
 /** Changes a two-phase set. */
@@ -22,17 +23,20 @@ class TwoPSetCursor<T> extends SetCursor<T> implements TwoPSetMutator<T> {
   add(element: T): boolean {
     const key = elementKey(element);
     this.cursor.begin();
-    if (this.register(key) !== undefined) return this.has(element);
-    writeChildRegister(this.cursor, key, KIND_DWFLAG, true);
+    const register = this.register(key);
+    if (register === undefined) writeChildRegister(this.cursor, key, KIND_DWFLAG, true);
+    else if (this.has(element)) repeatChildRegister(this.cursor, key, register);
+    else return false;
     return true;
   }
 
   delete(element: T): boolean {
     const key = elementKey(element);
     this.cursor.begin();
-    if (!this.has(element)) return false;
-    writeChildRegister(this.cursor, key, KIND_DWFLAG, false);
-    return true;
+    const [register, wasThere] = [this.register(key), this.has(element)];
+    if (wasThere) writeChildRegister(this.cursor, key, KIND_DWFLAG, false);
+    else if (register?.value === false) repeatChildRegister(this.cursor, key, register);
+    return wasThere;
   }
 }
 
@@ -40,6 +44,7 @@ const dynamic: NestableType<readonly unknown[], TwoPSetMutator<unknown>, SetView
   "twopset",
   { kind: KIND_TWOPSET, bind: (cursor) => new TwoPSetCursor(cursor), read: (store) => readSet(store, KIND_DWFLAG) },
   ["add", "delete", "has"],
+  { gcInfo },
 );
 
 /**

@@ -1,18 +1,10 @@
 // Operations that change this actor's part of a register or counter alone. They are in the format of `kernel/delta.ts`,
 // so every node applies them; only undo makes them.
-import { beginRun, writeAmount } from "../kernel/counter.ts";
 import { type Cursor, noteChange, writeKey } from "../kernel/cursor.ts";
-import { COUNTER_ADD, COUNTER_FIRST, OP_DELETE } from "../kernel/delta.ts";
+import { OP_DELETE } from "../kernel/delta.ts";
 import { keepForRollback, setDots, writeGiven, writeRegister } from "../kernel/register.ts";
 import { removeKey, writeVector } from "../kernel/removal.ts";
-import {
-  type CounterRow,
-  type CounterStore,
-  type MapStore,
-  type RegisterDot,
-  type RegisterStore,
-  isAlive,
-} from "../kernel/store.ts";
+import { type MapStore, type RegisterDot, type RegisterStore, isAlive } from "../kernel/store.ts";
 import { dotsAt, ownActor } from "./changes.ts";
 
 function mapAbove(at: Cursor): MapStore | undefined {
@@ -72,24 +64,4 @@ function replaceDots(at: Cursor, dots: readonly RegisterDot[]): void {
   at.open.endOperation(transaction.delta, map);
   at.touch(transaction);
   at.recorder?.wrote(at, before);
-}
-
-/** Lowers this actor's row of a grow-only counter, by a new run with what is left: that replaces the former run. */
-export function lowerOwn(at: Cursor, row: CounterRow, amount: number): void {
-  const transaction = at.begin();
-  const { delta } = transaction;
-  const left = Math.max(0, row.total - row.baseline - amount);
-  // An increment of 0 records the former total. Without it, a rebase would take the new run for an increment.
-  at.writePath(delta);
-  delta.byte(COUNTER_ADD);
-  writeAmount(delta, at.kind, 0);
-  delta.uint(transaction.seq - row.start);
-  writeAmount(delta, at.kind, row.total - row.baseline);
-  at.writePath(delta);
-  delta.byte(COUNTER_FIRST);
-  writeAmount(delta, at.kind, left);
-  beginRun(at.find() as CounterStore, row, row.actor, left, transaction);
-  at.open.endOperation(delta, mapAbove(at));
-  at.touch(transaction);
-  at.recorder?.counted(at, -amount, true);
 }

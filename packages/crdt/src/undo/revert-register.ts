@@ -11,7 +11,7 @@ import { ListOrder } from "../list/list-order.ts";
 import { valuesOf } from "../types/mv-register.ts";
 import { type RowMapMutator, type StoredRow, filledFields, mergedRow } from "../types/row-map.ts";
 import { STAMP } from "../types/schema-stamp.ts";
-import { PARENT, VALUE } from "../types/tree.ts";
+import { PARENT, VALUE } from "../types/tree-format.ts";
 import type { Value } from "../value.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type RegisterChange, dotsAt, isBody, ownActor } from "./changes.ts";
@@ -137,7 +137,7 @@ export function revertRow(at: Cursor, change: RegisterChange, rows: RowMapMutato
     if (value === undefined) row.delete(field);
     else row.set(field, value);
   }
-  rows.set(at.key, Object.fromEntries(row), filledFields(change.after));
+  rows.set(at.key, Object.fromEntries(row), filledFields(change.after), []);
 }
 
 function fieldOf(row: StoredRow | undefined, field: string): Value | undefined {

@@ -1,5 +1,5 @@
 // Undoes the changes of a step by new operations, each by the rule of the type that it belongs to.
-import { addToCounter, findRow } from "../kernel/counter.ts";
+import { addToCounter, findRow, lowerOwn } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import type { AnyNestableType } from "../kernel/kernel-type.ts";
 import { KIND_MAP, isSigned } from "../kernel/kinds.ts";
@@ -17,7 +17,7 @@ import type { RowMapMutator } from "../types/row-map.ts";
 import { checkStamp, readStamp } from "../types/schema-stamp.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type Change, type ChangeRecorder, type Increment, type LogChange, isBody, ownActor } from "./changes.ts";
-import { isRemovable, lowerOwn, remove } from "./own-operations.ts";
+import { isRemovable, remove } from "./own-operations.ts";
 import { isMarker, isStamp, removeIfUnused, revertRegister, revertRow } from "./revert-register.ts";
 
 /** A cursor of the open event, and the type declared for it, if any. */

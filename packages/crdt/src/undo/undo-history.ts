@@ -71,6 +71,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   readonly #plain: AnyCrdtType;
   readonly #batchOf: (() => object | undefined) | undefined;
   readonly #bound = new Map<Part | undefined, Bound>();
+  /** The sequence number of the event that has made each change. */
+  readonly #seqs = new WeakMap<Change, number>();
   readonly #parts = new WeakMap<KernelState, Part | undefined>();
   #isReverting = false;
 
@@ -94,7 +96,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
 
   /** As {@link type}, for one of several states that share the history. */
   typeFor(part: Part | undefined): Type {
-    const recorder = new ChangeRecorder((change) => this.#record(change));
+    const recorder = this.#recorder((change) => this.#record(change));
     const kernel: { mutator(state: KernelState, transaction: Transaction, recorder: Recorder): unknown } = this.#plain;
     const mutator = (state: KernelState, transaction: Transaction): unknown => {
       const { actor } = transaction;
@@ -160,7 +162,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   /** Reverts steps until one has an effect. What that writes is the step that reverts it in turn. */
   #revert(stacks: () => [Step[], Step[]], open: ((part: Part) => void) | undefined): UndoStep | undefined {
     const changes: Change[] = [];
-    const recorder = new ChangeRecorder((change) => void changes.push(change));
+    const recorder = this.#recorder((change) => void changes.push(change));
     const reverters = new Map<KernelState, Reverting>();
     this.startStep();
     for (let step = stacks()[0].at(-1); step !== undefined; step = stacks()[0].at(-1)) {
@@ -176,10 +178,22 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       }
       from.pop();
       if (changes.length === 0) continue;
+      for (const [state, own] of byState) {
+        const { transaction, actor } = this.#bound.get(this.#parts.get(state)) as Bound;
+        for (const seq of new Set(own.flatMap((change) => this.#seqs.get(change) ?? [])))
+          transaction.needs?.({ actor, seq }, true);
+      }
       to.push({ ...step, changes });
       return describe(step);
     }
     return undefined;
+  }
+
+  #recorder(add: (change: Change) => void): ChangeRecorder {
+    return new ChangeRecorder((change) => {
+      this.#seqs.set(change, (change.at.transaction as Transaction).seq);
+      add(change);
+    });
   }
 
   /** What the writer adds to each event, such as the version of its schema, is no step. */

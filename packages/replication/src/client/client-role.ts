@@ -4,6 +4,8 @@ import type { CredentialSource } from "../access/access-options.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { ServerLink } from "../core/client/link.ts";
 import type { Group } from "../core/directory/group.ts";
+import { RETAINED_INDEX } from "../core/client/writes/retained-runs.ts";
+import { WRITE_NOTE } from "../core/group/write-notes.ts";
 import { ReplicationError } from "../error.ts";
 import { known } from "../node/groups.ts";
 import { LocalRole } from "../node/local-role.ts";
@@ -52,12 +54,22 @@ class ClientRole extends LocalRole {
     const { driver } = this;
     // The outbox record must name this start, or the next one would not trust it.
     if (Object.keys(this.#session.outbox?.groups ?? {}).length > 0) this.#link.outbox.changed();
-    await Promise.all([driver.setAside.load(), this.saveFiles()]);
+    await Promise.all([driver.setAside.load(), this.saveFiles(), this.#readNotes()]);
     await super.start(former, signal);
-    if (former === undefined || former.nodeId === driver.id || driver.core.groups.size === 0) return;
-    const message =
-      "this client has another id than before, and cannot send its earlier writes: give it its transport from the first start";
-    driver.notice("NOT_REPLICATED", message);
+    this.#link.claim();
+    if (former === undefined || former.nodeId === driver.id) return;
+    // A server takes no events of another node. As lacking events they count as unsent, until it has them or they are set aside.
+    for (const group of driver.core.groups.values())
+      if (group.hasJournalTail || !group.isEmpty) this.#link.outbox.edit(group).lackedMs ??= 0;
+    this.#link.outbox.changedVitally();
+    await new Promise<void>((resolve, reject) =>
+      this.#link.beforeCommit((failure) => (failure === undefined ? resolve() : reject(failure))),
+    );
+  }
+
+  async #readNotes(): Promise<void> {
+    for (const note of await this.#session.listNotes(WRITE_NOTE)) this.driver.core.notes.take(note, false);
+    for (const note of await this.#session.listNotes(RETAINED_INDEX)) this.#link.retention.runs.take(note);
   }
 
   /** A failure is a notice. */

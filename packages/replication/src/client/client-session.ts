@@ -1,7 +1,9 @@
 // The I/O that a client's core needs: its credentials and its small files.
+import type { GroupId, GroupNote } from "@coppice/storage";
 import { type CredentialSource, checkCredentials } from "../access/access-options.ts";
 import { callWithin } from "../access/deadline.ts";
 import type { OutboxRecord } from "../core/client/writes/outbox.ts";
+import { RETAINED_BATCH } from "../core/client/writes/retained-runs.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { OwnLevel } from "../core/client/own-levels.ts";
 import { type ClientRoleEnvironment, ServerLink } from "../core/client/link.ts";
@@ -9,6 +11,7 @@ import type { Group } from "../core/directory/group.ts";
 import { Driver, type DriverHooks } from "../node/driver.ts";
 import type { NodeParts } from "../node/start-node.ts";
 import { Watchers } from "../watchers.ts";
+import { claimOf } from "./claim.ts";
 import { ServerDialler } from "./server-dialler.ts";
 import { writeLevels } from "./stored-levels.ts";
 import { writeOutbox } from "./stored-outbox.ts";
@@ -56,6 +59,10 @@ export class ClientSession implements ClientRoleEnvironment {
     void this.#fetch().then((credentials) => (this.driver.isStopped ? undefined : answer(credentials)));
   }
 
+  claim(fetched?: readonly string[]): string | undefined {
+    return claimOf(this.driver.options, fetched);
+  }
+
   async #fetch(): Promise<readonly string[] | undefined> {
     const [source, driver] = [this.#source, this.driver];
     // The application may call the node, which it must not do from within the core.
@@ -95,6 +102,23 @@ export class ClientSession implements ClientRoleEnvironment {
     return (this.#written = this.#written
       .then(() => writeLevels(storage, core.levels.entries))
       .catch((error: unknown) => this.driver.notice("STORAGE_FAILED", `the levels of groups: ${String(error)}`)));
+  }
+
+  async listNotes(prefix: string, id?: GroupId): Promise<GroupNote[]> {
+    const notes: GroupNote[] = [];
+    for await (const page of this.driver.storage.listNotes?.(id === undefined ? { prefix } : { prefix, id }) ?? [])
+      notes.push(...page);
+    return notes;
+  }
+
+  readRetained(id: GroupId, done: (notes: readonly GroupNote[] | undefined) => void): void {
+    const { driver } = this;
+    void this.listNotes(RETAINED_BATCH, id)
+      .catch((error: unknown) => {
+        if (!driver.isStopped) driver.notice("STORAGE_FAILED", `retained writes: ${String(error)}`, { group: id });
+      })
+      // oxlint-disable-next-line promise/no-callback-in-promise -- the core has no promises
+      .then((notes) => driver.isStopped || done(notes ?? undefined));
   }
 
   saveOutbox(record: OutboxRecord, done: (isSaved: boolean) => void): void {

@@ -188,7 +188,7 @@ describe("a wrong clock", () => {
     const server = await site.serve(ahead(ms));
     const restored = await site.device(ahead(ms + 2 * HOUR));
     await restored.connect(DOOR);
-    await expect.poll(stateOf(restored)).toEqual({ ...SAVED, setAside: 1 });
+    await expect.poll(stateOf(restored)).toEqual(SAVED);
     expect((await server.open(ID, gCounter)).value()).toBe(1);
   });
 
@@ -235,13 +235,14 @@ describe("a server that was restored", () => {
     await expect.poll(stateOf(device)).toEqual(SAVED);
   });
 
-  test.each([false, true])("is not called saved while it lacks a write (pinned: %s)", async (isPinned) => {
+  test.each([false, true])("is not called saved while it lacks a write of another (pinned: %s)", async (isPinned) => {
     await using site = new Site();
-    await site.serve();
+    await set(await site.serve(), "only copy");
     let device = await site.device();
     if (isPinned) await device.pin(["notes"]);
     await device.connect(DOOR);
-    await set(device, "only copy");
+    const replica = await device.open(ID, notes);
+    await expect.poll(() => replica.value()).toEqual({ "only copy": "x" });
     await expect.poll(stateOf(device)).toEqual(SAVED);
     device = await site.device({ syncIntervalMs: 60_000 });
     site.serverDisk = new SimulatedDisk();

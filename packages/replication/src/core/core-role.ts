@@ -5,6 +5,7 @@ import type { Group } from "./directory/group.ts";
 import type { Run } from "./events/run.ts";
 import type { FreshRun } from "./group/changes.ts";
 import type { GroupEngine } from "./group/engine.ts";
+import type { Commit } from "./lifecycle/commit-contents.ts";
 import type { TableRole } from "./lifecycle/group-table.ts";
 import type { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
 import type { PeerDifferences } from "./peers/peer-differences.ts";
@@ -41,6 +42,8 @@ export interface CoreRole extends PeerRole, TableRole {
   /** An own run is complete. `isNew`: it cannot have left this node before. */
   wrote?(group: Group, run: Run, isNew: boolean): void;
   arrivalOf?(engine: GroupEngine): number | undefined;
+  /** See `PipelineEnvironment`. */
+  committing?(commit: Omit<Commit, "ticket">): void;
   /** Calls back when the next commit may go to the storage, or with the reason why it fails. */
   beforeCommit?(then: (failure?: Error) => void): void;
   /** Runs may leave this node now. */

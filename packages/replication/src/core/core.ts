@@ -11,11 +11,11 @@ import { CommitPipeline, type Durability } from "./lifecycle/commit-pipeline.ts"
 import type { CoreEnvironment } from "./peers/core-environment.ts";
 import type { CoreEffects, CoreOptions } from "./core-options.ts";
 import type { CoreRole } from "./core-role.ts";
-import { ChangeLog } from "./directory/change-log.ts";
 import { type Counts, noCounts } from "./counts.ts";
 import type { Group } from "./directory/group.ts";
 import type { Groups } from "./directory/group-directory.ts";
 import type { Issued } from "./group/incarnation.ts";
+import { WriteNotes } from "./group/write-notes.ts";
 import { GroupTable } from "./lifecycle/group-table.ts";
 import { SweepPace } from "./lifecycle/sweep-pace.ts";
 import { Housekeeping } from "./lifecycle/housekeeping.ts";
@@ -68,8 +68,14 @@ export class Core {
   readonly broadcasts: Broadcasts;
   readonly watch: SyncWatch;
   readonly unseen: UnseenWrites;
+  readonly notes: WriteNotes = new WriteNotes(
+    (note) => {
+      this.pipeline.note(note);
+      this.#wake();
+    },
+    () => this.#options.now(),
+  );
   readonly counts: Counts = noCounts();
-  readonly changes: ChangeLog = new ChangeLog();
   readonly #housekeeping: Housekeeping;
   readonly #backpressure: Backpressure;
   readonly pipeline: CommitPipeline;
@@ -158,6 +164,7 @@ export class Core {
       unstoredRuns: options.unstoredRuns,
       publishesAtOnce: (group) => options.publishesAtOnce?.(group.domain, group.key) === true,
       hasClients: (group) => this.peerTable.audience(group).some(({ id }) => !this.peerTable.members.has(id)),
+      committing: (commit) => this.role.committing?.(commit),
       commit: (commit, sync) => {
         const write = (failure?: Error): void =>
           failure === undefined ? this.#effects.commit(commit, sync) : this.committed(failure);
@@ -183,12 +190,12 @@ export class Core {
       replicates: (key) => this.selection.replicates(key),
       pipeline: this.pipeline,
       unseen: this.unseen,
-      changes: this.changes,
       steps: this.#steps,
       engine: {
         limits: options.limits,
         unacknowledgedMax: () => this.role.unacknowledgedMax ?? Number(this.selection.isPartial),
-        sentBytesMax: () => this.role.messageBytesMax ?? options.sentBytesMax?.() ?? Number.POSITIVE_INFINITY,
+        sentBytesMax: () => this.#sentBytesMax,
+        noted: (key, event, note) => this.isJudged && this.notes.add(this.groups.get(key) as Group, event, note),
         wrote: (key, run, isNew) => this.role.wrote?.(this.groups.get(key) as Group, run, isNew),
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
         recounts: options.features?.includes("vouching") ?? true,
@@ -226,6 +233,15 @@ export class Core {
       },
       wake: this.#wake,
     });
+  }
+
+  get #sentBytesMax(): number {
+    return this.role.messageBytesMax ?? this.#options.sentBytesMax?.() ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Whether a server can refuse this node's writes: on a client, and in its tabs. */
+  get isJudged(): boolean {
+    return Number.isFinite(this.#sentBytesMax);
   }
 
   /**
@@ -282,6 +298,7 @@ export class Core {
       storage: this.pipeline,
       enterEpoch: (group, ref, theirs) => this.table.enterEpoch(group, ref, theirs),
       unseen: this.unseen,
+      notes: this.notes,
       watch: this.watch,
       counts: this.counts,
       compared: (group, isHeld) => this.table.compared(group, isHeld),
@@ -386,6 +403,8 @@ export class Core {
 
   /** Deletes a group for good: its next epoch is a tombstone. Calls back once that is on stable storage. */
   delete(group: Group, then: () => void): void {
+    for (const [number, { parts, omit }] of this.notes.in(group))
+      if (parts !== undefined && omit === undefined) this.notes.add(group, number, { isNeedless: true });
     this.table.delete(group, () => {
       const clients = this.peerTable.audience(group).filter(({ id }) => !this.peers.has(id));
       for (const client of clients) this.#sync.antiEntropy.tell(client, group, "tell");
@@ -410,9 +429,7 @@ export class Core {
   expectAcks(group: Group, level: PeerAckLevel, done: (refusal?: Error) => void, event?: Issued): AckHandle {
     const issued = event ?? group.engine?.issued;
     if (issued === undefined) throw new TypeError("nothing was written");
-    // A tab may ask about an event that was rebased since.
-    const current = group.engine?.rebased?.renames.successorOf(issued) ?? issued;
-    return this.#sync.acknowledgements.expect(group, { ...current, ...level }, done);
+    return this.#sync.acknowledgements.expect(group, { ...issued, ...level }, done);
   }
 
   /** Waits for peers to have any event and all before it; see `Acknowledgements.expectPast`. */

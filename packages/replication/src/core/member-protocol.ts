@@ -2,6 +2,12 @@
 import type { VersionVector } from "@coppice/crdt";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
+import { stealRequests, stealWanted } from "./sync/work-stealing.ts";
+import { writerOf } from "./sync/catch-up.ts";
+import { DotConflicts } from "./sync/dot-conflicts.ts";
+import { PeerMeter } from "./peers/peer-meter.ts";
+import { Selectors } from "./peers/selectors.ts";
+import { ChangeLog } from "./directory/change-log.ts";
 import type { CoreRole, Extras } from "./core-role.ts";
 import type { Core, RoleEnvironment } from "./core.ts";
 import type { Group } from "./directory/group.ts";
@@ -35,6 +41,9 @@ import { Stability } from "./sync/stability.ts";
 import type { ClientProtocol, ClientProtocolEnvironment } from "./serving/protocol.ts";
 import { type Verdict, Verification } from "./sync/verification.ts";
 
+/** Meters kept in all, unless more peers are linked. */
+const METERS_MAX = 256;
+
 /** Responses, heartbeats, rosters, peer exchange, rechecks and an operator's questions; `PeerProtocol` hands them over. */
 export class MemberProtocol implements CoreRole {
   readonly extras: Extras = this;
@@ -52,9 +61,11 @@ export class MemberProtocol implements CoreRole {
   readonly unstored: UnstoredGroups;
   readonly router: Router;
   readonly collection: Collection;
+  readonly changes: ChangeLog = new ChangeLog();
   /** Of a node that takes clients. */
   clients: ClientProtocol | undefined;
   #compareAt: number;
+  readonly #meters = new Map<PeerId, PeerMeter>();
   readonly #warnings: ActorWarnings;
   readonly #environment: RoleEnvironment;
   readonly #verification: Verification;
@@ -96,6 +107,14 @@ export class MemberProtocol implements CoreRole {
       { ...environment, snapshot: (group) => owner.requestSnapshot(group) },
       this.#stability,
     );
+    environment.catchUp.writerOf = writerOf;
+    core.peers.selectors = new Selectors();
+    core.peers.encoderFor = encoderFor;
+    const conflicts = new DotConflicts(core);
+    environment.gossip.onKnown = (...known) => conflicts.check(...known);
+    environment.table.changeListeners.add((key) => this.changes.note(key));
+    antiEntropy.requests.onIdle = (peer, since) => stealRequests(core, antiEntropy.requests, peer, since);
+    antiEntropy.missing.onIdle = (peer, since) => stealWanted(core, antiEntropy.missing, peer, since);
     this.#warnings = new ActorWarnings(core);
     this.#compareAt = core.now() + environment.syncIntervalMs;
   }
@@ -109,6 +128,19 @@ export class MemberProtocol implements CoreRole {
       mayWrite: () => !this.clock.isAhead,
       isKnownType: (name) => this.#environment.table.type(name) !== undefined,
     }));
+  }
+
+  /** The rate limits of a peer outlive its link: a peer that was disconnected cannot reset them by linking again. */
+  meterOf(id: PeerId): PeerMeter {
+    const { core, limits } = this.#environment;
+    const meter = this.#meters.get(id) ?? new PeerMeter(limits);
+    this.#meters.delete(id);
+    this.#meters.set(id, meter);
+    for (const other of this.#meters.keys()) {
+      if (this.#meters.size <= METERS_MAX) break;
+      if (other !== id && !core.peers.members.has(other)) this.#meters.delete(other);
+    }
+    return meter;
   }
 
   changed(group: Group): void {
@@ -263,7 +295,7 @@ export class MemberProtocol implements CoreRole {
       case "members":
         return this.exchange.onMembers(peer, message);
       case "select":
-        core.peers.select(peer, message.selection, message.isSelected);
+        core.peers.selectors?.select(peer, message.selection, message.isSelected);
         return peer.post(encodeMessage({ kind: "access", level: "delete", selection: message.selection }));
       case "access":
         peer.knowsSelections = true;

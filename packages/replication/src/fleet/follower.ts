@@ -1,6 +1,7 @@
 // Keeps the directory in step with the shared journal, for the groups that this server needs.
 import { StorageError, groupKeyPrefixes } from "@coppice/storage";
 import type { SharedChanges } from "@coppice/storage/fleet";
+import { membersOf } from "../core/member-protocol.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import { Followed } from "./followed.ts";
@@ -229,7 +230,7 @@ export class Follower {
         core.table.groups.leave(group);
         counts.evictions++;
       }
-      core.changes.drop(key);
+      membersOf(core)?.changes.drop(key);
       this.#groups.delete(key);
       this.#stale.delete(followed);
       this.#restoring.delete(followed);

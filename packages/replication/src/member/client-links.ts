@@ -1,4 +1,4 @@
-// The I/O of a member for its clients. Loaded only by nodes with the option `clients`, so that pages stay small.
+// The I/O of a member for its clients.
 import type { GroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { Shares } from "../access/shares.ts";
@@ -61,11 +61,15 @@ export async function serveClients(
     if (fleet !== undefined) await fleet.round();
     return (await access.identify(credential, peer)) ?? "refused";
   };
+  // Another server of a fleet may still append a write that this one lacks.
+  const mayBeSole =
+    fleet === undefined && (driver.options.soleMember === true || driver.options.transport === undefined);
   const clients = members.serve(
     (environment) =>
       new ClientProtocol(environment, {
         recheckIntervalMs: access.recheckIntervalMs,
         guard,
+        isSole: () => mayBeSole && members.collection.known.ids.size === 0,
         lookups: fleet?.clients,
         identify: (peer, credential, done) => void answer(() => identify(credential, peer), "unavailable", done),
         decide: (user, groups, done) =>

@@ -1,14 +1,15 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
-import { type GroupId, type NodeRecord, domainOf, formatGroupId } from "@coppice/storage";
+import { type GroupId, type NodeRecord } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
 import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
+import { checkDomain } from "../node/settings.ts";
 import type { NodeParts } from "../node/start-node.ts";
-import { invalid } from "../option-checks.ts";
 import type { PeerId } from "../transport.ts";
+import { serveClients } from "./client-links.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
 import { keepKnownMembers } from "./stored-members.ts";
@@ -40,7 +41,6 @@ export class MemberRole extends LocalRole {
     await super.start(former, signal);
     const { options, subscriptions } = this.driver;
     if (options.clients !== undefined) {
-      const { serveClients } = await import("./client-links.ts");
       const events = await serveClients(this.driver, this.#services, options.clients);
       this.#clientEvents.attach({ ...events, damaged: () => {} });
     }
@@ -76,13 +76,39 @@ export class MemberRole extends LocalRole {
   }
 
   checkDomain(id: GroupId): void {
-    const { domains } = this.driver.options;
-    if (domains?.includes(domainOf(id)) ?? true) return;
-    const known = domains?.map((domain) => JSON.stringify(domain)).join(", ");
-    throw invalid(`group ${formatGroupId(id)}: this node replicates the domains ${known} only; add that of the group`);
+    checkDomain(this.driver.options, id);
+  }
+
+  protected override needsProbe(key: string): boolean {
+    return super.needsProbe(key) || this.#isTombstone(key);
+  }
+
+  /** A member that selects does not hear when a group of which it has a tombstone is created again. */
+  #isTombstone(key: string): boolean {
+    const { selection, groups } = this.driver.core;
+    return selection.isPartial && groups.get(key)?.phase === "deleted";
   }
 
   protected override probe(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
+    const ask = (): Promise<boolean> => this.#ask(key, typeName, signal);
+    return this.driver.core.selection.isPartial ? this.#whileSelected(key, ask) : ask();
+  }
+
+  /** Peers tell only of selected groups. */
+  async #whileSelected(key: string, ask: () => Promise<boolean>): Promise<boolean> {
+    const { selection, groups } = this.driver.core;
+    selection.add(key);
+    try {
+      return await ask();
+    } catch (error) {
+      selection.unselect(key, groups.get(key));
+      throw error;
+    } finally {
+      if (this.#isTombstone(key)) selection.unselect(key, groups.get(key));
+    }
+  }
+
+  #ask(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
     if (this.driver.core.peers.size === 0) return Promise.resolve(false);
     // The requests of a busy server come in separate ticks. In the next turn they share a frame to each peer.
     this.#nextTurn ??= nextTurn().then(() => (this.#nextTurn = undefined));

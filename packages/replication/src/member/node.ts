@@ -100,7 +100,7 @@ export class Node extends BaseNode {
    */
   changedSince(cursor: string | undefined, options: { limit?: number } = {}): ChangedGroups {
     checkNames("changedSince", options, { limit: true });
-    return changedGroups(this.#driver.core.changes, this.incarnation, cursor, options.limit ?? 1000);
+    return changedGroups(this.#services.members.changes, this.incarnation, cursor, options.limit ?? 1000);
   }
 
   /**

@@ -23,6 +23,7 @@ import type { Driver } from "./driver.ts";
 import { type GroupListOptions, listGroups } from "./group-list.ts";
 import { statusOf } from "./group-status.ts";
 import type { PeerStatus } from "./node-reports.ts";
+import { removeSuperseded } from "./remove-superseded.ts";
 import type { OpenOptions, Role } from "./role.ts";
 import { checkType } from "./settings.ts";
 
@@ -154,10 +155,7 @@ export class BaseNode implements AsyncDisposable {
   /** Permanently removes a set-aside state, and resolves to whether it existed. */
   async removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
     this.#driver.checkOpen();
-    const storage = await this.#driver.committed();
-    const found = serial ?? (await findSuperseded(storage, id, epoch, serial))?.serial;
-    const wasThere = await storage.removeSuperseded(id, epoch, found);
-    await this.#driver.setAside.remove(id, epoch, found);
+    const wasThere = await removeSuperseded(this.#driver, id, epoch, serial);
     this.#driver.tellTick();
     return wasThere;
   }

@@ -35,6 +35,8 @@ const TICK_MS = 100;
 
 /** See `ClientRoleEnvironment.findKeys`. */
 export type FindKeys = (driver: Driver, group: Group) => void;
+/** See `member/merge-group.ts`. */
+export type MergeGroup = (target: Driver, source: Driver, theirs: Group) => Promise<void>;
 
 export interface DriverParts {
   readonly id: PeerId;

@@ -44,3 +44,9 @@ export function nextMove(
   if (group.phase === "stored") driver.core.table.load(group, undefined, isAwaited);
   return abortable(moved, signal);
 }
+
+/** Loads a group unless it is deleted; rejects if it cannot be read. */
+export async function loadUnlessDeleted(driver: Driver, group: Group): Promise<void> {
+  await tryToLoad(driver, group);
+  if (group.phase !== "deleted") checkLoaded(group);
+}

@@ -68,11 +68,12 @@ export async function keysOf(node: BaseNode, kind: Kind): Promise<string[]> {
 }
 
 /** Returns a function that says how many bytes were written to the disk since this call. */
-export function meter(disk: SimulatedDisk): () => number {
+export function meter(disk: SimulatedDisk): (counts?: (key: string) => boolean) => number {
   const start = disk.history.length;
-  return () =>
+  return (counts = () => true) =>
     disk.history
       .slice(start)
       .flatMap(({ ops }) => ops)
+      .filter((op) => counts("key" in op ? op.key : ""))
       .reduce((sum, op) => sum + ("key" in op ? op.key : op.log).length + ("value" in op ? op.value.length : 0), 0);
 }

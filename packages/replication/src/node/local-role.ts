@@ -80,8 +80,9 @@ export class LocalRole implements Role, LinkConditions {
     try {
       // The content may come with the answer to the probe.
       core.register(type);
-      const needsProbe = !core.groups.has(key) || this.#pins.isTombstone(key);
-      const isUnknownToAll = needsProbe && (await this.#pins.opening(key, () => this.probe(key, type.name, signal)));
+      const removal = this.#pins.removal(key);
+      if (removal !== undefined) await removal;
+      const isUnknownToAll = this.needsProbe(key) && (await this.probe(key, type.name, signal));
       const needed = recreate && core.groups.get(key)?.phase === "deleted" ? "delete" : "read";
       const permitted = this.permit({ id, key }, needed, signal);
       if (permitted !== undefined) await permitted;
@@ -120,6 +121,10 @@ export class LocalRole implements Role, LinkConditions {
   /** Keeps a group selected until the returned function is called, where opening it needs that. */
   protected hold(_key: string): (() => void) | undefined {
     return undefined;
+  }
+
+  protected needsProbe(key: string): boolean {
+    return !this.driver.core.groups.has(key);
   }
 
   /** Whether there are peers, and none knows a group. Rejects with `CLOSED`, or the signal's reason. */

@@ -8,8 +8,8 @@ import { type Logger, silentLogger, unfailing } from "../logger.ts";
 import { type OptionNames, checkInterval, checkNames, checkStrings, invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
-import type { FindKeys } from "./driver.ts";
-import type { Inquiries, NodeHooks, Role } from "./role.ts";
+import type { FindKeys, MergeGroup } from "./driver.ts";
+import type { NodeHooks, Role, TabCalls } from "./role.ts";
 import {
   type Notice,
   type Policies,
@@ -46,8 +46,10 @@ export interface GroupPolicy extends DomainPolicy {
 export interface NodeKind<Made extends BaseNode = BaseNode> {
   /** Starts a node that has the store and the transport itself. */
   start(options: StartOptions, signal: AbortSignal | undefined, findKeys?: FindKeys): Promise<Made>;
+  /** Of a kind that makes members. */
+  readonly mergeGroup?: MergeGroup;
   /** Makes the node of a tab. */
-  ofTab(storage: GroupStorage, createRole: (hooks: NodeHooks) => Role & Inquiries): Made;
+  ofTab(storage: GroupStorage, createRole: (hooks: NodeHooks) => Role & TabCalls): Made;
 }
 
 /** The options of a node, after a storage URI was resolved. */
@@ -106,6 +108,11 @@ export interface NodeOptions {
    */
   readonly credential?: CredentialSource;
   /**
+   * For a client, any stable name of its user, so that the storage knows whose writes it holds before a server has accepted
+   * the credential. Only a hash is stored, and it is not sent. Default: derived from the credential.
+   */
+  readonly user?: string | undefined;
+  /**
    * When events are stored: `snapshot`, only with the next snapshot; `log`, in the journal before they are sent;
    * `sync`, in the journal on stable storage. Default: `log` on a durable storage, otherwise `snapshot`.
    */
@@ -145,6 +152,11 @@ export interface NodeOptions {
    * no older copy of this node's storage will ever run: removed increments could count again. Default false.
    */
   readonly collectClientRows?: boolean;
+  /**
+   * Declares that this server has no other members, although it has a `transport`. Its clients may then rebase every write that it
+   * lacks. It has no effect once another member has linked. Default false.
+   */
+  readonly soleMember?: boolean;
   /** How often all groups are compared with a random peer, in milliseconds. Default 5 000. */
   readonly syncIntervalMs?: number;
   /**
@@ -176,6 +188,7 @@ export type OfMembers =
   | "domains"
   | "rosters"
   | "collectClientRows"
+  | "soleMember"
   | "redialKnownPeers"
   | "peerExchange";
 
@@ -185,6 +198,7 @@ export const COMMON_OPTIONS: OptionNames<Omit<NodeOptions, OfMembers>> = {
   tabs: true,
   transport: true,
   credential: true,
+  user: true,
   durability: true,
   publish: true,
   replicate: true,
@@ -212,6 +226,7 @@ export function checkNodeOptions(options: NodeOptions): void {
     domains: true,
     rosters: true,
     collectClientRows: true,
+    soleMember: true,
     redialKnownPeers: true,
     peerExchange: true,
     fleet: true,
@@ -220,8 +235,8 @@ export function checkNodeOptions(options: NodeOptions): void {
   checkNames("createNode", options, names);
   if (options.fleetPollMs !== undefined && options.fleet === undefined)
     throw invalid("fleetPollMs needs the option fleet");
-  if (typeof (options.collectClientRows ?? false) !== "boolean")
-    throw invalid("collectClientRows must be true or false");
+  for (const name of ["collectClientRows", "soleMember"] as const)
+    if (typeof (options[name] ?? false) !== "boolean") throw invalid(`${name} must be true or false`);
   checkTransport("clients", options.clients);
   checkRole(options);
   checkAccess(options.access);
@@ -238,7 +253,9 @@ export function checkNodeOptions(options: NodeOptions): void {
 
 /** Checks the other options and fills in defaults. Throws `ReplicationError` `INVALID_OPTIONS`. */
 export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
-  const { types = [], tabs, credential } = options;
+  const { types = [], tabs, credential, user } = options;
+  if (user !== undefined && (typeof user !== "string" || user === "" || credential === undefined))
+    throw invalid("user must be a name, and needs a credential");
   if (tabs !== undefined && typeof tabs?.start !== "function")
     throw invalid("tabs must be sharedTabs() of coppice/tabs");
   const isClient = credential !== undefined;
@@ -255,12 +272,14 @@ export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
     transport: checkTransport("transport", options.transport),
     clients: options.clients,
     credential: !isClient || typeof credential === "function" ? credential : checkCredentials(credential),
+    user,
     access: options.access,
     ...checkPolicies(options, policy),
     domains: options.domains && [...options.domains],
     replicate: checkReplicate(isClient ? { ...options, replicate: options.replicate ?? "opened" } : options),
     rosters: new Map(Object.entries(options.rosters ?? {}).map(([domain, ids]) => [domain, [...new Set(ids)]])),
     collectClientRows: options.collectClientRows,
+    soleMember: options.soleMember,
     redialKnownPeers: options.redialKnownPeers ?? true,
     peerExchange: options.peerExchange ?? true,
     syncIntervalMs: checkInterval("syncIntervalMs", options.syncIntervalMs ?? 5000),

@@ -132,5 +132,5 @@ export interface CollectionReport {
 
 /** What a group holds that nobody needs once every member knows `stable`. */
 export function garbageOf({ engine }: Group, stable: VersionVector): GcInfo {
-  return engine?.garbage(stable) ?? { collectable: 0, tombstones: 0 };
+  return engine?.type.gcInfo?.(engine.state, stable) ?? { collectable: 0, tombstones: 0 };
 }

@@ -93,31 +93,8 @@ export class Pins {
     this.#forgetting.delete(group.key);
   }
 
-  /** Whether a member that selects has the group as a tombstone: it does not hear when that is created again. */
-  isTombstone(key: string): boolean {
-    const { selection, groups } = this.#driver.core;
-    return selection.isPartial && !selection.isOfClient && groups.get(key)?.phase === "deleted";
-  }
-
-  /** Selects a group while it is asked for, so that peers tell of it; what is under way to remove it is done before. */
-  opening<Result>(key: string, ask: () => Promise<Result>): Promise<Result> {
-    const { selection } = this.#driver.core;
-    const isSelected = !selection.isPartial || selection.isOfClient;
-    return isSelected && !this.#forgetting.has(key) ? ask() : this.#selectAndAsk(key, ask);
-  }
-
-  async #selectAndAsk<Result>(key: string, ask: () => Promise<Result>): Promise<Result> {
-    await this.#forgetting.get(key);
-    const { selection, groups } = this.#driver.core;
-    if (!selection.isPartial || (groups.has(key) && !this.isTombstone(key))) return await ask();
-    selection.add(key);
-    try {
-      return await ask();
-    } catch (error) {
-      selection.unselect(key, groups.get(key));
-      throw error;
-    } finally {
-      if (this.isTombstone(key)) selection.unselect(key, groups.get(key));
-    }
+  /** Resolves once a removal of the group that is under way is done. */
+  removal(key: string): Promise<void> | undefined {
+    return this.#forgetting.get(key);
   }
 }

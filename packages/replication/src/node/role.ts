@@ -87,6 +87,18 @@ export interface Inquiries {
   linked(group: Group | undefined): readonly PeerId[];
 }
 
+/** What the role of a tab offers for its {@link Inquiries}. */
+export interface TabCalls {
+  /** Calls a method of the leader tab's node. */
+  call<Result>(
+    method: "verify" | "collect" | "holders",
+    id: GroupId,
+    signal: AbortSignal | undefined,
+    options: object,
+  ): Promise<Result>;
+  lags(): readonly Lag[];
+}
+
 /** See `CollectOptions`. */
 export interface CollectMode {
   readonly dryRun: boolean;

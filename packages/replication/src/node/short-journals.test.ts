@@ -145,7 +145,9 @@ describe("a page with a save state", () => {
     await edit(page, map, "edit", 10);
     await expect.poll(() => status(page).status, { interval: 5 }).toBe("saved on the server");
     await roleOf(page).checkpoint();
-    expect(written()).toBeLessThan(3000);
+    expect(written((key) => !key.startsWith("m"))).toBeLessThan(3000);
+    // The notes retain the confirmed runs, without the records of the journal around them.
+    expect(written((key) => key.startsWith("m"))).toBeLessThan(written() / 2);
 
     // A copy of the disk, since a page gets no time to close its node.
     const reloadedDisk = disk.clone();

@@ -2,6 +2,7 @@
 import type { BaseGroupStorage, GroupStorage } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
 import { bytesToHex, randomBytes } from "../bytes.ts";
+import { loadIdentity } from "../identity.ts";
 import type { TransportContext } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
 import type { DriverParts, FindKeys } from "./driver.ts";
@@ -50,6 +51,7 @@ export async function startNode<Store extends BaseGroupStorage, Made>(
   createStore: StoreFactory<Store>,
   assemble: Assemble<Store, Made>,
   signal: AbortSignal | undefined,
+  isClient: boolean = options.credential !== undefined,
 ): Promise<Made> {
   const resolved = resolveOptions(options);
   const early = new EarlyEvents();
@@ -59,7 +61,7 @@ export async function startNode<Store extends BaseGroupStorage, Made>(
     const store = groupStorage(options.storage, createStore, early.events.damaged);
     await store.open(signal === undefined ? {} : { signal });
     storage = store;
-    return await startOn(storage, assemble, resolved, early, signal);
+    return await startOn(storage, assemble, resolved, early, signal, isClient);
   } catch (error) {
     await storage?.close().catch(() => {});
     throw signal?.aborted === true ? signal.reason : error;
@@ -72,6 +74,7 @@ async function startOn<Store extends BaseGroupStorage, Made>(
   options: ResolvedNodeOptions,
   early: EarlyEvents,
   signal: AbortSignal | undefined,
+  isClient: boolean,
 ): Promise<Made> {
   const record = await storage.readNode();
   const pins = options.replicate === undefined ? [] : await readPins(storage);
@@ -91,10 +94,15 @@ async function startOn<Store extends BaseGroupStorage, Made>(
       { ...context, events: clientEvents.events, ...(started !== undefined && { id: started }) },
       starting,
     );
-    const id = started ?? served ?? record?.nodeId ?? bytesToHex(randomBytes(16));
+    const id = started ?? served ?? record?.nodeId ?? (await firstId(context, isClient));
     const { node, role } = await assemble({ id, incarnation, options, storage, pins, starts, clientEvents });
-    await storage.writeNode({ nodeId: id, starts: starts + 1, clean: false, peers: record?.peers ?? [] });
+    const write = (nodeId: string): Promise<void> =>
+      storage.writeNode({ nodeId, starts: starts + 1, clean: false, peers: record?.peers ?? [] });
+    // A client keeps a former id until its role has marked the writes that were made under it.
+    const formerId = (isClient ? record?.nodeId : undefined) ?? id;
+    await write(formerId);
     await role.start(record, signal);
+    if (formerId !== id) await write(id);
     const { driver } = role;
     early.attach(driver.events());
     driver.start();
@@ -105,4 +113,11 @@ async function startOn<Store extends BaseGroupStorage, Made>(
     await Promise.allSettled([options.clients?.stop(), options.transport?.stop()]);
     throw error;
   }
+}
+
+/** A server takes only events under the id of the link, so a client takes the id that a later transport will find. */
+async function firstId(context: TransportContext, isClient: boolean): Promise<string> {
+  // An insecure page has no Web Crypto, and works without a transport.
+  const identity = isClient ? await loadIdentity(context).catch(() => {}) : undefined;
+  return identity?.id ?? bytesToHex(randomBytes(16));
 }

@@ -1,11 +1,15 @@
 // For a layer above that mirrors a group, as a table does: writes that stay open, and the keys that others change.
-import type { AnyCrdtType } from "@coppice/crdt";
+import type { AnyCrdtType, Dot } from "@coppice/crdt";
 import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
+import { writeNumber } from "../core/group/write-ids.ts";
 import type { GroupHost } from "./group-host.ts";
 import { Presence } from "./presence.ts";
 import { Replica } from "./replica.ts";
 import type { MutateOptions, Write } from "./write.ts";
+
+/** If each of very many parts listed all others, the notes of a transaction would be far larger than its writes. */
+const LISTED_MAX = 8;
 
 /**
  * Calls `fn` with the keys that change, as `subscribe` does; returns how to stop. It may not hear of an {@link OpenWrite}.
@@ -42,6 +46,12 @@ export function unchangedWrite(
   return () => host.acknowledgeUnchanged(options);
 }
 
+/** Whether a replica has writes that a server may still refuse; undefined on a member. */
+export function hasUnconfirmed(replica: Replica<unknown, unknown>): boolean | undefined {
+  const engine = Replica.host(replica).engine();
+  return engine.isJudged ? engine.unconfirmedFrom !== undefined : undefined;
+}
+
 /**
  * An event that stays open beyond one callback, so that those of several groups can be kept or taken back together; what is
  * committed in one turn goes into one commit of the storage. It must be ended before the code that runs gives way to any other.
@@ -56,6 +66,8 @@ export class OpenWrite<Mutator> {
   readonly #engine: GroupEngine;
   readonly #options: MutateOptions | undefined;
   readonly #version: number;
+  /** What `commit` has made, if it is a part for `bundle`. */
+  #event: Dot | undefined;
 
   /** Throws as `mutate` does. `type` replaces that of the replica, so that an undo history can record the write. */
   constructor(replica: Replica<unknown, Mutator, unknown>, options?: MutateOptions, type?: AnyCrdtType) {
@@ -89,10 +101,22 @@ export class OpenWrite<Mutator> {
   }
 
   /** Keeps what was written, as one event. Takes it back and throws `LIMIT_EXCEEDED` if a client could never send it. */
-  commit<Result>(result: Result): Write<Result> {
+  commit<Result>(result: Result, isPart = false): Write<Result> {
     const engine = this.#engine;
     this.#unwatched(() => engine.end(true));
-    return this.#host.acknowledge(engine, result, engine.version !== this.#version, this.#options);
+    const hasWritten = engine.version !== this.#version;
+    if (hasWritten && isPart) [this.#event] = engine.latest;
+    return this.#host.acknowledge(engine, result, hasWritten, this.#options);
+  }
+
+  /** Notes that a server must accept all of these committed writes, or none. `removes`: whether a write deletes a row. */
+  static bundle(writes: readonly OpenWrite<unknown>[], removes: (write: OpenWrite<unknown>) => boolean): void {
+    const made = writes.flatMap((write) => (write.#event === undefined ? [] : { write, event: write.#event }));
+    const parts = made.map(({ write, event }) => [write.#engine.key, write.#engine.epoch, writeNumber(event)] as const);
+    for (const [index, { write, event }] of parts.length > 1 ? made.entries() : []) {
+      const listed = index === 0 || parts.length <= LISTED_MAX ? parts : parts.slice(0, 1);
+      write.#engine.noted(event, { parts: listed, removes: removes(write) });
+    }
   }
 
   /** Takes all of it back. */

@@ -150,7 +150,7 @@ export class Subscriptions {
 
   /** Calls back with the groups that have changed, once for each turn. `ignores` runs within the core and must not call it. */
   watchGroups(watcher: (groups: readonly GroupId[]) => void, ignores?: (key: string) => boolean): () => void {
-    const { listeners } = this.#node.core.changes;
+    const listeners = this.#node.core.table.changeListeners;
     const keys = new Set<string>();
     const report = (): void => {
       const groups = [...keys].map(decodeGroupKey);

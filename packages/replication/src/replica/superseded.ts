@@ -1,6 +1,8 @@
 import type { AnyCrdtType } from "@coppice/crdt";
-import type { GroupId, BaseGroupStorage, SupersededState } from "@coppice/storage";
+import { type GroupId, type BaseGroupStorage, type SupersededState } from "@coppice/storage";
 import { keptBody, keptType } from "../core/group/kept-state.ts";
+import { type SetAsideWrite, roundPrefix } from "../core/group/set-aside-writes.ts";
+import { decodeJson } from "../core/group/write-notes.ts";
 import { ReplicationError } from "../error.ts";
 
 /**
@@ -18,6 +20,8 @@ export interface SupersededGroup {
   readonly bytes: number;
   /** When it was moved aside, in Unix milliseconds. */
   readonly keptAt: number;
+  /** On a client: its own writes for which the state is kept. Absent if none is known, as for a state of release 0.2.0. */
+  readonly writes?: readonly SetAsideWrite[];
 }
 
 /** A superseded state with its content. */
@@ -28,32 +32,54 @@ export interface SupersededContent extends SupersededGroup {
   readonly value: unknown;
 }
 
+/** A stored state with its rounds, the oldest first; see `set-aside-writes.ts`. */
+export interface KeptState extends SupersededState {
+  readonly rounds?: readonly { readonly serial: number | undefined; readonly writes: readonly SetAsideWrite[] }[];
+}
+
+export async function* keptStates(
+  storage: BaseGroupStorage,
+  options: { readonly id?: GroupId; readonly signal?: AbortSignal },
+): AsyncGenerator<KeptState> {
+  for await (const page of storage.listSuperseded(options)) {
+    for (const state of page) {
+      const [prefix, rounds] = [roundPrefix(state), []] as [string, NonNullable<KeptState["rounds"]>[number][]];
+      for await (const notes of storage.listNotes?.({ prefix, id: state.id }) ?? [])
+        for (const { name, bytes } of notes) {
+          const writes = (bytes && decodeJson(bytes)) as SetAsideWrite[];
+          rounds.push({ serial: Number(name.slice(prefix.length)) || undefined, writes });
+        }
+      // A tab gets the rounds with the state.
+      yield rounds.length === 0
+        ? state
+        : { ...state, rounds: rounds.sort((a, b) => (a.serial ?? 0) - (b.serial ?? 0)) };
+    }
+  }
+}
+
 export async function listSuperseded(storage: BaseGroupStorage, signal?: AbortSignal): Promise<SupersededGroup[]> {
   const found: SupersededGroup[] = [];
-  const options = signal === undefined ? {} : { signal };
-  for await (const page of storage.listSuperseded(options)) found.push(...page.map(describe));
+  for await (const state of keptStates(storage, signal === undefined ? {} : { signal })) found.push(describe(state));
   return found;
 }
 
-/** The state of a serial. Without one: that which has none, or else the newest of the epoch. */
+/** The state of a serial, which may be that of a round. Without one: that which has none, or else the newest of the epoch. */
 export async function findSuperseded(
   storage: BaseGroupStorage,
   id: GroupId,
   epoch: number,
   serial: number | undefined,
-): Promise<SupersededState | undefined> {
-  let newest: SupersededState | undefined;
-  for await (const page of storage.listSuperseded({ id })) {
-    for (const state of page) {
-      if (state.epoch !== epoch) continue;
-      if (state.serial === serial) return state;
-      newest = state;
-    }
+): Promise<KeptState | undefined> {
+  let newest: KeptState | undefined;
+  for await (const state of keptStates(storage, { id })) {
+    if (state.epoch !== epoch) continue;
+    if (state.serial === serial || state.rounds?.some((round) => round.serial === serial) === true) return state;
+    newest = state;
   }
   return serial === undefined ? newest : undefined;
 }
 
-export function contentOf(state: SupersededState, type: AnyCrdtType | undefined): SupersededContent {
+export function contentOf(state: KeptState, type: AnyCrdtType | undefined): SupersededContent {
   const about = describe(state);
   if (type !== undefined && type.name !== about.type)
     throw new ReplicationError("TYPE_CONFLICT", `that state is of type ${about.type}, not ${type.name}`);
@@ -63,7 +89,8 @@ export function contentOf(state: SupersededState, type: AnyCrdtType | undefined)
   return { ...about, body, value: type?.isKeyless === true ? undefined : type?.value(decoded) };
 }
 
-function describe({ id, type, epoch, serial, vector, keptAt, body }: SupersededState): SupersededGroup {
+function describe({ id, type, epoch, vector, keptAt, body, rounds, ...state }: KeptState): SupersededGroup {
+  const serial = rounds?.at(-1)?.serial ?? state.serial;
   return {
     id,
     type: keptType(type),
@@ -72,5 +99,6 @@ function describe({ id, type, epoch, serial, vector, keptAt, body }: SupersededS
     events: vector.total(),
     bytes: body.length,
     keptAt,
+    ...(rounds !== undefined && { writes: rounds.flatMap(({ writes }) => writes) }),
   };
 }

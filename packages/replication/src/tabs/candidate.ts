@@ -72,7 +72,7 @@ export class Candidate {
     try {
       const notices: Notice[] = [];
       const node = await this.#start(notices, signal);
-      await takeIn(node, formerStores);
+      await takeIn(node, formerStores, this.#environment.kind);
       void new Holder(name, node, notices, signal);
       await whenAborted(signal);
       await (this.#life.signal.aborted ? node.close() : abandon(node, options.storage, release));
@@ -89,7 +89,11 @@ export class Candidate {
         return await kind.start(
           { ...options, onNotice, ...(transport && { transport: transport() }) },
           signal,
-          findKeys,
+          (driver, group) => {
+            // A rebase needs the type, and the tab that has the group open has it.
+            if (group.handles > 0 && driver.core.type(group.typeName) === undefined && !signal.aborted) this.#lineUp();
+            findKeys(driver, group);
+          },
         );
       } catch (error) {
         if (!(error instanceof StorageError) || error.code !== "LOCKED" || tries === LOCKED_TRIES) throw error;

@@ -1,13 +1,12 @@
 // Takes in the stores that tabs once had for themselves.
-import { VersionVector } from "@coppice/crdt";
 import { type StorageBackend, formatGroupId } from "@coppice/storage";
-import { type Group, refOf } from "../core/directory/group.ts";
+import type { Group } from "../core/directory/group.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
 import { createClient } from "../create-client.ts";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
-import { known, tryToLoad } from "../node/groups.ts";
-import { checkLoaded } from "../replica/group-host.ts";
+import { known, loadUnlessDeleted } from "../node/groups.ts";
+import type { NodeKind } from "../node/node-options.ts";
 import { formatDigest } from "../core/group/digest.ts";
 import { ReplicationError } from "../error.ts";
 
@@ -18,10 +17,14 @@ const FILE = "former-states";
  * The former stores keep their groups, and a second time finds nothing new. What fails is a notice. A client needs its server
  * for this, so it returns at once.
  */
-export async function takeIn(node: BaseNode, stores: readonly StorageBackend[]): Promise<void> {
-  if (node.login === undefined) {
+export async function takeIn(
+  node: BaseNode,
+  stores: readonly StorageBackend[],
+  { mergeGroup }: Pick<NodeKind, "mergeGroup">,
+): Promise<void> {
+  if (node.login === undefined && mergeGroup !== undefined) {
     for (const store of stores)
-      await eachGroup(node, store, (source, group) => merge(openRole(node).driver, source, group));
+      await eachGroup(node, store, (source, group) => mergeGroup(openRole(node).driver, source, group));
   } else if (stores.length > 0) {
     let turn = Promise.resolve();
     const begin = (): void => {
@@ -55,30 +58,6 @@ async function eachGroup(
   }
 }
 
-async function load(driver: Driver, group: Group): Promise<void> {
-  await tryToLoad(driver, group);
-  if (group.phase !== "deleted") checkLoaded(group);
-}
-
-async function merge(target: Driver, source: Driver, theirs: Group): Promise<void> {
-  const { table, selection } = target.core;
-  const here = table.groups.get(theirs.key);
-  if (here !== undefined && here.epoch > theirs.epoch) return;
-  if (here?.epoch === theirs.epoch && !theirs.hasJournalTail && here.vector.includes(theirs.vector)) return;
-  await load(source, theirs);
-  const name = formatGroupId(theirs.id);
-  if (theirs.engine?.hasUnknownType === true) throw new Error(`types lacks ${theirs.typeName}, of group ${name}`);
-  const state = theirs.engine?.stateFor(new VersionVector());
-  selection.add(theirs.key);
-  const ours = table.groups.get(theirs.key) ?? table.addFromPeer(theirs.id, refOf(theirs));
-  if (ours === undefined) throw new Error(`this node does not replicate group ${name}`);
-  await load(target, ours);
-  if (ours.epoch < theirs.epoch) table.enterEpoch(ours, refOf(theirs));
-  if (state === undefined || ours.epoch !== theirs.epoch) return;
-  if (ours.typeName !== theirs.typeName) throw new Error(`group ${name} is of another type there`);
-  table.load(ours, ({ engine }) => engine?.joinState(state));
-}
-
 /** Rejects when the node closes or its storage fails, which the save state shows. */
 async function compareAll(node: BaseNode, stores: readonly StorageBackend[]): Promise<void> {
   const { driver } = openRole(node);
@@ -86,7 +65,7 @@ async function compareAll(node: BaseNode, stores: readonly StorageBackend[]): Pr
   const before = done.size;
   for (const store of stores) {
     await eachGroup(node, store, async (source, group) => {
-      if (group.hasJournalTail) await load(source, group);
+      if (group.hasJournalTail) await loadUnlessDeleted(source, group);
       const line = `${group.key} ${formatDigest(group.digest())}`;
       const mayBeOwed = group.phase === "deleted" || source.core.hasUnsent(group);
       if (!mayBeOwed || done.has(line) || node.login !== "accepted") return;
@@ -110,7 +89,7 @@ async function compare(node: BaseNode, source: Driver, theirs: Group): Promise<v
   }
   const events = source.core.unseen.count(theirs, served?.epoch === theirs.epoch ? served.vector : undefined);
   if (events === 0) return;
-  await load(source, theirs);
+  await loadUnlessDeleted(source, theirs);
   const state = theirs.engine && stateToKeep(theirs.engine);
   // The same serial each time, so that an interrupted run leaves no second copy.
   if (state !== undefined) driver.core.pipeline.supersede({ ...state, serial: theirs.digest()[0] + 1 });

@@ -6,12 +6,17 @@ import { Run } from "../core/events/run.ts";
 import type { StateTransfer } from "../core/group/changes.ts";
 import type { Rebase } from "../core/group/rebase.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
+import { setAsideWrite } from "../core/group/set-aside-writes.ts";
+import type { Outcome } from "../core/group/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
 import { Watchers } from "../watchers.ts";
 import type { PeerId } from "../transport.ts";
 import type { HolderLink } from "./holder-link.ts";
 import { type Copy, type Update, unpack } from "./messages.ts";
+import { renamed } from "./released-renames.ts";
+
+const CAUSE = "it depends on a write that does not count";
 
 export class GroupCopy {
   readonly group: Group;
@@ -20,6 +25,8 @@ export class GroupCopy {
   readonly presenceWatchers: Watchers<() => void> = new Watchers();
   readonly broadcastWatchers: Watchers<(message: Uint8Array, origin: PeerId) => void> = new Watchers();
   readonly accessWatchers: Watchers<(level: Level) => void> = new Watchers();
+  /** The writes that wait for the server. The holder never hears of those that this tab's own rebase omits. */
+  readonly awaited: Map<(outcome: Outcome) => void, Dot> = new Map();
   /** Own runs that no holder has stored yet. */
   outbox: Run[] = [];
   /** Calls under way that need the subscription. */
@@ -83,6 +90,11 @@ export class GroupCopy {
     else if (state !== undefined) group.engine?.joinState(state);
     for (const bytes of update.runs) group.engine?.receive(Run.decode(bytes), "holder", false);
     this.#held = vector;
+    const { engine } = group;
+    // The holder cannot speak of writes that it has not got yet.
+    const own = vector.includes(group.vector) ? undefined : engine?.unconfirmedFrom;
+    if (engine !== undefined)
+      engine.unconfirmedInTab = own ? Math.min(own, update.unconfirmedFrom ?? own) : update.unconfirmedFrom;
     group.isCompared = update.isCompared;
     if (level !== undefined && level !== former) {
       if (this.#mustBeReset()) this.#link.post("write", [[this.describe()], []]);
@@ -97,16 +109,23 @@ export class GroupCopy {
 
   #reset(update: Update, state: StateTransfer | undefined): void {
     const { group } = this;
-    const { table, levels } = this.#driver.core;
-    const own = group.engine?.issued;
+    const { table, levels, notes, isJudged } = this.#driver.core;
+    const { engine, epoch } = group;
+    const own = engine?.issued;
+    const omitted = update.rebase?.omitted;
+    for (const [number, note] of omitted ?? []) notes.set(group, number, note);
     const isKept = own !== undefined && update.epoch === group.epoch && (state?.vector.get(own.actor) ?? 0) >= own.seq;
     const rebase = this.#rebase(update, state);
     const movesAside = rebase === undefined ? this.hasUnstored && !isKept : rebase.dropped > 0;
+    const writes = engine && rebase?.aside.map(({ event }) => setAsideWrite(engine.type, event, CAUSE));
+    for (const { event, note } of isJudged ? (rebase?.omitted ?? []) : []) notes.add(group, event, note);
     this.outbox = [];
     this.#rebased = new Set(rebase?.runs.map(({ actor, lastSeq }) => actor + lastSeq));
     if (update.epoch !== group.epoch) this.#ownPresence.clear();
     levels.setAltered(group.key, false);
-    table.replace(group, update, { state, rebase, movesAside, tellsWatchers: update.level !== "none" });
+    table.replace(group, update, { state, rebase, movesAside, writes, tellsWatchers: update.level !== "none" });
+    if (isJudged && omitted !== undefined && epoch === update.epoch)
+      for (const [settle, event] of this.awaited) settle(notes.outcomeOf(group, event));
     if (!movesAside) return;
     const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; its state is set aside`;
     this.#driver.notice("MOVED_ASIDE", message, { group: group.id });
@@ -131,7 +150,8 @@ export class GroupCopy {
       isUnsent,
       mayWrite: true,
       isExcluded: () => false,
-      renames: rebase?.renames,
+      notes: this.#driver.core.notes.in(this.group),
+      renamed: (event, isCopy) => renamed(rebase?.omitted === undefined ? (rebase?.renames ?? []) : [], event, isCopy),
       shift: rebase?.shift,
     });
   }

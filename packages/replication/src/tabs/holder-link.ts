@@ -92,9 +92,9 @@ export class HolderLink {
   /** A request is packed each time it is sent, because a new holder has no previous vectors. */
   #pack(request: Request): Request {
     if (request.method !== "write") return { ...request, readsChanges: true };
-    const [copies, aside] = request.args as [readonly Copy[], unknown];
-    const packed = copies.map((copy) => this.#sent.pack(encodeGroupId(copy.id), copy));
-    return { ...request, readsChanges: true, args: [packed, aside] };
+    const [copies, ...rest] = request.args as [readonly Copy[], ...unknown[]];
+    const packed = copies.map((copy) => this.#sent.pack(encodeGroupId(copy.id), { ...copy, readsOpaque: true }));
+    return { ...request, readsChanges: true, args: [packed, ...rest] };
   }
 
   #receive(news: SentNews): void {

@@ -207,8 +207,8 @@ export class Holder {
 
 function unpackRequest(received: VectorChanges, request: Request): Request {
   if (request.method !== "write") return request;
-  const [copies, aside] = request.args as [readonly Sent<Copy>[], unknown];
-  return { ...request, args: [copies.map((copy) => received.unpack(encodeGroupId(copy.id), copy)), aside] };
+  const [copies, ...rest] = request.args as [readonly Sent<Copy>[], ...unknown[]];
+  return { ...request, args: [copies.map((copy) => received.unpack(encodeGroupId(copy.id), copy)), ...rest] };
 }
 
 function packNews(sent: VectorChanges, news: News): SentNews {

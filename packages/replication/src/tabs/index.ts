@@ -113,7 +113,7 @@ async function start<Made extends BaseNode>(
 /** A tab's node, from the first news. It has the id of the holder's, so that its events count as that one's own. */
 function assemble<Made extends BaseNode>(
   kind: NodeKind<Made>,
-  { types = [], limits = {}, rosters = {}, onNotice = () => {}, now = Date.now }: NodeOptions,
+  { types = [], limits = {}, rosters = {}, domains, onNotice = () => {}, now = Date.now }: NodeOptions,
   first: News,
   parts: Pick<TabStorageEnvironment, "link" | "close" | "canSync">,
 ): { readonly node: Made; readonly driver: TabDriver } {
@@ -123,6 +123,7 @@ function assemble<Made extends BaseNode>(
     types,
     limits,
     rosters,
+    ...(domains && { domains }),
     onNotice,
     now: () => now() + clockOffsetMs(),
     snapshotIntervalMs: false,

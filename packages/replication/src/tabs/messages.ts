@@ -13,13 +13,14 @@
 import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
-import type { Rename } from "../core/group/renames.ts";
+import type { WriteNote } from "../core/group/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";
 import type { Notice } from "../node/settings.ts";
 import type { Lag, PeerStatus } from "../node/node-reports.ts";
 import type { SaveFacts } from "../node/unsent-groups.ts";
 import type { PeerId } from "../transport.ts";
+import type { Rename } from "./released-renames.ts";
 
 export const VERSION = 1;
 
@@ -106,14 +107,20 @@ export interface Update extends Row {
   readonly isReset: boolean;
   /** With a reset: what the tab needs to rebase the writes that the holder has not taken. */
   readonly rebase?: TabRebase | undefined;
+  /** See `Transaction.unconfirmedFrom`. A released holder does not send it. */
+  readonly unconfirmedFrom?: number | undefined;
   readonly runs: readonly Uint8Array[];
   readonly state: { readonly whole: boolean; readonly body: Uint8Array } | undefined;
+  /** The holder lacks the type, so the body of the state is that of `stateToKeep`. */
+  readonly isOpaque?: boolean;
   readonly presence: ReadonlyMap<PeerId, Uint8Array> | undefined;
   readonly broadcasts: readonly (readonly [Uint8Array, PeerId])[];
 }
 
 /** `vector` covers the tab's runs that this holder or an earlier one may have taken. */
 export interface TabRebase extends Packed<WithVector> {
+  /** The writes of the group that a rebase has omitted, by number. A released holder sends only `renames`. */
+  readonly omitted?: readonly (readonly [number, WriteNote])[];
   readonly renames: readonly Rename[] | undefined;
   readonly shift: TimeShift | undefined;
 }
@@ -126,6 +133,8 @@ export interface Copy extends WithVector {
   readonly runs: readonly Uint8Array[];
   /** Its state is not what its vector says; see `OwnLevel.isAltered`. */
   readonly isAltered: boolean;
+  /** The tab understands `Update.isOpaque`. */
+  readonly readsOpaque?: true;
 }
 
 export interface WithVector {

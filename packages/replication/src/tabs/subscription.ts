@@ -4,10 +4,13 @@ import type { Core } from "../core/core.ts";
 import type { Group, GroupView } from "../core/directory/group.ts";
 import { Run } from "../core/events/run.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
+import { HeldWrites } from "../core/group/write-ids.ts";
+import { stateToKeep } from "../core/group/kept-state.ts";
 import type { Driver } from "../node/driver.ts";
 import type { GroupHost } from "../replica/group-host.ts";
 import type { PeerId } from "../transport.ts";
-import { type Copy, type Row, type Update, copyMeta } from "./messages.ts";
+import { type Copy, type Row, type TabRebase, type Update, copyMeta } from "./messages.ts";
+import { renamesIn } from "./released-renames.ts";
 
 export function rowOf(core: Core, group: GroupView): Row {
   const { key, isCompared, hasJournalTail } = group;
@@ -30,6 +33,7 @@ export class Subscription {
   #engine: GroupEngine | undefined;
   #version: number | undefined;
   #told: Row | undefined;
+  #unconfirmedFrom: number | undefined;
   #needsReset: boolean;
   #hasPresence = true;
 
@@ -55,8 +59,10 @@ export class Subscription {
     if (isAltered) this.#needsReset = true;
     for (const run of runs.map((bytes) => Run.decode(bytes))) {
       const { actor, lastSeq } = run;
+      // An earlier holder has taken the run and rebased it.
+      const isCopied = this.#core.isJudged && new HeldWrites(engine.vector).findOther(actor, run.firstSeq, lastSeq);
       const isNew = !this.#taken.covers(actor, lastSeq);
-      if (!engine.adopt(run, isNew)) {
+      if (isCopied || !engine.adopt(run, isNew)) {
         this.#needsReset = true;
         continue;
       }
@@ -81,8 +87,11 @@ export class Subscription {
     engine?.settleType();
     const isReset = this.#needsReset || engine !== this.#engine || !group.vector.includes(this.#vector);
     const runs = isReset ? undefined : engine?.runsSince(this.#vector);
-    const state = runs === undefined ? engine?.stateFor(isReset ? new VersionVector() : this.#vector) : undefined;
+    const isOpaque = runs === undefined && engine?.hasUnknownType === true;
+    const since = isReset ? new VersionVector() : this.#vector;
+    const state = isOpaque ? { ...stateToKeep(engine), whole: true } : runs ? undefined : engine?.stateFor(since);
     const presence = this.#hasPresence ? this.#core.presence.states(group) : undefined;
+    const rebase = isReset ? this.#rebase() : undefined;
     this.#told = rowOf(this.#core, group);
     this.#vector = group.vector.clone();
     this.#engine = engine;
@@ -91,14 +100,26 @@ export class Subscription {
     return {
       ...this.#told,
       isReset,
-      rebase: isReset
-        ? { vector: [...this.#taken], renames: engine?.rebased?.renames.list, shift: engine?.rebased?.shift }
-        : undefined,
+      unconfirmedFrom: (this.#unconfirmedFrom = engine?.unconfirmedFrom),
+      rebase,
       // Of a view, the whole buffer would be cloned.
       runs: runs?.map(({ bytes }) => bytes.slice()) ?? [],
       state: state && { whole: state.whole, body: state.body },
+      isOpaque,
       presence,
       broadcasts: this.broadcasts.splice(0),
+    };
+  }
+
+  #rebase(): TabRebase {
+    const { group } = this;
+    const former = this.#vector.clone();
+    former.merge(this.#taken);
+    return {
+      vector: [...this.#taken],
+      omitted: [...this.#core.notes.in(group)].filter(([, { time }]) => time !== undefined),
+      renames: renamesIn(group.vector, former),
+      shift: group.engine?.shift,
     };
   }
 
@@ -106,6 +127,7 @@ export class Subscription {
     const { engine, key, isCompared } = this.group;
     if (this.#needsReset || this.#hasPresence || this.broadcasts.length > 0) return true;
     if (engine !== this.#engine || engine?.version !== this.#version) return true;
+    if (engine?.unconfirmedFrom !== this.#unconfirmedFrom) return true;
     return isCompared !== this.#told?.isCompared || this.#core.levels.get(key) !== this.#told.level;
   }
 

@@ -3,13 +3,14 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupCommit, encodeGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { decodeRuns } from "../core/events/run.ts";
+import { keptBody } from "../core/group/kept-state.ts";
 import { Driver, type DriverHooks, type DriverParts } from "../node/driver.ts";
 import type { SaveFacts } from "../node/unsent-groups.ts";
 import { invalid } from "../option-checks.ts";
 import type { GroupHost, HostEnvironment } from "../replica/group-host.ts";
 import { GroupCopy } from "./group-copy.ts";
 import type { HolderLink } from "./holder-link.ts";
-import { type HolderStatus, type News, type Row, pack } from "./messages.ts";
+import { type HolderStatus, type News, type Row, type Update, pack } from "./messages.ts";
 import { TabHost } from "./tab-host.ts";
 
 export class TabDriver extends Driver {
@@ -56,6 +57,7 @@ export class TabDriver extends Driver {
     for (const [key, copy] of this.#copies) {
       if (copy.group.handles > 0 || copy.calls > 0 || copy.hasUnstored || copy.group.phase === "loading") continue;
       this.#copies.delete(key);
+      this.core.notes.unload(key);
       this.#unload(copy.group);
       this.link.post("release", [key]);
     }
@@ -68,11 +70,11 @@ export class TabDriver extends Driver {
   }
 
   /** Hands the holder what is new to it: this tab's own runs, and states that it has moved aside. */
-  async handOver({ records = [], superseded = [] }: GroupCommit): Promise<void> {
+  async handOver({ records = [], superseded = [], notes = [] }: GroupCommit): Promise<void> {
     for (const { id, bytes } of records) this.#copies.get(encodeGroupId(id))?.committed(decodeRuns(bytes));
     const written = [...this.#copies.values()].filter(({ outbox }) => outbox.length > 0);
-    if (written.length + superseded.length === 0) return;
-    await this.link.call("write", [written.map((copy) => copy.describe()), superseded.map(pack)]);
+    if (written.length + superseded.length + notes.length === 0) return;
+    await this.link.call("write", [written.map((copy) => copy.describe()), superseded.map(pack), notes]);
     for (const copy of written) copy.outbox = [];
   }
 
@@ -83,12 +85,19 @@ export class TabDriver extends Driver {
     for (const update of updates) {
       const copy = this.#copies.get(update.key);
       if (copy === undefined) this.#list(update);
-      else if (copy.isSubscribed) copy.apply(update);
+      else if (copy.isSubscribed) copy.apply(this.#readable(update, copy.group));
     }
     if (welcome !== undefined) this.#subscribeAgain();
     for (const { code, message, ...about } of notices) this.notice(code, message, about);
     this.core.flush();
     this.tellTick();
+  }
+
+  #readable(update: Update, group: Group): Update {
+    const { state, isOpaque, type } = update;
+    if (isOpaque !== true || state === undefined) return update;
+    const body = keptBody({ type: "", body: state.body }, this.core.table.typeOf(group, type));
+    return { ...update, state: { ...state, body } };
   }
 
   /** Nobody holds the store, or this tab cannot work with the one that does. It counts until the next news. */
@@ -106,7 +115,7 @@ export class TabDriver extends Driver {
   }
 
   #list(row: Row): void {
-    const { table, levels, changes } = this.core;
+    const { table, levels } = this.core;
     const known = table.groups.get(row.key);
     if (known?.epoch === row.epoch && row.hasJournalTail) return;
     if (known?.epoch !== row.epoch || !row.vector.includes(known.vector)) this.#forget(row.key);
@@ -115,7 +124,7 @@ export class TabDriver extends Driver {
     group.describe(row);
     group.isCompared = row.isCompared;
     levels.set(row.key, row.level);
-    if (table.groups.update(group) || (group.phase === "deleted" && known !== undefined)) changes.note(row.key);
+    if (table.groups.update(group) || (group.phase === "deleted" && known !== undefined)) table.tellChanged(row.key);
   }
 
   #forget(key: string): void {

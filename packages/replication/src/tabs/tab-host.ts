@@ -2,6 +2,9 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { abortable } from "@coppice/storage/basics";
 import type { Issued } from "../core/group/incarnation.ts";
+import { refusal } from "../core/sync/acknowledgements.ts";
+import { writeNumber } from "../core/group/write-ids.ts";
+import type { Outcome } from "../core/group/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
 import { type SignalOptions, checkSignal } from "../option-checks.ts";
@@ -70,10 +73,22 @@ export class TabHost extends GroupHost {
   }
 
   override acknowledgeAgain(event: Issued, { signal, ...options }: MutateOptions, isPast = false): Promise<void> {
-    const call = (): Promise<void> =>
-      this.#driver.link.call("acknowledge", [this.#key, event, options, isPast], signal);
+    const call = (asked: Issued): Promise<void> =>
+      this.#driver.link.call("acknowledge", [this.#key, asked, options, isPast], signal);
     // The holder takes an earlier event that it lacks for a refused one.
-    return this.#subscribed(isPast ? abortable(this.#driver.committed(), signal).then(call) : call());
+    if (isPast) return this.#subscribed(abortable(this.#driver.committed(), signal).then(() => call(event)));
+    const { awaited, group } = this.#copy;
+    let settle: (outcome: Outcome) => void;
+    const answered = new Promise<void>((resolve, reject) => {
+      settle = (outcome) => {
+        if (outcome === undefined || !("actor" in outcome))
+          return outcome?.omit === "void" ? resolve() : reject(refusal(group, outcome?.reason));
+        if (writeNumber(outcome) !== writeNumber(event)) call(outcome).then(resolve, reject);
+      };
+      awaited.set(settle, event);
+      call(event).then(resolve, reject);
+    });
+    return this.#subscribed(answered.finally(() => awaited.delete(settle)));
   }
 
   override async synced(options: SignalOptions = {}): Promise<void> {

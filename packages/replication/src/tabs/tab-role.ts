@@ -1,12 +1,13 @@
 // The role of a tab: reads and writes are local, and the holder's node does whatever needs the store or the peers.
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, encodeGroupId } from "@coppice/storage";
+import type { GroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import { LocalRole } from "../node/local-role.ts";
-import type { CollectionReport, Lag, PeerStatus, VerificationReport } from "../node/node-reports.ts";
-import type { CollectMode, Deadline, Inquiries, NodeHooks, OpenOptions } from "../node/role.ts";
+import type { Lag, PeerStatus } from "../node/node-reports.ts";
+import type { NodeHooks, OpenOptions, TabCalls } from "../node/role.ts";
+import { checkDomain } from "../node/settings.ts";
 import type { SaveFacts } from "../node/unsent-groups.ts";
 import type { SignalOptions } from "../option-checks.ts";
 import type { GroupHost } from "../replica/group-host.ts";
@@ -16,7 +17,7 @@ import { waitFor } from "../waiting.ts";
 import type { Forwarded, News } from "./messages.ts";
 import type { TabDriver } from "./tab-driver.ts";
 
-export class TabRole extends LocalRole implements Inquiries {
+export class TabRole extends LocalRole implements TabCalls {
   declare readonly driver: TabDriver;
 
   constructor(driver: TabDriver, hooks: NodeHooks) {
@@ -38,7 +39,7 @@ export class TabRole extends LocalRole implements Inquiries {
   }
 
   /** Runs a method of the holder's node, after all that this tab has written so far. */
-  async #call<Result>(
+  async call<Result>(
     method: Forwarded,
     argument: unknown,
     signal?: AbortSignal,
@@ -46,6 +47,10 @@ export class TabRole extends LocalRole implements Inquiries {
   ): Promise<Result> {
     await abortable(this.driver.committed(), signal);
     return (await this.driver.link.call("node", [method, cloneable(argument), options], signal)) as Result;
+  }
+
+  checkDomain(id: GroupId): void {
+    checkDomain(this.driver.options, id);
   }
 
   /** Opens a group at the holder, and then here. */
@@ -69,29 +74,29 @@ export class TabRole extends LocalRole implements Inquiries {
   }
 
   override delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    return this.#call("delete", id, signal);
+    return this.call("delete", id, signal);
   }
 
   override pin(id: GroupId): Promise<void> {
-    return this.#call("pin", id);
+    return this.call("pin", id);
   }
 
   override unpin(id: GroupId): Promise<void> {
-    return this.#call("unpin", id);
+    return this.call("unpin", id);
   }
 
   override forget(id: GroupId): Promise<void> {
-    return this.#call("forget", id);
+    return this.call("forget", id);
   }
 
   override async snapshot(id: GroupId | undefined, signal: AbortSignal | undefined): Promise<void> {
-    await this.#call("snapshot", id, signal);
+    await this.call("snapshot", id, signal);
     this.driver.core.pipeline.check();
   }
 
   /** The holder stores its own checkpoints, so a closing tab only waits for its writes. */
   override async checkpoint(): Promise<void> {
-    await this.#call("sync", undefined);
+    await this.call("sync", undefined);
     this.driver.core.pipeline.check();
   }
 
@@ -136,35 +141,15 @@ export class TabRole extends LocalRole implements Inquiries {
   }
 
   override connect(address: string, { signal }: SignalOptions): Promise<PeerId> {
-    return this.#call("connect", address, signal);
+    return this.call("connect", address, signal);
   }
 
   override disconnect(peer: PeerId): Promise<void> {
-    return this.#call("disconnect", peer);
+    return this.call("disconnect", peer);
   }
 
-  verify(id: GroupId, { signal, timeoutMs }: Deadline): Promise<VerificationReport> {
-    return this.#call("verify", id, signal, { timeoutMs });
-  }
-
-  collect(id: GroupId, { dryRun, force }: CollectMode, { signal, timeoutMs }: Deadline): Promise<CollectionReport> {
-    return this.#call("collect", id, signal, { timeoutMs, dryRun, ...(force && { force }) });
-  }
-
-  holders(id: GroupId, { signal, timeoutMs }: Deadline): Promise<readonly PeerId[]> {
-    return this.#call("holders", id, signal, { timeoutMs });
-  }
-
-  lags(group: Group | undefined): readonly Lag[] {
-    return this.driver.holder.lags.filter((lag) => group === undefined || encodeGroupId(lag.group) === group.key);
-  }
-
-  linked(group: Group | undefined): readonly PeerId[] {
-    const replicates = ({ domains }: PeerStatus): boolean =>
-      group === undefined || (domains?.includes(group.domain) ?? true);
-    return this.peers()
-      .filter(replicates)
-      .map(({ id }) => id);
+  lags(): readonly Lag[] {
+    return this.driver.holder.lags;
   }
 }
 

@@ -512,3 +512,52 @@ it("tabs send each other only the changes of a long vector, also after the holde
   expect([ours.value(), theirs.value()]).toEqual([1004, 1004]);
   await expect.poll(() => c.group(["d", "old"])?.events, { timeout: 30_000 }).toBe(1004);
 });
+
+describe("a leader that lacks a type", () => {
+  it("stores the writes of other tabs, which see each other", async () => {
+    const [first, old, a] = [await tab(), await tab({ types: [gCounter] }), await tab()];
+    const ours = await a.open("m", map);
+    await ours.mutate((m) => m.set("before", 1));
+    await first.close();
+    await ours.mutate((m) => m.set("after", 2));
+    await (await a.open("new", map)).mutate((m) => m.set("a", 3));
+    const theirs = await (await tab()).open("m", map);
+    await theirs.mutate((m) => m.set("other", 4));
+    await expect.poll(() => ours.value()).toEqual({ before: 1, after: 2, other: 4 });
+    for (const node of [...nodes.filter((each) => each !== old), old]) await node.close();
+    const later = await start({ storage: store() });
+    expect((await later.open("m", map)).value()).toEqual({ before: 1, after: 2, other: 4 });
+    expect((await later.open("new", map)).value()).toEqual({ a: 3 });
+  });
+
+  it("replicates with the server, also a whole state", async () => {
+    const { server, transport, client } = await serve({ limits: { tailBytesMax: 1 } });
+    const there = await server.open("m", map);
+    await there.mutate((m) => m.set("server", 1));
+    await tab({ types: [gCounter], credential: "ann" }, { transport });
+    const a = await client();
+    const ours = await a.open("m", map);
+    await a.connect("memory:/server");
+    await expect.poll(() => ours.value()).toEqual({ server: 1 });
+    await ours.mutate((m) => m.set("tab", 2), { ack: { replicas: 1 }, timeoutMs: 60_000 });
+    expect(there.value()).toEqual({ server: 1, tab: 2 });
+  });
+
+  it("passes the store on when a write must be rebased", async () => {
+    const { server, transport } = await serve();
+    const page = { credential: "ann", now: () => Date.now() + 7_200_000 };
+    await tab({ ...page, types: [gCounter] }, { transport });
+    const a = await tab(page, { transport });
+    await (await a.open("m", map)).mutate((m) => m.set("early", 1));
+    const there = await server.open("m", map);
+    // A takeover forgets the address.
+    await expect.poll(() => a.connect("memory:/server").then(() => there.value())).toEqual({ early: 1 });
+  });
+});
+
+it("a tab refuses groups outside its domains", async () => {
+  await tab();
+  const b = await tab({ domains: ["a"] });
+  await expect(b.open(["b", "x"], map)).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
+  expect((await b.open(["a", "x"], map)).value()).toEqual({});
+});

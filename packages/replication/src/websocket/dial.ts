@@ -3,7 +3,7 @@ import { openSocket } from "#web-socket";
 import { ReplicationError } from "../error.ts";
 import type { Link } from "../transport.ts";
 import { type Socket, destroy } from "./channel.ts";
-import type { Identity } from "./identity.ts";
+import type { Identity } from "../identity.ts";
 import { COMPRESSING_PROTOCOL, HANDSHAKE_MS_MAX, PROTOCOL, createProof, readChallenge } from "./wire.ts";
 
 /** Takes over a socket when the proof is sent. */

@@ -8,7 +8,7 @@ import { type SignalOptions, checkNames, checkStrings, invalid } from "../option
 import type { Link, LinkEnd, PeerId, Transport, TransportContext, TransportEvents } from "../transport.ts";
 import { Channel, checkFrame, checkHeartbeat } from "./channel.ts";
 import { FrameCompressor } from "./frame-compressor.ts";
-import { loadIdentity, peerIdOf } from "./identity.ts";
+import { loadIdentity, peerIdOf } from "../identity.ts";
 import { SOCKET_OPTIONS, onMessage } from "./socket-node.ts";
 import {
   CLOSED,

@@ -5,7 +5,7 @@ import { type SignalOptions, checkNames, checkStrings } from "../option-checks.t
 import type { Link, PeerId, Transport, TransportContext } from "../transport.ts";
 import { Channel, type Socket, checkFrame, checkHeartbeat } from "./channel.ts";
 import { type Receiver, dial } from "./dial.ts";
-import { type Identity, loadIdentity } from "./identity.ts";
+import { type Identity, loadIdentity } from "../identity.ts";
 import { CLOSED, REFUSED } from "./wire.ts";
 
 /** Options of {@link webSocketTransport}. */

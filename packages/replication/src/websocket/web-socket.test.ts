@@ -8,7 +8,7 @@ import { WebSocket, WebSocketServer } from "ws";
 import { TestPeer, linked } from "../testing/test-peer.ts";
 import { transportSuite } from "../testing/transport-suite.ts";
 import { FRAME_BYTES_MAX, type Transport } from "../transport.ts";
-import { loadIdentity } from "./identity.ts";
+import { loadIdentity } from "../identity.ts";
 import { type WebSocketClientsOptions, webSocketClients } from "./web-socket-clients.ts";
 import { webSocketTransport } from "./web-socket-transport.ts";
 import { PROTOCOL, createChallenge, createProof } from "./wire.ts";

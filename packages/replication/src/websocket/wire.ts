@@ -20,7 +20,7 @@
  */
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "../bytes.ts";
 import type { Link, PeerId } from "../transport.ts";
-import { type Identity, KEY_BYTES } from "./identity.ts";
+import { type Identity, KEY_BYTES } from "../identity.ts";
 
 export const PROTOCOL = "coppice.link.1";
 export const COMPRESSING_PROTOCOL = "coppice.link.2";

@@ -60,6 +60,7 @@ export interface DaemonOptions {
   /** Whether to find peers on the local network. */
   readonly mdns: boolean;
   readonly collectClientRows: boolean;
+  readonly soleMember: boolean;
   /** An invite to join with. */
   readonly invite: Invite | undefined;
   /** A file with the key of a private network. */
@@ -229,6 +230,7 @@ async function openNode(
       policies: policiesOf(options.domains),
       rosters: rostersOf(options.domains),
       collectClientRows: options.collectClientRows,
+      soleMember: options.soleMember,
       ...(interest === undefined ? {} : { domains: interest }),
       snapshotIntervalMs,
       syncIntervalMs,

@@ -38,6 +38,7 @@ const REFUSED: { readonly [Name in SettingName]?: string } = {
   syncInterval: NO_PEERS,
   interest: "every server serves every group",
   collectClientRows: "it collects no counter rows",
+  soleMember: "it has several servers",
   storage: ONE_STORAGE,
   backupTo: OWN_BACKUPS,
   backupInterval: OWN_BACKUPS,

@@ -52,8 +52,9 @@ export interface Settings extends AccessSettings, BackupSettings, HttpSettings {
   readonly join?: string;
   readonly mdns: boolean;
   readonly networkKeyFile?: string;
-  /** The domains to replicate; without it, all. */
   readonly collectClientRows: boolean;
+  readonly soleMember: boolean;
+  /** The domains to replicate; without it, all. */
   readonly interest?: readonly string[];
   readonly domains: ReadonlyMap<string, DomainSettings>;
   readonly storage?: string | StorageObject;
@@ -165,6 +166,13 @@ export const SETTINGS: readonly Setting[] = [
     kind: "list",
     option: "--interest <domain...>",
     description: "replicate only groups of these domains (the first part of their ids); default: all",
+  },
+  {
+    name: "soleMember",
+    kind: "flag",
+    option: "--sole-member",
+    description: "declare that this server has no other members, so that clients can rebase every write",
+    fallback: false,
   },
   {
     name: "collectClientRows",

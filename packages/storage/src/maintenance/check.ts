@@ -31,6 +31,7 @@ import {
   recordKey,
   type Slot,
   SLOTS,
+  NOTE_SPACE,
   SUPERSEDED_SPACE,
   SWEEP_SPACE,
   TAILS_KEY,
@@ -93,6 +94,7 @@ const SPACES: readonly string[] = [
   RECEIPT_SPACE,
   END_SPACE,
   EARLIER_SPACE,
+  NOTE_SPACE,
 ];
 const SINGLE_KEYS: readonly string[] = [...NODE_KEYS, TAILS_KEY];
 const INVENTORY = "groups";

@@ -15,7 +15,7 @@ import {
 } from "../store/formats/group-record.ts";
 import { readSlots, scanSlots, wholeRecords } from "../store/record-slots.ts";
 import { createGroupStore } from "../store/group-store.ts";
-import { Inventory, readInventory, recordOfEntry } from "../store/inventory.ts";
+import { Inventory, readInventory } from "../store/inventory.ts";
 import { partKeys } from "../store/parts/snapshot-parts.ts";
 import { rebuildRecords } from "../store/record-rebuild.ts";
 import { StoreEngine } from "../store/store-engine.ts";
@@ -172,7 +172,7 @@ async function restoreRecord(engine: StoreEngine, key: string): Promise<void> {
     return await engine.backend.write([op]);
   }
   if (entry === undefined) return;
-  const { bytes: value } = recordOfEntry(entry);
+  const { bytes: value } = entry;
   await engine.backend.write(SLOTS.map((slot) => ({ op: "put", key: recordKey(key, slot), value })));
 }
 

@@ -22,6 +22,7 @@ import type {
   GroupStorage,
   NodeRecord,
   StoredGroup,
+  GroupNote,
   SupersededState,
 } from "./storage-types.ts";
 import { durabilityOf, type GroupStoreOptions } from "./group-store-options.ts";
@@ -35,6 +36,7 @@ import type { ReceiptStore } from "./receipt-store.ts";
 import { StoreEngine } from "./store-engine.ts";
 import { quarantineOther, recordKey, SLOTS, SUPERSEDED_SPACE, SWEEP_SPACE } from "./formats/store-keys.ts";
 import { recordHasJournalTail, storedGroup } from "./load-group.ts";
+import { decodeNote, noteKey } from "./formats/group-note.ts";
 import { decodeSuperseded, supersededKey } from "./formats/superseded.ts";
 import { readJournalEnd } from "./journals/journal-end.ts";
 import { sweepGroup } from "./sweep.ts";
@@ -144,7 +146,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   }
 
   protected pack(commit: GroupCommit): MaybeLater<PackedCommit> {
-    return packCommit(commit, this.codec, this.now());
+    const now = this.now();
+    return packCommit(commit, this.codec, now, this.receipts?.entries(commit.receipts ?? [], now) ?? []);
   }
 
   async load(id: GroupId, options: { signal?: AbortSignal } = {}): Promise<StoredGroup | undefined> {
@@ -244,6 +247,12 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     for await (const page of this.backend.scan({ prefix, ...(signal && { signal }) })) {
       yield page.flatMap(({ key, value }) => orDamaged(() => decodeSuperseded(value, key)) ?? []);
     }
+  }
+
+  async *listNotes({ prefix, id }: { prefix: string; id?: GroupId }): AsyncGenerator<readonly GroupNote[]> {
+    this.checkOpen();
+    for await (const page of this.backend.scan({ prefix: noteKey(id, prefix) }))
+      yield page.flatMap(({ key, value }) => orDamaged(() => decodeNote(value, key)) ?? []);
   }
 
   async removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean> {

@@ -62,6 +62,7 @@ export class CommitPlanner {
    */
   async plan(commit: PackedCommit): Promise<void> {
     for (const { key, value } of commit.superseded) this.ops.push({ op: "put", key, value });
+    for (const op of commit.notes) this.ops.push(op);
     for (const group of commit.forgotten) this.#forget(group);
     for (const group of commit.created) this.#begin(group);
     for (const record of commit.records) this.#append(record);

@@ -13,6 +13,7 @@ import type {
   NodeRecord,
   ScannedSnapshot,
   StoredGroup,
+  GroupNote,
   SupersededState,
 } from "./storage-types.ts";
 import { checkStoreOptions, durabilityOf, type GroupStoreOptions } from "./group-store-options.ts";
@@ -172,7 +173,16 @@ export class Domains implements GroupStorage {
       parts.set(home, part);
       return part;
     };
-    for (const name of ["created", "records", "snapshots", "ends", "deletions", "superseded", "receipts"] as const) {
+    for (const name of [
+      "created",
+      "records",
+      "snapshots",
+      "ends",
+      "deletions",
+      "superseded",
+      "receipts",
+      "notes",
+    ] as const) {
       for (const item of commit[name] ?? []) {
         const part = partOf(item.id) as Record<string, unknown[]>;
         (part[name] ??= []).push(item);
@@ -254,6 +264,14 @@ export class Domains implements GroupStorage {
     for (const { adapter } of this.#configsOf(options.id)) {
       const store = await this.#route(this.#configOf(adapter));
       yield* this.#own(adapter, store.listSuperseded(options), ({ id }) => id);
+    }
+  }
+
+  async *listNotes(options: { prefix: string; id?: GroupId }): AsyncGenerator<readonly GroupNote[]> {
+    this.#checkOpen();
+    for (const { adapter } of this.#configsOf(options.id)) {
+      const store = await this.#route(this.#configOf(adapter));
+      if (store.listNotes !== undefined) yield* this.#own(adapter, store.listNotes(options), ({ id }) => id);
     }
   }
 

@@ -14,7 +14,6 @@ import {
 import { readSlots, type SlotValues } from "./record-slots.ts";
 import { appendTo, emptyState, type WriteState, stateOf } from "./write-state.ts";
 import type { Damage } from "./storage-types.ts";
-import { recordOfEntry } from "./inventory.ts";
 import { decodeEntry, type JournalEntry } from "./formats/journal-entry.ts";
 import type { PackedBody } from "./formats/packed-body.ts";
 import { joinParts, storedParts } from "./parts/snapshot-parts.ts";
@@ -87,9 +86,8 @@ export async function readGroup(
   const [top] = records;
   if (top === undefined) {
     repairs.push(...(await moveRest(engine, key)));
-    const entry = await engine.inventory?.find(key);
-    if (entry !== undefined) {
-      const record = recordOfEntry(entry);
+    const record = await engine.inventory?.find(key);
+    if (record !== undefined) {
       repairs.push(...putRecords(key, record, undefined));
       return { record, state: stateOf(record, undefined), body: undefined, entries: [], damage, repairs };
     }

@@ -77,9 +77,10 @@ export class Inventory {
   }
 
   /** What it says of a group. */
-  async find(key: string): Promise<InventoryEntry | undefined> {
+  async find(key: string): Promise<GroupRecord | undefined> {
     this.#entries ??= readInventory(this.#text).then(({ entries }) => entries);
-    return (await this.#entries).get(key);
+    const entry = (await this.#entries).get(key);
+    return entry && recordOfEntry(entry);
   }
 
   /** Takes note of epochs that were written, and are to be listed once they are on stable storage. */
@@ -193,7 +194,7 @@ export class Inventory {
 }
 
 /** The record of a group of which only the inventory tells: it needs its peers, unless it was deleted. */
-export function recordOfEntry({ key, epoch, time, type }: InventoryEntry): GroupRecord {
+function recordOfEntry({ key, epoch, time, type }: InventoryEntry): GroupRecord {
   const journal = { seq: 0, isDegraded: epoch % 2 === 1 };
   return new GroupRecord(key, emptyRecord(recordSeed(key), { epoch, time, type }, journal));
 }

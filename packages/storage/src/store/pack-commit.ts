@@ -1,13 +1,13 @@
 import { type Codec, CODEC_NONE } from "#platform";
 import { isBytes } from "@coppice/crdt/realm";
-import type { Entry } from "../backend.ts";
+import type { Entry, Op } from "../backend.ts";
 import { encodeGroupId, type GroupId } from "../group-id.ts";
 import { draftRecord, EPOCH_MAX, INLINE_BYTES_MAX, recordSeed } from "./formats/group-record.ts";
 import { type WriteState, UNKNOWN } from "./write-state.ts";
 import type { GroupCommit, GroupMeta, GroupSnapshot, JournalEnd, JournalRecord } from "./storage-types.ts";
 import { type PackedBody, packBody } from "./formats/packed-body.ts";
 import { type PackedParts, packParts, UNDIVIDED_BYTES_MAX } from "./parts/snapshot-parts.ts";
-import { encodeReceipt } from "./receipt-store.ts";
+import { encodeNote } from "./formats/group-note.ts";
 import { encodeSuperseded } from "./formats/superseded.ts";
 
 // Objects are spelled out here: a spread costs several times as much as a field, and there are very many of them.
@@ -24,6 +24,7 @@ export interface PackedCommit {
   /** States to keep, encoded. */
   readonly superseded: readonly { readonly key: string; readonly value: Uint8Array }[];
   readonly receipts: readonly Entry[];
+  readonly notes: readonly Op[];
 }
 
 export interface PackedGroup {
@@ -72,7 +73,12 @@ export type MaybeLater<Value> = Value | Promise<Value>;
  * Encodes ids and meta data at once, and compresses bodies. Throws `TypeError`, or rejects with it, for what makes no
  * sense.
  */
-export function packCommit(commit: GroupCommit, codec: Codec, now: number): MaybeLater<PackedCommit> {
+export function packCommit(
+  commit: GroupCommit,
+  codec: Codec,
+  now: number,
+  receipts: readonly Entry[],
+): MaybeLater<PackedCommit> {
   // All but large bodies is encoded before this returns: the caller may go on changing its vectors.
   for (const group of commit.snapshots ?? NONE) checkEpoch(group, 1);
   const created = each(commit.created, (group) => packEpoch(group, 1));
@@ -81,7 +87,7 @@ export function packCommit(commit: GroupCommit, codec: Codec, now: number): Mayb
   const repaired = each(commit.repaired, packGroup);
   const forgotten = each(commit.forgotten, packGroup);
   const superseded = each(commit.superseded, (state) => packSuperseded(state, now));
-  const receipts = each(commit.receipts, (receipt) => encodeReceipt(receipt, now));
+  const notes = each(commit.notes, encodeNote);
   const snapshots = eachOrLater(commit.snapshots, (group) => packSnapshot(group, codec));
   const records = eachOrLater(commit.records, (record) => packEntry(record, codec));
   if (snapshots instanceof Promise || records instanceof Promise) {
@@ -94,12 +100,13 @@ export function packCommit(commit: GroupCommit, codec: Codec, now: number): Mayb
         forgotten,
         superseded,
         receipts,
+        notes,
         snapshots: packed,
         records: entries,
       };
     });
   }
-  return { created, deletions, ends, repaired, forgotten, superseded, receipts, snapshots, records };
+  return { created, deletions, ends, repaired, forgotten, superseded, receipts, notes, snapshots, records };
 }
 
 /** All groups that commits write to, in lists: an iterator over all of them costs more than what is done with each. */

@@ -22,7 +22,7 @@ const VERSION = 1;
 const DAY_MS = 86_400_000;
 
 /** The entry of a receipt that is committed at `now`. */
-export function encodeReceipt({ name, body }: Receipt, now: number): Entry {
+function encodeReceipt({ name, body }: Receipt, now: number): Entry {
   const key = dayPrefix(now) + name;
   const writer = new Writer(1 + body.length + SEAL_BYTES);
   writer.byte(VERSION);
@@ -42,6 +42,10 @@ export class ReceiptStore {
   constructor(engine: StoreEngine, write: (ops: readonly Op[]) => Promise<void>) {
     this.#engine = engine;
     this.#write = write;
+  }
+
+  entries(receipts: readonly Receipt[], now: number): Entry[] {
+    return receipts.map((receipt) => encodeReceipt(receipt, now));
   }
 
   /** See `GroupStorage.readReceipt`. */

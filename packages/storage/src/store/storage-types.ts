@@ -125,6 +125,21 @@ export interface GroupCommit {
   readonly deletions?: readonly GroupMeta[];
   /** Kept for 24 to 48 hours, and left out of exports. */
   readonly receipts?: readonly Receipt[];
+  /** Applied in order. Only for a storage with `listNotes`. */
+  readonly notes?: readonly GroupNote[];
+}
+
+/**
+ * A small record that a client keeps about a group. It outlives the group's epoch, deletion and removal, and is left out of exports.
+ *
+ * @internal For the other packages of this project.
+ */
+export interface GroupNote {
+  readonly id: GroupId;
+  /** A lower-case letter, followed by letters, digits and dots. */
+  readonly name: string;
+  /** Undefined removes the note. */
+  readonly bytes: Uint8Array | undefined;
 }
 
 /** The state of a group's former epoch, kept when another took its place, because it held writes found nowhere else. */
@@ -236,6 +251,8 @@ export interface GroupStorage extends AsyncDisposable {
   listJournalled(options?: { signal?: AbortSignal }): AsyncIterable<readonly GroupId[]>;
   /** Superseded states that were kept, of one group or of all; damaged ones stay where they are, and are left out. */
   listSuperseded(options?: { id?: GroupId; signal?: AbortSignal }): AsyncIterable<readonly SupersededState[]>;
+  /** The notes of a group whose name has a prefix; without `id`, those of all groups, by the first letter. Damaged ones are left out. */
+  listNotes?(options: { readonly prefix: string; readonly id?: GroupId }): AsyncIterable<readonly GroupNote[]>;
   /** Permanently removes a superseded state, and resolves to whether it existed. */
   removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean>;
   /** The body of a receipt that has not expired. Fails with `CORRUPT`. Absent from a storage that keeps no receipts. */

@@ -14,21 +14,28 @@ import { SERVER_HELLO } from "../sync/peer-protocol.ts";
 import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
 import type { Access, CredentialReply, GroupRef, Heartbeat, Hello, Level, Levels, Message } from "../wire/messages.ts";
 import { Backoff } from "./backoff.ts";
+import { ClosedGroups } from "./closed-groups.ts";
 import { Greeting, type GreetingCheck } from "./greeting.ts";
+import { mayBeRecreated } from "./writes/authors.ts";
 import { Outbox, type OutboxEnvironment } from "./writes/outbox.ts";
 import { OwnCredentials, type OwnCredentialsEnvironment } from "./own-credentials.ts";
 import type { OwnLevel } from "./own-levels.ts";
 import { OwnWrites, type OwnWritesEnvironment } from "./writes/own-writes.ts";
+import type { RetainedRunsEnvironment } from "./writes/retained-runs.ts";
+import { Retention } from "./writes/retention.ts";
+import type { Commit } from "../lifecycle/commit-contents.ts";
 import { PartialMessages } from "../wire/partial-messages.ts";
 import { ServerClock } from "./server-clock.ts";
 
 /** What a core needs to be a client. */
 export interface ClientRoleEnvironment
-  extends Pick<OwnCredentialsEnvironment, "credentials" | "loginChanged">, OutboxEnvironment {
+  extends Pick<OwnCredentialsEnvironment, "credentials" | "loginChanged">, OutboxEnvironment, RetainedRunsEnvironment {
   /** The levels of the last run. */
   readonly levels: ReadonlyMap<string, OwnLevel>;
   /** Store `Core.levels` for the next run. */
   levelsChanged(): void;
+  /** A name for the user, if one is known without a server; see `Authors`. `fetched`: credentials that have just arrived. */
+  claim?(fetched?: readonly string[]): string | undefined;
   /** The server does not serve something of this domain; another member may. */
   unserved?(domain: string): void;
   /** Called before a rebase, so that the tab that holds the store can look for the keys of an encrypted group. */
@@ -46,6 +53,8 @@ export interface ServerLinkEnvironment extends OwnWritesEnvironment {
 const COMPARE_EVERY = 12;
 /** How long a copy outlives the right to read it: a mistake in the application must not empty every device. */
 const KEPT_MS = 7 * 24 * 3_600_000;
+/** Beyond this many selections, only the daily review asks about forbidden copies: they must not crowd out open groups. */
+const FORBIDDEN_SELECTIONS_MAX = 256;
 /** A large message counts as arriving for this long after each fragment: 32 KiB take four seconds at 64 kbit/s. */
 const RECEIVING_MS = 5000;
 /** So few open groups, of so few actors, are requested on a new link without waiting to hear whether they differ. */
@@ -67,7 +76,9 @@ export class ServerLink implements CoreRole {
   readonly writes: OwnWrites;
   readonly outbox: Outbox;
   readonly clock: ServerClock;
+  readonly retention: Retention;
   readonly #greeting: Greeting;
+  readonly #closed: ClosedGroups;
   readonly #downloads = new PartialMessages();
   #server: Peer | undefined;
   /** What the server has said of selected groups under the present credentials. */
@@ -98,31 +109,41 @@ export class ServerLink implements CoreRole {
     this.credentials = new OwnCredentials(core, {
       ...environment,
       credentials: (done) => client.credentials(done),
+      fetched: (credentials) => this.claim(credentials),
       loginChanged: (status) => client.loginChanged(status),
     });
     this.outbox = new Outbox(client, () => environment.wake());
     this.clock = new ServerClock(this.outbox, () => core.wallNow());
+    this.retention = new Retention(core, environment, client, this);
     this.writes = new OwnWrites(core, environment, {
       client,
       outbox: this.outbox,
       clock: this.clock,
+      retention: this.retention,
       answering: (key) =>
         this.credentials.isAccepted && !this.writes.authors.expectsLogin && this.#isAnswered(key)
           ? this.#server
           : undefined,
     });
     this.#greeting = new Greeting(core);
+    this.#closed = new ClosedGroups(core, {
+      outbox: this.outbox,
+      isReadable: (key) => (this.#answers.has(key) ? core.selection.replicates(key) : undefined),
+      remove: (group) => this.#remove(group),
+    });
     core.selection.restrict({
       excludes: (key) => environment.levels.get(key) === "none" || this.#answers.get(key) === "unavailable",
       withholds: (group) => this.writes.hidesEpoch(group),
       equal: (group) => this.writes.onEqual(group),
+      confirmed: (group, run) => this.retention.confirmed(group, run),
       keeps: (key) => this.#keeps(key),
       released: (key) => {
         this.#answers.delete(key);
         if (!core.groups.has(key)) environment.levels.set(key, undefined);
       },
     });
-    for (const [key, { level }] of environment.levels.entries) if (level === "none") core.selection.add(key);
+    for (const [key, { level }] of environment.levels.entries)
+      if (level === "none" && this.#hasRoom()) core.selection.add(key);
   }
 
   /** The largest message that the server accepts, as far as that is known. */
@@ -141,7 +162,11 @@ export class ServerLink implements CoreRole {
 
   moved(group: Group): void {
     if (group.phase === "deleted" && this.#core.groups.has(group.key)) this.writes.epochs.deleted(group.key);
-    if (group.phase === "active") this.writes.authors.loaded(group);
+    if (group.phase !== "active") return;
+    // Its deletion is an earlier process's, whose user may not be the next one.
+    if (!group.isCompared && !group.isEmpty && group.engine?.issued === undefined && mayBeRecreated(group))
+      this.writes.epochs.deleted(group.key);
+    this.writes.authors.loaded(group);
   }
 
   wrote(group: Group, run: Run, isNew: boolean): void {
@@ -149,8 +174,18 @@ export class ServerLink implements CoreRole {
     this.writes.uploads.wrote(group, run, isNew);
   }
 
+  committing(commit: Omit<Commit, "ticket">): void {
+    this.retention.runs.committing(commit);
+    for (const [group, { repeated }] of commit.parts) {
+      const [run] = repeated;
+      if (run !== undefined && this.writes.uploads.bundles.noteOf(group, run)?.follows === undefined)
+        this.#core.notes.add(group, { actor: run.actor, seq: run.firstSeq }, { follows: run.follows });
+    }
+  }
+
   /** What the outbox says about a write is stored before the write is. */
   beforeCommit(then: (failure?: Error) => void): void {
+    if (this.writes.authors.needsClaim) this.credentials.fetchOnce();
     this.outbox.whenSaved((isBlocked) =>
       then(isBlocked ? new ReplicationError("STORAGE_FAILED", "the user of the writes was not stored") : undefined),
     );
@@ -169,13 +204,20 @@ export class ServerLink implements CoreRole {
   }
 
   hasOtherAuthors(group: Group): boolean {
-    return this.outbox.notesOf(group)?.authors !== undefined;
+    return group.engine?.ownRuns().some((run) => this.writes.authors.isForeignRun(group, run)) === true;
+  }
+
+  /** Records whose writes follow. Call once the stored groups are listed. */
+  claim(fetched?: readonly string[]): void {
+    const claim = this.#client.claim?.(fetched);
+    if (claim !== undefined) this.writes.authors.claim(claim, () => this.writes.mayOwe());
   }
 
   /** The application has another credential, which may be another user's. */
   renewCredential(): void {
     for (const group of this.#environment.table.active) group.engine?.ownRuns();
     this.writes.authors.expectLogin();
+    this.claim();
     this.#renewedSerial = this.credentials.renew();
   }
 
@@ -204,11 +246,16 @@ export class ServerLink implements CoreRole {
     if (group !== undefined && this.writes.isLacking(group)) return true;
     if (
       this.#held.has(key) ||
+      this.#closed.asked.has(key) ||
       this.writes.epochs.tombstones.has(key) ||
       this.#core.selection.selections.isBelowPrefix(key)
     )
       return true;
-    return this.#environment.levels.get(key) === "none" && this.#core.groups.has(key);
+    return this.#environment.levels.get(key) === "none" && this.#core.groups.has(key) && this.#hasRoom();
+  }
+
+  #hasRoom(): boolean {
+    return this.#core.selection.selections.size <= FORBIDDEN_SELECTIONS_MAX;
   }
 
   accepts({ peer }: Link): boolean {
@@ -221,6 +268,7 @@ export class ServerLink implements CoreRole {
     server.sentBytesMax = this.messageBytesMax;
     this.#users = undefined;
     this.writes.uploads.linkUp();
+    this.retention.linkUp(server);
     server.fragmentBytes = CLIENT_FRAGMENT_BYTES;
     this.#heard = 0;
     this.#answers.clear();
@@ -261,6 +309,7 @@ export class ServerLink implements CoreRole {
   /** True when the message needs no other handling. */
   take(server: Peer, message: Message): boolean {
     if ("group" in message) this.writes.epochs.heard(message.group);
+    if (message.kind === "point") this.#closed.onPoint(message);
     switch (message.kind) {
       case "credential":
         if (message.isReply) this.#onLogin(server, message);
@@ -308,12 +357,15 @@ export class ServerLink implements CoreRole {
       // Below a prefix a group has no level of its own, which the retries need.
       const isLacking = message.group.epoch <= group.epoch && !message.vector.includes(group.vector);
       if (isLacking && this.#core.selection.replicates(group.key)) this.writes.onLack(server, group, message);
+    } else if (message.kind === "events") {
+      const group = this.#core.groups.get(message.group.key);
+      return group !== undefined && this.writes.onEvents(server, group, message);
     } else if (message.kind === "ack" || message.kind === "refusal" || message.kind === "point") {
       const group = this.#isAnswered(message.key) ? this.#core.groups.get(message.key) : undefined;
       if (group === undefined) return false;
       if (message.kind === "refusal") this.writes.onRefusal(server, group, message);
       else if (message.kind === "point") this.writes.onPoint(server, group, message);
-      else this.writes.uploads.resume(group);
+      else this.writes.uploads.acknowledged(group);
     }
     return false;
   }
@@ -331,7 +383,7 @@ export class ServerLink implements CoreRole {
       this.outbox.changed();
     }
     this.credentials.onReply(reply);
-    if (this.credentials.isAccepted && reply.serial >= this.#renewedSerial) this.#onAccepted(server);
+    if (this.credentials.isAccepted && reply.serial >= this.#renewedSerial) this.#onAccepted(server, reply);
     if (reply.accepted === 0) {
       this.#forgetAnswers(server);
       this.#environment.endProbes();
@@ -343,9 +395,9 @@ export class ServerLink implements CoreRole {
     }
   }
 
-  #onAccepted(server: Peer): void {
+  #onAccepted(server: Peer, { validMs }: CredentialReply): void {
     // The levels of the former user say nothing about the writes of this one.
-    if (this.writes.loggedIn(this.#users)) {
+    if (this.writes.loggedIn(this.#users, validMs < Number.MAX_SAFE_INTEGER)) {
       this.#forgetAnswers(server);
       this.#core.selection.tick();
     }
@@ -390,6 +442,7 @@ export class ServerLink implements CoreRole {
       const group = this.#isAnswered(key) ? groups.get(key) : undefined;
       return group && this.writes.onRefused(server, group);
     }
+    this.writes.uploads.bundles.onAccess(key, level);
     const isSingle = selection.selections.groups.has(key) || !isPrefix(key);
     // No rule covers this group below a prefix, so it needs a decision.
     if (level === "unselected" && isSingle && selection.selections.covers(key) && selection.add(key))
@@ -398,7 +451,7 @@ export class ServerLink implements CoreRole {
     if (selection.selections.has(key) === (level === "unselected")) return void server.unanswered.add(key);
     const wasAsked = server.unanswered.delete(key);
     if (level === "unselected") return;
-    if (level === "unavailable") return this.#onUnavailable(key, isSingle);
+    if (level === "unavailable" || level === "full") return this.#onUnavailable(key, isSingle);
     if (!isSingle) return this.#fallBehind();
     const isNew = this.#answers.get(key) !== level;
     const wasExcluded = !selection.replicates(key);
@@ -492,12 +545,14 @@ export class ServerLink implements CoreRole {
     this.#downloads.tick(now);
     const server = this.#server;
     if (server === undefined || this.credentials.status !== "accepted") return;
+    this.#closed.tick(server);
     for (const [key, answer] of this.#answers) if (answer === "unavailable") server.unanswered.add(key);
     if (server.unanswered.size === 0) this.#reselect = undefined;
     else if ((this.#reselect ??= new Backoff(heartbeatMs, now)).take(now)) this.#core.selection.tick();
     // The answers that are missing wait behind the message that is arriving.
     const isReceiving = server.reassembly.fragments > 0 && now - server.requests.progressAt < RECEIVING_MS;
     if (!isReceiving) this.writes.retry(server, now, (key) => this.#isAnswered(key));
+    this.retention.tick(server);
   }
 
   /** Ends a long pause between retries: a rebase may have waited for the group's key. */
@@ -508,16 +563,19 @@ export class ServerLink implements CoreRole {
   /** Lets go of tombstones, forbidden copies and selections that are no longer needed. */
   sweep(): void {
     const { selection, groups, storage } = this.#core;
-    const { table, levels } = this.#environment;
+    const { levels } = this.#environment;
     this.writes.epochs.dropTombstones((key) => this.#held.has(key));
     if (storage.isIdle && storage.failure === undefined) this.writes.sweep();
     for (const key of selection.selections.groups) {
       const isOver =
         this.#answers.get(key) === "none" && this.#core.wallNow() - (levels.entries.get(key)?.since ?? 0) >= KEPT_MS;
-      const group = isOver && !this.#held.has(key) ? groups.get(key) : undefined;
-      if (group?.handles === 0 && !group.hasJournalTail && !this.writes.isUnsettled(group))
-        table.forget(group, () => {});
+      if (isOver) this.#remove(groups.get(key));
       if (!this.#keeps(key)) selection.unselect(key, groups.get(key));
     }
+  }
+
+  #remove(group: Group | undefined): void {
+    if (group?.handles === 0 && !this.#held.has(group.key) && !group.hasJournalTail && !this.writes.isUnsettled(group))
+      this.#environment.table.forget(group, () => {});
   }
 }

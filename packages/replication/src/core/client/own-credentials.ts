@@ -14,6 +14,8 @@ export interface OwnCredentialsEnvironment {
   readonly heartbeatMs: number;
   /** Asks the application; calls back once, later, with undefined when that has failed. */
   credentials(done: (credentials: readonly string[] | undefined) => void): void;
+  /** The newest credentials have arrived, and are not presented yet. */
+  fetched(credentials: readonly string[]): void;
   loginChanged(status: LoginStatus): void;
   wake(): void;
 }
@@ -92,11 +94,19 @@ export class OwnCredentials {
       if (credentials === undefined) {
         // The former ones may still be good on a new link.
         if (this.#status !== "pending") return;
-      } else [this.#credentials, this.#serial] = [credentials, serial];
+      } else {
+        [this.#credentials, this.#serial] = [credentials, serial];
+        this.#environment.fetched(credentials);
+      }
       this.present();
       this.#environment.wake();
     });
     return serial;
+  }
+
+  /** Asks the application, unless that was done before. */
+  fetchOnce(): void {
+    if (this.#fetches === 0) this.renew();
   }
 
   /** Presents the credentials until they are answered. */

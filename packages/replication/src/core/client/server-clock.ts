@@ -2,6 +2,7 @@
 import { CLOCK_STEPS_PER_MS, type HybridTime, type TimeShift, hybridTime } from "@coppice/crdt";
 import { eventsOf } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
+import type { StateTransfer } from "../group/changes.ts";
 import type { Outbox } from "./writes/outbox.ts";
 
 /** A smaller difference to the server's clock may be the delay of the link. */
@@ -48,16 +49,48 @@ export class ServerClock {
 
   /**
    * How to correct runs that are more than `toleranceMs` ahead; undefined if they are not, or only follow the group's own
-   * clock, `groupTime`. The error is the last step of the offset. If the device's clock was set before it could be
-   * measured, the newest event gets the present time.
+   * clock. The error is the last step of the offset. If the device's clock was set before it could be
+   * measured, the newest event gets the present time. Each corrected time stays above all that its event had seen.
+   *
+   * @param base the server's state
+   * @param follows the noted time that the first run follows
    */
-  shiftFor(runs: readonly Run[], toleranceMs: number, groupTime: HybridTime): TimeShift | undefined {
+  shiftFor(
+    runs: readonly Run[],
+    toleranceMs: number,
+    base: StateTransfer | undefined,
+    follows: HybridTime | undefined = runs[0]?.follows,
+  ): TimeShift | undefined {
+    const groupTime = base?.time ?? 0;
     const times = runs.flatMap((run) => Array.from(eventsOf(run), ({ time }) => time)).sort((a, b) => b - a);
     const [now, last = 0] = [this.#now(0), times[0]];
     if (last <= this.#now(toleranceMs) || last <= groupTime + times.length) return undefined;
     const by = Math.max(((this.#outbox.record.clockStepMs ?? 0) - LINK_DELAY_MS) * CLOCK_STEPS_PER_MS, last - now);
     // The clock may have jumped in a pause that is as long as its error. Events before that pause keep their times.
     const kept = times.findIndex((time, index) => time <= now && time < (times[index - 1] ?? 0) - by);
-    return { from: times.at(kept < 0 ? -1 : kept - 1) ?? last, by: Math.ceil(by) };
+    const after = Math.max(Math.min(seenBy(runs, base, follows), groupTime), times[kept] ?? 0);
+    const wrong = times.filter((time, index) => time > after && time !== times[index + 1]).reverse();
+    // Positions in a tree need room between two times, but no time may be ahead again.
+    const room = Math.max(1, Math.min(CLOCK_STEPS_PER_MS, Math.floor((this.#now(toleranceMs) - after) / wrong.length)));
+    let [former, corrected] = [after, after];
+    const points: [HybridTime, HybridTime][] = [[after, after]];
+    for (const time of wrong) {
+      corrected = Math.max(time - by, corrected + Math.min(room, time - former));
+      points.push([(former = time), corrected]);
+    }
+    // Later writes are those of tabs, which may have seen all of the server's state.
+    points.push([last + 1, Math.max(corrected, groupTime) + 1]);
+    return { from: wrong[0] ?? last, by, points };
   }
+}
+
+/** A time above which the runs have seen only each other; infinite if that is not known. */
+function seenBy(runs: readonly Run[], base: StateTransfer | undefined, follows: HybridTime | undefined): HybridTime {
+  const events = runs.flatMap((run) => [...eventsOf(run)]);
+  const own = new Set(runs.map(({ actor }) => actor));
+  const hasSeenMore = events.some(
+    ({ actor, seq, dependencies }, index) =>
+      base?.vector.covers(actor, seq) === true || (index > 0 && dependencies.some((dot) => !own.has(dot.actor))),
+  );
+  return (hasSeenMore ? undefined : follows) ?? Number.POSITIVE_INFINITY;
 }

@@ -23,8 +23,6 @@ export class ChangeLog {
   readonly #latest = new Map<string, number>();
   #last = 0;
   #floor = 0;
-  /** Called for each change as it is noted. */
-  readonly listeners: Set<(key: string) => void> = new Set();
 
   /** The number of the latest change. */
   get last(): number {
@@ -35,7 +33,6 @@ export class ChangeLog {
   note(key: string): void {
     this.#latest.set(key, ++this.#last);
     if (this.#latest.size > CHANGED_MAX) this.#forget(0.1 * CHANGED_MAX);
-    for (const listener of this.listeners) listener(key);
   }
 
   /** A server of a fleet has evicted the group, and reports only on those that it holds. */

@@ -1,4 +1,4 @@
-import type { Actor, HybridTime, Transaction, Writer } from "@coppice/crdt";
+import type { Actor, Dot, HybridTime, Transaction, Writer } from "@coppice/crdt";
 import type { RunBuilder } from "./run-builder.ts";
 import type { UndoLog } from "./undo-log.ts";
 
@@ -17,10 +17,16 @@ export class GroupTransaction implements Transaction {
   serial = 0;
   scratch: unknown = undefined;
   touched: Set<string> | undefined = undefined;
+  /** What the type has said of the open event. An encrypted type writes that event only when it is settled. */
+  note: { needs?: Dot[]; undoes?: Dot[] } | undefined = undefined;
+  unconfirmedFrom: HybridTime | undefined = undefined;
   readonly #undos: UndoLog;
   readonly #membership: Membership | undefined;
   #isOpen = false;
   #start = 0;
+  #repeatedBytes = 0;
+  /** An encrypted type writes into a buffer of its own, which holds one event. */
+  #repeatedIn: Writer | undefined;
 
   constructor(builder: RunBuilder, membership?: Membership) {
     this.delta = builder.deltas;
@@ -42,12 +48,27 @@ export class GroupTransaction implements Transaction {
     return this.delta.length - this.#start;
   }
 
+  /** Whether the callback has only repeated what unconfirmed writes may have done. */
+  get onlyRepeats(): boolean {
+    const delta = this.#repeatedIn;
+    return this.#repeatedBytes > 0 && this.#repeatedBytes === (delta === this.delta ? this.bytes : delta?.length);
+  }
+
+  repeated(delta: Writer, bytes: number): void {
+    this.#repeatedIn = delta;
+    this.#repeatedBytes += bytes;
+  }
+
   begin(): void {
     if (!this.#isOpen) throw new TypeError("a mutator was used outside the mutate() callback it was given to");
   }
 
   checkMembership(): void {
     this.#membership?.checkMembership();
+  }
+
+  needs({ actor, seq }: Dot, isUndone?: boolean): void {
+    ((this.note ??= {})[isUndone === true ? "undoes" : "needs"] ??= []).push({ actor, seq });
   }
 
   onRollback<A, B, C>(undo: (first: A, second: B, third: C) => void, first?: A, second?: B, third?: C): void {
@@ -60,6 +81,7 @@ export class GroupTransaction implements Transaction {
     this.seq = seq;
     this.touched = touched;
     this.serial++;
+    this.#repeatedBytes = 0;
     this.#start = this.delta.length;
     this.#isOpen = true;
   }
@@ -74,6 +96,7 @@ export class GroupTransaction implements Transaction {
   rollback(): void {
     this.#isOpen = false;
     this.#undos.rollback();
+    this.note = undefined;
     this.delta.reset(this.#start);
   }
 }

@@ -56,6 +56,8 @@ export class Run {
   readonly deltasAt: number;
   /** Whether these bytes were handed to the journal already. */
   isRecorded = false;
+  /** On a client: the latest time in the group before this run was applied. It is unknown for a run that a snapshot holds. */
+  follows: HybridTime | undefined = undefined;
 
   constructor(
     bytes: Uint8Array,

@@ -1,22 +1,25 @@
 /**
  * What the 32 digits of an actor mean. No other file reads or writes a part of them, except for `actorNode`.
  *
- * | digits   | a member's actor | a client's actor | an actor of rebased events       |
- * |----------|------------------|------------------|----------------------------------|
- * | 0 to 15  | the node         | the node         | the node                         |
- * | 16 to 20 | the process      | the mark `c011e` | digits 24 to 28 of the original  |
- * | 21 to 23 | the process      | random           | digits 29 to 31 of the original  |
- * | 24 to 31 | random           | random           | random                           |
+ * | digits   | a member's actor | a client's actor | rebased events | events rebased by a release |
+ * |----------|------------------|------------------|----------------|-----------------------------|
+ * | 0 to 15  | the node         | the node         | the node       | the node                    |
+ * | 16 to 19 | the process      | the mark `c011`  | random         | 24 to 27 of the original    |
+ * | 20       | the process      | the mark `e`     | the number     | 28 of the original          |
+ * | 21 to 23 | the process      | random           | the number     | 29 to 31 of the original    |
+ * | 24 to 31 | random           | random           | the number     | random                      |
  *
- * The epoch is not among them: a process draws another actor for each epoch. So the last 12 digits of a
- * client's actors are unrelated numbers in all epochs, and adding a sequence number to them can identify a write. An epoch
- * added to those digits would give two writes one such number.
+ * Digits 20 to 31 are the actor's number, from which the ids of a client's writes are counted; see `write-ids.ts`. The epoch is
+ * not among the digits: added to the number, it would give two writes one id. A process draws another actor for each epoch.
  */
 import { type Actor, actorNode } from "@coppice/crdt";
 
 const MARK = "c011e";
 const OWN_AT = 16;
+const NUMBER_AT = 20;
 const RANDOM_AT = 24;
+/** How many numbers an actor can have. */
+export const NUMBERS: number = 2 ** 48;
 
 function withDigits(actor: Actor, digits: string): Actor {
   return (actor.slice(0, OWN_AT) + digits + actor.slice(OWN_AT + digits.length)) as Actor;
@@ -48,12 +51,18 @@ export function processOf(actor: Actor): string {
   return actor.slice(OWN_AT, RANDOM_AT);
 }
 
-/** The actor for rebased events of `origin`. */
-export function successorActor(fresh: Actor, origin: Actor): Actor {
-  return (successorPrefix(origin) + fresh.slice(RANDOM_AT)) as Actor;
+export function actorNumber(actor: Actor): number {
+  return Number.parseInt(actor.slice(NUMBER_AT), 16);
 }
 
-/** How all actors for rebased events of `origin` begin. */
+/** An actor for rebased events, whose first event has the number `first`. It never looks like that of an original. */
+export function copyActor(fresh: Actor, first: number): Actor {
+  const number = ((first + NUMBERS - 1) % NUMBERS).toString(16).padStart(12, "0");
+  const actor = (actorNode(fresh) + fresh.slice(OWN_AT - NUMBER_AT) + number) as Actor;
+  return isRecounting(actor) ? withDigits(actor, "0") : actor;
+}
+
+/** How the actors begin under which a release up to 0.2.0 has rebased events of `origin`. */
 export function successorPrefix(origin: Actor): string {
   return actorNode(origin) + origin.slice(RANDOM_AT);
 }

@@ -1,5 +1,5 @@
 // The engine of one active group: orders its events and applies them to its CRDT.
-import type { Actor, AnyCrdtType, Encryption, HybridTime, TimeShift } from "@coppice/crdt";
+import type { Actor, AnyCrdtType, Dot, Encryption, HybridTime, TimeShift } from "@coppice/crdt";
 import { hybridTime, rebaserOf, recount, VersionVector } from "@coppice/crdt";
 import { type GroupMeta, type GroupSnapshot, type StoredGroup, formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
@@ -16,8 +16,8 @@ import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
 import { type RunEvent, bytesInRun, eventsOf, prefixOf } from "../events/run-parts.ts";
 import { Rebase, type RebaseRequest } from "./rebase.ts";
 import { RecentRuns } from "./recent-runs.ts";
-import type { Renames } from "./renames.ts";
-import { type Unacknowledged, unacknowledged } from "./unacknowledged.ts";
+import type { WriteNote } from "./write-notes.ts";
+import { type Unacknowledged, earliest, unacknowledged } from "./unacknowledged.ts";
 
 /** What an engine is given by its node. */
 export interface EngineEnvironment extends StateEnvironment, WriterEnvironment {
@@ -27,6 +27,8 @@ export interface EngineEnvironment extends StateEnvironment, WriterEnvironment {
   sentBytesMax(): number;
   /** An own run is complete. `isNew`: it cannot have left this node before. */
   wrote(key: string, run: Run, isNew: boolean): void;
+  /** An own event depends on others in a way that its delta does not show. */
+  noted?(key: string, event: Dot, note: WriteNote): void;
   /** Whether this node may only read a group; and that its type has changed the state all the same, without an event. */
   isReadOnly(key: string): boolean;
   altered(key: string): void;
@@ -84,7 +86,12 @@ export class GroupEngine extends GroupState {
    */
   degraded = false;
   /** Of the rebase that has made this state. */
-  rebased: { readonly renames: Renames; readonly shift: TimeShift | undefined } | undefined;
+  shift: TimeShift | undefined;
+
+  /** In a tab: {@link unconfirmedFrom} of the leader tab, lowered by this tab's later writes. */
+  unconfirmedInTab: HybridTime | undefined;
+  /** On a client: the time of the latest state or recorded run. The clock also advances without an event. */
+  #latest: HybridTime = 0;
 
   /** While it is set, the type reports the keys that it touches to the result of this, in place of the watchers' set. */
   tap: ((watched: Set<string> | undefined) => Set<string>) | undefined;
@@ -130,7 +137,7 @@ export class GroupEngine extends GroupState {
       this.state = decoding === undefined ? this.type.decode(snapshot.body) : yield* decoding;
       this.bytes = this.appliedBytes = snapshot.body.length;
       this.past.load(snapshot.vector, snapshot.frontier);
-      this.clock.observe(snapshot.time);
+      this.clock.observe((this.#latest = snapshot.time));
       this.recent.reset(this.past.vector);
       if (this.hasUnknownType) this.unknownBase = snapshot;
     }
@@ -337,7 +344,8 @@ export class GroupEngine extends GroupState {
     let isWhole = false;
     try {
       const result = callSynchronous(fn, mutator);
-      isWhole = true;
+      // A subscriber that writes back what it has read would otherwise never end. The call waits for the earlier writes.
+      isWhole = this.#own?.onlyRepeats !== true;
       return result;
     } catch (error) {
       throw type.explain?.(error) ?? error;
@@ -349,7 +357,19 @@ export class GroupEngine extends GroupState {
   /** Opens an event, to be ended before the code that runs gives way to any other; returns its mutator. */
   begin(type: AnyCrdtType): unknown {
     this.settleType();
-    return this.#ownEvents().begin(type, this.state, this.#touchedIfWatched("local"));
+    return this.#ownEvents().begin(type, this.state, this.#touchedIfWatched("local"), this.unconfirmedFrom);
+  }
+
+  /** Whether a server can refuse this node's writes: on a client, and in its tabs. */
+  get isJudged(): boolean {
+    return Number.isFinite(this.#environment.sentBytesMax());
+  }
+
+  /** See `Transaction.unconfirmedFrom`. */
+  get unconfirmedFrom(): HybridTime | undefined {
+    if (!this.isJudged) return undefined;
+    const from = this.#environment.unacknowledgedMax() > 1 ? this.unacknowledged.from : this.unconfirmedInTab;
+    return from ?? ((this.#own?.count ?? 0) > 0 ? this.#latest + 1 : undefined);
   }
 
   /** Whether the open event should end soon: a link that breaks loses all of an event, and the next write may be large. */
@@ -392,7 +412,12 @@ export class GroupEngine extends GroupState {
 
   /** The own events of this tick. */
   #ownEvents(): OwnEvents {
-    return (this.#own ??= new OwnEvents(this.#environment.builders, this.past, this.clock, this.incarnation));
+    return (this.#own ??= new OwnEvents(this.#environment.builders, this.past, this.clock, this));
+  }
+
+  /** For `OwnEvents`. */
+  noted(event: Dot, note: WriteNote): void {
+    this.#environment.noted?.(this.key, event, note);
   }
 
   /** A callback is over that began with `before` events in this tick. */
@@ -551,6 +576,7 @@ export class GroupEngine extends GroupState {
     this.appliedBytes += theirs.body.length;
     this.past.join(theirs.vector, theirs.frontier);
     this.clock.observe(theirs.time);
+    this.#latest = Math.max(this.#latest, theirs.time);
     this.#joined();
     if (this.hasUnknownType)
       this.unknownBase = { ...this.meta(), journalPosition: this.position, body: theirs.body.slice() };
@@ -580,12 +606,6 @@ export class GroupEngine extends GroupState {
   }
 
   // For peers and the journal
-
-  /** Whether a peer has the same events with other content; see `RecentRuns.contradicts`. */
-  contradicts(run: Run): boolean {
-    this.#seal();
-    return this.recent.contradicts(run);
-  }
 
   /** The runs that a replica at `vector` lacks; undefined when it needs the state. */
   runsSince(vector: VersionVector): Run[] | undefined {
@@ -651,6 +671,12 @@ export class GroupEngine extends GroupState {
   }
 
   #record(fresh: FreshRun): void {
+    if (this.isJudged) {
+      const { run, source } = fresh;
+      run.follows = this.#latest;
+      this.#latest = Math.max(this.#latest, run.timeOf(run.count - 1));
+      if (source === undefined) this.unconfirmedInTab = earliest(run, this.unconfirmedInTab);
+    }
     if (this.#fresh === NO_FRESH) this.#fresh = [fresh];
     else this.#fresh.push(fresh);
     this.recent.add(fresh.run);

@@ -1,5 +1,5 @@
 // What a loaded group holds, and how it is read and encoded. Only `GroupEngine` changes it.
-import type { Actor, AnyCrdtType, GcInfo, HybridTime, Stepwise, VersionVector } from "@coppice/crdt";
+import type { Actor, AnyCrdtType, HybridTime, Stepwise, VersionVector } from "@coppice/crdt";
 import { HybridClock, rebaserOf, stepwise, Writer } from "@coppice/crdt";
 import type { Digest, GroupId, GroupMeta, GroupSnapshot } from "@coppice/storage";
 import type { Limits } from "../limits.ts";
@@ -123,11 +123,6 @@ export class GroupState {
     const writer = new Writer();
     this.type.canonical(this.state, writer);
     return writer.take();
-  }
-
-  /** What `collect` would free. */
-  garbage(stable: VersionVector): GcInfo {
-    return this.type.gcInfo?.(this.state, stable) ?? { collectable: 0, tombstones: 0 };
   }
 
   /**

@@ -1,14 +1,20 @@
-import { type AnyCrdtType, type HybridClock, rebaserOf } from "@coppice/crdt";
+import { type AnyCrdtType, type Dot, type HybridClock, type HybridTime, rebaserOf } from "@coppice/crdt";
 import type { CausalPast } from "./causal-past.ts";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import type { IncarnationEnvironment, Incarnation } from "./incarnation.ts";
 import type { RunBuilder, RunBuilders } from "../events/run-builder.ts";
 import { writePart } from "./rebase.ts";
 import type { Run } from "../events/run.ts";
+import type { WriteNote } from "./write-notes.ts";
 
 /** What a group needs of its node to write. */
 export interface WriterEnvironment extends IncarnationEnvironment {
   readonly builders: RunBuilders;
+}
+
+interface WritingGroup {
+  readonly incarnation: Incarnation;
+  noted(event: Dot, note: WriteNote): void;
 }
 
 /**
@@ -19,6 +25,7 @@ export class OwnEvents {
   readonly #builders: RunBuilders;
   readonly #past: CausalPast;
   readonly #clock: HybridClock;
+  readonly #group: WritingGroup;
   readonly #incarnation: Incarnation;
   readonly #builder: RunBuilder;
   readonly #transaction: GroupTransaction;
@@ -26,7 +33,8 @@ export class OwnEvents {
   #mutator: unknown;
   #type: AnyCrdtType | undefined;
 
-  constructor(builders: RunBuilders, past: CausalPast, clock: HybridClock, incarnation: Incarnation) {
+  constructor(builders: RunBuilders, past: CausalPast, clock: HybridClock, group: WritingGroup) {
+    const { incarnation } = (this.#group = group);
     this.#builders = builders;
     this.#past = past;
     this.#clock = clock;
@@ -50,10 +58,15 @@ export class OwnEvents {
     return this.#transaction.isOpen;
   }
 
+  get onlyRepeats(): boolean {
+    return this.#transaction.onlyRepeats;
+  }
+
   /** Opens an event, to be ended by `commit` or `rollback`; returns its mutator. */
-  begin(type: AnyCrdtType, state: unknown, touched: Set<string> | undefined): unknown {
+  begin(type: AnyCrdtType, state: unknown, touched: Set<string> | undefined, unconfirmedFrom?: HybridTime): unknown {
     if (this.isOpen) throw new TypeError("mutate() was called inside a mutate() callback of the same group");
-    this.#start(touched);
+    this.#start(touched).note = undefined;
+    this.#transaction.unconfirmedFrom = unconfirmedFrom;
     try {
       return this.#mutatorOf(type, state);
     } catch (error) {
@@ -124,6 +137,9 @@ export class OwnEvents {
     if (!hasWritten) return;
     this.#incarnation.issue(seq);
     this.#builder.add(transaction, this.#past.extend(actor, seq));
+    if (transaction.note === undefined) return;
+    this.#group.noted({ actor, seq }, transaction.note);
+    transaction.note = undefined;
   }
 
   /** Ends the tick: the events made, as a run; undefined when there are none. */

@@ -48,7 +48,7 @@ export class Copies {
   /** A copy on the node of this number, with the state of `from`. */
   copy(node: number, from?: GroupEngine, { aheadMs = 0, bytesMax = Infinity } = {}): GroupEngine {
     const actorOf = (serial: number) =>
-      createActor(new Uint8Array(8).fill(node), Uint8Array.of(0, 0, 0, 0, 0, 0, serial >> 8, serial));
+      createActor(new Uint8Array(8).fill(node), Uint8Array.of(0, 0, serial >> 8, serial, 0, 0, serial >> 8, serial));
     const actor = actorOf(++this.#actors);
     const environment = {
       limits: DEFAULT_LIMITS,

@@ -9,35 +9,39 @@ import {
   type TimeShift,
   VersionVector,
   rebaserOf,
+  retime,
 } from "@coppice/crdt";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import { RunBuilder } from "../events/run-builder.ts";
 import { RunCollector, type RunEvent, eventsOf } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
-import { successorActor, successorPrefix } from "./actor-layout.ts";
+import { copyActor } from "./actor-layout.ts";
 import { CausalPast } from "./causal-past.ts";
 import type { StateTransfer } from "./changes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
-import { type Rename, Renames } from "./renames.ts";
+import { undonePairs } from "./undone-pairs.ts";
+import { HeldWrites, seqUnder, writeNumber } from "./write-ids.ts";
+import type { NotesOfGroup, WriteNote } from "./write-notes.ts";
 
 const RUN_BYTES_MAX = 128 * 1024;
 
 export interface RebaseRequest {
   /** The whole state to build on; undefined for an empty one. */
   readonly base: StateTransfer | undefined;
-  /** Own runs in the order in which they were made. Events that the base has are skipped. */
+  /** Own runs in the order in which they were made. Writes that the base holds are skipped. */
   readonly runs: readonly Run[];
   /** Whether an event must be left out, because the server would refuse it. */
   isExcluded(event: RunEvent): boolean;
-  /** Whether the server has refused an event. It is left out, and so are its values in later writes of the same rows. */
-  isRefused?(event: Dot): boolean;
+  /** Why the server has refused an event. It is left out, and so are its values in later writes of the same rows. */
+  refusalOf?(event: Dot): string | undefined;
+  readonly notes?: NotesOfGroup;
   /** Whether it is certain that no member holds an event. */
   isUnsent(event: Dot): boolean;
   /** Whether the node may make further events. */
   readonly mayWrite: boolean;
   readonly shift?: TimeShift | undefined;
-  /** Of an earlier rebase that led to the base. */
-  readonly renames?: readonly Rename[] | undefined;
+  /** For copies without ids, which a released leader tab has put into the base: the copy of an event, or its original. */
+  readonly renamed?: ((event: Dot, isCopy: boolean) => Dot | undefined) | undefined;
   /**
    * For a document at this size limit: the events are replaced by their net effect, without the content that they have added
    * and deleted again.
@@ -55,11 +59,20 @@ export interface RebaseSource {
   newActor(): Actor;
 }
 
+/** A write that is not in the result, and what to note of it. */
+export interface Omitted {
+  readonly event: RunEvent;
+  readonly note: WriteNote;
+}
+
 /** The constructor computes the result on a copy of the base, and changes nothing. */
 export class Rebase {
   /** To be applied on the base, in order. Some are the original events, which keep their ids. */
   readonly runs: readonly Run[];
-  readonly renames: Renames;
+  /** In the order in which they were made. */
+  readonly omitted: Omitted[] = [];
+  /** Whether the base lacks events from before the runs. */
+  readonly lacksEarlier: boolean;
   /** Whether the result has everything that the former state had. */
   readonly isComplete: boolean;
   /** Whether every event of the former state keeps its id, so that there is nothing to do. */
@@ -74,33 +87,39 @@ export class Rebase {
   readonly #collector = new RunCollector(RUN_BYTES_MAX);
   readonly #transaction = new GroupTransaction(new RunBuilder());
   /** By original actor. Two tabs may have written concurrently, which one actor could not express. */
-  readonly #writers = new Map<Actor | undefined, { readonly actor: Actor; time: HybridTime }>();
-  /** For each actor, its first event in the request. */
-  readonly #first = new Map<Actor, number>();
-  readonly #dropped = new Set<string>();
+  readonly #writers = new Map<Actor | undefined, { actor: Actor; time: HybridTime; readonly former: Actor[] }>();
+  readonly #inBase: HeldWrites;
+  readonly #inFormer: HeldWrites;
+  /** The copies that this rebase has made, by the number of their write. */
+  readonly #copies = new Map<number, Dot>();
+  /** The numbers of the writes that are still to be taken. */
+  readonly #open = new Set<number>();
   readonly #refusedTimes = new Set<HybridTime>();
   /** The event that is being rewritten; its operations may refer to each other. */
   #current: Dot | undefined;
-  /** The event that carries all that a document lacked. */
-  #difference: Dot | undefined;
 
   constructor(source: RebaseSource, request: RebaseRequest) {
     const { type, vector } = source;
     const { base, runs } = request;
+    const baseVector = base?.vector ?? new VersionVector();
     this.#source = source;
     this.#request = request;
     this.#rebaser = rebaserOf(type);
-    this.renames = new Renames(request.renames);
+    this.#inBase = new HeldWrites(baseVector);
+    this.#inFormer = new HeldWrites(vector);
     this.#state = base === undefined ? type.create() : type.decode(base.body);
-    this.#past.load(base?.vector ?? new VersionVector(), base?.frontier ?? []);
-    for (const { actor, firstSeq } of runs.toReversed()) this.#first.set(actor, firstSeq);
+    this.#past.load(baseVector, base?.frontier ?? []);
     const lastEvents = runs.map(({ actor, lastSeq }) => ({ actor, seq: lastSeq }));
     this.lacksKey = this.#rebaser?.lacksKey?.(this.#state, this.#past.vector, source.state, lastEvents) === true;
+    const earlier = vector.clone();
+    for (const { actor, firstSeq } of runs.toReversed()) earlier.set(actor, firstSeq - 1);
+    this.lacksEarlier = earlier.aheadOf(baseVector).some((actor) => {
+      for (let seq = earlier.get(actor); seq > baseVector.get(actor); seq--)
+        if (!this.#find({ actor, seq }) && this.#noteOf({ actor, seq })?.time === undefined) return true;
+      return false;
+    });
     const hasExcluded = this.#takeAll(this.#context());
-    const lacksEarlier = [...vector].some(([actor, seq]) =>
-      this.#isLost({ actor, seq: Math.min(seq, (this.#first.get(actor) ?? Number.POSITIVE_INFINITY) - 1) }),
-    );
-    const isWhole = this.#dropped.size === 0 && !lacksEarlier;
+    const isWhole = this.dropped === 0 && !this.lacksEarlier;
     this.isComplete = isWhole || (request.mayWrite && !hasExcluded && this.#addDifference());
     this.runs = this.#collector.take();
     this.isNeedless = this.#past.vector.includes(vector);
@@ -110,57 +129,87 @@ export class Rebase {
     return this.#request.shift;
   }
 
-  /** How many of the events are not in the result. */
+  /** The omitted writes that are set aside. */
+  get aside(): Omitted[] {
+    return this.omitted.filter(({ note }) => note.omit === "aside");
+  }
+
   get dropped(): number {
-    return this.#dropped.size;
+    return this.aside.length;
   }
 
-  /** The event of the result that stands for an original one; `"dropped"`; or undefined if it had nothing left to change. */
-  outcomeOf(event: Dot): Dot | "dropped" | undefined {
+  #noteOf(event: Dot): WriteNote | undefined {
+    return this.#request.notes?.get(writeNumber(event));
+  }
+
+  /** The event of the result that holds a write. */
+  #find(event: Dot): Dot | undefined {
     if (this.#past.known(event.actor) >= event.seq) return event;
-    if (this.#dropped.has(event.actor + event.seq)) return "dropped";
-    return this.renames.successorOf(event) ?? this.#difference ?? (this.#isLost(event) ? "dropped" : undefined);
-  }
-
-  #isLost(event: Dot): boolean {
-    const { actor, seq } = event;
-    if (this.#past.known(actor) >= seq || this.renames.successorOf(event) !== undefined) return false;
-    return seq < (this.#first.get(actor) ?? Number.POSITIVE_INFINITY) || this.#dropped.has(actor + seq);
+    return this.#copies.get(writeNumber(event)) ?? this.#inBase.find(event) ?? this.#request.renamed?.(event, false);
   }
 
   #context(): RebaseContext<unknown> {
-    const { shift, base } = this.#request;
+    const { shift, base, renamed } = this.#request;
     return {
       former: this.#source.state,
       formerVector: this.#source.vector,
       shift,
       refusedTimes: this.#refusedTimes,
-      originOf: (event) => (isSame(event, this.#transaction) ? this.#current : this.renames.originOf(event)) ?? event,
-      successorOf: (event) => (isSame(event, this.#current) ? this.#transaction : this.renames.successorOf(event)),
-      isLost: (event) => this.#isLost(event),
-      isRetired: (actor) => this.#request.isUnsent({ actor, seq: (base?.vector.get(actor) ?? 0) + 1 }),
+      originOf: (event) => this.#inFormer.find(event) ?? renamed?.(event, true) ?? event,
+      successorOf: (event) => (isSame(event, this.#current) ? this.#transaction : this.#find(event)),
+      isLost: (event) => !this.#find(event) && !this.#open.has(writeNumber(event)),
+      retired: (actor) => [
+        ...(this.#request.isUnsent({ actor, seq: (base?.vector.get(actor) ?? 0) + 1 }) ? [actor] : []),
+        ...(this.#writers.get(actor)?.former ?? []),
+      ],
     };
   }
 
   /** Returns whether an event was excluded. */
   #takeAll(context: RebaseContext<unknown>): boolean {
+    const request = this.#request;
+    for (const { time } of request.notes?.values() ?? []) if (time !== undefined) this.#refusedTimes.add(time);
+    // A tab still has the writes that its leader has omitted.
+    const all = request.runs
+      .flatMap((run) => [...eventsOf(run)])
+      .filter((event) => this.#noteOf(event)?.time === undefined);
+    const events = all.filter((event) => !this.#find(event));
+    for (const event of events) this.#open.add(writeNumber(event));
+    const voided = undonePairs(all, {
+      undoes: (event) => this.#noteOf(event)?.undoes,
+      isOmitted: (event) => request.refusalOf?.(event) !== undefined || this.#noteOf(event)?.omit !== undefined,
+      mayOmit: (event) => !this.#find(event) && request.isUnsent(event) && !request.isExcluded(event),
+    });
     let hasExcluded = false;
-    for (const run of this.#request.runs) {
-      for (const event of eventsOf(run)) {
-        if (this.#past.known(event.actor) >= event.seq || this.renames.successorOf(event) !== undefined) continue;
-        const isRefused = this.#request.isRefused?.(event) === true;
-        const isUnfit = isRefused || this.#request.isExcluded(event);
-        // The server may have refused an encrypted write only for the checkpoint that came with it.
-        const delta = isUnfit ? this.#rebaser?.lean?.(event.delta, event) : undefined;
-        const isExcluded = delta === undefined ? isUnfit : this.#request.isExcluded({ ...event, delta });
-        hasExcluded ||= isExcluded;
-        const isTaken = !isExcluded && this.#request.condenseTo === undefined;
-        if (isTaken && ((!isUnfit && this.#keep(event)) || this.#rewrite(event, context))) continue;
-        this.#dropped.add(event.actor + event.seq);
-        if (isRefused || this.#refusedTimes.size > 0) this.#refusedTimes.add(this.#timeOf(event));
-      }
+    for (const event of events) {
+      const note = this.#noteOf(event);
+      const reason = request.refusalOf?.(event);
+      const isUnfit = reason !== undefined || request.isExcluded(event);
+      // The server may have refused an encrypted write only for the checkpoint that came with it.
+      const delta = isUnfit ? this.#rebaser?.lean?.(event.delta, event) : undefined;
+      const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
+      // A device that was restored finds copies of later writes. The rebase that made them has omitted this one.
+      const wasOmitted = this.#inBase.findOther(event.actor, event.seq + 1, this.#source.vector.get(event.actor));
+      const mayCount = !isExcluded && !wasOmitted && request.condenseTo === undefined && this.#hasNeeds(note);
+      hasExcluded ||= isExcluded;
+      if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
+      else if (voided.has(event)) this.#omit(event, { omit: "void", shares: voided.get(event) });
+      else if (!mayCount || !((!isUnfit && this.#keep(event)) || this.#rewrite(event, context)))
+        this.#omit(event, { omit: "aside", reason });
+      else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
+      this.#open.delete(writeNumber(event));
     }
     return hasExcluded;
+  }
+
+  #hasNeeds({ needs = [], undoes = [] }: WriteNote = {}): boolean {
+    return [...needs, ...undoes].every((needed) => this.#find(needed));
+  }
+
+  #omit(event: RunEvent, note: WriteNote): void {
+    const time = this.#timeOf(event);
+    this.#refusedTimes.add(time);
+    this.omitted.push({ event, note: { ...note, time } });
   }
 
   #timeOf(event: RunEvent): HybridTime {
@@ -183,12 +232,8 @@ export class Rebase {
     const rebaser = this.#rebaser;
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
-    const { shift } = context;
     this.#current = event;
-    const transaction = this.#begin(
-      event.actor,
-      this.#timeOf(event) - (shift !== undefined && event.time >= shift.from ? shift.by : 0),
-    );
+    const transaction = this.#begin(event, retime(this.#timeOf(event), context.shift));
     let isRewritten = false;
     try {
       isRewritten = rebaser.rewrite(this.#state, event.delta, event, transaction, context);
@@ -198,7 +243,7 @@ export class Rebase {
     }
     if (!isRewritten) transaction.rollback();
     else if (!transaction.hasWritten) transaction.commit();
-    else this.renames.add(event, this.#end());
+    else this.#copies.set(writeNumber(event), this.#end());
     return isRewritten;
   }
 
@@ -206,26 +251,28 @@ export class Rebase {
   #addDifference(): boolean {
     const { type, now, deltaBytesMax } = this.#source;
     const { base, condenseTo } = this.#request;
-    if (this.#rebaser?.difference === undefined) return false;
-    const state = condenseTo === undefined ? this.#source.state : condensedCopy(type, this.#source.state);
-    const delta = this.#rebaser.difference(this.#state, state);
-    // The server counts an event with its full size, so the room that it frees has to be freed before it.
-    const needsRoom = (base?.body.length ?? 0) + (delta?.length ?? 0) > (condenseTo ?? Number.POSITIVE_INFINITY);
-    const deltas = [needsRoom ? this.#rebaser.deletions?.(this.#state, state) : undefined, delta].flatMap((whole) =>
-      whole === undefined ? [] : (this.#rebaser?.divide?.(this.#state, whole, deltaBytesMax) ?? [whole]),
-    );
-    if (deltas.some(({ length }) => length > deltaBytesMax)) return false;
+    const room = condenseTo === undefined ? undefined : condenseTo - (base?.body.length ?? 0);
+    const deltas = this.#rebaser?.restoring?.(type, this.#state, this.#source.state, deltaBytesMax, room);
+    if (deltas === undefined) return false;
+    let shares: Dot | undefined;
     for (const part of deltas) {
       writePart(type, this.#state, part, this.#begin(undefined, now));
-      this.#difference = this.#end();
+      shares = this.#end();
     }
-    this.#dropped.clear();
+    for (const [index, { event, note }] of this.omitted.entries())
+      this.omitted[index] = { event, note: { ...note, omit: "void", shares } };
     return true;
   }
 
-  #begin(origin: Actor | undefined, time: HybridTime): GroupTransaction {
-    const writer = this.#writers.get(origin) ?? { actor: this.#newActor(origin), time: 0 };
-    this.#writers.set(origin, writer);
+  /** Starts the copy of an event, or without one a new write. */
+  #begin(origin: Dot | undefined, time: HybridTime): GroupTransaction {
+    const writer = this.#writers.get(origin?.actor) ?? { actor: this.#newActor(origin), time: 0, former: [] };
+    // After an omitted write the numbers do not continue. Another actor keeps the vector from claiming that write.
+    if (origin !== undefined && seqUnder(writer.actor, origin) !== this.#past.known(writer.actor) + 1) {
+      writer.former.push(writer.actor);
+      writer.actor = this.#newActor(origin);
+    }
+    this.#writers.set(origin?.actor, writer);
     const transaction = this.#transaction;
     transaction.time = writer.time = Math.max(time, writer.time + 1);
     transaction.delta.reset();
@@ -233,9 +280,10 @@ export class Rebase {
     return transaction;
   }
 
-  #newActor(origin: Actor | undefined): Actor {
+  #newActor(origin: Dot | undefined): Actor {
     const fresh = this.#source.newActor();
-    return origin === undefined ? fresh : successorActor(fresh, origin);
+    const actor = origin === undefined ? fresh : copyActor(fresh, writeNumber(origin));
+    return this.#source.vector.get(actor) + this.#past.known(actor) > 0 ? this.#newActor(origin) : actor;
   }
 
   #end(): Dot {
@@ -246,35 +294,11 @@ export class Rebase {
   }
 }
 
-/** A live document keeps deleted content for its undo managers. A copy does not. */
-export function condensedCopy(type: AnyCrdtType, state: unknown): unknown {
-  return type.decode(type.encode(state));
-}
-
 /** Writes a result of a rebaser's `difference` or `divide`. */
 export function writePart(type: AnyCrdtType, state: unknown, part: Uint8Array, transaction: GroupTransaction): void {
   const rebaser = rebaserOf(type);
   if (rebaser?.emit === undefined) transaction.delta.raw(part);
   else rebaser.emit(state, part, transaction);
-}
-
-/** For the entries that long vectors share: the actors that begin with each prefix. */
-const successors = new WeakMap<object, Map<string, readonly Actor[]>>();
-
-/**
- * Whether a state holds rebased events of an actor. A store that still has the originals is a copy from before that rebase,
- * such as a restored backup of the device.
- */
-export function hasRebased(vector: VersionVector, origin: Actor): boolean {
-  const prefix = successorPrefix(origin);
-  const long = vector.shared();
-  if (long === undefined) return [...vector].some(([actor]) => actor.startsWith(prefix));
-  // Each answer of the server is searched while a write is unconfirmed, so the shared entries are searched only once.
-  const found = successors.get(long.base) ?? new Map<string, readonly Actor[]>();
-  const shared = found.get(prefix) ?? long.base.actors.filter((actor) => actor.startsWith(prefix));
-  successors.set(long.base, found.set(prefix, shared));
-  const candidates = [...shared, ...long.changes().map(([actor]) => actor)];
-  return candidates.some((actor) => actor.startsWith(prefix) && vector.get(actor) > 0);
 }
 
 function isSame(one: Dot, other: Dot | undefined): boolean {

@@ -1,7 +1,7 @@
 import { VersionVector, createActor } from "@coppice/crdt";
 import { describe, expect, it } from "vitest";
 import { increments } from "../../node/nodes.test-support.ts";
-import { RecentRuns } from "./recent-runs.ts";
+import { RecentRuns, contradicts, newest } from "./recent-runs.ts";
 
 const actor = createActor(new Uint8Array(8), new Uint8Array(8).fill(7));
 
@@ -24,12 +24,12 @@ describe("the tail of a group", () => {
     const runs = [increments(actor, 1, 2), increments(other, 5, 1), increments(actor, 3, 300), increments(other, 6, 1)];
     for (const run of [...runs, increments(actor, 303, 1)]) tail.add(run);
     let tested = 0;
-    const newest = tail.newest(() => ++tested <= 2);
+    const last = newest(tail, () => ++tested <= 2);
     expect(tested).toBe(3);
-    expect(newest.runs).toEqual([runs[3], increments(actor, 303, 1)]);
-    expect([newest.floor.get(actor), newest.floor.get(other)]).toEqual([302, 5]);
+    expect(last.runs).toEqual([runs[3], increments(actor, 303, 1)]);
+    expect([last.floor.get(actor), last.floor.get(other)]).toEqual([302, 5]);
     expect([tail.floor.get(actor), tail.floor.get(other)]).toEqual([0, 4]);
-    expect(tail.newest(() => true).floor).toEqual(tail.floor);
+    expect(newest(tail, () => true).floor).toEqual(tail.floor);
   });
 
   it("gives back runs as they were, small and large, and knows them again", () => {
@@ -39,9 +39,9 @@ describe("the tail of a group", () => {
     const since = tail.since(new VersionVector()) ?? [];
     expect(since.map(({ bytes }) => bytes)).toEqual(runs.map(({ bytes }) => bytes));
     expect(tail.bytes).toBe(runs.reduce((sum, { bytes, count }) => sum + bytes.length + (count > 99 ? 300 : 32), 0));
-    for (const run of runs) expect(tail.contradicts(run)).toBe(false);
-    expect(tail.contradicts(increments(actor, 1, 1, [], 2))).toBe(true);
-    expect(tail.contradicts(increments(actor, 2, 300, [], 2))).toBe(true);
-    expect(tail.contradicts(increments(actor, 301, 3, [], 2))).toBe(false);
+    for (const run of runs) expect(contradicts(tail, run)).toBe(false);
+    expect(contradicts(tail, increments(actor, 1, 1, [], 2))).toBe(true);
+    expect(contradicts(tail, increments(actor, 2, 300, [], 2))).toBe(true);
+    expect(contradicts(tail, increments(actor, 301, 3, [], 2))).toBe(false);
   });
 });

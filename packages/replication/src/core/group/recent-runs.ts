@@ -33,6 +33,11 @@ export class RecentRuns {
     return this.#floor;
   }
 
+  /** The oldest first. */
+  get all(): readonly KeptRun[] {
+    return this.#runs;
+  }
+
   add(run: Run): void {
     // `concat` allocates the exact length; `push` and spread reserve room for sixteen more.
     const kept = pack(run);
@@ -76,42 +81,47 @@ export class RecentRuns {
   filter(test: (last: Dependency) => boolean): Run[] {
     return this.#runs.filter((kept) => test(lastOf(kept))).map(unpack);
   }
-
-  /** The newest runs that all pass a test, and the version vector before them. Older runs are not decoded. */
-  newest(test: (run: Run) => boolean): { readonly floor: VersionVector; readonly runs: Run[] } {
-    const runs: Run[] = [];
-    let at = this.#runs.length - 1;
-    for (; at >= 0; at--) {
-      const run = unpack(this.#runs[at] as KeptRun);
-      if (!test(run)) break;
-      runs.push(run);
-    }
-    const floor = this.#floor.clone();
-    for (; at >= 0; at--) {
-      const { actor, seq } = lastOf(this.#runs[at] as KeptRun);
-      if (!floor.covers(actor, seq)) floor.set(actor, seq);
-    }
-    return { floor, runs: runs.toReversed() };
-  }
-
-  /**
-   * Whether a run with the same events and other content is kept here. Relays forward runs unchanged, so this means
-   * that two processes write under one actor. Only the newest runs are compared.
-   */
-  contradicts(run: Run): boolean {
-    const oldest = Math.max(0, this.#runs.length - CONTRADICTING_MAX);
-    for (let index = this.#runs.length - 1; index >= oldest; index--) {
-      const kept = this.#runs[index] as KeptRun;
-      const { actor, seq } = lastOf(kept);
-      if (actor !== run.actor || seq !== run.lastSeq) continue;
-      const known = unpack(kept);
-      if (known.count !== run.count) continue;
-      return !equals(known.bytes, run.bytes);
-    }
-    return false;
-  }
 }
 
 function copyOf(floor: VersionVector): VersionVector {
   return floor.size === 0 ? GROUND : floor.clone();
+}
+
+// Only members need these.
+
+/** The newest runs that all pass a test, and the version vector before them. Older runs are not decoded. */
+export function newest(
+  { all, floor: before }: RecentRuns,
+  test: (run: Run) => boolean,
+): { readonly floor: VersionVector; readonly runs: Run[] } {
+  const runs: Run[] = [];
+  let at = all.length - 1;
+  for (; at >= 0; at--) {
+    const run = unpack(all[at] as KeptRun);
+    if (!test(run)) break;
+    runs.push(run);
+  }
+  const floor = before.clone();
+  for (; at >= 0; at--) {
+    const { actor, seq } = lastOf(all[at] as KeptRun);
+    if (!floor.covers(actor, seq)) floor.set(actor, seq);
+  }
+  return { floor, runs: runs.toReversed() };
+}
+
+/**
+ * Whether a run with the same events and other content is kept here. Relays forward runs unchanged, so this means
+ * that two processes write under one actor. Only the newest runs are compared.
+ */
+export function contradicts({ all }: RecentRuns, run: Run): boolean {
+  const oldest = Math.max(0, all.length - CONTRADICTING_MAX);
+  for (let index = all.length - 1; index >= oldest; index--) {
+    const kept = all[index] as KeptRun;
+    const { actor, seq } = lastOf(kept);
+    if (actor !== run.actor || seq !== run.lastSeq) continue;
+    const known = unpack(kept);
+    if (known.count !== run.count) continue;
+    return !equals(known.bytes, run.bytes);
+  }
+  return false;
 }

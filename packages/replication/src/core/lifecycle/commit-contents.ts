@@ -4,6 +4,7 @@ import type {
   GroupCommit,
   GroupId,
   GroupMeta,
+  GroupNote,
   GroupSnapshot,
   JournalEnd,
   JournalRecord,
@@ -59,6 +60,7 @@ export class CatalogueChanges {
   readonly repaired: Set<Group> = new Set();
   readonly synced: GroupId[] = [];
   readonly superseded: GroupSnapshot[] = [];
+  notes: GroupNote[] = [];
   readonly afterwards: (() => void)[] = [];
 }
 
@@ -169,10 +171,11 @@ export class CommitContents {
         records.push(recordOf(group, snapshot.journalPosition, repeated, arrivedAt));
       }
     }
-    const { deletions, superseded, forgotten, synced } = commit.changes;
+    const { deletions, superseded, forgotten, synced, notes } = commit.changes;
     const repaired = [...commit.changes.repaired].map(({ id }) => id);
     const contents = { created, records, repaired, deletions, superseded };
     if (ends.length > 0) Object.assign(contents, { ends });
+    if (notes.length > 0) Object.assign(contents, { notes });
     if (synced.length > 0) Object.assign(contents, { synced });
     return forgotten.length > 0 ? { ...contents, forgotten } : contents;
   }

@@ -1,5 +1,5 @@
 // Collects what groups have to store into commits, and lets it leave the node afterwards.
-import { type GroupCommit, type GroupMeta, encodeGroupId } from "@coppice/storage";
+import { type GroupCommit, type GroupMeta, type GroupNote, encodeGroupId } from "@coppice/storage";
 import { ReplicationError, closed } from "../../error.ts";
 import type { NoticeSubject } from "../notice.ts";
 import type { Group } from "../directory/group.ts";
@@ -46,6 +46,8 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   /** A group's runs may now leave this node. */
   publish(group: Group, fresh: readonly FreshRun[]): void;
   superseded(state: Superseded): void;
+  /** A commit is assembled. Notes can still be added to it. */
+  committing(commit: Omit<Commit, "ticket">): void;
   /** A group's digest may have changed. */
   changed(group: Group): void;
   /** Undefined for a client, whose vectors confirm nothing. */
@@ -125,7 +127,7 @@ export class CommitPipeline {
   /** Whether nothing waits to be committed. */
   get isIdle(): boolean {
     if (this.#inFlight !== undefined || this.#next.deletions.length + this.#next.forgotten.length > 0) return false;
-    return this.#dirty.size === 0 && this.#due.size === 0 && this.#next.repaired.size === 0;
+    return this.#dirty.size + this.#due.size + this.#next.repaired.size + this.#next.notes.length === 0;
   }
 
   /** The commit that a write made now will be part of. */
@@ -293,6 +295,11 @@ export class CommitPipeline {
     this.#wantsSync = true;
   }
 
+  /** A note goes into the next commit, with all else that has changed in this turn. */
+  note(note: GroupNote): void {
+    this.#next.notes.push(note);
+  }
+
   delete(meta: GroupMeta, afterwards: () => void): void {
     this.#next.deletions.push(meta);
     this.#deleting.set(encodeGroupId(meta.id), meta);
@@ -424,13 +431,15 @@ export class CommitPipeline {
       room.take(part.snapshot);
       if ((part.snapshot ?? part.end) !== undefined) parts.set(group, part);
     }
-    if (parts.size + this.#next.deletions.length + this.#next.repaired.size === 0 && !this.#wantsSync) {
+    const { deletions, repaired, notes } = this.#next;
+    if (parts.size + deletions.length + repaired.size + notes.length === 0 && !this.#wantsSync) {
       // What had failed was superseded meanwhile.
       this.#recovered();
       // A group may have changed without anything to store, and a write may wait for that.
       for (const { resolve } of this.#takeWaiters(++this.#lastTicket)) resolve();
       return this.#passBarriers(() => true);
     }
+    this.#environment.committing({ parts, changes: this.#next });
     this.#inFlight = { ticket: ++this.#lastTicket, parts, changes: this.#next };
     this.#next = new CatalogueChanges();
     const isSynced =
@@ -537,6 +546,7 @@ export class CommitPipeline {
     next.superseded.unshift(...former.superseded);
     next.deletions.unshift(...former.deletions.filter(({ id }) => !this.#isForgotten(encodeGroupId(id))));
     next.forgotten.unshift(...former.forgotten);
+    next.notes = [...former.notes, ...next.notes];
     next.synced.unshift(...former.synced);
     for (const group of former.repaired) next.repaired.add(group);
     next.afterwards.unshift(...former.afterwards);

@@ -2,13 +2,16 @@
 import { type AnyCrdtType, SEQ_MAX, type VersionVector, unixMs } from "@coppice/crdt";
 import { type GroupId, StorageError, type StoredGroup, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { ReplicationError, groupDeleted } from "../../error.ts";
-import type { ChangeLog } from "../directory/change-log.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
+import { eventsOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
 import type { StateTransfer } from "../group/changes.ts";
 import { equalDigest } from "../group/digest.ts";
 import { stateToKeep } from "../group/kept-state.ts";
 import type { Rebase } from "../group/rebase.ts";
+import { SetAsideStates } from "./set-aside-states.ts";
+import { type SetAsideWrite, setAsideWrite } from "../group/set-aside-writes.ts";
+import { unknownType } from "../group/unknown-type.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import type { Group } from "../directory/group.ts";
 import { GroupDirectory } from "../directory/group-directory.ts";
@@ -37,7 +40,6 @@ export interface GroupTableEnvironment {
   readonly pipeline: CommitPipeline;
   readonly steps: StepQueue;
   readonly unseen: UnseenWrites;
-  readonly changes: ChangeLog;
   readonly engine: EngineEnvironment;
   /** Read what is stored of a group, then call `loaded` or `loadFailed`. */
   read(group: Group): void;
@@ -63,6 +65,8 @@ export interface Replacement {
   readonly rebase?: Rebase | undefined;
   /** Whether the former state is kept, as that of a superseded epoch is. */
   readonly movesAside: boolean;
+  /** The writes for which it is kept. */
+  readonly writes?: readonly SetAsideWrite[] | undefined;
   readonly tellsWatchers: boolean;
 }
 
@@ -73,6 +77,8 @@ const NONE: ReadonlySet<number> = new Set();
  * epochs.
  */
 export class GroupTable {
+  /** Called with the key of each group whose events have changed. */
+  readonly changeListeners: Set<(key: string) => void> = new Set();
   readonly #environment: GroupTableEnvironment;
   readonly #types = new Map<string, AnyCrdtType>();
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
@@ -80,13 +86,14 @@ export class GroupTable {
   readonly #active = new Set<Group>();
   readonly #queue: LoadQueue;
   #hasToldFull = false;
-  #lastSerial = 0;
+  readonly setAside: SetAsideStates;
   readonly #loading = new Map<Group, ((group: Group) => void)[]>();
   /** Large groups that were read and are being decoded, each with its engine to be. */
   readonly #restoring = new Map<Group, GroupEngine>();
 
   constructor(environment: GroupTableEnvironment) {
     this.#environment = environment;
+    this.setAside = new SetAsideStates(environment.pipeline, environment.engine.now);
     this.#queue = new LoadQueue((group) => environment.read(group), environment.engine.limits.loadsMax);
     this.groups = new GroupDirectory((domain) => this.isInterestedIn(domain));
     for (const type of environment.types) this.#types.set(type.name, type.encryption?.keyless ?? type);
@@ -104,7 +111,8 @@ export class GroupTable {
   /** Gives the core code for a type; groups of that type that were stored without code become usable. */
   register(given: AnyCrdtType): void {
     const type = given.encryption?.keyless ?? given;
-    if (this.#types.has(type.name)) return;
+    // A leader tab opens groups of other tabs with a named copy of `unknownType`.
+    if (this.#types.has(type.name) || type.apply === unknownType.apply) return;
     this.#types.set(type.name, type);
     for (const group of this.#active) group.engine?.register(type);
   }
@@ -183,7 +191,11 @@ export class GroupTable {
 
   /** The group's content may have changed. */
   changed(group: Group): void {
-    if (this.groups.update(group)) this.#environment.changes.note(group.key);
+    if (this.groups.update(group)) this.tellChanged(group.key);
+  }
+
+  tellChanged(key: string): void {
+    for (const listener of this.changeListeners) listener(key);
   }
 
   /**
@@ -398,7 +410,14 @@ export class GroupTable {
   #moveAside(group: Group, events: number): void {
     const { engine } = group;
     const about = `epoch ${group.epoch} of group ${formatGroupId(group.id)} had ${events} events that may be nowhere else`;
-    if (engine !== undefined) this.#environment.pipeline.supersede(stateToKeep(engine));
+    if (engine !== undefined) {
+      // Only a client keeps all of its unconfirmed runs.
+      const runs = this.#environment.engine.unacknowledgedMax() > 1 ? engine.ownRuns() : [];
+      const writes = runs.flatMap((run) =>
+        Array.from(eventsOf(run), (event) => setAsideWrite(engine.type, event, "the group was deleted or restored")),
+      );
+      this.setAside.keep(stateToKeep(engine), writes);
+    }
     const what = engine === undefined ? "they cannot be read" : "its state is set aside";
     this.#environment.engine.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
   }
@@ -474,22 +493,18 @@ export class GroupTable {
    * Open handles go on with the new one.
    */
   replace(group: Group, { key, type, epoch }: GroupRef, replacement: Replacement, then: () => void = () => {}): void {
-    const { state, rebase, movesAside, tellsWatchers } = replacement;
-    const { pipeline, changes } = this.#environment;
+    const { state, rebase, movesAside, writes = [], tellsWatchers } = replacement;
     const engine = group.engine;
     const former = engine?.snapshot();
-    if (movesAside && former !== undefined) {
-      this.#lastSerial = Math.max(this.#lastSerial + 1, Math.floor(this.#environment.engine.now()));
-      pipeline.supersede({ ...former, serial: this.#lastSerial });
-    }
+    if (movesAside && former !== undefined) this.setAside.keepRound(group.key, former, writes, rebase);
     this.forget(group, then);
     this.groups.add(group.id, key, type, epoch);
-    changes.note(key);
+    this.tellChanged(key);
     this.load(group);
     const next = group.engine;
     if (state !== undefined) next?.joinState(state);
     for (const run of rebase?.runs ?? []) next?.adopt(run, former?.vector.get(run.actor) === 0);
-    if (next !== undefined) next.rebased = rebase && { renames: rebase.renames, shift: rebase.shift };
+    if (next !== undefined) next.shift = rebase?.shift;
     if (engine?.epoch === epoch || engine?.epoch === 1) next?.keepDocument(engine);
     if (tellsWatchers) next?.succeed(former);
     this.#environment.moved(group);

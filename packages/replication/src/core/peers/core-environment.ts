@@ -1,11 +1,12 @@
 import type { VersionVector } from "@coppice/crdt";
-import type { GroupId } from "@coppice/storage";
+import type { GroupId, GroupNote } from "@coppice/storage";
 import type { PeerId } from "../../transport.ts";
 import type { NoticeSubject } from "../notice.ts";
 import type { StepQueue } from "../steps.ts";
 import type { Counts } from "../counts.ts";
 import type { Group } from "../directory/group.ts";
 import type { GroupDirectory } from "../directory/group-directory.ts";
+import type { WriteNotes } from "../group/write-notes.ts";
 import type { Limits } from "../limits.ts";
 import type { Feature } from "../wire/features.ts";
 import type { GroupRef, Relayed } from "../wire/messages.ts";
@@ -61,11 +62,14 @@ export interface CoreEnvironment {
     readonly failure: unknown;
     withholds(group: Group): boolean;
     concealUnstored(): void;
+    dirty(group: Group): void;
+    note(note: GroupNote): void;
   };
   /** See `GroupTable.enterEpoch`. */
   enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean;
   /** Which own writes no peer is known to have. */
   readonly unseen: UnseenWrites;
+  readonly notes: WriteNotes;
   /** Monitors convergence with the peers. */
   readonly watch: SyncWatch;
   readonly counts: Counts;

@@ -1,6 +1,7 @@
 import type { VersionVector } from "@coppice/crdt";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import type { Group } from "../directory/group.ts";
+import type { Run } from "../events/run.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Peer } from "./peer.ts";
 import type { PeerTable } from "./peer-table.ts";
@@ -20,6 +21,8 @@ export interface ClientRestrictions {
   withholds(group: Group): boolean;
   /** The server has the same events of a loaded group. */
   equal(group: Group): void;
+  /** The server has an own run. */
+  confirmed(group: Group, run: Run): void;
 }
 
 /**
@@ -85,7 +88,8 @@ export class OwnSelection {
 
   /** A peer has told that it has these events of a group. One that may let go of the group itself does not count. */
   heard(peer: Peer, group: Group, vector: VersionVector): void {
-    if (peer.isPartial || group.engine?.unacknowledged.acknowledge(vector) !== true) return;
+    const confirmed = (run: Run): void => this.#client?.confirmed(group, run);
+    if (peer.isPartial || group.engine?.unacknowledged.acknowledge(vector, confirmed) !== true) return;
     // What was journalled once more behind the last snapshot goes with the next.
     group.snapshotVersion = -1;
     this.settle(group);

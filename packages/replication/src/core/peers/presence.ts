@@ -140,14 +140,10 @@ export class PresenceTable {
     for (const [group, all] of this.#own) for (const [origin, own] of all) tell(group, origin, own);
   }
 
-  /** Sends the states in one group to a client that has just come to read it. */
-  greetIn(peer: Peer, key: string): void {
+  /** The entries of one group, by origin. */
+  entriesIn(key: string): (readonly [PeerId, { readonly clock: number; readonly state: Uint8Array }])[] {
     const group = this.#own.size > 0 ? this.#core.groups.get(key) : undefined;
-    const own = group && this.#own.get(group);
-    for (const [origin, { clock, state }] of [...(this.#entries.get(key)?.entries ?? []), ...(own ?? [])]) {
-      if (state.length > 0 && !peer.isOriginOf(origin))
-        peer.postIfRoom(encodeMessage(message({ key }, origin, clock, state)));
-    }
+    return [...(this.#entries.get(key)?.entries ?? []), ...((group && this.#own.get(group)) ?? [])];
   }
 
   tick(): void {

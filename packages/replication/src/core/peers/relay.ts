@@ -13,14 +13,16 @@ export type Topic = Pick<Group, "key" | "domain">;
 /** A known group, or one that is selected here or by a peer: clients meet in a group before anybody has written to it. */
 export function topicOf(core: CoreEnvironment, key: string): Topic | undefined {
   const group = core.groups.get(key);
-  if (group !== undefined || !(core.peers.isSelected(key) || core.selection.selections.has(key))) return group;
+  if (group !== undefined || !(core.peers.selectors?.isSelected(key) === true || core.selection.selections.has(key)))
+    return group;
   return isPrefix(key) ? undefined : { key, domain: domainOf(decodeGroupKey(key)) };
 }
 
 /** Queues a presence or broadcast message for the peers that need it. Returns how many queues had no room for it. */
 export function relay(core: CoreEnvironment, group: Topic, message: Presence | Broadcast, from?: Peer): number {
   const { peers, via } = core.route(group, { source: from?.id, via: message.via });
-  const encode = encoderFor(core, via, (named) => encodeMessage({ ...message, via: named }));
+  const encodeVia = (named?: PeerId): Uint8Array => encodeMessage({ ...message, via: named });
+  const encode = core.peers.encoderFor?.(core, via, encodeVia) ?? ((): Uint8Array => encodeVia());
   let dropped = 0;
   core.peers.onRelay?.(message, from);
   for (const peer of peers) if (!peer.isOriginOf(message.origin) && !peer.postIfRoom(encode(peer))) dropped++;

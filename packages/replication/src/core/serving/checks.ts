@@ -6,7 +6,7 @@ import type { GroupEngine } from "../group/engine.ts";
 import type { Client } from "./client.ts";
 import { isBuiltIn } from "./group-sizes.ts";
 import type { User } from "../permissions/rules.ts";
-import { ATTEMPTS_MAX, type Objection, type WriteGuard, type WrittenEvent } from "./write-guard.ts";
+import { ATTEMPTS_MAX, type Hearing, type Objection, type WriteGuard, type WrittenEvent } from "./write-guard.ts";
 
 export interface RefusedEvent extends Dot, Objection {}
 
@@ -37,19 +37,35 @@ export class ClientChecks {
     this.#guard = guard;
   }
 
-  /** The first event of a run that must not be applied. With the cause `failed` the client is to send it again. */
-  judge(client: Client, user: User, engine: GroupEngine, run: Run): RefusedEvent | undefined {
+  /**
+   * The first event of a run, or of the `later` ones that follow it, that must not be applied. With the cause `failed` the client
+   * is to send it again.
+   */
+  judge(
+    client: Client,
+    user: User,
+    engine: GroupEngine,
+    run: Run,
+    later: readonly Run[] = [],
+  ): RefusedEvent | undefined {
     const guard = this.#guard;
-    const known = engine.vector.get(run.actor);
-    if (known >= run.lastSeq) return undefined;
+    if (engine.vector.covers(run.actor, run.lastSeq)) return undefined;
+    const total = later.reduce((sum, { bytes }) => sum + bytes.length, run.bytes.length);
     const charge = (bytes: number): void => client.work.charge(bytes / BYTES_PER_MESSAGE);
     const { sizes } = guard;
     const hasRoom = isBuiltIn(engine.type)
-      ? sizes.seemsToFit(engine, run.bytes.length)
-      : sizes.hasRoom(engine, run.bytes.length, charge) || sizes.fitsAsCheckpoint(engine, run, charge);
+      ? sizes.seemsToFit(engine, total)
+      : sizes.hasRoom(engine, total, charge) || (later.length === 0 && sizes.fitsAsCheckpoint(engine, run, charge));
     if (hasRoom && !guard.covers(engine.key)) return undefined;
     const hearing = guard.hear(user, engine, !hasRoom, charge);
-    for (const walk = new RunWalk(run, known + 1 - run.firstSeq, run.count); walk.next();) {
+    let refused = this.#firstRefused(client, engine, hearing, run);
+    for (const each of later) refused ??= this.#firstRefused(client, engine, hearing, each);
+    return refused;
+  }
+
+  #firstRefused(client: Client, engine: GroupEngine, hearing: Hearing, run: Run): RefusedEvent | undefined {
+    const first = Math.max(0, engine.vector.get(run.actor) + 1 - run.firstSeq);
+    for (const walk = new RunWalk(run, first, run.count); walk.next();) {
       const objection = hearing.judge(eventAt(walk));
       if (objection === undefined) continue;
       const { actor, seq } = walk;

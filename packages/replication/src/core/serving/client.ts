@@ -74,6 +74,8 @@ export class Client extends Peer {
   recheckAt = 0;
   #waiting: WaitingMessage[] = [];
   #waitingBytes = 0;
+  /** The keys of the groups in waiting bundles. Later messages about them wait too, or they would overtake a write. */
+  readonly bundled: Set<string> = new Set();
   /** Groups that are read for waiting messages. */
   readonly loading: Set<Group> = new Set();
   /** The origins under which it is present, by group key. */
@@ -169,12 +171,13 @@ export class Client extends Peer {
     if (this.lastUser === undefined && this.#waitingBytes + bytes > UNIDENTIFIED_BYTES_MAX) return void this.dropped++;
     this.#waiting.push({ message, bytes });
     this.#waitingBytes += bytes;
+    if (message.kind === "bundle") for (const { group } of message.parts) this.bundled.add(group.key);
   }
 
   /** A vector can carry a deletion. */
   dropWaitingWrites(): void {
     for (const { message, bytes } of this.takeWaiting()) {
-      if (message.kind === "events" || message.kind === "vector" || message.kind === "short") this.dropped++;
+      if (["events", "bundle", "vector", "short"].includes(message.kind)) this.dropped++;
       else this.wait(message, bytes);
     }
   }
@@ -183,6 +186,7 @@ export class Client extends Peer {
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#waitingBytes = 0;
+    this.bundled.clear();
     return waiting;
   }
 }

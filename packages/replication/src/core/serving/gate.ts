@@ -4,6 +4,7 @@
  * | a client sends             | it counts when                                                                 |
  * |----------------------------|--------------------------------------------------------------------------------|
  * | events                     | it may `write`, and they pass `ClientWrites`                                   |
+ * | bundle                     | all its parts count as `events`; see `ClientBundles`                           |
  * | vector, short              | it may `read`; a later epoch only with `delete`                                |
  * | check, point, remind       | it may `read`, and they are questions                                          |
  * | sums, more, want           | always; the answers cover only what it has selected and may read               |
@@ -27,6 +28,7 @@ import type {
   AccessAnswer,
   Ack,
   Broadcast,
+  Bundle,
   Check,
   Events,
   Level,
@@ -36,6 +38,7 @@ import type {
   ShortVector,
   Vector,
 } from "../wire/messages.ts";
+import { type ClientBundles, all } from "./bundles.ts";
 import type { ClientPresence } from "./presence.ts";
 import { type ClientWrites, commonPart } from "./writes.ts";
 import type { Client } from "./client.ts";
@@ -47,6 +50,7 @@ export interface ClientGateEnvironment extends SyncParts {
   readonly responder: Responder;
   readonly confirmations: Confirmations;
   readonly writes: ClientWrites;
+  readonly bundles: ClientBundles;
   readonly clientPresence: ClientPresence;
   /** Whether this node replicates the group of a key. */
   holds(key: string): boolean;
@@ -90,6 +94,8 @@ export class ClientGate {
       case "summary":
         client.work.charge(bytes / BYTES_PER_MESSAGE);
         return message.isReply ? responder.summaries.onReply(client, message) : undefined;
+      case "bundle":
+        return this.#admitBundle(client, message, bytes);
       case "events":
       case "presence":
       case "broadcast":
@@ -108,26 +114,52 @@ export class ClientGate {
 
   #admit(client: Client, message: GroupMessage | ShortVector, bytes: number, needed: Level): void {
     const key = "group" in message ? message.group.key : message.key;
-    const tell = (level: AccessAnswer): void => client.tell({ kind: "access", level, selection: key });
+    const verdict = this.#judge(client, key, message, needed);
+    if (verdict === "wait") return client.wait(message, bytes);
+    if (verdict === "drop") return;
+    if (message.kind === "short") return this.#expand(client, this.#core.groups.get(key), message, bytes);
+    if (!("group" in message) || this.#isInEpoch(client, message))
+      this.#handle(client, this.#core.groups.get(key), message);
+  }
+
+  #admitBundle(client: Client, bundle: Bundle, bytes: number): void {
+    client.work.charge(bundle.parts.length - 1);
+    const verdicts = bundle.parts.map((part) => this.#judge(client, part.group.key, part, "write"));
+    if (verdicts.includes("drop")) return;
+    if (verdicts.includes("wait")) return client.wait(bundle, bytes);
+    // A deletion that precedes a part is no part of the transaction, so it counts by itself.
+    if (all(bundle.parts, (part) => this.#isInEpoch(client, part))) this.#environment.bundles.onBundle(client, bundle);
+  }
+
+  /** Checks the level, and loads the group. The client is told why a message is dropped. */
+  #judge(client: Client, key: string, message: GroupMessage | ShortVector, needed: Level): "pass" | "wait" | "drop" {
+    const drop = (level: AccessAnswer): "drop" => {
+      client.tell({ kind: "access", level, selection: key });
+      return "drop";
+    };
     let level = client.levels.get(key);
     if (level === undefined) {
-      if (client.selections.groups.has(key)) return client.wait(message, bytes);
+      if (client.selections.groups.has(key)) return "wait";
       decodeGroupKey(key);
       // A prefix is for reading: whoever writes selects the group itself, and is told its level.
-      if (needed !== "read" || !client.replicates({ key })) return tell("unselected");
+      if (needed !== "read" || !client.replicates({ key })) return drop("unselected");
       level = "read";
     }
-    if (!allows(level, needed)) return tell(level);
+    if (!allows(level, needed)) return drop(level);
     const group = this.#core.groups.get(key);
-    if (group?.phase === "failed" || !this.#environment.holds(key)) return tell("unavailable");
-    if (group !== undefined && needsState(group, message) && !this.#load(client, group))
-      return client.wait(message, bytes);
-    if (message.kind === "short") return this.#expand(client, group, message, bytes);
-    if ("group" in message && message.group.epoch > (group?.epoch ?? 1)) {
-      if (level !== "delete") return tell("refused");
-      if (!this.#environment.writes.enterEpoch(client, group, message)) return;
-    }
-    this.#handle(client, this.#core.groups.get(key), message);
+    if (group?.phase === "failed" || !this.#environment.holds(key)) return drop("unavailable");
+    const isReady = group === undefined || !needsState(group, message) || this.#load(client, group);
+    return isReady && !client.bundled.has(key) ? "pass" : "wait";
+  }
+
+  /** Whether the group is in the epoch of the message or a later one, or could be taken there. */
+  #isInEpoch(client: Client, message: Events | Vector): boolean {
+    const { key, epoch } = message.group;
+    const group = this.#core.groups.get(key);
+    if (epoch <= (group?.epoch ?? 1)) return true;
+    if (client.levels.get(key) === "delete") return this.#environment.writes.enterEpoch(client, group, message);
+    client.tell({ kind: "access", level: "refused", selection: key });
+    return false;
   }
 
   #expand(client: Client, group: Group | undefined, message: ShortVector, bytes: number): void {

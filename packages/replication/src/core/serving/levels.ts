@@ -76,10 +76,10 @@ export class ClientLevels {
     const { selections, login } = client;
     if (!selections.has(selection)) {
       if (selections.size >= this.#core.limits.clientSelectionsMax) {
-        client.tell({ kind: "access", level: "unavailable", selection });
+        client.tell({ kind: "access", level: client.features.has("bundle") ? "full" : "unavailable", selection });
         return false;
       }
-      this.#core.peers.select(client, selection, true);
+      this.#core.peers.selectors?.select(client, selection, true);
       if (selections.groups.has(selection)) for (const rights of login.rights) rights.select(selection);
     }
     if (selections.prefixes.has(selection)) this.#tellPrefix(client, selection);
@@ -88,7 +88,7 @@ export class ClientLevels {
 
   #deselect(client: Client, selection: string): void {
     if (client.selections.prefixes.has(selection)) this.#environment.lookups?.prefixes(client);
-    this.#core.peers.select(client, selection, false);
+    this.#core.peers.selectors?.select(client, selection, false);
     for (const rights of client.login.rights) rights.deselect(selection);
     this.#set(client, selection, undefined);
     client.tell({ kind: "access", level: "unselected", selection });
@@ -195,7 +195,9 @@ export class ClientLevels {
     client.levels.set(key, level);
     if (!isHeld || !isTold)
       client.tell({ kind: "access", level: isHeld || level === "none" ? level : "unavailable", selection: key });
-    if (level !== "none") presence.greetIn(client, key);
+    for (const [origin, { clock, state }] of level === "none" ? [] : presence.entriesIn(key))
+      if (state.length > 0 && !client.isOriginOf(origin))
+        client.postIfRoom(encodeAnyMessage({ kind: "presence", key, origin, clock, state }));
   }
 }
 

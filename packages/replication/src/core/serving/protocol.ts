@@ -3,6 +3,7 @@ import { decodeGroupKey, domainOf } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
 import type { Link, PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
+import type { GroupTable } from "../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Bucket } from "../peers/peer-meter.ts";
 import type { Rosters } from "../sync/closed-membership.ts";
@@ -11,10 +12,11 @@ import { checkProtocol } from "../sync/peer-protocol.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
 import type { Responder } from "../sync/responder.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
-import { featureBits, sharedFeatures } from "../wire/features.ts";
+import { type Feature, featureBits, sharedFeatures } from "../wire/features.ts";
 import { unpackFrame } from "../wire/frames.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Message } from "../wire/messages.ts";
+import { ClientBundles } from "./bundles.ts";
 import { ClientGate } from "./gate.ts";
 import { ClientLevels, type ClientLookups } from "./levels.ts";
 import { ClientPresence } from "./presence.ts";
@@ -29,6 +31,8 @@ export interface ClientEffects extends Pick<ClientEnvironment, "identify" | "dec
   readonly recheckIntervalMs: number;
   readonly lookups?: ClientLookups | undefined;
   readonly guard: WriteGuard;
+  /** Whether no other member exists; see the feature `sole`. */
+  isSole?(): boolean;
   send(link: Link, frame: Uint8Array): boolean;
   pause(link: Link): void;
   resume(link: Link): void;
@@ -42,6 +46,7 @@ export interface ClientProtocolEnvironment extends SyncParts {
   readonly responder: Responder;
   readonly confirmations: Confirmations;
   readonly core: CoreEnvironment;
+  readonly table: GroupTable;
   readonly self: PeerId;
   readonly domains: readonly string[] | undefined;
   readonly rosters: Rosters;
@@ -111,18 +116,24 @@ export class ClientProtocol {
     const holds = (key: string): boolean =>
       core.selection.replicates(key) && (domains?.includes(domainOf(decodeGroupKey(key))) ?? true);
     this.#levels = new ClientLevels(core, { ...environment, clientPresence, holds, lookups: effects.lookups });
+    const writes = new ClientWrites(core, {
+      ...environment,
+      guard: effects.guard,
+      takeNewGroup: this.takeNewGroup,
+      notice: (...what) => this.#notice(...what),
+    });
     this.#gate = new ClientGate(core, {
       ...environment,
       clientPresence,
-      writes: new ClientWrites(core, {
-        ...environment,
-        guard: effects.guard,
-        takeNewGroup: this.takeNewGroup,
-        notice: (...what) => this.#notice(...what),
-      }),
+      writes,
+      bundles: new ClientBundles(core, { ...environment, writes }),
       holds,
       ready: (client) => void this.#ready.add(client),
     });
+  }
+
+  get #features(): readonly Feature[] {
+    return this.#core.features.filter((feature) => feature !== "sole" || this.#effects.isSole?.() === true);
   }
 
   get linked(): ReadonlyMap<PeerId, Client> {
@@ -170,7 +181,7 @@ export class ClientProtocol {
     this.downloads.left(client);
     this.uploads.left(client, this.#core.now());
     this.#expireTransfers();
-    this.#core.peers.deselect(client);
+    this.#core.peers.selectors?.deselect(client);
     client.takeWaiting();
     client.levels.clear();
     for (const key of client.present.keys()) this.#presence.leave(client, key);
@@ -278,7 +289,7 @@ export class ClientProtocol {
       case "features":
         client.features = sharedFeatures(this.#core.features, message.bits);
         this.uploads.offer(client, this.#core.now());
-        return client.post(encodeAnyMessage({ kind: "features", bits: featureBits(this.#core.features) }));
+        return client.post(encodeAnyMessage({ kind: "features", bits: featureBits(this.#features) }));
       case "credential":
         if (message.isReply) return;
         if (message.serial === client.login.serial) return this.#levels.tellLogin(client);

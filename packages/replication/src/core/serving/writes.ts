@@ -13,6 +13,7 @@ import { decodeGroupKey, formatGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import { prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
+import { HeldWrites } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { PeerMeter } from "../peers/peer-meter.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
@@ -52,13 +53,13 @@ export interface ClientWritesEnvironment extends SyncParts {
 export class ClientWrites {
   readonly #core: CoreEnvironment;
   readonly #environment: ClientWritesEnvironment;
-  readonly #checks: ClientChecks;
+  readonly checks: ClientChecks;
   readonly #takeActor: UserRate<Actor>;
 
   constructor(core: CoreEnvironment, environment: ClientWritesEnvironment) {
     this.#core = core;
     this.#environment = environment;
-    this.#checks = new ClientChecks(environment.guard);
+    this.checks = new ClientChecks(environment.guard);
     const newActorsPerMinuteMax = core.limits.clientNewActorsPerMinuteMax;
     const create = (): PeerMeter => new PeerMeter({ eventsPerSecondMax: 0, newActorsPerMinuteMax });
     this.#takeActor = userRate(core, create, (meter, now, actor) => meter.judge(0, actor, now) === "take");
@@ -81,11 +82,11 @@ export class ClientWrites {
       (isAlive ? guard.judgeType(ref.key, ref.type, undefined) : undefined) ??
       (ended && guard.judgeDeletion(user, ended));
     if (objection !== undefined) {
-      this.#refuseEvent(client, ref, NO_EVENT, { cause: "invalid", reason: objection.reason });
+      this.refuseEvent(client, ref, NO_EVENT, { cause: "invalid", reason: objection.reason });
       return false;
     }
     const isDeletion = !isAlive && group?.epoch === ref.epoch - 1;
-    if (!isDeletion && !this.#mayCreate(client)) return false;
+    if (!isDeletion && !this.mayCreate(client)) return false;
     // An epoch without events is not stored, so the deletion before it must be: the answer confirms that deletion.
     const skipsDeletion = isAlive && (group?.epoch ?? 0) < ref.epoch - 1;
     if (skipsDeletion && !this.#enter(group, { ...ref, epoch: ref.epoch - 1 })) return false;
@@ -108,22 +109,22 @@ export class ClientWrites {
     if (known !== undefined && known.epoch > ref.epoch)
       return this.#environment.antiEntropy.tell(client, known, "tell");
     const vector = known?.vector ?? new VersionVector();
-    if (!run.canFollow(vector)) return known && this.#lookAhead(client, known, ref, run);
+    if (!run.canFollow(vector)) return known && this.lookAhead(client, known, ref, run);
     const seq = vector.get(run.actor);
     if (seq < run.lastSeq) {
       // Other clients would read what may never be stored. This client sends it again.
       if (this.#core.storage.failure !== undefined) return;
-      const objection = this.#objection(known, ref, run);
-      if (objection !== undefined) return this.#refuseEvent(client, ref, { actor: run.actor, seq: seq + 1 }, objection);
+      const objection = this.objection(known, ref, run);
+      if (objection !== undefined) return this.refuseEvent(client, ref, { actor: run.actor, seq: seq + 1 }, objection);
       if (client.events.judge(run.count, seq === 0 ? run.actor : undefined, this.#core.now()) !== "take") return;
-      if (seq === 0 && !this.#mayAddActor(client, run.actor)) return;
+      if (seq === 0 && !this.mayAddActor(client, run.actor)) return;
     }
-    const group = known ?? (this.#mayCreate(client) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
+    const group = known ?? (this.mayCreate(client) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
     const user = userOf(client);
     if (group !== undefined) this.#core.load(group, () => this.#check(client, user, group, message, run));
   }
 
-  #objection(group: Group | undefined, ref: GroupRef, run: Run): Objection | undefined {
+  objection(group: Group | undefined, ref: GroupRef, run: Run): Objection | undefined {
     const { clockSkewMaxMs, actorsPerGroupMax } = this.#core.limits;
     if (group !== undefined && group.typeName !== ref.type)
       return { cause: "invalid", reason: `it is of type ${group.typeName}, not ${ref.type}` };
@@ -134,6 +135,9 @@ export class ClientWrites {
     if (group?.vector.get(run.actor) === 0 && group.vector.size >= ACTORS_PART * actorsPerGroupMax) {
       return { cause: "unavailable", reason: "it has too many actors (actorsPerGroupMax)" };
     }
+    // A released client would rebase a write that is `invalid` here, and give it a new id.
+    if (group && new HeldWrites(group.vector).findOther(run.actor, group.vector.get(run.actor) + 1, run.lastSeq))
+      return { cause: "unavailable", reason: "the server has the same write under another actor" };
     const time = run.timeOf(run.count - 1);
     if (time <= hybridTime(this.#core.wallNow() + clockSkewMaxMs)) return undefined;
     // Where the group's own clock is that far ahead, every writer has to follow it.
@@ -144,38 +148,38 @@ export class ClientWrites {
   /** Applies the events of a run up to the first that is refused. */
   #check(client: Client, user: User, group: Group, message: Events, run: Run, mayRepeat = true): void {
     const before = group.vector.get(run.actor);
-    const refused = group.engine && this.#checks.judge(client, user, group.engine, run);
+    const refused = group.engine && this.checks.judge(client, user, group.engine, run);
     const accepted = refused === undefined ? run : prefixOf(run, refused.seq - 1);
-    if (accepted !== undefined) this.#apply(client, user, group, message, accepted);
+    if (accepted !== undefined) this.apply(client, user, group, message, accepted);
     if (refused === undefined || refused.cause === "failed") return;
     const { cause, reason, bytesMax } = refused;
     // The applied events may have made room in a document. Only once, because each look encodes it.
     if (mayRepeat && bytesMax !== undefined && group.vector.get(run.actor) > before)
       return this.#check(client, user, group, message, run, false);
-    this.#refuseEvent(client, message.group, refused, { cause, reason, bytesMax });
-    if (client.user === user.id) this.#lookAhead(client, group, message.group, run);
+    this.refuseEvent(client, message.group, refused, { cause, reason, bytesMax });
+    if (client.user === user.id) this.lookAhead(client, group, message.group, run);
   }
 
-  #lookAhead(client: Client, group: Group, ref: GroupRef, run: Run): void {
-    for (const refused of this.#checks.lookAhead(client, userOf(client), group, run, this.#core.now()))
-      this.#refuseEvent(client, ref, refused, { cause: "invalid", reason: refused.reason });
+  lookAhead(client: Client, group: Group, ref: GroupRef, run: Run): void {
+    for (const refused of this.checks.lookAhead(client, userOf(client), group, run, this.#core.now()))
+      this.refuseEvent(client, ref, refused, { cause: "invalid", reason: refused.reason });
   }
 
-  #apply(client: Client, user: User, group: Group, { group: ref, wants }: Events, run: Run): void {
+  apply(client: Client, user: User, group: Group, { group: ref, wants }: Events, run: Run): void {
     try {
       const received = this.#environment.guard.record(user, group, () => group.engine?.receive(run, client.id, false));
       if (received?.isNew === true) client.counts.events += run.count;
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
       const event = { actor: run.actor, seq: group.vector.get(run.actor) + 1 };
-      return this.#refuseEvent(client, ref, event, { cause: "invalid", reason: error.message });
+      return this.refuseEvent(client, ref, event, { cause: "invalid", reason: error.message });
     }
     this.#core.watch.received(group, run.bytes.length);
     if (group.engine !== undefined && this.#environment.mayWrite()) shortenFrontier(group.engine);
     if (wants !== "nothing") this.#environment.confirmations.answer(client, group, run, wants === "durable");
   }
 
-  #refuseEvent(client: Client, ref: GroupRef, { actor, seq }: Dot, objection: Objection): void {
+  refuseEvent(client: Client, ref: GroupRef, { actor, seq }: Dot, objection: Objection): void {
     client.reply(
       encodeAnyMessage({ kind: "refusal", key: ref.key, epoch: ref.epoch, actor, seq, ...objection }),
       ref.key,
@@ -190,14 +194,14 @@ export class ClientWrites {
     this.#environment.notice("WRITE_REFUSED", `refused ${what}: ${reason}`, client);
   }
 
-  #mayCreate(client: Client): boolean {
+  mayCreate(client: Client): boolean {
     if (this.#environment.takeNewGroup(client.login.rights)) return true;
     const message = `user ${JSON.stringify(client.user)} creates groups too quickly (clientNewGroupsPerMinuteMax); the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
     return false;
   }
 
-  #mayAddActor(client: Client, actor: Actor): boolean {
+  mayAddActor(client: Client, actor: Actor): boolean {
     if (this.#takeActor(client.login.rights, actor)) return true;
     const message = `user ${JSON.stringify(client.user)} writes from too many new pages (clientNewActorsPerMinuteMax); the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
@@ -206,7 +210,7 @@ export class ClientWrites {
 }
 
 /** The gate passes only the messages of identified clients. */
-function userOf({ login }: Client): User {
+export function userOf({ login }: Client): User {
   const [first] = login.rights;
   if (first === undefined) throw new TypeError("a client without a user has passed the gate");
   return first.user;

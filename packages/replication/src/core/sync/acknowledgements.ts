@@ -6,6 +6,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { type Group, refOf } from "../directory/group.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { spansRestore } from "../group/restored-epoch.ts";
+import { HeldWrites, seqUnder } from "../group/write-ids.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Ack, Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -46,6 +47,11 @@ export interface AckHandle {
   cancel(): void;
 }
 
+/** A client's group before it was replaced, and the vector of the server's state that has replaced it. */
+interface Former extends Pick<Group, "epoch" | "vector"> {
+  readonly kept: VersionVector;
+}
+
 /** Acknowledgements by direct peers: the writer asks for one in the events message, the receiver answers once (`Confirmations`). */
 export class Acknowledgements {
   readonly #core: CoreEnvironment;
@@ -74,6 +80,8 @@ export class Acknowledgements {
     const others = this.#waiting.get(group.key) ?? new Set();
     others.add(waiting);
     this.#waiting.set(group.key, others);
+    // A tab may ask about a write that was rebased since, or that has not arrived here yet.
+    if (this.#core.selection.isOfClient && write.isPast !== true) this.#follow(group, waiting);
     return {
       waiting,
       answered: () => [...waiting.answered],
@@ -112,24 +120,36 @@ export class Acknowledgements {
   }
 
   /**
-   * A client's state is replaced. Each write that waits continues with the event that `outcomeOf` returns, fails with
-   * `FORBIDDEN` if it was dropped, or is done if it had nothing left to change.
+   * A client's state was replaced. Each write that waits continues with its copy, or ends as its note says. One that the former
+   * state did not have is still on its way from a tab.
+   *
+   * @param hasDropped whether the former state had writes that do not count
+   * @param reason of the first write that the server has refused
    */
-  replace(
-    group: Group,
-    outcomeOf: (event: Dot, isPast?: boolean) => Dot | "dropped" | undefined,
-    reasons?: ReadonlyMap<string, string>,
-  ): void {
-    this.#followEpoch(group);
+  replaced(group: Group, former: Former, hasDropped: boolean, reason?: string): void {
+    const [had, held] = [new HeldWrites(former.vector), new HeldWrites(group.vector)];
+    const last = group.engine?.ownRuns().at(-1);
     for (const waiting of this.#waiting.get(group.key) ?? []) {
-      const outcome = waiting.epoch === group.epoch ? outcomeOf(waiting, waiting.isPast) : "dropped";
-      if (typeof outcome === "object") {
-        [waiting.actor, waiting.seq] = [outcome.actor, outcome.seq];
-        continue;
-      }
-      const reason = waiting.isPast ? reasons?.values().next().value : reasons?.get(waiting.actor + waiting.seq);
-      this.#end(group.key, waiting, outcome && refusal(group, waiting.epoch === group.epoch ? reason : undefined));
+      const { epoch, actor, seq, isPast } = waiting;
+      const isKept = former.kept.covers(actor, seq) && (seq > 0 || epoch === group.epoch);
+      if (isKept) waiting.epoch = group.epoch;
+      else if (isPast !== true) {
+        const isOnItsWay = epoch === former.epoch && had.find(waiting) === undefined;
+        if (!isOnItsWay && !this.#follow(group, waiting, held)) this.#end(group.key, waiting, refusal(group));
+        // It is not known which of the earlier writes has made the value that an unchanged write has found.
+      } else if (hasDropped || epoch !== group.epoch) this.#end(group.key, waiting, refusal(group, reason));
+      else if (last !== undefined) [waiting.actor, waiting.seq] = [last.actor, last.lastSeq];
+      else this.#end(group.key, waiting);
     }
+  }
+
+  /** Moves a write to the event that stands for it, or ends it if it was omitted. Returns false if the write is unknown. */
+  #follow(group: Group, waiting: Waiting, held?: HeldWrites): boolean {
+    const outcome = this.#core.notes.outcomeOf(group, waiting, held);
+    if (outcome === undefined) return false;
+    if ("actor" in outcome) [waiting.epoch, waiting.actor, waiting.seq] = [group.epoch, outcome.actor, outcome.seq];
+    else this.#end(group.key, waiting, outcome.omit === "void" ? undefined : refusal(group, outcome.reason));
+    return true;
   }
 
   /** A write of an earlier epoch goes on waiting if the present one has it, and fails once it is known not to. */
@@ -158,11 +178,15 @@ export class Acknowledgements {
 
   /** What the writes in this run wait for, if any does. */
   awaited(group: Group, run: Run): "applied" | "durable" | undefined {
-    let wants: "applied" | undefined;
-    for (const { epoch, actor, seq, durable } of this.#waiting.get(group.key) ?? []) {
-      if (epoch !== group.epoch || actor !== run.actor || seq < run.firstSeq || seq > run.lastSeq) continue;
-      if (durable) return "durable";
-      wants = "applied";
+    const { isOfClient } = this.#core.selection;
+    let wants: "applied" | "durable" | undefined;
+    for (const waiting of this.#waiting.get(group.key) ?? []) {
+      if (waiting.epoch !== group.epoch || (waiting.actor !== run.actor && !isOfClient)) continue;
+      const seq = seqUnder(run.actor, waiting);
+      if (seq < run.firstSeq || seq > run.lastSeq) continue;
+      // A tab may have rebased the write before it came here.
+      [waiting.actor, waiting.seq] = [run.actor, seq];
+      if (wants !== "durable") wants = waiting.durable ? "durable" : "applied";
     }
     return wants;
   }
@@ -243,6 +267,7 @@ export class Acknowledgements {
   }
 
   #end(key: string, waiting: Waiting, failure?: Error): void {
+    if (this.#waiting.get(key)?.has(waiting) !== true) return;
     this.#remove(key, waiting);
     waiting.done(failure);
   }
@@ -254,7 +279,7 @@ export class Acknowledgements {
   }
 }
 
-function refusal({ id }: Group, reason?: string): ReplicationError {
+export function refusal({ id }: Group, reason?: string): ReplicationError {
   const message = `the server has refused the write to group ${formatGroupId(id)}; see node.superseded()`;
   return new ReplicationError(reason === undefined ? "FORBIDDEN" : "WRITE_REFUSED", reason ?? message);
 }

@@ -43,7 +43,7 @@ export class AntiEntropy {
   readonly #core: CoreEnvironment;
   readonly #admission: Admission;
   readonly requests: Requests;
-  readonly #missing: MissingGroups;
+  readonly missing: MissingGroups;
   readonly #large: LargeStates;
   readonly sections: Sections;
   /** Groups that were repaired from a peer, with that peer, until the other neighbours are told. */
@@ -59,7 +59,7 @@ export class AntiEntropy {
       if (restored !== undefined && restored.epoch > group.epoch) this.#askWhole(peer, group, restored);
       else this.tell(peer, group, "ask");
     });
-    this.#missing = new MissingGroups(core, (peer) => this.begin(peer));
+    this.missing = new MissingGroups(core, (peer) => this.begin(peer));
     this.#large = new LargeStates(core, (...what) => this.#join(...what));
   }
 
@@ -149,7 +149,7 @@ export class AntiEntropy {
       if (groups.length === 0) unknown.push(hash);
       for (const group of groups) this.#differs(peer, group);
     }
-    this.#missing.listed(peer, section, unknown);
+    this.missing.listed(peer, section, unknown);
     this.#responder()?.offer(peer, section, onlyHere);
   }
 
@@ -162,7 +162,7 @@ export class AntiEntropy {
     if (section === undefined) return;
     if (list.to === HASH_MAX) peer.progress.compared(section.name);
     if (section.index === undefined) {
-      return this.#missing.listed(
+      return this.missing.listed(
         peer,
         section,
         list.entries.map(({ hash }) => hash),
@@ -216,7 +216,7 @@ export class AntiEntropy {
   /** The link to a peer is lost. */
   left(peer: Peer): void {
     this.requests.left(peer);
-    this.#missing.left();
+    this.missing.left();
     peer.responses.waiting.clear();
     peer.responses.isEncoding = false;
   }
@@ -254,7 +254,7 @@ export class AntiEntropy {
 
   onVector(peer: Peer, message: Vector): void {
     const { group: ref, intent, vector } = message;
-    if (intent !== "ask") this.#missing.answered(peer, ref.key);
+    if (intent !== "ask") this.missing.answered(peer, ref.key);
     if (this.awaitsRestore(peer, message, () => this.onVector(peer, message))) return;
     const group = this.#admission.find(ref, vector.size > 0 || ref.epoch > 1);
     if (group === undefined) return this.tellUnknown(peer, message);
@@ -389,7 +389,7 @@ export class AntiEntropy {
   /** Call at every heartbeat: handles lost requests and responses. */
   tick(): void {
     this.requests.tick();
-    this.#missing.tick();
+    this.missing.tick();
     for (const group of this.#learnt.keys()) this.#spreadLearnt(group);
   }
 }

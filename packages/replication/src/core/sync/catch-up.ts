@@ -54,6 +54,8 @@ interface Chase {
  * question whose reply follows all that the peer has sent. What is still missing then is requested.
  */
 export class CatchUp {
+  /** Set by a member, which has several peers to choose from. */
+  writerOf: typeof writerOf | undefined;
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
   readonly #chases = new Map<Group, Chase>();
@@ -162,12 +164,21 @@ export class CatchUp {
       const known = peers.find(({ id }) => id === source);
       if (known !== undefined) return known;
     }
-    for (const { point } of waiting) {
-      for (const [actor, seq] of point.vector) {
-        const writer = group.vector.get(actor) < seq ? peers.find(({ id }) => isActorOf(actor, id)) : undefined;
-        if (writer !== undefined) return writer;
-      }
-    }
-    return peers[0];
+    return (
+      this.writerOf?.(
+        group,
+        Array.from(waiting, ({ point }) => point),
+        peers,
+      ) ?? peers[0]
+    );
   }
+}
+
+/** A peer that has written an event which the group lacks of these points. */
+export function writerOf(group: Group, points: readonly Point[], peers: readonly Peer[]): Peer | undefined {
+  for (const [actor, seq] of points.flatMap(({ vector }) => [...vector])) {
+    const writer = group.vector.get(actor) < seq ? peers.find(({ id }) => isActorOf(actor, id)) : undefined;
+    if (writer !== undefined) return writer;
+  }
+  return undefined;
 }

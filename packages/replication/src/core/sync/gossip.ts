@@ -1,4 +1,3 @@
-import { formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
 import type { AntiEntropy } from "./anti-entropy.ts";
 import type { Admission } from "./admission.ts";
@@ -9,9 +8,7 @@ import type { Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
 import { Run } from "../events/run.ts";
 import type { FreshRun } from "../group/changes.ts";
-
-/** Most notices of conflicting events. */
-const ALARMS_MAX = 1000;
+import type { GroupEngine } from "../group/engine.ts";
 
 /** Takes the events that peers push. Anti-entropy repairs what is lost. */
 export class Gossip {
@@ -19,8 +16,8 @@ export class Gossip {
   readonly #antiEntropy: AntiEntropy;
   readonly #admission: Admission;
   readonly #confirmations: () => Confirmations | undefined;
-  /** Groups and actors of which an alarm was given. */
-  readonly #alarmed = new Set<string>();
+  /** A peer has sent events that are known here; see `DotConflicts`. */
+  onKnown: ((peer: Peer, engine: GroupEngine, run: Run) => void) | undefined;
 
   constructor(
     core: CoreEnvironment,
@@ -83,15 +80,6 @@ export class Gossip {
     }
   }
 
-  /** The same events have other content at a peer: such replicas never converge. */
-  #alarm(peer: Peer, group: Group, run: Run): void {
-    const what = `${group.key} ${run.actor}`;
-    if (this.#alarmed.has(what) || this.#alarmed.size >= ALARMS_MAX) return;
-    this.#alarmed.add(what);
-    const message = `group ${formatGroupId(group.id)}: event ${run.firstSeq} of ${run.actor} has other content at ${peer.id}; two processes write under one actor`;
-    this.#core.notice("DOT_CONFLICT", message, { peer: peer.id, group: group.id });
-  }
-
   #receive(peer: Peer, group: Group, message: Events, run: Run): void {
     const engine = group.engine;
     if (engine === undefined || engine.epoch !== message.group.epoch) return;
@@ -99,7 +87,7 @@ export class Gossip {
     this.#core.watch.received(group, run.bytes.length);
     if (isNew) peer.counts.events += run.count;
     if (isNew && message.repaired) this.#antiEntropy.learnt(group, peer);
-    if (!isNew && engine.contradicts(run)) this.#alarm(peer, group, run);
+    if (!isNew) this.onKnown?.(peer, engine, run);
     if (hasGap) this.#antiEntropy.request(peer, group);
     if (message.wants !== "nothing") this.#confirmations()?.answer(peer, group, run, message.wants === "durable");
   }

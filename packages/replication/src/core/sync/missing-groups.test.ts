@@ -7,6 +7,7 @@ import { decodeAnyMessage } from "../wire/member-codec.ts";
 import { Peer } from "../peers/peer.ts";
 import { PeerTable } from "../peers/peer-table.ts";
 import { LISTED_MAX, MissingGroups } from "./missing-groups.ts";
+import { stealWanted } from "./work-stealing.ts";
 
 const DOMAIN = { covers: (): boolean => true };
 const keys = Array.from({ length: 600 }, (_, index) => `key${index}`);
@@ -19,15 +20,17 @@ class Bench {
   readonly compared: string[] = [];
   room = Number.POSITIVE_INFINITY;
   now = 0;
-  readonly wants: MissingGroups = new MissingGroups(
-    {
-      peers: this.peers,
-      groups: { withHash: (hash: number) => (this.known.has(hash) ? [{}] : []) },
-      now: () => this.now,
-      room: () => this.room,
-    } as unknown as CoreEnvironment,
-    (peer) => this.compared.push(peer.id),
-  );
+  readonly #core = {
+    peers: this.peers,
+    groups: { withHash: (hash: number) => (this.known.has(hash) ? [{}] : []) },
+    now: () => this.now,
+    room: () => this.room,
+  } as unknown as CoreEnvironment;
+  readonly wants: MissingGroups = new MissingGroups(this.#core, (peer) => this.compared.push(peer.id));
+
+  constructor() {
+    this.wants.onIdle = (peer, since) => stealWanted(this.#core, this.wants, peer, since);
+  }
 
   link(name: string): Peer {
     const peer = new Peer({ peer: name, incarnation: "", addresses: [] }, DEFAULT_LIMITS);

@@ -18,6 +18,8 @@ export const LISTED_MAX: number = 2 ** 18;
  * from all peers in parallel.
  */
 export class MissingGroups {
+  /** A peer has listed groups and nothing to answer; see `work-stealing.ts`. */
+  onIdle: ((peer: Peer, since: number) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #compare: (peer: Peer) => void;
 
@@ -64,7 +66,7 @@ export class MissingGroups {
     }
     this.#fillAll();
     for (const peer of this.#core.peers.members.values()) {
-      if (peer.requests.open === 0 && peer.requests.listed.size > 0) this.#takeOver(peer, now - RETRY_TIMEOUT_MS);
+      if (peer.requests.open === 0 && peer.requests.listed.size > 0) this.onIdle?.(peer, now - RETRY_TIMEOUT_MS);
     }
   }
 
@@ -77,7 +79,7 @@ export class MissingGroups {
    */
   #fill(peer: Peer): void {
     const { requests } = peer;
-    if (requests.listed.size > 0) this.#want(peer, this.#next(requests));
+    if (requests.listed.size > 0) this.want(peer, this.#next(requests));
     if (requests.listed.size > 0 || requests.wanted.size > 0 || !requests.hasSkipped) return;
     requests.hasSkipped = false;
     peer.progress.lost();
@@ -117,7 +119,7 @@ export class MissingGroups {
     requests.hasSkipped = true;
   }
 
-  #want(peer: Peer, hashes: readonly number[]): void {
+  want(peer: Peer, hashes: readonly number[]): void {
     if (hashes.length === 0) return;
     const now = this.#core.now();
     for (const hash of hashes) {
@@ -125,16 +127,5 @@ export class MissingGroups {
       peer.requests.wanted.set(hash, now);
     }
     peer.post(encodeMessage({ kind: "want", hashes }));
-  }
-
-  /** Work stealing: requests from an idle peer the last half of what the busiest peer has not sent since `since`. */
-  #takeOver(peer: Peer, since: number): void {
-    const { listed } = peer.requests;
-    const waiting = [...this.#core.peers.members.values()].map(({ requests }) =>
-      [...requests.wanted].filter(([hash, at]) => at <= since && listed.has(hash)).map(([hash]) => hash),
-    );
-    const most = waiting.reduce((longest, hashes) => (hashes.length > longest.length ? hashes : longest), []);
-    const last = most.slice(Math.ceil(most.length / 2));
-    this.#want(peer, last.slice(-requestsMax(this.#core.peers.members.size)));
   }
 }

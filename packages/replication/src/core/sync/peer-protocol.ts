@@ -11,7 +11,7 @@ import { decodeMessage, encodeMessage } from "../wire/message-codec.ts";
 import { type GroupRef, type Hello, type Message, PROTOCOL_VERSION } from "../wire/messages.ts";
 import { Peer } from "../peers/peer.ts";
 import type { PeerTable } from "../peers/peer-table.ts";
-import { PeerMeter } from "../peers/peer-meter.ts";
+import type { PeerMeter } from "../peers/peer-meter.ts";
 import { expandVector } from "./short-vectors.ts";
 import type { SyncParts } from "./sync-parts.ts";
 import type { Responder } from "./responder.ts";
@@ -37,6 +37,8 @@ export interface PeerRole {
   readonly responder?: Responder;
   /** The hello of every peer, if that need not be awaited. */
   readonly assumedHello?: Hello;
+  /** Without it, each link has a new meter. */
+  meterOf?(peer: PeerId): PeerMeter;
   accepts?(link: Link): boolean;
   /** The own hello is queued; this may repeat. */
   greeted?(peer: Peer): void;
@@ -53,8 +55,6 @@ export interface PeerRole {
 /** Which domains a server has is not a client's business. */
 export const SERVER_HELLO: Hello = { kind: "hello", protocol: PROTOCOL_VERSION, heard: true, domains: undefined };
 
-/** Meters kept in all, unless more peers are linked. */
-const METERS_MAX = 256;
 /** Most groups for which a notice says that a message was too large. */
 const TOLD_MAX = 1000;
 
@@ -77,7 +77,6 @@ export class PeerProtocol {
   readonly #peers: PeerTable;
   readonly #environment: PeerProtocolEnvironment;
   /** By peer, the latest linked last. */
-  readonly #meters = new Map<PeerId, PeerMeter>();
   /** Groups of which it was said that a message was too large. */
   readonly #toldTooLarge = new Set<string>();
   /** By group key: a program may open thousands of groups at once. */
@@ -93,7 +92,7 @@ export class PeerProtocol {
 
   linkUp(link: Link): void {
     if (this.#role.accepts?.(link) === false) return this.#environment.drop(link.peer);
-    const meter = this.#meterOf(link.peer);
+    const meter = this.#role.meterOf?.(link.peer);
     const peer: Peer = new Peer(link, this.#environment.limits, meter, (key, bytes) =>
       this.#tooLarge(peer, key, bytes),
     );
@@ -102,18 +101,6 @@ export class PeerProtocol {
     this.#greet(peer);
     this.#role.linkUp?.(peer);
     if (peer.hello !== undefined) this.#begin(peer);
-  }
-
-  /** The rate limits of a peer outlive its link: a peer that was disconnected cannot reset them by linking again. */
-  #meterOf(id: PeerId): PeerMeter {
-    const meter = this.#meters.get(id) ?? new PeerMeter(this.#environment.limits);
-    this.#meters.delete(id);
-    this.#meters.set(id, meter);
-    for (const other of this.#meters.keys()) {
-      if (this.#meters.size <= METERS_MAX) break;
-      if (other !== id && !this.#peers.members.has(other)) this.#meters.delete(other);
-    }
-    return meter;
   }
 
   /** A message is above the limit, so a peer would close the link. Notified once for each group. */

@@ -5,7 +5,7 @@ import type { Peer } from "../peers/peer.ts";
 import type { PeerRequests } from "../peers/peer-requests.ts";
 
 /** Most open requests to one peer. Further groups that it offers wait, or are requested from another peer. */
-const REQUESTS_MAX = 256;
+export const REQUESTS_MAX = 256;
 /** The same with a single peer: there is nobody to share the requests with, and waiting would cost round trips. */
 const REQUESTS_MAX_ALONE = 4096;
 /**
@@ -38,6 +38,8 @@ export function hasTimedOut({ progressAt }: PeerRequests, askedAt: number, now: 
  * cancels its own response.
  */
 export class Requests {
+  /** A peer has offers and nothing to answer; see `work-stealing.ts`. */
+  onIdle: ((peer: Peer, since: number) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #send: (peer: Peer, group: Group) => void;
   /** The peer whose response is expected, by group key. */
@@ -127,7 +129,7 @@ export class Requests {
         this.#ended(peer, key);
       }
       this.#fill(peer);
-      if (peer.requests.open === 0 && peer.requests.offers.size > 0) this.#takeOver(peer, since);
+      if (peer.requests.open === 0 && peer.requests.offers.size > 0) this.onIdle?.(peer, since);
     }
     for (const group of this.#awaited) {
       if (group.isCompared || group.handles === 0) this.#awaited.delete(group);
@@ -135,20 +137,9 @@ export class Requests {
     }
   }
 
-  /**
-   * Work stealing: requests from an idle peer the last half of what the busiest peer has not answered since `since`.
-   */
-  #takeOver(peer: Peer, since: number): void {
-    const waiting = [...this.#core.peers.members.values()].map((other) =>
-      [...other.requests.asked]
-        .filter(([key, at]) => at <= since && this.#sources.get(key) === other && peer.requests.offers.has(key))
-        .map(([key]) => key),
-    );
-    const most = waiting.reduce((longest, keys) => (keys.length > longest.length ? keys : longest), []);
-    for (const key of most.slice(Math.ceil(most.length / 2)).slice(-REQUESTS_MAX)) {
-      const group = this.#core.groups.get(key);
-      if (group !== undefined) this.ask(peer, group);
-    }
+  /** The peer from which a group was requested last. */
+  sourceOf(key: string): Peer | undefined {
+    return this.#sources.get(key);
   }
 
   /** No response is expected from a peer any more: the group may be requested from another one. */

@@ -19,6 +19,10 @@ export const FEATURES = [
   "collection",
   // The member answers the message `known` with its lineage.
   "vouching",
+  // The server is the only member, so a write that it lacks is nowhere else. Other servers do not announce this to clients.
+  "sole",
+  // The server applies the message `bundle`, and the client knows the answer `full`.
+  "bundle",
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];

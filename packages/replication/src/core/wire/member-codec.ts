@@ -6,6 +6,7 @@ import {
   encodeWith,
   readDigest,
   readDomain,
+  readEvents,
   readFlag,
   readHash,
   readMany,
@@ -86,6 +87,8 @@ function readAny(reader: Reader, kind: string | undefined): Message | undefined 
   switch (kind) {
     case "limit":
       return { kind, messageBytesMax: reader.uint() };
+    case "bundle":
+      return { kind, parts: readMany(reader, 5, readEvents) };
     case "want":
       return { kind, hashes: readMany(reader, 1, readHash) };
     case "more":

@@ -67,6 +67,7 @@ const KINDS = [
   "summary",
   "links",
   "known",
+  "bundle",
 ];
 const INTENTS: readonly VectorIntent[] = ["ask", "answer", "tell"];
 const REPAIRED = 1;
@@ -114,6 +115,9 @@ export function writeBody(writer: Writer, message: CommonMessage): void {
       return writer.uint(message.bits);
     case "events":
       return writeEvents(writer, message);
+    case "bundle":
+      writer.uint(message.parts.length);
+      return message.parts.forEach((part) => writeEvents(writer, part));
     case "sums":
       return writeSums(writer, message);
     case "want":
@@ -331,7 +335,7 @@ function readHello(reader: Reader): Hello {
   return { kind: "hello", protocol, heard, domains: all ? undefined : domains };
 }
 
-function readEvents(reader: Reader): Events {
+export function readEvents(reader: Reader): Events {
   const flags = reader.byte();
   const group = readGroup(reader);
   let wants: Events["wants"] = "nothing";

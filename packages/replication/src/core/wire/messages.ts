@@ -41,6 +41,7 @@
  * | 33   | summary   | string key, uint epoch, byte reply, bytes: `CrdtType.summary`; empty in a question (`summaries.ts`) |
  * | 34   | links     | strings added, strings removed: a change of whom this node hears; both empty: send me the names |
  * | 35   | known     | byte reply, uint n, n * string peer: every member that the sender has linked with; none in a question; after the feature `vouching`, such a list of the processes that it vouches for |
+ * | 36   | bundle    | uint n, n * the body of `events`: a client's server applies all of them, or none            |
  *
  * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  *
@@ -125,6 +126,12 @@ export interface Events extends Relayed {
   /** Which acknowledgement the sender waits for. */
   readonly wants: "nothing" | "applied" | "durable";
   readonly run: Uint8Array;
+}
+
+/** The parts of a client's transaction; see `ClientBundles`. */
+export interface Bundle {
+  readonly kind: "bundle";
+  readonly parts: readonly Events[];
 }
 
 export interface DomainSum {
@@ -304,10 +311,11 @@ export interface Select {
 
 /**
  * A level, or to a client also: `unselected`, it has not selected that; `unavailable`, this node does not serve that;
- * `refused`, what it has sent of the group can never count.
+ * `refused`, what it has sent of the group can never count; `full`, it has too many selections (`unavailable` without the
+ * feature `bundle`).
  */
-export type AccessAnswer = Level | "unselected" | "unavailable" | "refused";
-export const ACCESS_ANSWERS: readonly AccessAnswer[] = [...LEVELS, "unselected", "unavailable", "refused"];
+export type AccessAnswer = Level | "unselected" | "unavailable" | "refused" | "full";
+export const ACCESS_ANSWERS: readonly AccessAnswer[] = [...LEVELS, "unselected", "unavailable", "refused", "full"];
 
 /** The answer: what the sender of `select` may do with these groups. */
 export interface Access {
@@ -425,6 +433,7 @@ export type Message =
   | Heartbeat
   | Links
   | Events
+  | Bundle
   | Sums
   | List
   | Want

@@ -144,6 +144,7 @@ export async function daemonOptions(settings: Settings): Promise<DaemonOptions> 
     domains: settings.domains,
     interest: interestOf(settings),
     collectClientRows: settings.collectClientRows,
+    soleMember: settings.soleMember,
     durability: settings.durability,
     snapshotIntervalMs: snapshotInterval === false ? false : snapshotInterval * 1000,
     syncIntervalMs: settings.syncInterval * 1000,

@@ -14,6 +14,7 @@
  * | `q` G kind E rest `!` C | a damaged record as it was found: kind `c`, `s`, `p` or `j`; C tells contents apart |
  * | `q` `n` key `!` C      | a damaged node record, or a damaged key                                             |
  * | `o` G E                | a superseded state that was kept                                                    |
+ * | `m` letter G rest      | a note of a client (see group-note.ts)                                              |
  * | `r` day name           | a receipt (see receipt-store.ts)                                                    |
  * | `na`, `nb`             | node record                                                                         |
  * | `j`                    | no journal goes on behind its group's newest record (see journal-tails.ts)          |
@@ -33,6 +34,7 @@ export const EARLIER_SPACE = "k";
 export const SWEEP_SPACE = "x";
 export const QUARANTINE_SPACE = "q";
 export const SUPERSEDED_SPACE = "o";
+export const NOTE_SPACE = "m";
 export const RECEIPT_SPACE = "r";
 export const NODE_KEYS = ["na", "nb"] as const;
 export const TAILS_KEY = "j";

@@ -1,9 +1,10 @@
 // Separates the own events that a client's server has confirmed from those that it has not.
-import type { Dot, VersionVector } from "@coppice/crdt";
+import type { Actor, Dot, VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
 import { eventsOf, prefixOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
 import type { GroupEngine } from "../../group/engine.ts";
+import type { Batch } from "./retained-runs.ts";
 
 /** The version vector without the own runs that are not acknowledged. */
 export function confirmedVector(engine: GroupEngine): VersionVector {
@@ -13,19 +14,28 @@ export function confirmedVector(engine: GroupEngine): VersionVector {
   return vector;
 }
 
-/** A server has confirmed own runs and lost them: those that are still in memory count as unacknowledged again. */
-export function takeBackOwnRuns(engine: GroupEngine, theirs: VersionVector): readonly Run[] {
-  const confirmed = confirmedVector(engine);
-  if (theirs.includes(confirmed)) return [];
-  const isLost = ({ actor, firstSeq, lastSeq }: Run): boolean =>
-    !theirs.covers(actor, lastSeq) && confirmed.covers(actor, firstSeq);
-  // Of a divided run, only the first parts may have been confirmed.
-  const runs = engine
-    .recentOwnRuns()
-    .filter(isLost)
-    .flatMap((run) => prefixOf(run, confirmed.get(run.actor)) ?? []);
-  engine.unacknowledged.putBack(runs);
-  return runs;
+/**
+ * The retained runs that `confirmed` covers and `theirs` does not, the newest first. Of each actor it takes only those that
+ * reach its last confirmed event without a gap: a rebase would not notice the events in a gap.
+ */
+export function lostRuns(
+  batches: readonly Batch[],
+  confirmed: VersionVector,
+  theirs: VersionVector,
+): { readonly run: Run; readonly user: string }[] {
+  const lost = [];
+  const lastSeqs = new Map<Actor, number>();
+  for (const { runs = [], user } of batches.toReversed()) {
+    for (const run of runs.toReversed()) {
+      const { actor, firstSeq, lastSeq } = run;
+      const seq = lastSeqs.get(actor) ?? confirmed.get(actor);
+      // A run that was sent again is retained twice, and may have been divided.
+      if (seq < firstSeq || seq > lastSeq || theirs.covers(actor, seq)) continue;
+      lost.push({ run: prefixOf(run, seq) as Run, user });
+      lastSeqs.set(actor, firstSeq - 1);
+    }
+  }
+  return lost;
 }
 
 /** Whether an unconfirmed own write follows a confirmed event that `theirs` lacks. */

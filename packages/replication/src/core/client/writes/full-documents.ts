@@ -1,6 +1,5 @@
 import { rebaserOf } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
-import { condensedCopy } from "../../group/rebase.ts";
 import type { GroupWrites } from "./group-writes.ts";
 
 /**
@@ -11,8 +10,8 @@ export function fitsNow({ engine, vector }: Group, record: GroupWrites, bytesMax
   const [former, events] = [record.measured, vector.total()];
   if (bytesMax === undefined || engine === undefined || former?.events === events) return false;
   const { type } = engine;
-  if (rebaserOf(type)?.deletions === undefined) return false;
-  const bytes = type.encode(condensedCopy(type, engine.state)).length;
+  const bytes = rebaserOf(type)?.condensedBytes?.(type, engine.state);
+  if (bytes === undefined) return false;
   record.measured = { events, bytes };
   return bytes <= bytesMax && bytes !== former?.bytes;
 }

@@ -5,13 +5,16 @@ import type { Run } from "../../events/run.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { Refusal } from "../../wire/messages.ts";
 import type { Backoff } from "../backoff.ts";
+import type { KnownBase } from "./known-base.ts";
 
 export interface GroupWrites {
   readonly epoch: number;
   plan?: Plan | undefined;
   /** What the server was first seen to lack some of, and its last answer; see `LostEvents`. */
-  lack?: { readonly vector: VersionVector; server: Peer; at: number; answers: number } | undefined;
+  lack?: { readonly vector: VersionVector; missing: number; server: Peer; at: number; answers: number } | undefined;
   sent?: Sent | undefined;
+  /** Kept from a rebase until its runs are confirmed. */
+  base?: KnownBase | undefined;
   /** The last measurement of a document at the size limit. */
   measured?: { readonly events: number; readonly bytes: number };
   /** Nothing is sent until it is stored. After a crash the former events would return, to be rebased again. */
@@ -32,6 +35,10 @@ export interface Plan {
   readonly invalid: Map<string, string>;
   /** The server has refused this client's deletion. */
   isEpochRefused?: boolean;
+  /** The server has copies of events that this client holds. Waiting for the originals would count them twice. */
+  hasCopies?: boolean;
+  /** Only the events after the known base were requested. */
+  usesBase?: boolean;
   /** How many states were too old for the rebase. */
   overtaken: number;
   /** See `RebaseRequest.condenseTo`. */

@@ -41,12 +41,15 @@ export class LostEvents {
     }
     if (lack !== undefined && theirs?.includes(lack.vector) !== true) {
       const notes = this.#outbox.edit(group);
-      notes.lackedMs = (notes.lackedMs ?? 0) + (lack.server === server ? now - lack.at : 0);
-      [lack.server, lack.at] = [server, now];
+      const missing = countMissing(lack.vector, theirs);
+      const waitedMs = (notes.lackedMs ?? 0) + (lack.server === server ? now - lack.at : 0);
+      // The wait starts again while the authors are bringing their events back.
+      notes.lackedMs = missing < lack.missing ? 0 : waitedMs;
+      [lack.missing, lack.server, lack.at] = [Math.min(missing, lack.missing), server, now];
       return ++lack.answers;
     }
     if (lack !== undefined) this.forget(group);
-    this.#records.of(group).lack = { vector: ours, server, at: now, answers: 1 };
+    this.#records.of(group).lack = { vector: ours, missing: countMissing(ours, theirs), server, at: now, answers: 1 };
     if (!isDoubtful) this.#outbox.edit(group).lackedMs ??= 0;
     return 1;
   }
@@ -60,4 +63,9 @@ export class LostEvents {
     this.#records.of(group).lack = undefined;
     if (this.lackedMs(group) !== undefined) delete this.#outbox.edit(group).lackedMs;
   }
+}
+
+function countMissing(ours: VersionVector, theirs: VersionVector | undefined): number {
+  if (theirs === undefined) return ours.total();
+  return ours.aheadOf(theirs).reduce((sum, actor) => sum + ours.get(actor) - theirs.get(actor), 0);
 }

@@ -8,9 +8,11 @@ export interface GroupNotes {
   /** By actor: no increment or append with a higher sequence number was ever sent. See `SentEvents`. */
   neverSentAfter?: Record<Actor, number>;
   /** An actor's events up to a sequence number, and the user who wrote them. See `Authors`. */
-  authors?: (readonly [Actor, number, string])[];
+  authors?: [Actor, number, string][];
   /** The user who wrote all that the group holds, for as long as it is not loaded, or deleted. */
   author?: string;
+  /** The user who may have deleted the group before this epoch. */
+  deleter?: string;
   /** For how long linked servers have lacked events that this client holds. See `LostEvents`. */
   lackedMs?: number;
 }
@@ -18,12 +20,19 @@ export interface GroupNotes {
 /** Plain JSON. Without a field, the client assumes the safe case: for example, that an event may have been sent. */
 export interface OutboxRecord {
   /** The user of the last accepted login. */
-  user?: string;
+  user?: string | undefined;
+  /** The claim of that login, and a later one that no server has accepted yet. See `Authors`. */
+  claim?: string | undefined;
+  pending?: string | undefined;
+  /** When the last review of closed groups ended, and the last key that the present one has finished. See `ClosedGroups`. */
+  review?: readonly [number, string];
   /** See `ServerClock`. */
   clockOffsetMs?: number;
   clockStepMs?: number;
   /** The largest message that the last server accepted. */
   messageBytesMax?: number;
+  /** The server process with which all groups with retained runs were compared. See `Retention`. */
+  comparedWith?: string | undefined;
   /** By group key. */
   readonly groups: Record<string, GroupNotes>;
 }

@@ -2,14 +2,18 @@
 import { type Actor, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../../directory/group.ts";
-import type { Run } from "../../events/run.ts";
-import { type Rebase, type RebaseRequest, hasRebased } from "../../group/rebase.ts";
+import { prefixOf } from "../../events/run-parts.ts";
+import { Run } from "../../events/run.ts";
+import { successorPrefix } from "../../group/actor-layout.ts";
+import type { Rebase, RebaseRequest } from "../../group/rebase.ts";
+import { HeldWrites, actorsWith, hasCopies } from "../../group/write-ids.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { SyncParts } from "../../sync/sync-parts.ts";
 import { encodeMessage } from "../../wire/message-codec.ts";
 import {
+  type Events,
   type GroupRef,
   PROTOCOL_VERSION,
   type PointMessage,
@@ -19,15 +23,18 @@ import {
 } from "../../wire/messages.ts";
 import { Backoff } from "../backoff.ts";
 import { Authors } from "./authors.ts";
-import { confirmedVector, followsMissing, takeBackOwnRuns } from "./confirmed-runs.ts";
+import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
 import { fitsNow } from "./full-documents.ts";
 import { type Plan, WriteRecords } from "./group-writes.ts";
+import { stateAt } from "./known-base.ts";
 import { LostEvents } from "./lost-events.ts";
 import { type Facts, type Step, keepsState, nextStep } from "./next-step.ts";
 import type { Outbox } from "./outbox.ts";
 import { OwnEpochs } from "./own-epochs.ts";
 import type { OwnLevels } from "../own-levels.ts";
 import { allows } from "../../permissions/rules.ts";
+import { Replacements } from "./replacements.ts";
+import type { Retention } from "./retention.ts";
 import { SentEvents } from "./sent-events.ts";
 import type { ServerClock } from "../server-clock.ts";
 import { Uploads } from "./uploads.ts";
@@ -45,6 +52,7 @@ export interface OwnWritesLink {
   readonly client: { unserved?(domain: string): void; findKeys?(group: Group): void };
   readonly outbox: Outbox;
   readonly clock: ServerClock;
+  readonly retention: Retention;
   /** The server, once it has accepted the newest credentials and sent the group's level. */
   answering(key: string): Peer | undefined;
 }
@@ -54,7 +62,6 @@ const LACKING_INTERVALS = 60;
 /** A lack is reported with this answer: before it, the server may only be behind another member. */
 const REPORTED_ANSWERS = 4;
 const DOCUMENT_ANSWERS = 2;
-const REASONS_MAX = 20;
 /**
  * A state may arrive after events that the server has pushed later. A rebase on it would detach own writes from those events,
  * so the next retry requests another state. The limit is for a client that never stops writing.
@@ -75,6 +82,7 @@ export class OwnWrites {
   readonly #link: OwnWritesLink;
   readonly #sent: SentEvents;
   readonly #lost: LostEvents;
+  readonly #replacements: Replacements;
   /** Runs of which a notice has said that the server does not accept them yet. */
   readonly #reported = new WeakSet<Run>();
   /** The server follows each refusal with the message `refused`, which has no epoch. */
@@ -88,11 +96,20 @@ export class OwnWrites {
     this.authors = new Authors(link.outbox);
     this.#sent = new SentEvents(link.outbox, this.records);
     this.#lost = new LostEvents(link.outbox, this.records);
+    this.#replacements = new Replacements(core, {
+      ...environment,
+      isForeign: (group, event) => this.authors.isForeign(group, event),
+      omits: (group) => {
+        const server = link.answering(group.key);
+        if (server !== undefined && this.owes(group)) this.plan(server, group);
+      },
+    });
     this.uploads = new Uploads(core, {
       ...environment,
       sent: this.#sent,
       authors: this.authors,
       clock: link.clock,
+      served: (key) => link.retention.served(key),
       recipient: (group) => {
         const { plan, replacement } = this.records.of(group);
         const isHeld = plan !== undefined || replacement?.isStored === false || !this.#mayWrite(group);
@@ -107,13 +124,17 @@ export class OwnWrites {
   }
 
   /** The server has accepted the newest credentials. Returns whether they are another user's than the last ones. */
-  loggedIn(users: readonly string[] | undefined): boolean {
-    const { groups } = this.#core;
-    const mayOwe = (group: Group): boolean =>
-      group.hasJournalTail || group.phase === "active" || this.epochs.owes(group);
-    const hasChanged = this.authors.loggedIn(users, () => [...groups.values()].filter(mayOwe));
+  loggedIn(users: readonly string[] | undefined, expires: boolean): boolean {
+    const hasChanged = this.authors.loggedIn(users, expires, () => this.mayOwe());
     for (const group of this.#environment.table.active) this.uploads.resume(group);
     return hasChanged;
+  }
+
+  /** The groups that may hold unconfirmed writes or deletions. */
+  mayOwe(): Group[] {
+    return [...this.#core.groups.values()].filter(
+      (group) => group.hasJournalTail || group.phase === "active" || this.epochs.owes(group),
+    );
   }
 
   /** Whether the server is not known to have every own write and deletion. */
@@ -123,12 +144,17 @@ export class OwnWrites {
 
   /** Whether this client holds events that the server lacks and that are not among its unconfirmed writes. */
   isLacking(group: Group): boolean {
-    return this.#lost.lackedMs(group) !== undefined;
+    return this.#lost.lackedMs(group) !== undefined || this.#link.retention.isWaiting(group);
   }
 
   /** Whether something is to be done with a group. */
   isUnsettled(group: Group): boolean {
-    return this.owes(group) || this.#lost.isOpen(group) || !keepsState(nextStep(this.#factsOf(group)));
+    return (
+      this.owes(group) ||
+      this.isLacking(group) ||
+      this.#lost.isOpen(group) ||
+      !keepsState(nextStep(this.#factsOf(group)))
+    );
   }
 
   /** Whether a vector of the group must stay here: the server would take its epoch for a deletion by the present user. */
@@ -161,6 +187,7 @@ export class OwnWrites {
   advance(server: Peer, group: Group): void {
     const facts = this.#factsOf(group);
     const step = nextStep(facts);
+    const { plan, base } = this.records.of(group);
     const [ref, vector] = [{ ...refOf(group), epoch: 0 }, new VersionVector()];
     if (keepsState(step)) {
       this.records.of(group).plan = undefined;
@@ -170,7 +197,10 @@ export class OwnWrites {
       if (facts.mayRead) this.#environment.antiEntropy.ask(server, group);
     } else if (step === "plan") this.plan(server, group);
     else if (step === "set-aside") this.#replace(group, ref);
-    else if (step === "request-state")
+    else if (step === "request-state" && plan !== undefined && base !== undefined && plan.usesBase !== true) {
+      plan.usesBase = true;
+      server.post(encodeMessage({ kind: "vector", intent: "ask", group: refOf(group), vector: group.vector }));
+    } else if (step === "request-state")
       server.post(encodeMessage({ kind: "vector", intent: "ask", group: ref, vector }));
     else if (step === "request-fence") {
       askForTime(server);
@@ -236,6 +266,7 @@ export class OwnWrites {
   onRefusal(server: Peer, group: Group, refusal: Refusal): void {
     this.#lastRefusal = refusal;
     if (refusal.epoch !== group.epoch || !group.vector.covers(refusal.actor, refusal.seq)) return;
+    if (refusal.cause === "unavailable") this.uploads.bundles.obstruct(group.key, refusal.reason);
     if (refusal.cause !== "unavailable") this.plan(server, group, refusal);
     else if (fitsNow(group, this.records.of(group), refusal.bytesMax)) this.plan(server, group, refusal);
     else if (this.#reportWaiting(group, refusal.reason)) this.#link.client.unserved?.(group.domain);
@@ -270,26 +301,64 @@ export class OwnWrites {
   }
 
   /** Takes a state, or the end of a response. True when it has replaced the group's state, and needs no other handling. */
-  onAnswer(server: Peer, group: Group, answer: State | Vector): boolean {
-    const { group: ref, vector } = answer;
+  onAnswer(server: Peer, group: Group, received: State | Vector): boolean {
     group.engine?.settleType();
+    const answer = this.#completed(server, group, received);
+    const { group: ref, vector } = answer;
     if (isSameGroup(group, ref)) {
-      this.#takeBack(group, vector);
+      if (!this.#takeBack(group, vector)) return received.kind === "state";
       this.#acknowledge(server, group, vector);
     }
+    const isCopied = isSameGroup(group, ref) && group.engine?.isDocument === false && hasCopies(vector, group.vector);
+    if (isCopied) this.#planForCopies(server, group);
     const facts = { ...this.#factsOf(group), answer: kindOf(answer, server, group, this.records.of(group).plan) };
-    if (!keepsState(nextStep(facts))) return this.#settle(server, group, answer, facts);
+    if (!keepsState(nextStep(facts)))
+      return this.#settle(server, group, answer, facts) || (isCopied && answer.kind === "state");
     if (answer.kind !== "vector" || !isSameGroup(group, ref) || group.hasJournalTail) return false;
     if (rebasedActors(group, vector).size > 0) this.plan(server, group);
     this.uploads.answered(group, vector, this.#compare(server, group, vector));
     return false;
   }
 
+  /** Makes a whole state of the answer to a request that relies on the known base. If that fails, the state is downloaded. */
+  #completed(server: Peer, group: Group, answer: State | Vector): State | Vector {
+    const record = this.records.of(group);
+    const { plan, base } = record;
+    if (plan?.usesBase !== true || base === undefined || (answer.kind === "state" && answer.whole)) return answer;
+    const isSame = isSameGroup(group, answer.group);
+    // It answers an earlier request.
+    if (isSame && plan.fence !== undefined && !answer.vector.includes(plan.fence.vector)) return answer;
+    const state = isSame ? group.engine && stateAt(group.engine, base, answer.vector) : undefined;
+    if (state !== undefined) return state;
+    record.base = undefined;
+    this.advance(server, group);
+    return answer;
+  }
+
+  /** True when a run has copies of events that this client holds. It must not be applied beside them. */
+  onEvents(server: Peer, group: Group, message: Events): boolean {
+    const { engine } = group;
+    this.uploads.pushed(group, message);
+    if (engine?.isDocument !== false || message.group.epoch !== group.epoch) return false;
+    // Only the first run of an actor needs the search, because the others wait for it.
+    const { actor, firstSeq, lastSeq } = Run.decode(message.run);
+    if (firstSeq > 1 || group.vector.covers(actor, 1) || !new HeldWrites(group.vector).findOther(actor, 1, lastSeq))
+      return false;
+    this.#planForCopies(server, group);
+    return true;
+  }
+
+  #planForCopies(server: Peer, group: Group): void {
+    this.#core.selection.add(group.key);
+    this.plan(server, group);
+    const { plan } = this.records.of(group);
+    if (plan !== undefined) plan.hasCopies = true;
+  }
+
   /** An answer about a group that is not selected by itself lacks something. The group is selected until that is settled. */
   onLack(server: Peer, group: Group, answer: State | Vector): void {
     if (!isSameGroup(group, answer.group) || group.hasJournalTail) return;
-    this.#takeBack(group, answer.vector);
-    if (answer.kind === "vector") this.#compare(server, group, answer.vector);
+    if (this.#takeBack(group, answer.vector) && answer.kind === "vector") this.#compare(server, group, answer.vector);
     if (this.isUnsettled(group)) this.#core.selection.add(group.key);
   }
 
@@ -299,10 +368,14 @@ export class OwnWrites {
       this.uploads.answered(group, new VersionVector(), true);
   }
 
-  /** Call before a state is joined, which ends the recent runs. */
-  #takeBack(group: Group, theirs: VersionVector): void {
-    if (group.engine !== undefined && this.#mayWrite(group))
-      for (const run of takeBackOwnRuns(group.engine, theirs)) this.#sent.wereHeld(group, run);
+  /** Returns false if the answer must be ignored, because the retained runs are still being read. */
+  #takeBack(group: Group, theirs: VersionVector): boolean {
+    const runs = this.#link.retention.takeBack(group, theirs, this.#mayWrite(group), () => {
+      const server = this.#link.answering(group.key);
+      if (server !== undefined && this.#core.groups.get(group.key) === group) this.advance(server, group);
+    });
+    for (const run of runs ?? []) this.#sent.wereHeld(group, run);
+    return runs !== undefined;
   }
 
   /** An answer stands in for an acknowledgement that was lost, which a reader could not ask for again. */
@@ -353,7 +426,8 @@ export class OwnWrites {
       if (isSame) rebase = this.#rebase(server, group, state, plan);
       const isOvertaken =
         plan.overtaken < OVERTAKEN_STATES_MAX && !this.isLacking(group) && followsMissing(group, vector);
-      step = nextStep({ ...facts, trial: { rebase, mayCatchUp: isBehind && !this.#isOverdue(group), isOvertaken } });
+      const mayCatchUp = isBehind && !this.#isOverdue(group) && plan.hasCopies !== true;
+      step = nextStep({ ...facts, trial: { rebase, mayCatchUp, isOvertaken } });
       if (step === "wait-for-state") plan.overtaken++;
     }
     if (keepsState(step)) {
@@ -381,9 +455,15 @@ export class OwnWrites {
       base,
       runs,
       mayWrite: this.#mayWrite(group),
-      shift: this.#link.clock.shiftFor(runs, toleranceMs, base?.time ?? 0),
-      isUnsent: (event) => this.#sent.isUnsent(group, event, server.link),
-      isRefused: ({ actor, seq }) => invalid.has(actor + seq),
+      shift: this.#link.clock.shiftFor(
+        runs,
+        toleranceMs,
+        base,
+        runs[0] && this.uploads.bundles.noteOf(group, runs[0])?.follows,
+      ),
+      isUnsent: (event) => server.features.has("sole") || this.#sent.isUnsent(group, event, server.link),
+      refusalOf: ({ actor, seq }) => invalid.get(actor + seq),
+      notes: this.#core.notes.in(group),
       isExcluded: (event) =>
         rebasedBefore.has(event.actor) ||
         this.authors.isForeign(group, event) ||
@@ -395,52 +475,32 @@ export class OwnWrites {
 
   /** Without a rebase, all unconfirmed writes are set aside. */
   #replace(group: Group, ref: GroupRef, state?: State, rebase?: Rebase): void {
-    const { table, levels, acknowledgements } = this.#environment;
-    const { key, id } = group;
-    const events = rebase?.dropped ?? group.engine?.ownRuns().reduce((sum, { count }) => sum + count, 0) ?? 0;
-    const isRefused = rebase === undefined ? this.owes(group) : events > 0;
-    const theirs = state?.group.epoch === group.epoch ? state.vector : new VersionVector();
-    const hasMore = this.isLacking(group) || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
-    const movesAside = rebase === undefined ? events > 0 || hasMore : !rebase.isComplete;
     const record = this.records.of(group);
-    const { plan } = record;
-    const reason = plan?.refusal?.reason;
-    const level = levels.get(key);
-    const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
-    const obstacle = isConflict ? `the group is of type ${ref.type} there` : `the level is "${level}"`;
-    const last = rebase?.runs.at(-1);
-    acknowledgements.replace(
-      group,
-      (event, isPast) => {
-        if (rebase !== undefined && !isPast) return rebase.outcomeOf(event);
-        if (theirs.covers(event.actor, event.seq)) return event;
-        // It is not known which of the earlier writes has made the value that an unchanged write has found.
-        return !isPast || movesAside ? "dropped" : last && { actor: last.actor, seq: last.lastSeq };
-      },
-      rebase && plan?.invalid,
-    );
+    // The server may have accepted only the first events of a run.
+    for (const run of state !== undefined && isSameGroup(group, ref) ? (group.engine?.ownRuns() ?? []) : []) {
+      const accepted = prefixOf(run, state?.vector.get(run.actor) ?? 0);
+      if (accepted !== undefined) this.#link.retention.confirmed(group, accepted);
+    }
+    const replacing = {
+      ref,
+      state,
+      rebase,
+      plan: record.plan,
+      owes: this.owes(group),
+      isLacking: this.isLacking(group),
+    };
+    // Documents and encrypted groups have no checks, so their backlogs meet no series of refusals.
+    const isPlain = group.engine?.type.settle === undefined;
+    record.base = isPlain && state !== undefined && rebase !== undefined ? { state, runs: rebase.runs } : undefined;
     record.plan = undefined;
     this.#lost.forget(group);
-    levels.setAltered(key, false);
-    const replacement = { state, rebase, movesAside, tellsWatchers: level !== "none" };
     const progress: { isStored: boolean } = (record.replacement = { isStored: false });
-    table.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, () => {
+    this.#replacements.replace(group, replacing, () => {
       progress.isStored = true;
       this.uploads.resume(group);
     });
     // Only now: a tombstone that is unloaded registers as a deletion once more.
     this.epochs.replaced(ref);
-    if (movesAside && !isRefused) {
-      const lost = `group ${formatGroupId(id)} held writes that the server lacks; that state is in node.superseded()`;
-      this.#core.notice("MOVED_ASIDE", lost, { group: id });
-    }
-    if (!isRefused) return;
-    const what =
-      events > 0 ? `${events} of this client's writes; the state with them is in node.superseded()` : "its deletion";
-    const cause = reason ?? (rebase === undefined ? obstacle : "they cannot be sent or rebased safely");
-    const reasons = [...new Set([...(plan?.invalid.values() ?? []), cause])].slice(-REASONS_MAX);
-    const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})`;
-    this.#core.notice("WRITE_REFUSED", message, { group: id, reason: cause, reasons });
   }
 
   /** The groups with notes in the outbox. */
@@ -453,6 +513,15 @@ export class OwnWrites {
     const groupOf = (key: string): Group | undefined => this.#core.groups.get(key);
     for (const group of this.noted()) this.authors.sweep(group, this.epochs.owes(group));
     this.#sent.sweep(groupOf);
+    const isSettled = (key: string): boolean => {
+      const group = groupOf(key);
+      return group === undefined || !(group.hasJournalTail || this.owes(group));
+    };
+    const forgottenAt = this.#core.notes.sweep(isSettled);
+    this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt);
+    for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;
+    const { shared } = this.#environment.table.setAside;
+    for (const key of shared.keys()) if (isSettled(key)) shared.delete(key);
     this.records.sweep((key) => groupOf(key)?.phase === "active");
     this.#link.outbox.sweep(groupOf);
   }
@@ -471,11 +540,14 @@ function kindOf(answer: State | Vector, server: Peer, group: Group, plan: Plan |
   return fence?.server === server && (ref.epoch > fence.epoch || vector.includes(fence.vector)) ? "current" : "stale";
 }
 
-/** The actors of unconfirmed writes that a copy of this store has rebased already. A document's changes apply once anyway. */
+/**
+ * The actors of unconfirmed writes that a copy of this store has rebased with a release up to 0.2.0. Those copies have no ids. A
+ * document's changes apply once anyway.
+ */
 function rebasedActors({ engine }: Group, theirs: VersionVector): Set<Actor> {
   if (engine === undefined || engine.isDocument) return new Set();
   const actors = new Set(engine.ownRuns().map(({ actor }) => actor));
-  return new Set([...actors].filter((actor) => hasRebased(theirs, actor)));
+  return new Set([...actors].filter((actor) => actorsWith(theirs, successorPrefix(actor)).length > 0));
 }
 
 /** Every server answers such a hello with a heartbeat. */

@@ -10,7 +10,7 @@ import type { Resume } from "../../wire/messages.ts";
  */
 export class ResumableRuns {
   readonly #random: () => number;
-  readonly #messages = new WeakMap<Run, { readonly id: number; readonly message: Uint8Array }>();
+  readonly #messages = new WeakMap<Run, { readonly id: number; readonly message: Uint8Array; runs: readonly Run[] }>();
   /** How many fragments the server has of each message id, from earlier links. */
   readonly #held = new Map<number, number>();
 
@@ -26,12 +26,15 @@ export class ResumableRuns {
     if (this.#held.size < RESUMED_MAX) this.#held.set(id, fragments);
   }
 
-  /** Returns the message to queue for a run: `encoded`, or the one that an earlier link has begun. */
-  messageOf(server: Peer, run: Run, encoded: Uint8Array): Uint8Array {
+  /** Returns the message to queue for runs: `encoded`, or the one that an earlier link has begun. */
+  messageOf(server: Peer, runs: readonly Run[], encoded: Uint8Array): Uint8Array {
     if (encoded.length <= server.fragmentBytes || !server.features.has("resume")) return encoded;
-    const known = this.#messages.get(run) ?? { id: this.#newId(), message: encoded };
+    let known = this.#messages.get(runs[0] as Run);
+    // A bundle changes when one of its parts is rebased.
+    if (known?.runs.length !== runs.length || !known.runs.every((run) => runs.includes(run)))
+      known = { id: this.#newId(), message: encoded, runs };
     const { id, message } = known;
-    this.#messages.set(run, known);
+    for (const run of runs) this.#messages.set(run, known);
     (server.fragmentStarts ??= new WeakMap()).set(message, { id, index: this.#held.get(id) ?? 0 });
     // If the server has dropped its part meanwhile, the retry starts with the first fragment.
     this.#held.delete(id);

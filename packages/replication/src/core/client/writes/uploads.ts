@@ -1,14 +1,16 @@
 // Sends a client's runs to its server: in order, within a window, and only those that the server can accept.
 import { VersionVector } from "@coppice/crdt";
-import type { Group } from "../../directory/group.ts";
-import type { Run } from "../../events/run.ts";
+import { type Group, refOf } from "../../directory/group.ts";
+import { Run } from "../../events/run.ts";
 import type { FreshRun } from "../../group/changes.ts";
 import type { GroupEngine } from "../../group/engine.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
-import { encodeEvents } from "../../sync/acknowledgements.ts";
 import type { SyncParts } from "../../sync/sync-parts.ts";
+import { encodeMessage } from "../../wire/message-codec.ts";
+import type { Events } from "../../wire/messages.ts";
 import type { Authors } from "./authors.ts";
+import { type Bundle, Bundles } from "./bundles.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
 import type { SentEvents } from "./sent-events.ts";
@@ -24,7 +26,11 @@ export interface UploadsEnvironment extends Pick<SyncParts, "acknowledgements" |
   readonly sent: SentEvents;
   readonly authors: Authors;
   readonly clock: ServerClock;
+  readonly heartbeatMs: number;
+  readonly syncIntervalMs: number;
   random(): number;
+  /** See `Retention.served`. */
+  served(key: string): VersionVector | undefined;
   /** The server, if writes to the group may go to it now. */
   recipient(group: Group): Peer | undefined;
   /** The next run can never be sent as it is. */
@@ -40,10 +46,13 @@ interface Upload {
   /** The oldest run when the server was last asked for lack of progress. */
   stalled: Run | undefined;
   checksClock: boolean;
+  /** The rest of the window, while its first run waits for the other parts of its transaction. */
+  waiting?: readonly Run[] | undefined;
 }
 
 export class Uploads {
   readonly resumable: ResumableRuns;
+  readonly bundles: Bundles;
   readonly #core: CoreEnvironment;
   readonly #environment: UploadsEnvironment;
   #uploads = new WeakMap<GroupEngine, Upload>();
@@ -54,10 +63,16 @@ export class Uploads {
     this.#core = core;
     this.#environment = environment;
     this.resumable = new ResumableRuns(() => environment.random());
+    this.bundles = new Bundles(core, {
+      ...environment,
+      through: (group, run) => this.#through(group, run),
+      resume: (group) => this.resume(group),
+    });
   }
 
   linkUp(): void {
     this.resumable.linkUp();
+    this.bundles.linkUp();
     this.#uploads = new WeakMap();
   }
 
@@ -100,7 +115,16 @@ export class Uploads {
     if (upload.known.size === 0) upload.known = theirs.clone();
     else upload.known.merge(theirs);
     upload.isComplete = isComplete;
-    upload.stalled = undefined;
+    upload.stalled = upload.waiting = undefined;
+    this.acknowledged(group);
+  }
+
+  /** A server that lacked events passes some of them on, so the own runs that follow those need not wait for an answer. */
+  pushed(group: Group, message: Events): void {
+    const upload = this.#of(group);
+    if (upload?.isComplete !== false || message.group.epoch !== group.epoch) return;
+    const { actor, lastSeq } = Run.decode(message.run);
+    upload.known.merge(new VersionVector([[actor, lastSeq]]));
     this.resume(group);
   }
 
@@ -127,6 +151,12 @@ export class Uploads {
     if (group.engine?.unacknowledged.isEmpty === false) this.#due.add(group);
   }
 
+  acknowledged(group: Group): void {
+    this.resume(group);
+    for (const held of this.bundles.held) this.resume(held);
+    if (this.bundles.held.size > 0) this.bundles.held.clear();
+  }
+
   flush(server: Peer): void {
     for (const group of this.#due) {
       if (!hasRoom(server)) return;
@@ -136,8 +166,9 @@ export class Uploads {
 
   /** Returns false if the group waits for room on the link, or for the outbox. */
   #send(group: Group): boolean {
-    const { acknowledgements, antiEntropy, sent } = this.#environment;
-    const [engine, server] = [group.engine, this.#environment.recipient(group)];
+    const { antiEntropy, sent } = this.#environment;
+    const [engine, server, begun] = [group.engine, this.#environment.recipient(group), this.#of(group)];
+    if (begun !== undefined) begun.waiting = undefined;
     if (engine === undefined || server === undefined || engine.unacknowledged.isEmpty) return true;
     if (!hasRoom(server)) return false;
     // Runs of an earlier process wait for an answer: a copy of this store may have rebased them.
@@ -145,7 +176,7 @@ export class Uploads {
       group.epoch === 1 &&
       engine.unacknowledged.runs[0]?.actor === engine.issued?.actor &&
       new VersionVector().includes(confirmedVector(engine));
-    const upload = this.#of(group) ?? (isFirst() ? this.#begin(group) : undefined);
+    const upload = begun ?? (isFirst() ? this.#begin(group) : undefined);
     if (upload === undefined) {
       if (!server.requests.asked.has(group.key)) antiEntropy.ask(server, group);
       return true;
@@ -153,13 +184,41 @@ export class Uploads {
     const runs = this.#next(server, group, engine, upload);
     if (runs.length === 0) return true;
     const released = sent.release(group, runs, runs.at(-1) === engine.unacknowledged.runs.at(-1), server.link);
-    for (const run of released) {
-      const message = encodeEvents(group, run, false, acknowledgements.awaited(group, run) ?? "applied");
-      server.answer(this.resumable.messageOf(server, run, message), group.key);
-      upload.known.set(run.actor, run.lastSeq);
-      this.#core.watch.sent(group, message.length);
+    for (const [index, run] of released.entries()) {
+      // It has gone with an earlier part.
+      if (upload.known.covers(run.actor, run.lastSeq)) continue;
+      const isPart = this.bundles.noteOf(group, run)?.parts !== undefined;
+      if (isPart && released.length < runs.length) return false;
+      if (isPart) upload.waiting = released.slice(index);
+      const bundle = isPart ? this.bundles.gather(server, group, run) : new Map([[run, group]]);
+      if (bundle === undefined) return true;
+      this.#post(server, group, bundle);
     }
     return released.length === runs.length;
+  }
+
+  #through(group: Group, run: Run): readonly Run[] | undefined {
+    const upload = this.#of(group);
+    if (this.#environment.recipient(group) === undefined || this.#uncommitted.has(run)) return undefined;
+    if (upload?.known.covers(run.actor, run.lastSeq) === true) return [run];
+    return upload?.waiting?.slice(0, upload.waiting.indexOf(run) + 1 || undefined);
+  }
+
+  #post(server: Peer, sender: Group, bundle: Bundle): void {
+    const parts = Array.from(bundle, ([run, group]): Events => {
+      const upload = this.#of(group) as Upload;
+      if (upload.known.covers(run.actor, run.lastSeq)) rewind(upload, group.engine?.unacknowledged.runs ?? [], run);
+      upload.known.set(run.actor, run.lastSeq);
+      upload.waiting = undefined;
+      // At the end of the set, where a flush that is under way finds it again.
+      if (group !== sender) this.#due.delete(group);
+      if (group !== sender) this.resume(group);
+      const wants = this.#environment.acknowledgements.awaited(group, run) ?? "applied";
+      return { kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes };
+    });
+    const message = encodeMessage(parts.length === 1 ? (parts[0] as Events) : { kind: "bundle", parts });
+    server.answer(this.resumable.messageOf(server, [...bundle.keys()], message), sender.key);
+    this.#core.watch.sent(sender, message.length);
   }
 
   /** The runs that fill the window. */
@@ -178,7 +237,10 @@ export class Uploads {
       let run = unacknowledged.runs[index];
       if (run === undefined || this.#uncommitted.has(run)) break;
       if (!known.covers(run.actor, run.lastSeq)) {
+        unacknowledged.replace(index, this.bundles.isolate(group, run));
         run = unacknowledged.divide(index, Math.min(RUN_BYTES_MAX, bytesMax));
+        if (this.bundles.noteOf(group, run)?.omit !== undefined)
+          return upload.isComplete ? this.#block(server, group) : next;
         if (!upload.isComplete && !run.canFollow(known)) break;
         const isForeign = (each: Run): boolean => authors.isForeignRun(group, each);
         if (isForeign(run) || run.bytes.length > bytesMax)
@@ -197,6 +259,15 @@ export class Uploads {
     this.#environment.blocked(server, group);
     return [];
   }
+}
+
+/** A part is sent again, because its transaction is. The server has dropped what followed it, so that is sent again, too. */
+function rewind(upload: Upload, runs: readonly Run[], part: Run): void {
+  const { known } = upload;
+  for (const { actor, firstSeq } of runs.slice(runs.indexOf(part) + 1, WINDOW_RUNS))
+    known.set(actor, Math.min(known.get(actor), firstSeq - 1));
+  // Otherwise the answer for each group would repeat the whole bundle.
+  if (upload.stalled === part) upload.stalled = undefined;
 }
 
 function hasRoom(server: Peer): boolean {

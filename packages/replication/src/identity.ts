@@ -1,9 +1,9 @@
 // A node's Ed25519 key and peer id, stored and written as libp2p does it: a node keeps its id when it changes its
 // transport. Web Crypto signs, so a page loads no code for that.
-import { bytesToHex, concatBytes, hexToBytes } from "../bytes.ts";
-import { ReplicationError } from "../error.ts";
-import { invalid } from "../option-checks.ts";
-import type { PeerId, TransportContext } from "../transport.ts";
+import { bytesToHex, concatBytes, hexToBytes } from "./bytes.ts";
+import { ReplicationError } from "./error.ts";
+import { invalid } from "./option-checks.ts";
+import type { PeerId, TransportContext } from "./transport.ts";
 
 export const KEY_BYTES = 32;
 /** libp2p's `PrivateKey` message up to its data, which is the seed and the public key. */

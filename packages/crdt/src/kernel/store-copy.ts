@@ -1,6 +1,6 @@
 // Copies parts of one state into another, which numbers its actors differently.
-import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_REGISTER } from "../kernel/kinds.ts";
-import { CounterStore, LogStore, MapStore, NO_ACTOR, RegisterStore, type Store } from "../kernel/store.ts";
+import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_REGISTER } from "./kinds.ts";
+import { CounterStore, LogStore, MapStore, NO_ACTOR, RegisterStore, type Store } from "./store.ts";
 
 /** Returns the index in the copy's state for the index of an actor in the original's. */
 export type ActorMapping = (actor: number) => number;

@@ -1,0 +1,12 @@
+// On a client, a value that is already there may still be refused. An operation that asks for it is therefore written again.
+import type { HybridTime } from "../clock.ts";
+import type { Transaction } from "../type.ts";
+
+/** Calls `write`, which must change no value, if what was written at `time` may be unconfirmed. */
+export function repeat(transaction: Transaction, time: HybridTime, write: () => void): void {
+  if (time < (transaction.unconfirmedFrom ?? Number.POSITIVE_INFINITY)) return;
+  const { delta } = transaction;
+  const start = delta.length;
+  write();
+  transaction.repeated?.(delta, delta.length - start);
+}

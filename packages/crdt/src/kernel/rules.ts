@@ -1,0 +1,32 @@
+import type { collect, gcInfo } from "./collect.ts";
+import type { Operation } from "./rebased-operation.ts";
+import type { recountRows } from "./recount.ts";
+
+/** What only some built-in types need. Each type brings its own, so that a page loads only those of its types. */
+export interface KernelRules {
+  /**
+   * Returns a function that rebases the operations of one event in order; see `Rebaser.rewrite`. Without it, the type has
+   * only registers, each of which stands for itself.
+   */
+  readonly rewriter?: () => (operation: Operation) => boolean;
+  readonly gcInfo?: typeof gcInfo;
+  /** These two are for types in which a counter can be removed. */
+  readonly collect?: typeof collect;
+  readonly recount?: typeof recountRows;
+}
+
+/** By name, for the built-in types that this program uses. */
+export const kernelRules: Map<string, KernelRules> = new Map();
+
+/** The rules for removed counters, if any type has them: a program may have derived a type of another name. */
+export function removalRules(): KernelRules | undefined {
+  for (const rules of kernelRules.values()) if (rules.collect !== undefined) return rules;
+  return undefined;
+}
+
+/**
+ * See `recountRows`.
+ *
+ * @internal For the other packages of this project.
+ */
+export const recount: typeof recountRows = (...args) => removalRules()?.recount?.(...args) ?? true;

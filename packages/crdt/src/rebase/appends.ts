@@ -1,0 +1,18 @@
+// Rebases the appends of a log.
+import { appendToLog } from "../kernel/log.ts";
+import { UNDONE } from "../kernel/recorder.ts";
+import { reveal } from "../kernel/register.ts";
+import type { Operation } from "../kernel/rebased-operation.ts";
+
+/** Returns false for the undo of an entry that was not rebased: an actor can hide only its own entries. */
+export function rewriteAppend({ cursor, value, at, context }: Operation): boolean {
+  if (typeof value !== "string" || !value.startsWith(UNDONE)) {
+    appendToLog(cursor, reveal(value));
+    return true;
+  }
+  const [, seq, index] = value.split(" ");
+  const hidden = context.successorOf({ actor: at.actor, seq: Number(seq) });
+  if (hidden?.actor !== cursor.begin().actor) return false;
+  appendToLog(cursor, `${UNDONE} ${hidden.seq} ${index}`);
+  return true;
+}

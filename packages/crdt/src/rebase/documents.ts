@@ -1,0 +1,32 @@
+// The part of a rebase that all documents share. Only pages with a document load it.
+import type { AnyCrdtType } from "../type.ts";
+import { type Rebaser, documentRebasers } from "./rebaser.ts";
+
+/** Registers the rebaser of the types with an `apply` function, and completes that of a document. */
+export function registerRebaser<State>(apply: object, own: Rebaser<State>): void {
+  const restoring: Rebaser<State>["restoring"] = (type, state, live, bytesMax, room) => {
+    const former = room === undefined ? live : condensedCopy(type, live);
+    const delta = own.difference?.(state, former);
+    // The server counts an event with its full size, so the room that it frees has to be freed before it.
+    const deletions = (delta?.length ?? 0) > (room ?? Infinity) ? own.deletions?.(state, former) : undefined;
+    const parts = [deletions, delta].flatMap((whole) =>
+      whole === undefined ? [] : (own.divide?.(state, whole, bytesMax) ?? [whole]),
+    );
+    return parts.some(({ length }) => length > bytesMax) ? undefined : parts;
+  };
+  const rebaser: Rebaser<State> = {
+    ...own,
+    ...(own.difference !== undefined && { restoring }),
+    ...(own.deletions !== undefined && { condensedBytes }),
+  };
+  documentRebasers.set(apply, rebaser as Rebaser<never>);
+}
+
+function condensedBytes(type: AnyCrdtType, state: unknown): number {
+  return type.encode(condensedCopy(type, state)).length;
+}
+
+/** A live document keeps deleted content for its undo managers. A copy does not. */
+function condensedCopy<State>(type: AnyCrdtType, state: State): State {
+  return type.decode(type.encode(state)) as State;
+}

@@ -1,0 +1,51 @@
+// Rebases the operations of the types that have parts: any of these can be a counter, a log, a list or a tree.
+import { collect, gcInfo } from "../kernel/collect.ts";
+import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import { recountRows } from "../kernel/recount.ts";
+import { reveal } from "../kernel/register.ts";
+import type { KernelRules } from "../kernel/rules.ts";
+import { CAPPED } from "../types/capped-format.ts";
+import { rewriteAppend } from "./appends.ts";
+import { carryListStructure, lacksTarget } from "./dependencies.ts";
+import { incrementRewriter } from "./increments.ts";
+import type { Operation } from "../kernel/rebased-operation.ts";
+import { type SeenRow, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { takeRights } from "./rights.ts";
+import { shiftTimesIn } from "./stored-times.ts";
+
+export const NESTED_RULES: KernelRules = { rewriter: nestedRewriter, gcInfo, collect, recount: recountRows };
+
+/** @param valueOf for a map of rows: what the write of a row stores; undefined if the write must be omitted */
+export function nestedRewriter(valueOf?: (operation: Operation) => unknown): (operation: Operation) => boolean {
+  const rewriteIncrement = incrementRewriter(
+    (operation) => operation.cursor.parent?.parent?.key !== CAPPED || takeRights(operation),
+  );
+  return (operation) => {
+    const shape = shapeOf(operation.cursor.kind);
+    if (shape === SHAPE_MAP) return rewriteRemoval(operation, seenRow);
+    if (lacksTarget(operation)) return false;
+    if (shape === SHAPE_COUNTER) return rewriteIncrement(operation);
+    if (shape === SHAPE_LOG) return rewriteAppend(operation);
+    carryListStructure(operation);
+    const isRow = valueOf !== undefined && operation.cursor.parent?.parent === undefined;
+    const value = isRow ? valueOf(operation) : reveal(operation.value);
+    if (isRow && value === undefined) return false;
+    rewriteWrite(operation, shiftTimesIn(value, operation));
+    return true;
+  };
+}
+
+const seenRow: SeenRow = ({ cursor, actors, context }, row, original, former) => {
+  const actor = cursor.state.actors.name(row.actor);
+  const last = context.originOf({ actor, seq: row.last });
+  const start = context.originOf({ actor, seq: row.start }).seq;
+  let named = original.find((cancelled) => actors[cancelled.actor] === last.actor);
+  // The original could not name what an omitted removal had already cancelled.
+  const twin = former?.rows.find((other) => context.former.actors.name(other.actor) === last.actor);
+  if (twin !== undefined && context.refusedTimes.size > 0)
+    named ??= { ...twin, last: Math.max(twin.cancelled, twin.start - 1), total: twin.baseline };
+  if (named === undefined || named.last < start) return undefined;
+  if (last.seq <= named.last) return { ...row };
+  // A rebased row has other totals than the original names.
+  return last.actor === actor && { ...named, actor: row.actor };
+};

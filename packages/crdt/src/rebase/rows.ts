@@ -1,0 +1,26 @@
+// Rebases the operations of a map of rows.
+import { KIND_MVREGISTER } from "../kernel/kinds.ts";
+import { reveal } from "../kernel/register.ts";
+import type { KernelRules } from "../kernel/rules.ts";
+import type { RegisterStore } from "../kernel/store.ts";
+import { withoutRefusedFields } from "../types/row-version.ts";
+import { NESTED_RULES, nestedRewriter } from "./nested.ts";
+import type { Operation } from "../kernel/rebased-operation.ts";
+import { replacedDots } from "./overwrites.ts";
+
+export const ROW_RULES: KernelRules = { ...NESTED_RULES, rewriter: rowRewriter };
+
+function rowRewriter(): (operation: Operation) => boolean {
+  const rewrite = nestedRewriter(({ value, cursor, at, context }) =>
+    withoutRefusedFields(reveal(value), cursor.find() as RegisterStore | undefined, at, context.refusedTimes),
+  );
+  // Rows that the event inserts, and that exist because their deletion is omitted. Initial values would add to their values.
+  const undeleted = new Set<string | undefined>();
+  return (operation) => {
+    const { cursor, key, value, path, context } = operation;
+    if (undeleted.has(path.keys[0])) return false;
+    const isInsertion = cursor.kind === KIND_MVREGISTER && path.keys.length === 0 && !Array.isArray(reveal(value));
+    if (isInsertion && context.refusedTimes.size > 0 && replacedDots(operation).length > 0) undeleted.add(key);
+    return rewrite(operation);
+  };
+}

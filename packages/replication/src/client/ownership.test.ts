@@ -1,0 +1,156 @@
+// Whose writes a client's storage holds: those from before a sign-up, and those of users who share it.
+import { SimulatedDisk } from "@coppice/storage/testing";
+import { describe, expect, test } from "vitest";
+import { type ClientOptions, createClient } from "../create-client.ts";
+import { loadIdentity } from "../identity.ts";
+import type { BaseNode } from "../node/base-node.ts";
+import { notes } from "../node/nodes.test-support.ts";
+import { saveState } from "../node/save-state.ts";
+import { Application } from "./clients.test-support.ts";
+
+const [ID, OTHER] = [
+  ["notes", "n1"],
+  ["notes", "n2"],
+];
+const TAKEN = { ack: { replicas: 1 }, timeoutMs: 60_000 } as const;
+const SAVED = { status: "saved on the server", isOnline: true, hasUnsent: false, setAside: 0 };
+const types = [notes];
+
+/** A credential is a user's name with anything after `@`, or a token with that subject. With `@!`, it expires. */
+function identify(credential: string) {
+  const payload = credential.split(".")[1];
+  const id = payload === undefined ? credential.replace(/@.*/, "") : (JSON.parse(atob(payload)) as { sub: string }).sub;
+  return { id, rules: { delete: [["notes"]] }, ...(credential.includes("@!") && { expiresAt: Date.now() + 1e7 }) };
+}
+
+const jwt = (sub: string, serial: number): string => `e30.${btoa(JSON.stringify({ sub, serial }))}.signature`;
+
+class Site extends Application {
+  readonly disk = new SimulatedDisk();
+  #device: BaseNode | undefined;
+
+  serve() {
+    return this.server({ types, access: { identify } });
+  }
+
+  /** Starts the device again, offline. Without a credential it has no transport. */
+  async visit(options: Partial<ClientOptions> = {}, name = "device"): Promise<BaseNode> {
+    await this.#device?.close();
+    const transport = options.credential === undefined ? {} : { transport: this.network.transport(name) };
+    const quick = { heartbeatMs: 20, syncIntervalMs: 10 };
+    return (this.#device = await createClient({
+      types,
+      storage: this.disk.backend(),
+      ...quick,
+      ...transport,
+      ...options,
+    }));
+  }
+
+  /** The write is confirmed after all earlier ones that the client sends at once. */
+  async signIn(options: Partial<ClientOptions>, name?: string): Promise<BaseNode> {
+    const device = await this.visit(options, name);
+    await device.connect("memory:/server-clients");
+    for (const value of ["a", "b", "c"])
+      await (await device.open(OTHER, notes)).mutate((map) => map.set("visit", value), TAKEN);
+    return device;
+  }
+
+  /** The id that the WebSocket and libp2p transports have on this storage. */
+  async transportId(): Promise<string> {
+    const transport = this.network.transport("probe");
+    let id = "";
+    const start = transport.start.bind(transport);
+    transport.start = async (context) => {
+      await start(context);
+      return (id = (await loadIdentity(context)).id);
+    };
+    await this.visit({ credential: [], transport });
+    return id;
+  }
+
+  override async [Symbol.asyncDispose](): Promise<void> {
+    await this.#device?.close();
+    await super[Symbol.asyncDispose]();
+  }
+}
+
+async function write(device: BaseNode, recreate = false): Promise<void> {
+  await (await device.open(ID, notes, { recreate })).mutate((map) => map.set("offline", "x"));
+}
+
+describe("writes before the sign-up", () => {
+  test("arrive after the first login, also from behind a snapshot", async () => {
+    await using site = new Site();
+    const there = await (await site.serve()).open(ID, notes);
+    const guest = await site.visit();
+    await write(guest);
+    await guest.snapshot();
+    await (await (await site.visit()).open(ID, notes)).mutate((map) => map.set("later", "y"));
+    const ann = await site.signIn({ credential: "ann" }, await site.transportId());
+    await expect.poll(() => saveState(ann).getSnapshot()).toEqual(SAVED);
+    expect(there.value()).toEqual({ offline: "x", later: "y" });
+  });
+
+  test("count as unsent and are set aside if the transport has another id", async () => {
+    await using site = new Site();
+    await site.serve();
+    await write(await site.visit());
+    for (const _ of [1, 2])
+      expect(saveState(await site.visit({ credential: "ann" })).getSnapshot().hasUnsent).toBe(true);
+    const ann = await site.signIn({ credential: "ann" });
+    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
+    expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x" });
+  });
+});
+
+const WAYS: Record<string, (user: string, serial: number) => Partial<ClientOptions>> = {
+  "a constant credential": (user) => ({ credential: user }),
+  "a function": (user) => ({ credential: () => Promise.resolve(user) }),
+  "renewed JSON Web Tokens": (user, serial) => ({ credential: () => jwt(user, serial) }),
+  "the option user": (user, serial) => ({ user: `${user}@example.org`, credential: () => `${user}@!${serial}` }),
+};
+
+describe.each(Object.entries(WAYS))("with %s", (_, as) => {
+  test.each(["nobody", "ann", "bob"])("offline writes wait for their user after a login of %s", async (earlier) => {
+    await using site = new Site();
+    const there = await (await site.serve()).open(ID, notes);
+    if (earlier !== "nobody") await site.signIn(as(earlier, 1));
+    await write(await site.visit(as("ann", 2)));
+    const bob = await site.signIn(as("bob", 3));
+    expect([there.value(), saveState(bob).getSnapshot().hasUnsent]).toEqual([{}, true]);
+    await site.signIn(as("ann", 4));
+    await expect.poll(() => there.value()).toEqual({ offline: "x" });
+  });
+});
+
+test("a function with expiring opaque credentials leaves offline writes with the last user", async () => {
+  await using site = new Site();
+  const there = await (await site.serve()).open(ID, notes);
+  await site.signIn({ credential: () => "ann@!1" });
+  await write(await site.visit({ credential: () => "ann@!2" }));
+  await site.signIn({ credential: () => "bob@!3" });
+  expect(there.value()).toEqual({});
+  await site.signIn({ credential: () => "ann@!4" });
+  await expect.poll(() => there.value()).toEqual({ offline: "x" });
+});
+
+test.each([false, true])("a deletion that writes follow is not the next user's (snapshot: %s)", async (snapshots) => {
+  await using site = new Site();
+  const server = await site.serve();
+  await (await server.open(ID, notes)).mutate((map) => map.set("kept", "x"));
+  await (await (await site.signIn({ credential: "ann" })).open(ID, notes)).synced();
+  const ann = await site.visit({ credential: "ann" });
+  await ann.delete(ID);
+  await write(ann, true);
+  if (snapshots) await ann.snapshot();
+  const bob = await site.signIn({ credential: "bob" });
+  await expect.poll(() => saveState(bob).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
+  expect([server.group(ID)?.epoch, (await bob.open(ID, notes)).value()]).toEqual([1, { kept: "x" }]);
+});
+
+test("the option user needs a name and a credential", async () => {
+  await using site = new Site();
+  for (const options of [{ user: "ann" }, { user: "", credential: "ann" }])
+    await expect(site.visit(options)).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
+});

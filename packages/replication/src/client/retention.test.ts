@@ -1,0 +1,241 @@
+// A client keeps its confirmed writes, and sends them again to a server that was restored.
+import { gCounter, orLog } from "@coppice/crdt";
+import { type GroupId, createGroupStore } from "@coppice/storage";
+import { SimulatedDisk } from "@coppice/storage/testing";
+import { describe, expect, test, vi } from "vitest";
+import { checkValue } from "../access/checks.ts";
+import { createNode } from "../create-node.ts";
+import type { Node } from "../member/node.ts";
+import type { NodeOptions } from "../node/node-options.ts";
+import { saveState } from "../node/save-state.ts";
+import { Application } from "./clients.test-support.ts";
+
+const ID = ["notes", "n1"];
+const TAKEN = { ack: { replicas: 1 }, timeoutMs: 60_000 } as const;
+const DOOR = "memory:/server-clients";
+const SAVED = { status: "saved on the server", isOnline: true, hasUnsent: false, setAside: 0 };
+const DAY = 24 * 3_600_000;
+/** A client with this interval waits 0.6 s for absent authors. */
+const IMPATIENT = { syncIntervalMs: 10 };
+const log = orLog<string>();
+const types = [gCounter, log];
+
+/** One server and several devices, whose disks outlive their processes. */
+class Site extends Application {
+  serverDisk = new SimulatedDisk();
+  #server: Node | undefined;
+  readonly #disks = new Map<string, SimulatedDisk>();
+
+  constructor() {
+    super();
+    for (const id of ["ann", "bob"]) this.users.set(id, { id, rules: { delete: [["notes"]] } });
+  }
+
+  /** Starts the server again, on a copy of `disk` if one is given. */
+  async serve(disk?: SimulatedDisk, options: NodeOptions = {}): Promise<Node> {
+    await this.#server?.close();
+    this.serverDisk = disk?.clone() ?? this.serverDisk;
+    // Without a transport for members, it lets its clients rebase any write.
+    const clients = this.network.transport("server-clients");
+    const storage = this.serverDisk.backend();
+    this.#server = await createNode({ types, clients, storage, access: this.access, heartbeatMs: 50, ...options });
+    return this.#server;
+  }
+
+  override async [Symbol.asyncDispose](): Promise<void> {
+    await super[Symbol.asyncDispose]();
+    await this.#server?.close();
+  }
+
+  diskOf(name: string): SimulatedDisk {
+    this.#disks.set(name, this.#disks.get(name) ?? new SimulatedDisk());
+    return this.#disks.get(name) as SimulatedDisk;
+  }
+
+  /** Starts a device again, and connects it. */
+  async device(name: string, options: NodeOptions = {}): Promise<Node> {
+    await this.stop(name);
+    const storage = this.diskOf(name).backend();
+    const timers = { heartbeatMs: 20, syncIntervalMs: 60_000 };
+    const device = await this.start(name, [], { types, storage, credential: name, ...timers, ...options });
+    await device.connect(DOOR);
+    return device;
+  }
+
+  /** Stops a device, and returns the length of each note that holds retained runs or their index. */
+  async retained(name: string): Promise<number[]> {
+    await this.stop(name);
+    await using store = createGroupStore(this.diskOf(name).backend());
+    await store.open();
+    const lengths: number[] = [];
+    for (const prefix of ["i", "r"])
+      for await (const page of store.listNotes?.({ prefix }) ?? [])
+        lengths.push(...page.map(({ bytes }) => bytes?.length ?? 0));
+    return lengths;
+  }
+}
+
+const EMPTY = new SimulatedDisk();
+const stateOf = (node: Node) => () => saveState(node).getSnapshot();
+
+async function add(node: Node, amount: number, id: GroupId = ID): Promise<void> {
+  using counter = await node.open(id, gCounter);
+  await counter.mutate((value) => value.increment(amount), TAKEN);
+}
+
+async function expectCount(node: Node, total: number, id: GroupId = ID): Promise<void> {
+  using counter = await node.open(id, gCounter);
+  await expect.poll(() => counter.value()).toBe(total);
+}
+
+/** Each increment follows the last one of the other user. Returns their sum. */
+async function alternate(ann: Node, bob: Node, rounds: number): Promise<number> {
+  using ofAnn = await ann.open(ID, gCounter);
+  using ofBob = await bob.open(ID, gCounter);
+  for (let total = 0; total < 2 * rounds; total++) {
+    const counter = total % 2 === 0 ? ofAnn : ofBob;
+    await expect.poll(() => counter.value(), { interval: 1 }).toBe(total);
+    await counter.mutate((value) => value.increment(1), TAKEN);
+  }
+  await expect.poll(() => ofAnn.value()).toBe(2 * rounds);
+  return 2 * rounds;
+}
+
+describe("a restored server", () => {
+  test("gets the writes of closed groups from a client that has restarted, and again after a second restore", async () => {
+    await using site = new Site();
+    await site.serve();
+    const ids = Array.from({ length: 34 }, (_, index) => ["notes", index]);
+    const first = await site.device("ann");
+    for (const id of ids) await add(first, 1, id);
+    await add(await site.device("ann"), 2, ["notes", 0]);
+    for (let round = 0; round < 2; round++) {
+      await site.stop("ann");
+      const server = await site.serve(EMPTY);
+      const ann = await site.device("ann");
+      for (const id of ids) await expectCount(server, id[1] === 0 ? 3 : 1, id);
+      await expect.poll(stateOf(ann)).toEqual(SAVED);
+    }
+  });
+
+  test("gets the writes of a group that was snapshotted and unloaded", async () => {
+    await using site = new Site();
+    await site.serve();
+    const ann = await site.device("ann", { idleGraceMs: 10, limits: { idleBytesMax: 1 } });
+    await add(ann, 1);
+    await ann.snapshot(ID);
+    await add(ann, 2);
+    await expect.poll(() => ann.group(ID)?.phase).toBe("stored");
+    await expectCount(await site.serve(EMPTY), 3);
+  });
+
+  test("heals in causal order, without a wait for each turn of the authors", async () => {
+    await using site = new Site();
+    await site.serve();
+    const total = await alternate(await site.device("ann"), await site.device("bob"), 50);
+    await Promise.all([site.stop("ann"), site.stop("bob")]);
+    const server = await site.serve(EMPTY);
+    const devices = [await site.device("bob", { heartbeatMs: 1000 }), await site.device("ann", { heartbeatMs: 1000 })];
+    for (const device of devices) await device.open(ID, gCounter);
+    await expectCount(server, total);
+    for (const device of devices) await expect.poll(stateOf(device)).toEqual(SAVED);
+  });
+
+  test("counts each write once if one author returns after the other has rebased", async () => {
+    await using site = new Site();
+    await site.serve();
+    await alternate(await site.device("ann"), await site.device("bob"), 3);
+    await Promise.all([site.stop("ann"), site.stop("bob")]);
+    const server = await site.serve(EMPTY);
+    const bob = await site.device("bob", IMPATIENT);
+    await expectCount(server, 3);
+    const ann = await site.device("ann");
+    for (const node of [server, bob, ann]) await expectCount(node, 6);
+    await expect.poll(stateOf(ann)).toEqual(SAVED);
+  });
+
+  test("gets the accepted part of a run whose rest was refused, and the rebased writes", async () => {
+    await using site = new Site();
+    const checks = [checkValue(ID, log, ({ after }) => (after?.includes("bad") ? "bad" : undefined))];
+    await site.serve(undefined, { access: { ...site.access, checks } });
+    const ann = await site.device("ann");
+    using entries = await ann.open(ID, log);
+    await Promise.allSettled(["a", "bad", "b"].map((entry) => entries.mutate((all) => all.append(entry), TAKEN)));
+    await site.stop("ann");
+    using there = await (await site.serve(EMPTY)).open(ID, log);
+    await site.device("ann");
+    await expect.poll(() => there.value()).toEqual(["a", "b"]);
+  });
+
+  test("does not get one user's writes under the login of another", async () => {
+    await using site = new Site();
+    await site.serve();
+    await add(await site.device("ann"), 1);
+    await site.stop("ann");
+    const server = await site.serve(EMPTY);
+    await site.device("ann", { credential: "bob" });
+    await expect.poll(() => site.notices.map(({ message }) => message).join()).toContain("another user wrote them");
+    await expectCount(server, 0);
+    await site.device("ann");
+    await expectCount(server, 1);
+  });
+});
+
+describe("retained runs", () => {
+  test("cost a write no further commit", async () => {
+    await using site = new Site();
+    await site.serve();
+    const storage = createGroupStore(site.diskOf("ann").backend());
+    const ann = await site.device("ann", { storage });
+    using counter = await ann.open(ID, gCounter);
+    const commit = vi.spyOn(storage, "commit");
+    for (let count = 0; count < 5; count++) await counter.mutate((value) => value.increment(1), TAKEN);
+    await ann.sync();
+    expect(commit.mock.calls.map(([{ notes }]) => notes)).toEqual(Array.from({ length: 5 }));
+    expect((await site.retained("ann")).reduce((sum, length) => sum + length)).toBeLessThan(300);
+  });
+
+  test("are limited to the newest MiB of a group", async () => {
+    await using site = new Site();
+    await site.serve();
+    const ann = await site.device("ann");
+    using entries = await ann.open(ID, log);
+    for (let count = 0; count < 13; count++) await entries.mutate((all) => all.append("x".repeat(100_000)), TAKEN);
+    expect((await site.retained("ann")).filter((length) => length > 100_000)).toHaveLength(10);
+  });
+
+  test.each<[string, number, (ann: Node, site: Site, server: Node) => unknown]>([
+    ["the group is forgotten", 0, (ann) => ann.forget(ID)],
+    ["the client deletes the group", 0, (ann) => ann.delete(ID)],
+    [
+      "the server deletes the group",
+      0,
+      async (ann, _, server) => {
+        await ann.open(ID, gCounter);
+        await server.delete(ID);
+        await expect.poll(() => ann.group(ID)?.phase).toBe("deleted");
+      },
+    ],
+    [
+      "access is revoked",
+      0,
+      async (ann, site, server) => {
+        const counter = await ann.open(ID, gCounter);
+        site.users.set("ann", { id: "ann" });
+        server.recheckAccess({ user: "ann" });
+        await expect.poll(() => counter.access).toBe("none");
+      },
+    ],
+    ["a week has passed", 8 * DAY, () => {}],
+  ])("are removed when %s", async (_, laterMs, end) => {
+    await using site = new Site();
+    const server = await site.serve();
+    await add(await site.device("ann"), 1);
+    expect(await site.retained("ann")).toHaveLength(2);
+    const storage = createGroupStore(site.diskOf("ann").backend());
+    const commit = vi.spyOn(storage, "commit");
+    await end(await site.device("ann", { storage, now: () => Date.now() + laterMs }), site, server);
+    await expect.poll(() => commit.mock.calls.some(([{ notes }]) => notes)).toBe(true);
+    expect(await site.retained("ann")).toEqual([]);
+  });
+});

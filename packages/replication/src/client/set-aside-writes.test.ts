@@ -1,0 +1,95 @@
+import { orMap, pnCounter } from "@coppice/crdt";
+import { SimulatedDisk } from "@coppice/storage/testing";
+import { expect, test } from "vitest";
+import type { Access } from "../access/access-options.ts";
+import { checkEntries } from "../access/checks.ts";
+import { type BaseNode, openRole } from "../node/base-node.ts";
+import type { NodeOptions } from "../node/node-options.ts";
+import { createUndoManager } from "../replica/undo-manager.ts";
+import { Application } from "./clients.test-support.ts";
+
+const STORED = { ack: { replicas: 1 } } as const;
+const stock = orMap(pnCounter);
+const types = [stock];
+const access: Access = {
+  identify: (id) => ({ id, rules: { delete: [[]] } }),
+  checks: [checkEntries(["stock"], stock, ({ key, after = 0 }) => (after < 0 ? `${key} is sold out` : undefined))],
+};
+
+const coreOf = (node: BaseNode) => openRole(node).driver.core;
+
+async function start(app: Application, options: NodeOptions = {}) {
+  const server = await app.server({ types, access, ...options });
+  const ann = await app.client("ann", { types, storage: new SimulatedDisk().backend() }, []);
+  const here = await ann.open(["stock"], stock);
+  const add = (key: string, amount: number) =>
+    here
+      .mutate((each) => each.at(key).increment(amount), STORED)
+      .then(
+        () => "counts",
+        (error: unknown) => (error as Error).message,
+      );
+  return { server, ann, here, add, there: await server.open(["stock"], stock) };
+}
+
+test("the refusals of a backlog share one state, which lists each write", async () => {
+  await using app = new Application();
+  const { ann, add, there } = await start(app);
+  const writes = [add("lamp", -1), add("lamp", 2), add("lamp", -5), add("sofa", -1), add("lamp", 1)];
+  await ann.connect("memory:/server-clients");
+  const reasons = ["lamp is sold out", "lamp is sold out", "sofa is sold out"];
+  expect(await Promise.all(writes)).toEqual([reasons[0], "counts", reasons[1], reasons[2], "counts"]);
+  expect(there.value()).toEqual({ lamp: 3 });
+  const [state, ...others] = await ann.superseded();
+  expect(others).toEqual([]);
+  expect(state?.writes?.map(({ keys, reason }) => `${keys.join()}: ${reason}`).sort()).toEqual(
+    reasons.map((reason) => `${reason.slice(0, 4)}: ${reason}`),
+  );
+  expect(new Set(state?.writes?.map(({ id }) => id)).size).toBe(3);
+  expect((await ann.readSuperseded(["stock"], 1, state?.serial))?.value).toEqual({ lamp: -3, sofa: -1 });
+  expect(await ann.removeSuperseded(["stock"], 1, state?.serial)).toBe(true);
+  expect(await ann.superseded()).toEqual([]);
+});
+
+test("removing a state keeps the writes that were added after it was listed", async () => {
+  await using app = new Application();
+  const { ann, add } = await start(app);
+  const [first, second] = [add("lamp", -1), add("lamp", -2)];
+  const listed = first.then(() => ann.superseded());
+  await ann.connect("memory:/server-clients");
+  const [state] = await listed;
+  await second;
+  expect(await ann.removeSuperseded(["stock"], 1, state?.serial)).toBe(true);
+  const left = (await ann.superseded()).flatMap(({ writes = [] }) => writes);
+  expect(new Set([...(state?.writes ?? []), ...left].map(({ id }) => id)).size).toBe(2);
+  expect((state?.writes?.length ?? 0) + left.length).toBe(2);
+});
+
+test("a redo has the outcome of the write that it repeats", async () => {
+  await using app = new Application();
+  const { ann, here, add, there } = await start(app);
+  const history = createUndoManager(here);
+  const redo = (): Promise<string> => (history.undo(), history.redo(STORED).then(() => "counts", String));
+  void add("lamp", -1);
+  const refused = redo();
+  void add("sofa", 4);
+  const accepted = redo();
+  await ann.connect("memory:/server-clients");
+  expect([await refused, await accepted]).toEqual([expect.stringContaining("lamp is sold out"), "counts"]);
+  expect(there.value()).toEqual({ sofa: 4 });
+});
+
+test("a server announces that it is the only member only while it knows no other", async () => {
+  await using app = new Application();
+  const isSole = async (name: string, server: string): Promise<boolean | undefined> => {
+    const client = await app.client(name, { types }, [server]);
+    await (await client.open(["stock"], stock)).mutate((each) => each.at(name).increment(), STORED);
+    return [...coreOf(client).peers.values()][0]?.features.has("sole");
+  };
+  await app.server({ types, access }, "plain");
+  const declared = await app.server({ types, access, soleMember: true }, "declared");
+  expect([await isSole("ann", "plain"), await isSole("bob", "declared")]).toEqual([false, true]);
+  await declared.connect("memory:/plain");
+  await expect.poll(() => coreOf(declared).peers.get("plain")?.hello).toBeDefined();
+  expect(await isSole("cat", "declared")).toBe(false);
+});

@@ -1,0 +1,116 @@
+// Replaces a client's state with its server's, and tells everyone who needs to know what became of the unconfirmed writes.
+import { type Dot, VersionVector } from "@coppice/crdt";
+import { formatGroupId } from "@coppice/storage";
+import type { Group } from "../../directory/group.ts";
+import { eventsOf } from "../../events/run-parts.ts";
+import type { Omitted, Rebase } from "../../group/rebase.ts";
+import { setAsideWrite } from "../../group/set-aside-writes.ts";
+import { HeldWrites, writeNumber } from "../../group/write-ids.ts";
+import type { WriteNote } from "../../group/write-notes.ts";
+import type { GroupTable } from "../../lifecycle/group-table.ts";
+import type { CoreEnvironment } from "../../peers/core-environment.ts";
+import type { Acknowledgements } from "../../sync/acknowledgements.ts";
+import type { GroupRef, State } from "../../wire/messages.ts";
+import type { OwnLevels } from "../own-levels.ts";
+import type { Plan } from "./group-writes.ts";
+
+const REASONS_MAX = 20;
+
+export interface ReplacementsEnvironment {
+  readonly table: GroupTable;
+  readonly levels: OwnLevels;
+  readonly acknowledgements: Acknowledgements;
+  isForeign(group: Group, event: Dot): boolean;
+  /** A part of a transaction in this group must be omitted. */
+  omits(group: Group): void;
+}
+
+export interface Replacing {
+  readonly ref: GroupRef;
+  readonly state: State | undefined;
+  /** Without one, all unconfirmed writes are set aside. */
+  readonly rebase: Rebase | undefined;
+  readonly plan: Plan | undefined;
+  readonly owes: boolean;
+  readonly isLacking: boolean;
+}
+
+export class Replacements {
+  readonly #core: CoreEnvironment;
+  readonly #environment: ReplacementsEnvironment;
+
+  constructor(core: CoreEnvironment, environment: ReplacementsEnvironment) {
+    this.#core = core;
+    this.#environment = environment;
+  }
+
+  /** Calls back once the new state is on stable storage. */
+  replace(group: Group, { ref, state, rebase, plan, owes, isLacking }: Replacing, then: () => void): void {
+    const { table, levels, acknowledgements } = this.#environment;
+    const { key, id, engine } = group;
+    const theirs = state?.group.epoch === group.epoch ? state.vector : new VersionVector();
+    const omitted = rebase?.omitted ?? unconfirmed(group, theirs, plan);
+    const dropped = omitted.filter(({ note }) => note.omit === "aside");
+    const isRefused = rebase === undefined ? owes : dropped.length > 0;
+    const hasMore = isLacking || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
+    const movesAside = rebase === undefined ? dropped.length > 0 || hasMore : !rebase.isComplete;
+    const level = levels.get(key);
+    const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
+    const obstacle = isConflict ? `the group is of type ${ref.type} there` : `the level is "${level}"`;
+    const reasonOf = ({ event, note }: Omitted): string =>
+      note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
+    const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
+    for (const { event, note } of omitted) this.#note(group, event, note, rebase !== undefined);
+    const former = { epoch: group.epoch, vector: group.vector, kept: theirs };
+    levels.setAltered(key, false);
+    const replacement = { state, rebase, movesAside, writes, tellsWatchers: level !== "none" };
+    table.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, then);
+    acknowledgements.replaced(group, former, movesAside, dropped.find(({ note }) => note.reason)?.note.reason);
+    if (movesAside && !isRefused) {
+      const lost = `group ${formatGroupId(id)} held writes that the server lacks; that state is in node.superseded()`;
+      this.#core.notice("MOVED_ASIDE", lost, { group: id });
+    }
+    if (!isRefused) return;
+    const what =
+      dropped.length > 0 ? `${dropped.length} of this client's writes, which node.superseded() lists` : "its deletion";
+    const reason = plan?.refusal?.reason ?? writes?.[0]?.reason ?? obstacle;
+    const reasons = [...new Set([...(plan?.invalid.values() ?? []), reason])].slice(-REASONS_MAX);
+    const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})`;
+    this.#core.notice("WRITE_REFUSED", message, { group: id, reason, reasons });
+  }
+
+  #causeOf(group: Group, event: Omitted["event"]): string {
+    if (this.#environment.isForeign(group, event)) return "another user has written it";
+    const isTooLarge = group.engine?.fits(event, this.#core.peers.of(group)[0]?.sentBytesMax ?? Infinity) === false;
+    return isTooLarge
+      ? "it is larger than the server accepts"
+      : "it depends on a write that does not count, or cannot be rebased safely";
+  }
+
+  /** The other parts of the write's transaction are omitted with it. */
+  #note(group: Group, event: Dot, note: WriteNote, isRebased: boolean): void {
+    const { notes, groups } = this.#core;
+    const parts = note.isNeedless === true ? [] : (notes.of(group, event)?.parts ?? []);
+    // Without a rebase no later write is left that the note could inform.
+    if (isRebased) notes.add(group, event, note);
+    for (const [key, , number] of parts) {
+      const other = groups.get(key);
+      if (other === undefined || (other === group && number === writeNumber(event))) continue;
+      if (notes.in(other).get(number)?.omit !== undefined) continue;
+      notes.add(other, number, { omit: note.omit ?? "aside", reason: note.reason });
+      this.#environment.omits(other);
+    }
+  }
+}
+
+/** The unconfirmed writes that the server does not hold. */
+function unconfirmed({ engine }: Group, theirs: VersionVector, plan: Plan | undefined): Omitted[] {
+  const held = new HeldWrites(theirs);
+  return (engine?.ownRuns() ?? [])
+    .flatMap((run) => [...eventsOf(run)])
+    .filter((event) => held.find(event) === undefined)
+    .map((event) => ({
+      event,
+      note: { omit: "aside", reason: plan?.invalid.get(event.actor + event.seq), time: event.time },
+    }));
+}

@@ -1,0 +1,173 @@
+/**
+ * Keeps the own runs that a server has confirmed, so that they can be sent again after it was restored.
+ *
+ * The journal has a run until the next snapshot or stored end, so the run is copied only with that commit. A group has these notes:
+ *
+ * | name       | content                                                              |
+ * |------------|----------------------------------------------------------------------|
+ * | `i`        | the index, as JSON: the epoch, and `[at, bytes, user]` of each batch |
+ * | `r` + `at` | the runs of a batch, as in a journal record                          |
+ */
+import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
+import type { Group } from "../../directory/group.ts";
+import { type Run, decodeRuns, encodeRuns } from "../../events/run.ts";
+import { decodeJson, encodeJson } from "../../group/write-notes.ts";
+import type { Commit } from "../../lifecycle/commit-contents.ts";
+import type { CoreEnvironment } from "../../peers/core-environment.ts";
+import type { OwnLevels } from "../own-levels.ts";
+
+export const RETAINED_INDEX = "i";
+export const RETAINED_BATCH = "r";
+
+/** The newest batch is stored again with each checkpoint, until it has this size or age. */
+const BATCH_BYTES = 8 * 1024;
+const BATCH_MS = 3_600_000;
+const KEPT_MS = 7 * 24 * 3_600_000 + BATCH_MS;
+const GROUP_BYTES_MAX = 1024 * 1024;
+
+/** Runs of one user, in the order in which they were confirmed. */
+export interface Batch {
+  /** When it began, in Unix milliseconds. It is unique in its group. */
+  readonly at: number;
+  /** Empty if the server does not name its users. */
+  readonly user: string;
+  bytes: number;
+  storedBytes: number;
+  /** Undefined while they are only in the storage. */
+  runs?: Run[] | undefined;
+}
+
+interface Retained {
+  readonly id: GroupId;
+  readonly epoch: number;
+  readonly batches: Batch[];
+  /** Stored batches that are to be removed with the next change of the index. */
+  readonly removed: Batch[];
+  /** Whether the next sweep can skip it: the group was not loaded at the last one. */
+  rests: boolean;
+  isReading?: boolean;
+}
+
+export interface RetainedRunsEnvironment {
+  /** Reads the notes of a group that hold batches. Calls back later; with undefined if that has failed. */
+  readRetained(id: GroupId, done: (notes: readonly GroupNote[] | undefined) => void): void;
+}
+
+export class RetainedRuns {
+  /** By group key. */
+  readonly groups: Map<string, Retained> = new Map();
+  readonly #core: CoreEnvironment;
+  readonly #levels: OwnLevels;
+  readonly #environment: RetainedRunsEnvironment;
+
+  constructor(core: CoreEnvironment, levels: OwnLevels, environment: RetainedRunsEnvironment) {
+    this.#core = core;
+    this.#levels = levels;
+    this.#environment = environment;
+  }
+
+  /** Takes an index from the storage. */
+  take({ id, bytes: index }: GroupNote): void {
+    if (index === undefined) return;
+    const [epoch, rows] = decodeJson(index) as [number, [number, number, string][]];
+    const batches = rows.map(([at, bytes, user]) => ({ at, user, bytes, storedBytes: bytes }));
+    this.groups.set(encodeGroupId(id), { id, epoch, batches, removed: [], rests: false });
+  }
+
+  add({ id, key, epoch }: Group, run: Run, user: string): void {
+    if (this.groups.get(key)?.epoch !== epoch) {
+      this.#store(key);
+      this.groups.set(key, { id, epoch, batches: [], removed: [], rests: false });
+    }
+    const retained = this.groups.get(key) as Retained;
+    const { batches } = retained;
+    const now = Math.floor(this.#core.wallNow());
+    let last = batches.at(-1);
+    if (last?.runs === undefined || last.user !== user || last.bytes >= BATCH_BYTES || now - last.at > BATCH_MS)
+      batches.push((last = { at: Math.max(now, (last?.at ?? 0) + 1), user, bytes: 0, storedBytes: 0, runs: [] }));
+    last.runs?.push(run);
+    last.bytes += run.bytes.length;
+    retained.rests = false;
+    while (batches.reduce((sum, { bytes }) => sum + bytes, 0) > GROUP_BYTES_MAX) removeOldest(retained);
+  }
+
+  /** The batches of a loaded group with their runs; undefined if they are being read, after which `then` is called. */
+  read({ id, key, epoch }: Group, then: () => void): readonly Batch[] | undefined {
+    const retained = this.groups.get(key);
+    if (retained?.epoch !== epoch) return [];
+    if (retained.batches.every(({ runs }) => runs)) return retained.batches;
+    if (retained.isReading === true) return undefined;
+    retained.isReading = true;
+    this.#environment.readRetained(id, (notes) => {
+      retained.isReading = retained.rests = false;
+      if (notes === undefined) return;
+      const stored = new Map(notes.map(({ name, bytes }) => [name, bytes]));
+      // A damaged batch is missing.
+      for (const batch of retained.batches) batch.runs ??= decodeRuns(stored.get(nameOf(batch)) ?? new Uint8Array());
+      then();
+    });
+    return undefined;
+  }
+
+  /** Adds to a commit the runs that it takes out of the journal, and the removal of those whose group it ends. */
+  committing({ parts, changes }: Omit<Commit, "ticket">): void {
+    for (const [{ key }, { snapshot, end }] of parts) if ((snapshot ?? end) !== undefined) this.#store(key);
+    for (const id of changes.forgotten) this.#store(encodeGroupId(id));
+    for (const { id } of changes.deletions) this.#store(encodeGroupId(id));
+  }
+
+  /**
+   * Removes what has expired or was revoked, and frees memory. Call only while everything is stored.
+   *
+   * @param forgottenAt the notes of writes up to this time are gone, so those writes must not be sent again
+   */
+  sweep(isUnsettled: (group: Group) => boolean, forgottenAt: number): void {
+    const now = this.#core.wallNow();
+    for (const [key, retained] of this.groups) {
+      const { batches, removed } = retained;
+      if (!retained.rests) {
+        const group = this.#core.groups.get(key);
+        const isLoaded = group?.phase === "active" && group.epoch === retained.epoch;
+        const isNeeded = retained.isReading === true || (group !== undefined && isUnsettled(group));
+        for (const batch of isNeeded ? [] : isLoaded ? batches.slice(0, -1) : batches)
+          if (batch.storedBytes === batch.bytes) batch.runs = undefined;
+        if (!isLoaded) this.#store(key);
+        retained.rests = !isLoaded && !batches.some(({ runs }) => runs);
+      }
+      const count = removed.length;
+      // The clock may have been set back.
+      while (batches[0] && (Math.abs(now - batches[0].at) > KEPT_MS || batches[0].at <= forgottenAt))
+        removeOldest(retained);
+      if (removed.length > count || this.#levels.get(key) === "none") this.#store(key);
+    }
+  }
+
+  /** Brings the notes of a group up to date. */
+  #store(key: string): void {
+    const retained = this.groups.get(key);
+    if (retained === undefined) return;
+    const { id, epoch, batches, removed } = retained;
+    const note = (name: string, bytes?: Uint8Array): void => this.#core.storage.note({ id, name, bytes });
+    const isOver = this.#core.groups.view(key)?.epoch !== epoch || this.#levels.get(key) === "none";
+    while (isOver && batches.length > 0) removeOldest(retained);
+    if (batches.length === 0) this.groups.delete(key);
+    const changed = batches.filter(({ bytes, storedBytes }) => bytes > storedBytes);
+    if (changed.length + removed.length === 0) return;
+    for (const batch of removed.splice(0)) note(nameOf(batch));
+    for (const batch of changed) {
+      note(nameOf(batch), encodeRuns(batch.runs ?? []));
+      batch.storedBytes = batch.bytes;
+    }
+    const rows = batches.map(({ at, bytes, user }) => [at, bytes, user]);
+    note(RETAINED_INDEX, rows.length > 0 ? encodeJson([epoch, rows]) : undefined);
+  }
+}
+
+function nameOf({ at }: Batch): string {
+  return RETAINED_BATCH + at;
+}
+
+function removeOldest({ batches, removed }: Retained): void {
+  const oldest = batches.shift() as Batch;
+  if (oldest.storedBytes > 0) removed.push(oldest);
+}

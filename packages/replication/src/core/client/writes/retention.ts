@@ -1,0 +1,161 @@
+// Makes a client owe its confirmed writes again when a server lacks them. See "Retention" in `docs/internals/client-protocol.md`.
+import { VersionVector } from "@coppice/crdt";
+import type { Group } from "../../directory/group.ts";
+import type { Run } from "../../events/run.ts";
+import type { CoreEnvironment } from "../../peers/core-environment.ts";
+import type { Peer } from "../../peers/peer.ts";
+import type { SyncParts } from "../../sync/sync-parts.ts";
+import type { OwnLevels } from "../own-levels.ts";
+import { confirmedVector, lostRuns } from "./confirmed-runs.ts";
+import type { Outbox } from "./outbox.ts";
+import { RetainedRuns, type RetainedRunsEnvironment } from "./retained-runs.ts";
+
+/** So many closed groups are selected at a time, to be compared after a restart of the server. */
+const COMPARED_MAX = 32;
+
+export interface RetentionEnvironment extends Pick<SyncParts, "antiEntropy"> {
+  readonly levels: OwnLevels;
+  wake(): void;
+}
+
+/** See `ServerLink`. */
+export interface RetentionLink {
+  readonly outbox: Outbox;
+  hold(key: string): () => void;
+  answerTo(key: string): string | undefined;
+}
+
+export class Retention {
+  readonly runs: RetainedRuns;
+  readonly #core: CoreEnvironment;
+  readonly #environment: RetentionEnvironment;
+  readonly #link: RetentionLink;
+  /** The groups of which an answer lacks own events, until a later answer finds the group and its runs in memory. */
+  readonly #waiting = new Set<string>();
+  /** The process of the last server, the groups that it has not answered about, and those of them that are selected for that. */
+  #server: string | undefined;
+  #due = new Set<string>();
+  readonly #held = new Map<string, () => void>();
+  /** What that server holds of the groups that were due. */
+  readonly #served = new Map<string, VersionVector>();
+
+  constructor(
+    core: CoreEnvironment,
+    environment: RetentionEnvironment,
+    client: RetainedRunsEnvironment,
+    link: RetentionLink,
+  ) {
+    this.#core = core;
+    this.#environment = environment;
+    this.#link = link;
+    this.runs = new RetainedRuns(core, environment.levels, client);
+  }
+
+  confirmed(group: Group, run: Run): void {
+    this.runs.add(group, run, this.#userOf(group, run));
+    this.#served.get(group.key)?.merge(new VersionVector([[run.actor, run.lastSeq]]));
+  }
+
+  /** What the server holds of a group, as far as this user can learn; undefined while it is being asked. */
+  served(key: string): VersionVector | undefined {
+    if (!this.#served.has(key)) this.#due.add(key);
+    return this.#due.has(key) ? undefined : this.#served.get(key);
+  }
+
+  /** See `Authors` for the labels. */
+  #userOf(group: Group, { actor, firstSeq }: Run): string {
+    const { outbox } = this.#link;
+    const label = outbox.notesOf(group)?.authors?.find(([other, seq]) => other === actor && seq >= firstSeq);
+    return label?.[2] ?? outbox.record.user ?? "";
+  }
+
+  isWaiting({ key }: Group): boolean {
+    return this.#waiting.has(key) && this.runs.groups.has(key);
+  }
+
+  /**
+   * Makes the retained runs that `theirs` lacks unconfirmed again, and returns them. Returns undefined if something must be read
+   * first: `again` is then called to request another answer.
+   */
+  takeBack(group: Group, theirs: VersionVector, mayWrite: boolean, again: () => void): readonly Run[] | undefined {
+    const { key, engine } = group;
+    const isRetained = mayWrite && this.runs.groups.has(key);
+    const confirmed = isRetained && engine !== undefined ? confirmedVector(engine) : group.vector;
+    const lacks = isRetained && confirmed.aheadOf(theirs).some((actor) => engine?.incarnation.isOwn(actor) ?? true);
+    const mustLoad = lacks && group.isLoading;
+    const batches = mustLoad ? undefined : lacks && engine !== undefined ? this.runs.read(group, again) : [];
+    if (batches === undefined) {
+      this.#waiting.add(key);
+      if (mustLoad) this.#core.load(group, again);
+      return undefined;
+    }
+    this.#waiting.delete(key);
+    if (this.#due.delete(key)) this.#served.set(key, theirs.clone());
+    const { outbox } = this.#link;
+    // Nobody knows whose the runs are that a server without names of users has confirmed.
+    const named = batches.filter(({ user }) => user !== "" || outbox.record.user === undefined);
+    const lost = lostRuns(named, confirmed, theirs);
+    if (engine === undefined || lost.length === 0) return [];
+    // A label also covers the earlier events of its actor, so the newest run is labelled first.
+    for (const { run, user } of lost) {
+      if (this.#userOf(group, run) === user) continue;
+      const labels = (outbox.edit(group).authors ??= []);
+      labels.push([run.actor, run.lastSeq, user]);
+      labels.sort((a, b) => a[1] - b[1]);
+      outbox.changedVitally();
+    }
+    const { notes } = this.#core;
+    for (const [number, { parts }] of notes.in(group)) if (parts) notes.add(group, number, { wasLost: true });
+    const runs = lost.map(({ run }) => run).toReversed();
+    engine.unacknowledged.putBack(runs);
+    // A snapshot journals the unconfirmed runs, so they stay owed after a restart, and do not expire.
+    engine.snapshotRequired = true;
+    this.#core.storage.dirty(group);
+    this.#environment.wake();
+    return runs;
+  }
+
+  /** Only a server that has restarted can have been restored. */
+  linkUp({ link: { peer, incarnation } }: Peer): void {
+    const server = `${peer} ${incarnation}`;
+    if (server === this.#server) return;
+    this.#server = server;
+    this.#served.clear();
+    const { outbox } = this.#link;
+    const isCompared = server === outbox.record.comparedWith;
+    this.#due = new Set(isCompared ? [] : this.runs.groups.keys());
+    // The former server may never get what this one confirms.
+    if (!isCompared) outbox.record.comparedWith = undefined;
+    if (!isCompared) outbox.changed();
+    this.#finish();
+  }
+
+  /** Requests the next groups that are due. Call at each heartbeat while the login is accepted. */
+  tick(server: Peer): void {
+    const link = this.#link;
+    for (const key of this.#due) {
+      const answer = link.answerTo(key);
+      if (this.#core.groups.has(key) && answer !== "unavailable" && answer !== "none") continue;
+      this.#due.delete(key);
+      this.#served.set(key, new VersionVector());
+    }
+    for (const [key, release] of this.#held) {
+      const group = this.#due.has(key) ? this.#core.groups.get(key) : undefined;
+      if (group === undefined) {
+        this.#held.delete(key);
+        release();
+      } else if (link.answerTo(key) !== undefined) this.#environment.antiEntropy.request(server, group);
+    }
+    for (const key of this.#due)
+      if (this.#held.size < COMPARED_MAX && !this.#held.has(key)) this.#held.set(key, link.hold(key));
+    this.#finish();
+  }
+
+  /** Records that the comparison is complete, once the runs that it has taken back are stored. */
+  #finish(): void {
+    const { outbox } = this.#link;
+    if (this.#due.size > 0 || !this.#core.storage.isIdle || outbox.record.comparedWith === this.#server) return;
+    outbox.record.comparedWith = this.#server;
+    outbox.changed();
+  }
+}

@@ -1,0 +1,40 @@
+// Finds the unconfirmed writes that an unconfirmed undo has taken back.
+import type { Dot } from "@coppice/crdt";
+import { writeNumber } from "./write-ids.ts";
+
+export interface PairFacts<Event> {
+  undoes(event: Event): readonly Dot[] | undefined;
+  /** Whether the event will not count in any case. */
+  isOmitted(event: Event): boolean;
+  mayOmit(event: Event): boolean;
+}
+
+/**
+ * An undo restores what its writer saw, which may include a refused write. Omitting the undo with its step is exact. Both stay if
+ * a write that counts lies between them, because that one may build on the step.
+ *
+ * Returns the events to omit. A redo comes with the write that it repeats, whose outcome it shares.
+ */
+export function undonePairs<Event extends Dot>(
+  events: readonly Event[],
+  facts: PairFacts<Event>,
+): Map<Event, Dot | undefined> {
+  const omitted = new Map<Event, Dot | undefined>();
+  let open: { readonly undo: Event; readonly left: Set<number>; readonly step: Event[] }[] = [];
+  // From the newest, so that a redo cancels the undo, and the original stays.
+  for (const event of events.toReversed()) {
+    const [last, undoes] = [open.at(-1), facts.undoes(event)];
+    if (facts.isOmitted(event)) {
+      if (last?.left.has(writeNumber(event)) === true) open.pop();
+    } else if (!facts.mayOmit(event)) open = [];
+    else if (last?.left.delete(writeNumber(event)) === true) {
+      last.step.push(event);
+      if (last.left.size > 0) continue;
+      open.pop();
+      for (const undone of last.step) omitted.set(undone, undefined);
+      omitted.set(last.undo, undoes?.at(-1));
+    } else if (undoes === undefined) open = [];
+    else open.push({ undo: event, left: new Set(undoes.map(writeNumber)), step: [] });
+  }
+  return omitted;
+}

@@ -1,0 +1,130 @@
+// What a client knows about its writes beside their events. Each note is stored with the commit of its write.
+import type { Dot, HybridTime, VersionVector } from "@coppice/crdt";
+import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { HeldWrites, writeNumber } from "./write-ids.ts";
+
+/** How the names of the stored records begin. The number of the write follows. */
+export const WRITE_NOTE = "w";
+
+/** Plain JSON. */
+export interface WriteNote {
+  /** Own writes of the same group without which this one must not count. */
+  readonly needs?: readonly Dot[];
+  /** The writes that this one undoes. It needs them, too. */
+  readonly undoes?: readonly Dot[];
+  /** The parts of its transaction. Of a large one only the first part lists all, and the others list the first. */
+  readonly parts?: readonly (readonly [key: string, epoch: number, number: number])[];
+  /** Of a part: it deletes a row. */
+  readonly removes?: boolean;
+  /** Of a part: the others count without it, because it had nothing left to change, or this client has deleted its group. */
+  readonly isNeedless?: boolean;
+  /** Of a part: a server has confirmed writes of its group and lost them. */
+  readonly wasLost?: boolean;
+  /** Of the oldest unconfirmed write in a snapshot, which hides the time that it followed; see `Run.follows`. */
+  readonly follows?: HybridTime | undefined;
+  /** The write is never sent. It is set aside, or it is `void`: the result is the same without it. */
+  readonly omit?: "aside" | "void";
+  readonly reason?: string | undefined;
+  /** Of a void write: the event whose outcome is its own. */
+  readonly shares?: Dot | undefined;
+  /** The time of the write, once a rebase has omitted it. */
+  readonly time?: HybridTime;
+  /** When the note was last changed, in Unix milliseconds. */
+  readonly at?: number;
+}
+
+type Named = { readonly id: GroupId; readonly key: string };
+/** The event that stands for a write now; the note of an omitted write; or undefined if the write is unknown. */
+export type Outcome = Dot | WriteNote | undefined;
+export type NotesOfGroup = ReadonlyMap<number, WriteNote>;
+
+/** Longer than a confirmed write is retained: its note is older by the time for which the write was unsent; see `RetainedRuns`. */
+const KEPT_MS = 30 * 24 * 3_600_000;
+/** Every start reads all notes, so only so many of confirmed and omitted writes stay. */
+const SETTLED_MAX = 10_000;
+const NONE: NotesOfGroup = new Map();
+
+export class WriteNotes {
+  readonly #groups = new Map<string, Named & { readonly notes: Map<number, WriteNote> }>();
+  readonly #store: (note: GroupNote) => void;
+  readonly #now: () => number;
+
+  /** @param store puts a record into the next commit */
+  constructor(store: (note: GroupNote) => void, now: () => number) {
+    this.#store = store;
+    this.#now = now;
+  }
+
+  /** By the number of the write. */
+  in({ key }: Pick<Named, "key">): NotesOfGroup {
+    return this.#groups.get(key)?.notes ?? NONE;
+  }
+
+  of({ key }: Pick<Named, "key">, event: Dot): WriteNote | undefined {
+    return this.#groups.get(key)?.notes.get(writeNumber(event));
+  }
+
+  add(group: Named, write: Dot | number, added: WriteNote): void {
+    const number = typeof write === "number" ? write : writeNumber(write);
+    const note = { ...this.in(group).get(number), ...added, at: this.#now() };
+    this.set(group, number, note);
+    this.#store({ id: group.id, name: WRITE_NOTE + number, bytes: encodeJson(note) });
+  }
+
+  /** Changes only the memory. */
+  set({ id, key }: Named, number: number, note: WriteNote): void {
+    const known = this.#groups.get(key) ?? { id, key, notes: new Map<number, WriteNote>() };
+    this.#groups.set(key, known);
+    known.notes.set(number, note);
+  }
+
+  /** For a tab, whose leader keeps the notes. */
+  unload(key: string): void {
+    this.#groups.delete(key);
+  }
+
+  /** Takes a record from the storage. With `isNew` it comes from a tab, and what is known here has priority. */
+  take({ id, name, bytes }: GroupNote, isNew: boolean): void {
+    if (bytes === undefined) return;
+    const [group, number] = [{ id, key: encodeGroupId(id) }, Number(name.slice(WRITE_NOTE.length))];
+    const note = decodeJson(bytes) as WriteNote;
+    if (isNew) this.add(group, number, { ...note, ...this.in(group).get(number) });
+    else this.set(group, number, note);
+  }
+
+  outcomeOf(
+    group: Named & { readonly vector: VersionVector },
+    event: Dot,
+    held: HeldWrites = new HeldWrites(group.vector),
+  ): Outcome {
+    const note = this.of(group, event);
+    if (note?.shares !== undefined) return this.outcomeOf(group, note.shares, held) ?? { omit: "aside" };
+    return held.find(event) ?? (note?.time === undefined ? undefined : note);
+  }
+
+  /** Drops old notes of the groups that have nothing to send. Returns the time of the newest that was dropped for room, or 0. */
+  sweep(isSettled: (key: string) => boolean): number {
+    const settled = [...this.#groups.values()]
+      .filter(({ key }) => isSettled(key))
+      .flatMap((group) => Array.from(group.notes, ([number, { at = 0 }]) => ({ group, number, at })));
+    if (settled.length > SETTLED_MAX) settled.sort((a, b) => b.at - a.at);
+    for (const [index, { group, number, at }] of settled.entries())
+      if (index >= SETTLED_MAX || this.#now() - at > KEPT_MS) this.#remove(group.id, group.key, number);
+    return settled[SETTLED_MAX]?.at ?? 0;
+  }
+
+  #remove(id: GroupId, key: string, number: number): void {
+    const notes = this.#groups.get(key)?.notes;
+    notes?.delete(number);
+    if (notes?.size === 0) this.#groups.delete(key);
+    this.#store({ id, name: WRITE_NOTE + number, bytes: undefined });
+  }
+}
+
+export function encodeJson(value: unknown): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(value));
+}
+
+export function decodeJson(bytes: Uint8Array): unknown {
+  return JSON.parse(new TextDecoder().decode(bytes));
+}

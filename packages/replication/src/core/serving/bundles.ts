@@ -1,0 +1,156 @@
+// Applies the parts of a client's transactions together, or none of them.
+import { type Dot, VersionVector, actorNode, malformed } from "@coppice/crdt";
+import { decodeGroupKey } from "@coppice/storage";
+import type { PeerId } from "../../transport.ts";
+import type { Group } from "../directory/group.ts";
+import { Run } from "../events/run.ts";
+import type { GroupTable } from "../lifecycle/group-table.ts";
+import type { CoreEnvironment } from "../peers/core-environment.ts";
+import type { AntiEntropy } from "../sync/anti-entropy.ts";
+import type { Bundle, Events, GroupRef } from "../wire/messages.ts";
+import type { Client } from "./client.ts";
+import { type ClientWrites, userOf } from "./writes.ts";
+
+const CREDITS_MAX = 10_000;
+
+export interface ClientBundlesEnvironment {
+  readonly writes: ClientWrites;
+  readonly table: GroupTable;
+  readonly antiEntropy: AntiEntropy;
+}
+
+/** What a bundle has for one group. There are several runs only if transactions had to be merged. */
+interface Share {
+  readonly ref: GroupRef;
+  readonly parts: { readonly message: Events; readonly run: Run }[];
+  /** The runs that the group does not hold. */
+  readonly fresh: Run[];
+}
+
+/**
+ * All is judged before anything is applied, and all is applied in one call, so it goes into one commit. Only the parts at fault
+ * are refused. The others are dropped, and the client sends them again or sets them aside.
+ */
+export class ClientBundles {
+  readonly #core: CoreEnvironment;
+  readonly #environment: ClientBundlesEnvironment;
+  /** How many new groups each client has been granted and not created. So a bundle may have more than the rate allows at once. */
+  readonly #credits = new Map<PeerId, number>();
+
+  constructor(core: CoreEnvironment, environment: ClientBundlesEnvironment) {
+    this.#core = core;
+    this.#environment = environment;
+  }
+
+  /** Every part has passed the gate, so its group is loaded, deleted or unknown. Throws for a malformed bundle. */
+  onBundle(client: Client, bundle: Bundle): void {
+    const { groups, storage } = this.#core;
+    const shares = this.#sharesOf(bundle);
+    // Other clients would read what may never be stored.
+    if (storage.failure !== undefined) return;
+    if (!all(shares, (share) => this.#fits(client, share)) || !this.#isWithinRates(client, shares)) return;
+    const created = this.#create(client, shares);
+    const isAccepted =
+      shares.every(({ ref }) => groups.get(ref.key)?.engine !== undefined) &&
+      all(shares, (share) => this.#passesChecks(client, share));
+    if (!isAccepted) return created.forEach((group) => this.#environment.table.released(group));
+    this.#setCredit(client, (this.#credits.get(client.id) ?? 0) - created.length);
+    for (const { ref, parts } of shares) {
+      const group = groups.get(ref.key) as Group;
+      for (const { message, run } of parts) this.#environment.writes.apply(client, userOf(client), group, message, run);
+    }
+  }
+
+  #sharesOf({ parts }: Bundle): Share[] {
+    const shares = new Map<string, Share>();
+    for (const message of parts) {
+      const [ref, run] = [message.group, Run.decode(message.run)];
+      const share = shares.get(ref.key) ?? { ref, parts: [], fresh: [] };
+      if (share.ref.epoch !== ref.epoch || share.ref.type !== ref.type)
+        throw malformed("a bundle names a group with two epochs or types");
+      shares.set(ref.key, share);
+      share.parts.push({ message, run });
+      if (this.#core.groups.get(ref.key)?.vector.covers(run.actor, run.lastSeq) !== true) share.fresh.push(run);
+    }
+    return [...shares.values()];
+  }
+
+  /** Judges all that does not need the group's state. */
+  #fits(client: Client, { ref, parts, fresh }: Share): boolean {
+    const { writes, antiEntropy } = this.#environment;
+    const known = this.#core.groups.get(ref.key);
+    if (ref.epoch % 2 === 0 || parts.some(({ run }) => actorNode(run.actor) !== client.node)) return false;
+    if (known !== undefined && known.epoch > ref.epoch) {
+      antiEntropy.tell(client, known, "tell");
+      return false;
+    }
+    const vector = known?.vector.clone() ?? new VersionVector();
+    for (const run of fresh) {
+      if (!run.canFollow(vector)) {
+        if (known !== undefined) writes.lookAhead(client, known, ref, run);
+        return false;
+      }
+      const next: Dot = { actor: run.actor, seq: vector.get(run.actor) + 1 };
+      if (run.lastSeq < next.seq) throw malformed("a bundle has an event twice");
+      const objection = writes.objection(known, ref, run);
+      if (objection !== undefined) {
+        writes.refuseEvent(client, ref, next, objection);
+        return false;
+      }
+      vector.set(run.actor, run.lastSeq);
+    }
+    return true;
+  }
+
+  #isWithinRates(client: Client, shares: readonly Share[]): boolean {
+    const now = this.#core.now();
+    const runs = shares.flatMap(({ fresh }) => fresh);
+    // The meters remember each actor that has passed, so every repetition gets further.
+    const mayAdd = ({ actor, firstSeq }: Run): boolean =>
+      firstSeq > 1 ||
+      (client.events.judge(0, actor, now) === "take" && this.#environment.writes.mayAddActor(client, actor));
+    const events = runs.reduce((sum, { count }) => sum + count, 0);
+    return runs.every(mayAdd) && (events === 0 || client.events.judge(events, undefined, now) === "take");
+  }
+
+  /** Adds and loads the unknown groups, as far as the limits allow; returns them. */
+  #create(client: Client, shares: readonly Share[]): Group[] {
+    const unknown = shares.filter(({ ref }) => !this.#core.groups.has(ref.key));
+    let credit = this.#credits.get(client.id) ?? 0;
+    while (credit < unknown.length && this.#environment.writes.mayCreate(client)) credit++;
+    this.#setCredit(client, credit);
+    if (credit < unknown.length) return [];
+    const created = unknown.flatMap(({ ref }) => this.#core.add(decodeGroupKey(ref.key), ref) ?? []);
+    // Nothing is stored of a group or an epoch that has just begun, so it is loaded at once.
+    for (const { ref } of shares) {
+      const group = this.#core.groups.get(ref.key);
+      if (group !== undefined) this.#core.load(group, () => {});
+    }
+    return created;
+  }
+
+  #setCredit({ id }: Client, credit: number): void {
+    this.#credits.delete(id);
+    if (credit > 0) this.#credits.set(id, credit);
+    const [oldest] = this.#credits.keys();
+    if (oldest !== undefined && this.#credits.size > CREDITS_MAX) this.#credits.delete(oldest);
+  }
+
+  #passesChecks(client: Client, { ref, fresh: [run, ...later] }: Share): boolean {
+    const { writes } = this.#environment;
+    const group = this.#core.groups.get(ref.key) as Group;
+    if (run === undefined || group.engine === undefined) return true;
+    const refused = writes.checks.judge(client, userOf(client), group.engine, run, later);
+    if (refused === undefined) return true;
+    const { cause, reason, bytesMax } = refused;
+    if (cause === "failed") return false;
+    writes.refuseEvent(client, ref, refused, { cause, reason, bytesMax });
+    writes.lookAhead(client, group, ref, run);
+    return false;
+  }
+}
+
+/** Unlike `every`, it tests all items, so that the client hears of all refusals at once. */
+export function all<Item>(items: readonly Item[], test: (item: Item) => boolean): boolean {
+  return items.filter(test).length === items.length;
+}

@@ -1,0 +1,30 @@
+// Requests from an idle peer the last half of what the busiest peer has not answered since a time. A client has only one peer.
+import type { CoreEnvironment } from "../peers/core-environment.ts";
+import type { Peer } from "../peers/peer.ts";
+import type { MissingGroups } from "./missing-groups.ts";
+import { REQUESTS_MAX, type Requests, requestsMax } from "./requests.ts";
+
+export function stealRequests(core: CoreEnvironment, requests: Requests, idle: Peer, since: number): void {
+  const keys = lastHalf(core, (other) =>
+    [...other.requests.asked]
+      .filter(([key, at]) => at <= since && requests.sourceOf(key) === other && idle.requests.offers.has(key))
+      .map(([key]) => key),
+  );
+  for (const key of keys.slice(-REQUESTS_MAX)) {
+    const group = core.groups.get(key);
+    if (group !== undefined) requests.ask(idle, group);
+  }
+}
+
+export function stealWanted(core: CoreEnvironment, missing: MissingGroups, idle: Peer, since: number): void {
+  const hashes = lastHalf(core, ({ requests }) =>
+    [...requests.wanted].filter(([hash, at]) => at <= since && idle.requests.listed.has(hash)).map(([hash]) => hash),
+  );
+  missing.want(idle, hashes.slice(-requestsMax(core.peers.members.size)));
+}
+
+function lastHalf<Item>({ peers }: CoreEnvironment, waitingAt: (peer: Peer) => Item[]): Item[] {
+  const waiting = Array.from(peers.members.values(), waitingAt);
+  const most = waiting.reduce((longest, items) => (items.length > longest.length ? items : longest), []);
+  return most.slice(Math.ceil(most.length / 2));
+}

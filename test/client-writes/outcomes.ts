@@ -1,0 +1,63 @@
+// Which writes of a case may count. There is one answer, except where the guarantees leave a choice.
+import type { Case } from "./cases.ts";
+import { START, type State, apply, formatState, shownStates, stepOf } from "./model.ts";
+
+export interface Outcome {
+  /** For each write, false if it is set aside. */
+  readonly counts: readonly boolean[];
+  /** The state before each write, and after the last. */
+  readonly states: readonly State[];
+}
+
+export interface Circumstances {
+  /** The writes that the server has really refused. It cannot refuse one that it never receives. */
+  readonly refusals: ReadonlySet<number>;
+  /** Whether the fault makes the client rebase all writes before the server has accepted one. */
+  readonly rebasesFirst: boolean;
+}
+
+/** The permitted outcomes. In the first, a write counts unless it is refused or lacks a need. */
+export function permittedOutcomes(testCase: Case, circumstances: Circumstances): Outcome[] {
+  const { writes, refused } = testCase;
+  const shown = shownStates(writes);
+  const continuations = (outcome: Outcome): Outcome[] => {
+    const { counts, states } = outcome;
+    const index = counts.length;
+    const write = writes[index];
+    if (write === undefined) return [outcome];
+    const before = states[index] as State;
+    const after = apply(write, states, shown);
+    const counted = { counts: [...counts, true], states: [...states, after] };
+    const setAside = { counts: [...counts, false], states: [...states, before] };
+    const need = needOf(testCase, shown, outcome);
+    const isRefused = refused.includes(index);
+    const choices = isRefused || need !== "met" ? [setAside] : [];
+    // A call that changes nothing may make no event, and then the server has nothing to refuse.
+    const isUnseen = !circumstances.refusals.has(index) && formatState(after) === formatState(before);
+    if (need !== "missing" && (!isRefused || isUnseen)) choices.push(counted);
+    // A rebase omits an undo together with its step. Both count then, whatever the server would have said.
+    const isRebased = circumstances.rebasesFirst || refused.some((other) => other < index);
+    if (writes[index + 1] === "undo" && stepOf(index + 1, shown) === index && isRebased)
+      choices.push({ counts: [...counts, true, true], states: [...states, after, before] });
+    return choices.flatMap(continuations);
+  };
+  return continuations({ counts: [], states: [START] });
+}
+
+/** `missing`: the next write must be set aside. `doubtful`: it lacks a need, but would keep its meaning if it counted. */
+function needOf(
+  { writes }: Case,
+  shown: readonly State[],
+  { counts, states }: Outcome,
+): "met" | "missing" | "doubtful" {
+  const index = counts.length;
+  const hasRow = states[index]?.p !== undefined;
+  const showedRow = (at: number): boolean => shown[at]?.p !== undefined;
+  if (writes[index] === "add") return hasRow ? "met" : "missing";
+  if (writes[index] === "undo") return counts[stepOf(index, shown)] === true ? "met" : "doubtful";
+  if (writes[index] !== "insert") return "met";
+  // The existing row would ignore the initial values.
+  if (hasRow && !showedRow(index)) return "missing";
+  const deletionOrInsertion = counts.findLastIndex((_, at) => showedRow(at) !== showedRow(at + 1));
+  return counts[deletionOrInsertion] === false ? "doubtful" : "met";
+}
