@@ -52,6 +52,8 @@ export interface Sent {
    * missing may have sent everything.
    */
   readonly actors: Map<Actor, { sent: number; elsewhere: number }>;
+  /** The last event that was sent to a server without the feature `sole`. A fleet's server of 0.2.0 may store it at any time. */
+  readonly unfenced: Map<Actor, number>;
   /** The server process to which the group was last sent. */
   recipient?: string;
   /** The change of the outbox that has to be saved before an increment or append is sent. */

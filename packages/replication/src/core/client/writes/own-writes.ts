@@ -455,7 +455,7 @@ export class OwnWrites {
       runs,
       mayWrite: this.#mayWrite(group),
       shift: this.#link.clock.shiftFor(runs, toleranceMs, base),
-      isUnsent: (event) => server.features.has("sole") || this.#sent.isUnsent(group, event, server.link),
+      isUnsent: (event) => this.#sent.isUnsent(group, event, server),
       refusalOf: ({ actor, seq }) => invalid.get(actor + seq),
       notes: this.#core.notes.in(group),
       isExcluded: (event) =>

@@ -1,9 +1,9 @@
 // Knows which of a client's events no member can hold. Only those may be rebased if they would count twice.
 import { type Actor, type Dot, rebaserOf } from "@coppice/crdt";
-import type { Link } from "../../../transport.ts";
 import type { Group } from "../../directory/group.ts";
 import { eventsOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
+import type { Peer } from "../../peers/peer.ts";
 import type { Sent, WriteRecords } from "./group-writes.ts";
 import type { Outbox } from "./outbox.ts";
 
@@ -25,7 +25,7 @@ export class SentEvents {
     if (record.sent !== undefined) return record.sent;
     const marks = Object.entries(this.#outbox.notesOf(group)?.neverSentAfter ?? {});
     const actors = new Map(marks.map(([actor, seq]) => [actor as Actor, { sent: seq, elsewhere: seq }]));
-    return (record.sent = { actors, version: 0 });
+    return (record.sent = { actors, unfenced: new Map(), version: 0 });
   }
 
   /** A run is new. `mustWait`: it will not be sent right after its commit. */
@@ -55,7 +55,7 @@ export class SentEvents {
    * Returns the first of these runs that may be sent now; the others may once the outbox is saved. `isAll`: no run waits
    * behind them.
    */
-  release(group: Group, runs: readonly Run[], isAll: boolean, link: Link): readonly Run[] {
+  release(group: Group, runs: readonly Run[], isAll: boolean, server: Peer): readonly Run[] {
     const sent = this.#of(group);
     const marks = this.#outbox.notesOf(group)?.neverSentAfter;
     const counts = (run: Run): boolean => mayCountTwice(group, run);
@@ -67,24 +67,26 @@ export class SentEvents {
     }
     const waiting = this.#outbox.isSaved(sent.version) ? -1 : runs.findIndex(counts);
     const released = waiting < 0 ? runs : runs.slice(0, waiting);
-    if (released.length > 0) this.#send(sent, released, link);
+    if (released.length > 0) this.#send(sent, released, server);
     return released;
   }
 
-  #send(sent: Sent, runs: readonly Run[], link: Link): void {
-    const recipient = processOf(link);
+  #send(sent: Sent, runs: readonly Run[], server: Peer): void {
+    const recipient = processOf(server);
     if (sent.recipient !== recipient)
       for (const reach of sent.actors.values()) reach.elsewhere = Math.max(reach.elsewhere, reach.sent);
     sent.recipient = recipient;
     for (const { actor, lastSeq } of runs) {
       const reach = sent.actors.get(actor);
       if (reach !== undefined) reach.sent = Math.max(reach.sent, lastSeq);
+      if (!server.features.has("sole")) sent.unfenced.set(actor, Math.max(lastSeq, sent.unfenced.get(actor) ?? 0));
     }
   }
 
   /** Whether no member holds an event. `dropper` has shown that it has handled all that it was sent, and lacks the event. */
-  isUnsent(group: Group, { actor, seq }: Dot, dropper: Link): boolean {
-    const { actors, recipient } = this.#of(group);
+  isUnsent(group: Group, { actor, seq }: Dot, dropper: Peer): boolean {
+    const { actors, unfenced, recipient } = this.#of(group);
+    if (dropper.features.has("sole") && seq > (unfenced.get(actor) ?? 0)) return true;
     const reach = actors.get(actor);
     return reach !== undefined && seq > reach.elsewhere && (seq > reach.sent || recipient === processOf(dropper));
   }
@@ -112,6 +114,6 @@ function mayCountTwice({ engine }: Group, run: Run): boolean {
   return false;
 }
 
-function processOf({ peer, incarnation }: Link): string {
+function processOf({ link: { peer, incarnation } }: Peer): string {
   return `${peer} ${incarnation}`;
 }

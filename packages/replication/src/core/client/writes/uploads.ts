@@ -181,7 +181,7 @@ export class Uploads {
     }
     const runs = this.#next(server, group, engine, upload);
     if (runs.length === 0) return true;
-    const released = sent.release(group, runs, runs.at(-1) === engine.unacknowledged.runs.at(-1), server.link);
+    const released = sent.release(group, runs, runs.at(-1) === engine.unacknowledged.runs.at(-1), server);
     for (const [index, run] of released.entries()) {
       // It has gone with an earlier part.
       if (upload.known.covers(run.actor, run.lastSeq)) continue;
