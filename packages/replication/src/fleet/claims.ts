@@ -1,4 +1,4 @@
-// Names that one server holds at a time: idempotency keys until their receipts are stored, and locks.
+// Names that one server holds at a time: idempotency keys until their receipts are stored, locks, and clients.
 import { type Receipt, encodeGroupId } from "@coppice/storage";
 import { abortable, backoffMs } from "@coppice/storage/basics";
 import type { ClaimAnswer, SharedAppend, SharedClaim } from "@coppice/storage/fleet";
@@ -8,6 +8,8 @@ import { type FleetEnvironment, isFatal, pause, unreachable } from "./environmen
 
 /** Another server may take a claim over after this long. The next append that depends on it then ends this server. */
 const CLAIM_MS = 30_000;
+/** With 0, the name would be busy for a claim that began before the last append, or after the journal's clock was set back. */
+const EXPIRED_MS = -5 * 60_000;
 const RECEIPT_MS = 24 * 3_600_000;
 /** How long a request waits for another one with the same idempotency key. */
 const RECEIPT_WAIT_MS = 2000;
@@ -79,11 +81,19 @@ export class Claims {
     };
   }
 
-  /** Runs an append that stores receipts, with all claims that it depends on. */
+  /** Takes a name from whichever server has it. The claim has expired from the start, so that the next server can do the same. */
+  async takeOver(kind: string, name: string): Promise<SharedClaim> {
+    const claim = { ...newClaim(kind, name), lifetimeMs: EXPIRED_MS };
+    if ((await this.#claim(claim, RECEIPT_WAIT_MS, undefined)) === "claimed") return claim;
+    throw new ReplicationError("TIMEOUT", `another server holds the ${kind} ${name}; try again`);
+  }
+
+  /** Runs an append that stores receipts, with the claims of those and of the locks. Each attempt asks for them again. */
   async during(
     receipts: readonly Receipt[],
     parts: NonNullable<SharedAppend["parts"]>,
-    append: (claims: NonNullable<SharedAppend["claims"]>) => Promise<ReadonlyMap<string, number>>,
+    isRefused: (receipt: Receipt) => boolean,
+    append: (claims: () => NonNullable<SharedAppend["claims"]>) => Promise<ReadonlyMap<string, number>>,
   ): Promise<ReadonlyMap<string, number>> {
     const keys = new Set(receipts.length === 0 ? [] : parts.map(({ key }) => key));
     const stored = receipts.map(({ id, name, body }) => {
@@ -93,11 +103,14 @@ export class Claims {
       const key = encodeGroupId(id);
       return { ...claim, lifetimeMs: RECEIPT_MS, body, part: keys.has(key) ? key : undefined };
     });
-    const appending = append([...stored, ...this.#locks]);
+    const locks = [...this.#locks];
+    const counting = (): typeof stored => stored.filter((_, at) => !isRefused(receipts[at] as Receipt));
+    const appending = append(() => [...counting(), ...locks]);
     this.#appends.add(appending);
     try {
       const heads = await appending;
-      for (const claim of stored) if (claim.part !== undefined && !heads.has(claim.part)) void this.#release(claim);
+      const kept = new Set(counting().filter(({ part }) => part === undefined || heads.has(part)));
+      for (const claim of stored) if (!kept.has(claim)) void this.#release(claim);
       return heads;
     } finally {
       this.#appends.delete(appending);

@@ -1,14 +1,25 @@
 // Turns the core's commits into appends to the shared journal.
-import { type GroupCommit, type GroupSnapshot, StorageError, encodeGroupId, formatGroupId } from "@coppice/storage";
+import {
+  type GroupCommit,
+  type GroupSnapshot,
+  type Receipt,
+  StorageError,
+  encodeGroupId,
+  formatGroupId,
+} from "@coppice/storage";
 import { backoffMs } from "@coppice/storage/basics";
-import { type SharedAppend, type SharedPart, encodeSharedEntry, encodeSuperseded } from "@coppice/storage/fleet";
-import { type Run, decodeRuns, encodeRuns } from "../core/events/run.ts";
+import { type SharedAppend, encodeSuperseded } from "@coppice/storage/fleet";
+import { decodeRuns } from "../core/events/run.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
+import { decodeReceipt } from "../member/receipts.ts";
 import type { Claims } from "./claims.ts";
+import { type ClientClaims, inLockOrder, isLocked } from "./client-claims.ts";
 import { Compactor } from "./compactor.ts";
 import { type FleetEnvironment, isFatal, pause, unreachable } from "./environment.ts";
 import type { Followed, Mark } from "./followed.ts";
 import type { Follower } from "./follower.ts";
+import { type Part, entryOf } from "./parts.ts";
+import { Rollback } from "./rollback.ts";
 import type { Rounds } from "./rounds.ts";
 
 /** The kind of the kept records that hold superseded states. */
@@ -17,26 +28,31 @@ export const SUPERSEDED = "superseded";
 const APPEND_INTERVAL_MS = 5;
 const RETRY_MS_MAX = 1000;
 
-interface Part extends SharedPart {
-  readonly followed: Followed;
-  readonly runs: readonly Run[];
-}
-
 export class Committer {
   readonly compactor: Compactor;
   readonly #environment: FleetEnvironment;
   readonly #follower: Follower;
   readonly #rounds: Rounds;
   readonly #claims: Claims;
+  readonly #clients: ClientClaims;
+  readonly #rollback: Rollback;
   #nextAppendAt = 0;
   /** Why the current commit keeps failing. */
   #failure: unknown;
 
-  constructor(environment: FleetEnvironment, follower: Follower, rounds: Rounds, claims: Claims) {
+  constructor(
+    environment: FleetEnvironment,
+    follower: Follower,
+    rounds: Rounds,
+    claims: Claims,
+    clients: ClientClaims,
+  ) {
     this.#environment = environment;
     this.#follower = follower;
     this.#rounds = rounds;
     this.#claims = claims;
+    this.#clients = clients;
+    this.#rollback = new Rollback(environment, follower, clients);
     this.compactor = new Compactor(environment);
   }
 
@@ -60,7 +76,9 @@ export class Committer {
   }
 
   async #commit(commit: GroupCommit): Promise<void> {
-    const parts = this.#partsOf(commit);
+    const { core } = this.#environment;
+    let parts = this.#partsOf(commit);
+    const engines = new Map(parts.map(({ key, engine }) => [key, engine]));
     const snapshots = (commit.snapshots ?? []).map((snapshot) => {
       const followed = this.#follower.follow(encodeGroupId(snapshot.id));
       return { snapshot, followed, mark: followed.atSnapshot ?? followed.mark() };
@@ -72,15 +90,30 @@ export class Committer {
       if (waitMs >= 1) await pause(waitMs, this.#environment.ended);
       // A program that awaits each write before the next would only be slowed down.
       this.#nextAppendAt = parts.length > 1 ? performance.now() + APPEND_INTERVAL_MS : 0;
-      heads = await this.#claims.during(receipts, parts, (claims) => this.#append({ parts, claims }));
+      const isRefused = ({ id, body }: Receipt): boolean => {
+        const [engine, { event }] = [engines.get(encodeGroupId(id)), decodeReceipt(body)];
+        return engine !== undefined && event !== undefined && core.pipeline.refusalOf?.(engine, [event]) !== undefined;
+      };
+      heads = await this.#claims.during(receipts, parts, isRefused, async (claims) => {
+        for (;;) {
+          const accepted = await this.#append(parts, claims());
+          if (accepted !== undefined) return accepted;
+          parts = await this.#rollback.without(parts, (key) => this.#caughtUp(key));
+        }
+      });
     }
     const refused = parts.filter((part) => !this.#appended(part, heads.get(part.key)));
     // The read moves their states aside.
     if (refused.length > 0) await Promise.all(refused.map(({ key }) => this.#caughtUp(key)));
     const { superseded } = this.#follower.intake;
     for (const state of commit.superseded ?? []) superseded.add(state);
-    for (const { snapshot, followed, mark } of snapshots)
-      this.#compact(snapshot, followed, mark, heads.get(followed.key));
+    for (const { snapshot, followed, mark } of snapshots) {
+      const { key } = followed;
+      followed.atSnapshot = undefined;
+      // A state that was replaced may hold events that were rolled back.
+      if (!engines.has(key) || engines.get(key) === core.groups.get(key)?.engine)
+        this.#compact(snapshot, followed, mark, heads.get(key));
+    }
     if (this.compactor.isFull) await this.compactor.done();
     // A state stays in the set until it is stored, since the commit of a lone receipt may run at the same time.
     for (const state of superseded) await this.#keep(state).then(() => superseded.delete(state));
@@ -106,19 +139,29 @@ export class Committer {
       if (runs.length === 0 || epoch < followed.epoch || group === undefined) continue;
       const issuer = group.engine?.issued?.actor;
       if (issuer !== undefined) this.#follower.intake.actors.set(issuer, group.epoch);
-      const count = runs.reduce((sum, run) => sum + run.count, 0);
-      const entry = encodeSharedEntry(
-        { key, epoch },
-        { count, bytes: runs.length === all.length ? bytes : encodeRuns(runs) },
-      );
-      parts.set(key, { key, type: types.get(key) ?? group.typeName, epoch, entry, followed, runs });
+      const entry = entryOf({ key, epoch }, runs, runs.length === all.length ? bytes : undefined);
+      const engine = group.epoch === epoch ? group.engine : undefined;
+      parts.set(key, { key, type: types.get(key) ?? group.typeName, epoch, entry, followed, runs, engine });
     }
     return [...parts.values()];
   }
 
-  #append(append: SharedAppend): Promise<ReadonlyMap<string, number>> {
+  /** Returns undefined if the claim of a client is lost. The loss of one of the `others` ends this server. */
+  async #append(
+    parts: readonly Part[],
+    others: NonNullable<SharedAppend["claims"]>,
+  ): Promise<ReadonlyMap<string, number> | undefined> {
+    const clients = this.#rollback.claimsOf(parts);
+    if (clients.some(({ isLost }) => isLost)) return undefined;
+    const claims = [...others, ...inLockOrder(clients)];
     this.#environment.counts.appends++;
-    return this.#repeat(() => this.#environment.journal.append(append));
+    try {
+      return await this.#repeat(() => this.#environment.journal.append({ parts, claims }));
+    } catch (error) {
+      if (isLocked(error)) await this.#repeat(() => this.#clients.check(clients));
+      if (isLocked(error) && clients.some(({ isLost }) => isLost)) return undefined;
+      throw error;
+    }
   }
 
   /** Returns whether the part was accepted. */
@@ -148,7 +191,6 @@ export class Committer {
 
   /** `mark` is how far the journal was read without a hole when the snapshot was taken; `head` is that of this commit. */
   #compact(snapshot: GroupSnapshot, followed: Followed, mark: Mark, head: number | undefined): void {
-    followed.atSnapshot = undefined;
     const group = this.#environment.core.groups.get(followed.key);
     if (snapshot.epoch !== followed.epoch || snapshot.epoch !== group?.epoch || snapshot.type !== group.typeName)
       return;

@@ -8,7 +8,9 @@ import type { Group } from "../core/directory/group.ts";
 import { closed } from "../error.ts";
 import type { Fleet, FleetStats } from "../member/fleet.ts";
 import type { Driver } from "../node/driver.ts";
+import type { PeerId } from "../transport.ts";
 import { Claims } from "./claims.ts";
+import { ClientClaims } from "./client-claims.ts";
 import { Committer } from "./committer.ts";
 import { type FleetCounts, type FleetEnvironment, unreachable } from "./environment.ts";
 import { FleetClients } from "./fleet-clients.ts";
@@ -31,6 +33,7 @@ export class FleetServer implements Fleet {
   readonly #driver: Driver;
   readonly #rounds: Rounds;
   readonly #claims: Claims;
+  readonly #clientClaims: ClientClaims;
   readonly #lost = new AbortController();
   readonly #ended = new AbortController();
   readonly #counts: FleetCounts = {
@@ -68,6 +71,7 @@ export class FleetServer implements Fleet {
       isBusy: () => !this.notes.isEmpty || (membersOf(core)?.clients?.linked.size ?? 0) > 0,
       begin: () => {
         this.clients.begin();
+        this.#clientClaims.begin();
         void this.notes.send();
       },
       hear: (changes) => this.notes.hear(changes),
@@ -75,7 +79,8 @@ export class FleetServer implements Fleet {
     });
     this.clients = new FleetClients(environment, this.#rounds, this.notes);
     this.#claims = new Claims(environment);
-    this.committer = new Committer(environment, this.follower, this.#rounds, this.#claims);
+    this.#clientClaims = new ClientClaims(environment, this.#claims, () => driver.committed());
+    this.committer = new Committer(environment, this.follower, this.#rounds, this.#claims, this.#clientClaims);
     store.writer = {
       commit: (commit) => this.committer.commit(commit),
       receipt: (name) => this.#claims.receipt(name),
@@ -144,6 +149,10 @@ export class FleetServer implements Fleet {
   }
 
   // Writing
+
+  claimClient(peer: PeerId): Promise<void> {
+    return this.#clientClaims.take(peer);
+  }
 
   releaseReceipt(name: string): void {
     this.#claims.releaseReceipt(name);

@@ -1,6 +1,7 @@
 // How far this server has read the journal of one group.
 import { VersionVector } from "@coppice/crdt";
 import type { Run } from "../core/events/run.ts";
+import type { Decoded } from "./decoded.ts";
 
 /** A position in a journal, with the events up to there. */
 export interface Mark {
@@ -21,6 +22,9 @@ export class Followed {
   stored: VersionVector = new VersionVector();
   /** Whether the core waits for the whole group. */
   needsLoad = false;
+  /** Whether a rollback waits for the whole group, and the last read since it does. */
+  needsWhole = false;
+  whole: Decoded | undefined;
   /** Whether its newest snapshot is damaged. */
   needsOlder = false;
   /** Whether an entry was skipped because it is damaged. A snapshot of this server would then lack it. */
@@ -54,7 +58,7 @@ export class Followed {
   }
 
   /** Those runs of an epoch that are not known to be in the journal. */
-  unstored(epoch: number, runs: Run[]): Run[] {
+  unstored<Runs extends readonly Run[]>(epoch: number, runs: Runs): Runs | Run[] {
     return epoch > this.epoch ? runs : runs.filter(({ actor, lastSeq }) => lastSeq > this.stored.get(actor));
   }
 

@@ -2,9 +2,10 @@
 import { StorageError, groupKeyPrefixes } from "@coppice/storage";
 import type { SharedChanges } from "@coppice/storage/fleet";
 import type { Group } from "../core/directory/group.ts";
+import { type Decoded, decodeGroup } from "./decoded.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import { Followed } from "./followed.ts";
-import { type Decoded, Intake, decodeGroup } from "./intake.ts";
+import { Intake } from "./intake.ts";
 
 /** Groups in one read, and rows in one page of a prefix. */
 const READS_MAX = 256;
@@ -173,9 +174,9 @@ export class Follower {
   /** Returns the groups that must be read again. */
   async #read(batch: readonly Followed[]): Promise<Followed[]> {
     const { core, journal, counts, ended } = this.#environment;
-    const reads = batch.map(({ key, read, needsLoad, needsOlder }) => ({
+    const reads = batch.map(({ key, read, needsLoad, needsWhole, needsOlder }) => ({
       key,
-      after: needsLoad || needsOlder ? -1 : read,
+      after: needsLoad || needsWhole || needsOlder ? -1 : read,
       older: needsOlder,
     }));
     const whole = new Set(reads.filter(({ after }) => after <= 0).map(({ key }) => key));

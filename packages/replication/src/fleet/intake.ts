@@ -1,66 +1,28 @@
 // Brings what was read from the shared journal into the core.
 import { type Actor, VersionVector } from "@coppice/crdt";
-import {
-  type GroupSnapshot,
-  type JournalRecord,
-  type StoredGroup,
-  decodeGroupKey,
-  formatGroupId,
-} from "@coppice/storage";
-import {
-  type ListedRow,
-  type SharedGroup,
-  decodeSharedEntry,
-  decodeSharedMeta,
-  decodeSharedSnapshot,
-} from "@coppice/storage/fleet";
+import { type StoredGroup, decodeGroupKey, formatGroupId } from "@coppice/storage";
+import { type ListedRow, type SharedGroup, decodeSharedMeta } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
-import { type Group, emptyMeta } from "../core/directory/group.ts";
-import { type Run, decodeRuns } from "../core/events/run.ts";
+import { type Group, emptyMeta, refOf } from "../core/directory/group.ts";
 import type { Issued } from "../core/group/incarnation.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
 import { ReplicationError } from "../error.ts";
+import type { Decoded } from "./decoded.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import type { Followed } from "./followed.ts";
 
 /** The source of runs that other servers have appended. */
 const SOURCE = "fleet";
 
-/** The content of a read, checked. With `damage` it holds what came before the damaged record. */
-export interface Decoded {
-  readonly row: SharedGroup;
-  /** Whether it begins with the start of the epoch. */
-  readonly isWhole: boolean;
-  snapshot: GroupSnapshot | undefined;
-  readonly records: Pick<JournalRecord, "count" | "bytes">[];
-  readonly runs: Run[];
-  damage: Error | undefined;
-}
-
-/** Returns a promise only for a row with a snapshot: most rows have a few short entries, which cost less than one. */
-export function decodeGroup(row: SharedGroup, isWhole: boolean): Decoded | Promise<Decoded> {
-  const decoded: Decoded = { row, isWhole, snapshot: undefined, records: [], runs: [], damage: undefined };
-  if (row.snapshot === undefined) return decodeEntries(decoded);
-  return decodeSharedSnapshot(row, row.snapshot).then(
-    (snapshot) => decodeEntries(Object.assign(decoded, { snapshot })),
-    (damage: Error) => Object.assign(decoded, { damage }),
-  );
-}
-
-function decodeEntries(decoded: Decoded): Decoded {
-  const { row } = decoded;
-  try {
-    for (const entry of row.entries) {
-      const record = decodeSharedEntry(row, entry);
-      for (const run of decodeRuns(record.bytes)) decoded.runs.push(run);
-      decoded.records.push(record);
-    }
-  } catch (error) {
-    decoded.damage = error as Error;
-  }
-  return decoded;
+/** What became of the events of a state that was replaced. */
+interface Refusal {
+  /** Those that the journal has, or that the successor has taken. */
+  readonly stored: VersionVector;
+  /** For the others. */
+  readonly error: Error;
+  readonly successor?: GroupEngine;
 }
 
 export class Intake {
@@ -69,15 +31,50 @@ export class Intake {
   readonly actors: Map<Actor, number> = new Map();
   /** States that must be stored before the current commit counts. */
   readonly superseded: Set<Superseded> = new Set();
-  /** For each state that was moved aside: its events that the journal has, and the error for the others. */
-  readonly #refused = new WeakMap<GroupEngine, { readonly stored: VersionVector; readonly error: Error }>();
+  readonly #refused = new WeakMap<GroupEngine, Refusal>();
 
   constructor(environment: FleetEnvironment) {
     this.#environment = environment;
-    environment.core.pipeline.refusalOf = (engine, events: readonly Issued[]) => {
-      const refused = this.#refused.get(engine);
-      return refused && events.some(({ actor, seq }) => refused.stored.get(actor) < seq) ? refused.error : undefined;
-    };
+    environment.core.pipeline.refusalOf = (engine, events) => this.#refusalOf(engine, events);
+  }
+
+  #refusalOf(engine: GroupEngine, events: readonly Issued[]): Error | undefined {
+    const refused = this.#refused.get(engine);
+    if (refused === undefined) return undefined;
+    if (events.some(({ actor, seq }) => refused.stored.get(actor) < seq)) return refused.error;
+    return refused.successor && this.#refusalOf(refused.successor, events);
+  }
+
+  /** Some events of a state will not reach the journal. The first cause stays. */
+  refuse(engine: GroupEngine, refusal: Refusal): void {
+    if (!this.#refused.has(engine)) this.#refused.set(engine, refusal);
+  }
+
+  /** Stores a state as superseded, before the current commit counts. */
+  keep(engine: GroupEngine, cause: string): void {
+    // Several servers may move a state of the same epoch aside.
+    const serial = Math.floor(this.#environment.now()) * 1000 + Math.floor(Math.random() * 1000);
+    this.superseded.add({ ...stateToKeep(engine), serial });
+    this.#environment.core.pipeline.ticket(true);
+    this.#notice("MOVED_ASIDE", engine.key, `${cause}; its state is set aside`);
+  }
+
+  /** Replaces the state of a loaded group by that of the last whole read, and returns it. Open handles continue. */
+  reload(followed: Followed, group: Group): GroupEngine {
+    const { whole } = followed;
+    const replacement = { state: undefined, movesAside: false, tellsWatchers: true };
+    this.#environment.core.table.replace(group, refOf(group), replacement);
+    const { engine } = group;
+    if (engine === undefined) throw new TypeError("a group that was replaced is not loaded");
+    if (whole?.row.epoch === group.epoch) {
+      this.#apply(followed, group, whole);
+      group.stateBytes = whole.snapshot?.body.length ?? 0;
+      group.journalBytes = whole.records.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    }
+    // Clients have most of these runs, and ask for the rest.
+    engine.takeFresh();
+    this.#tell(group);
+    return engine;
   }
 
   /** Adds a listed group to the directory without reading it; returns whether the row was enough for that. */
@@ -114,7 +111,7 @@ export class Intake {
   take(followed: Followed, decoded: Decoded): boolean {
     const { row } = decoded;
     const { table, pipeline } = this.#environment.core;
-    if (row.head <= followed.read && !followed.needsLoad) return true;
+    if (row.head <= followed.read && !followed.needsLoad && !followed.needsWhole) return true;
     if (row.epoch < followed.epoch) return false;
     if (row.snapshot !== undefined && decoded.snapshot === undefined && !followed.needsOlder) {
       this.#notice(
@@ -150,6 +147,7 @@ export class Intake {
     else if (group.epoch === row.epoch) this.#apply(followed, group, decoded);
     this.#loadEmpty(followed);
     followed.needsOlder = false;
+    if (followed.needsWhole && decoded.isWhole) followed.whole = decoded;
     return true;
   }
 
@@ -193,15 +191,9 @@ export class Intake {
     const cause = isDeleted ? "was deleted" : "was created with another type";
     const message = `group ${formatGroupId(group.id)} ${cause} by another server; the write is kept only as a superseded state`;
     const error = new ReplicationError(isDeleted ? "GROUP_DELETED" : "TYPE_CONFLICT", message);
-    this.#refused.set(engine, { stored: stored.clone(), error });
+    this.refuse(engine, { stored: stored.clone(), error });
     core.pipeline.withdraw(group);
-    const state = stateToKeep(engine);
-    // Several servers may move a state of the same epoch aside.
-    const serial = Math.floor(this.#environment.now()) * 1000 + Math.floor(Math.random() * 1000);
-    this.superseded.add({ ...state, serial });
-    core.pipeline.ticket(true);
-    const what = `had writes in epoch ${engine.epoch} that came too late for the journal; its state is set aside`;
-    this.#notice("MOVED_ASIDE", engine.key, what);
+    this.keep(engine, `had writes in epoch ${engine.epoch} that came too late for the journal`);
   }
 
   #load(followed: Followed, group: Group, decoded: Decoded, hasNews: boolean): void {

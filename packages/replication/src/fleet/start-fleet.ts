@@ -18,7 +18,7 @@ const REFUSED: Partial<Record<keyof NodeOptions, string>> = {
   tabs: "a server of a fleet is not a tab",
   rosters: "servers come and go, so no list can name all writers",
   collectClientRows: "a fleet collects no counter rows",
-  soleMember: "another server of a fleet may hold a write",
+  soleMember: "a fleet gives its clients the same guarantees without it",
   replicate: "each server holds the groups that it needs; call node.pin to hold more",
 };
 

@@ -59,11 +59,12 @@ export async function serveClients(
   const identify = async (credential: string, peer: PeerId): Promise<Identity> => {
     // Another server may just have made or revoked the credential.
     if (fleet !== undefined) await fleet.round();
-    return (await access.identify(credential, peer)) ?? "refused";
+    const user = await access.identify(credential, peer);
+    if (fleet !== undefined && user !== undefined) await fleet.claimClient(peer);
+    return user ?? "refused";
   };
-  // Another server of a fleet may still append a write that this one lacks.
-  const mayBeSole =
-    fleet === undefined && (driver.options.soleMember === true || driver.options.transport === undefined);
+  // The servers of a fleet have no member transport, and their claims of clients make them act as one member.
+  const mayBeSole = driver.options.soleMember === true || driver.options.transport === undefined;
   const clients = members.serve(
     (environment) =>
       new ClientProtocol(environment, {

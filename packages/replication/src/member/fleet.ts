@@ -3,6 +3,7 @@ import type { GroupId } from "@coppice/storage";
 import type { SharedJournal } from "@coppice/storage/fleet";
 import type { ShareRows } from "../access/shares.ts";
 import type { ClientLookups } from "../core/serving/levels.ts";
+import type { PeerId } from "../transport.ts";
 
 /** Counted since the start, except for `followed` and `polledAt`. */
 export interface FleetStats {
@@ -46,6 +47,11 @@ export interface Fleet {
    * far and then frees the name. Rejects with `STORAGE_FAILED`, `CLOSED`, or the signal's reason.
    */
   lock(name: string, signal?: AbortSignal): Promise<() => Promise<void>>;
+  /**
+   * Resolves once no other server can append the events that a linked client has sent on earlier links. Call it before the
+   * client's credential is accepted. Rejects with `STORAGE_FAILED`, `TIMEOUT`, `CLOSED`.
+   */
+  claimClient(peer: PeerId): Promise<void>;
   /** Frees the claim of a receipt that will not be stored. */
   releaseReceipt(name: string): void;
   /** The node begins to close. */

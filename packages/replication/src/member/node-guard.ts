@@ -1,4 +1,5 @@
 // Applies the options `checks` and `onWrite` to the writes of users, for links and gateways.
+import type { Dot } from "@coppice/crdt";
 import { callBack } from "../callbacks.ts";
 import type { UserWrite } from "../core/permissions/check.ts";
 import type { Group } from "../core/directory/group.ts";
@@ -10,14 +11,15 @@ export function createGuard(driver: Driver): WriteGuard {
   return new WriteGuard({
     checks: access?.checks ?? [],
     groupBytesMax: limits.userGroupBytesMax,
-    wrote: access?.onWrite === undefined ? undefined : (group, write) => reportWhenStored(driver, group, write),
+    wrote: access?.onWrite === undefined ? undefined : (...what) => reportWhenStored(driver, ...what),
     now,
     notice: (code, message, group) => driver.notice(code, message, { group }),
   });
 }
 
-function reportWhenStored(driver: Driver, group: Group, write: UserWrite): void {
+function reportWhenStored(driver: Driver, group: Group, write: UserWrite, event?: Dot): void {
   const { pipeline } = driver.core;
+  const { engine } = group;
   // The application may call the node, which it must not do from within the core.
   const report = (): void =>
     queueMicrotask(() =>
@@ -26,9 +28,13 @@ function reportWhenStored(driver: Driver, group: Group, write: UserWrite): void 
         (error) => driver.notice("SUBSCRIBER_FAILED", `access.onWrite threw: ${String(error)}`, { group: group.id }),
       ),
     );
+  const stored = (): void => {
+    // The commit of a fleet also succeeds if it has left the event out.
+    if (engine === undefined || event === undefined || pipeline.refusalOf?.(engine, [event]) === undefined) report();
+  };
   // The commit that ends a failure also stores the writes of the failed ones.
   const wait = (): void => {
-    if (!pipeline.hasEnded) pipeline.whenCommitted(pipeline.ticket(false), report, wait);
+    if (!pipeline.hasEnded) pipeline.whenCommitted(pipeline.ticket(false), stored, wait);
   };
   if (write.isDeletion) pipeline.whenSettled(report);
   else if (driver.core.durabilityOf(group) === "snapshot") report();

@@ -61,7 +61,7 @@ export class Receipts {
     if (ticket !== undefined && pipeline.refusalOf !== undefined)
       await new Promise<void>((resolve, reject) => pipeline.whenCommitted(ticket, resolve, reject));
     const body = this.#waiting.get(encodeGroupId(id))?.get(name)?.body ?? (await this.#storage.readReceipt(id, name));
-    return body === undefined ? undefined : decode(body);
+    return body === undefined ? undefined : decodeReceipt(body);
   }
 
   /** Ends a request that has not written. Does nothing once its receipt is kept, or outside a fleet. */
@@ -134,7 +134,7 @@ function encode({ answer, event }: FormerWrite): Uint8Array {
   return writer.take();
 }
 
-function decode(body: Uint8Array): FormerWrite {
+export function decodeReceipt(body: Uint8Array): FormerWrite {
   const reader = new Reader(body);
   const answer = reader.string();
   if (reader.left === 0) return { answer };

@@ -63,6 +63,7 @@ export interface KeepOptions {
 export interface SharedClaim extends KeptName {
   /** Unique to one attempt to claim. */
   readonly owner: string;
+  /** Negative for a claim that any other owner may take at once. The journal may remove a claim an hour after its end. */
   readonly lifetimeMs: number;
 }
 
@@ -78,6 +79,7 @@ export interface SharedAppend {
    * Claims on which the append depends. Unless each name still has its owner (expired or not, with a body or not), the
    * append changes nothing and fails with `LOCKED`. Each lifetime starts again, and `body` turns a claim into a record.
    * If the part with the key `part` is refused, the claim gets no body and lasts 30 seconds.
+   * Concurrent appends must list the claims that they share in the same order.
    */
   readonly claims?: readonly (SharedClaim & {
     readonly body?: Uint8Array | undefined;

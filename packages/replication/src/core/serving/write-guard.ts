@@ -1,5 +1,5 @@
 // Applies an application's checks and the size limit to the writes of users, whichever way they reach this member.
-import { CrdtError, type Stamp, type TrialOutcome } from "@coppice/crdt";
+import { type Actor, CrdtError, type Dot, type Stamp, type TrialOutcome } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import { selectionOf } from "../directory/selections.ts";
@@ -12,8 +12,8 @@ import type { User } from "../permissions/rules.ts";
 export interface WriteGuardEnvironment {
   readonly checks: readonly Check[];
   readonly groupBytesMax: number;
-  /** Reports a write once it is stored. Undefined if the application does not listen. */
-  readonly wrote: ((group: Group, write: UserWrite) => void) | undefined;
+  /** Reports a write once its last event is stored. Undefined if the application does not listen. */
+  readonly wrote: ((group: Group, write: UserWrite, event?: Dot) => void) | undefined;
   /** The wall clock, in Unix milliseconds. */
   now(): number;
   notice(code: string, message: string, group: GroupId): void;
@@ -173,8 +173,8 @@ export class WriteGuard {
     if (this.refusals.length > REFUSALS_KEPT) this.refusals.pop();
   }
 
-  /** Runs `write`, and reports what it has changed in a loaded group. */
-  record<Result>(user: User, group: Group, write: () => Result): Result {
+  /** Runs `write`, and reports what it has changed in a loaded group. `actor` is the writer, unless that is this node. */
+  record<Result>(user: User, group: Group, write: () => Result, actor?: Actor): Result {
     const { wrote } = this.#environment;
     const { engine } = group;
     if (wrote === undefined || engine === undefined) return write();
@@ -186,7 +186,9 @@ export class WriteGuard {
       return write();
     } finally {
       engine.tap = undefined;
-      if (engine.version !== version) wrote(group, { user, group: group.id, keys: [...keys], isDeletion: false });
+      const event = actor === undefined ? engine.issued : { actor, seq: engine.vector.get(actor) };
+      if (engine.version !== version)
+        wrote(group, { user, group: group.id, keys: [...keys], isDeletion: false }, event);
     }
   }
 

@@ -167,7 +167,8 @@ export class ClientWrites {
 
   apply(client: Client, user: User, group: Group, { group: ref, wants }: Events, run: Run): void {
     try {
-      const received = this.#environment.guard.record(user, group, () => group.engine?.receive(run, client.id, false));
+      const { guard } = this.#environment;
+      const received = guard.record(user, group, () => group.engine?.receive(run, client.id, false), run.actor);
       if (received?.isNew === true) client.counts.events += run.count;
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;

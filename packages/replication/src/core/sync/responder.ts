@@ -279,7 +279,8 @@ export class Responder {
     const message = yield* concatInSteps([encodeStateHead(state, lengthOf(pieces)), ...pieces]);
     yield* this.#downloads()?.hash(peer, message) ?? [];
     responses.isEncoding = false;
-    if (group.epoch === state.epoch && group.vector.includes(state.vector)) {
+    // A rollback in a fleet may have given the same events another content.
+    if (group.epoch === state.epoch && (group.engine ?? engine) === engine && group.vector.includes(state.vector)) {
       this.#core.respond(group, () => () => {
         responses.coming = { key: group.key, epoch: state.epoch, vector: state.vector, needsState };
         this.#queue(peer, group, [message], { key: group.key, request, vector: state.vector });

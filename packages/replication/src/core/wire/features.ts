@@ -19,7 +19,7 @@ export const FEATURES = [
   "collection",
   // The member answers the message `known` with its lineage.
   "vouching",
-  // The server is the only member, so a write that it lacks is nowhere else. Other servers do not announce this to clients.
+  // A write of the client that this server lacks will count nowhere else. Other servers do not announce this to clients.
   "sole",
   // The server applies the message `bundle`, and the client knows the answer `full`.
   "bundle",
