@@ -1,7 +1,6 @@
 // What a client knows about its writes beside their events. Each note is stored with the commit of its write.
-import type { Dot, HybridTime } from "@coppice/crdt";
+import type { Dot, HybridTime, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
-import type { Group } from "../directory/group.ts";
 import { HeldWrites, writeNumber } from "./write-ids.ts";
 
 /** How the names of the stored records begin. The number of the write follows. */
@@ -19,6 +18,10 @@ export interface WriteNote {
   readonly removes?: boolean;
   /** Of a part: the others count without it, because it had nothing left to change, or this client has deleted its group. */
   readonly isNeedless?: boolean;
+  /** Of a part: a server has confirmed writes of its group and lost them. */
+  readonly wasLost?: boolean;
+  /** Of the oldest unconfirmed write in a snapshot, which hides the time that it followed; see `Run.follows`. */
+  readonly follows?: HybridTime | undefined;
   /** The write is never sent. It is set aside, or it is `void`: the result is the same without it. */
   readonly omit?: "aside" | "void";
   readonly reason?: string | undefined;
@@ -30,15 +33,15 @@ export interface WriteNote {
   readonly at?: number;
 }
 
-type Named = Pick<Group, "id" | "key">;
+type Named = { readonly id: GroupId; readonly key: string };
 /** The event that stands for a write now; the note of an omitted write; or undefined if the write is unknown. */
 export type Outcome = Dot | WriteNote | undefined;
 export type NotesOfGroup = ReadonlyMap<number, WriteNote>;
 
-/** A write that is confirmed may be sent again to a restored server for so long. */
-const KEPT_MS = 7 * 24 * 3_600_000;
+/** Longer than a confirmed write is retained: its note is older by the time for which the write was unsent; see `RetainedRuns`. */
+const KEPT_MS = 30 * 24 * 3_600_000;
 /** Every start reads all notes, so only so many of confirmed and omitted writes stay. */
-const SETTLED_MAX = 1000;
+const SETTLED_MAX = 10_000;
 const NONE: NotesOfGroup = new Map();
 
 export class WriteNotes {
@@ -53,11 +56,11 @@ export class WriteNotes {
   }
 
   /** By the number of the write. */
-  in({ key }: Pick<Group, "key">): NotesOfGroup {
+  in({ key }: Pick<Named, "key">): NotesOfGroup {
     return this.#groups.get(key)?.notes ?? NONE;
   }
 
-  of({ key }: Pick<Group, "key">, event: Dot): WriteNote | undefined {
+  of({ key }: Pick<Named, "key">, event: Dot): WriteNote | undefined {
     return this.#groups.get(key)?.notes.get(writeNumber(event));
   }
 
@@ -89,20 +92,25 @@ export class WriteNotes {
     else this.set(group, number, note);
   }
 
-  outcomeOf(group: Group, event: Dot, held: HeldWrites = new HeldWrites(group.vector)): Outcome {
+  outcomeOf(
+    group: Named & { readonly vector: VersionVector },
+    event: Dot,
+    held: HeldWrites = new HeldWrites(group.vector),
+  ): Outcome {
     const note = this.of(group, event);
     if (note?.shares !== undefined) return this.outcomeOf(group, note.shares, held) ?? { omit: "aside" };
     return held.find(event) ?? (note?.time === undefined ? undefined : note);
   }
 
-  /** Drops old notes of the groups that have nothing to send. */
-  sweep(isSettled: (key: string) => boolean): void {
+  /** Drops old notes of the groups that have nothing to send. Returns the time of the newest that was dropped for room, or 0. */
+  sweep(isSettled: (key: string) => boolean): number {
     const settled = [...this.#groups.values()]
       .filter(({ key }) => isSettled(key))
       .flatMap((group) => Array.from(group.notes, ([number, { at = 0 }]) => ({ group, number, at })));
     if (settled.length > SETTLED_MAX) settled.sort((a, b) => b.at - a.at);
     for (const [index, { group, number, at }] of settled.entries())
       if (index >= SETTLED_MAX || this.#now() - at > KEPT_MS) this.#remove(group.id, group.key, number);
+    return settled[SETTLED_MAX]?.at ?? 0;
   }
 
   #remove(id: GroupId, key: string, number: number): void {
