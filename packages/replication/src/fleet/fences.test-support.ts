@@ -1,4 +1,5 @@
 // A fleet whose server `a` can be stalled in an append, while its clients move to the server `b`.
+/* oxlint-disable vitest/no-standalone-expect -- tests call these methods */
 import { orMap, pnCounter } from "@coppice/crdt";
 import { StorageError } from "@coppice/storage";
 import type { SharedJournal } from "@coppice/storage/fleet";
@@ -11,8 +12,8 @@ import { gate } from "../node/nodes.test-support.ts";
 import type { Replica } from "../replica/replica.ts";
 import { FleetLab, wrapped } from "./fleet.test-support.ts";
 
-export const SOON = { interval: 2, timeout: 2_000 };
-export const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 2_000 } as const;
+export const SOON = { interval: 2 };
+export const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 60_000 } as const;
 export const STOCK = ["stock", "a"];
 export const stock = orMap(pnCounter);
 

@@ -1,4 +1,5 @@
 // A server appends nothing that it took from a client before another server accepted that client.
+import { yjsDoc } from "@coppice/crdt/yjs";
 import { encodeGroupId } from "@coppice/storage";
 import { afterEach, expect, test, vi } from "vitest";
 import { membersOf } from "../core/member-protocol.ts";
@@ -41,6 +42,38 @@ test.each(["journal", "snapshot"])(
     expect(await b.superseded()).toEqual([]);
   },
 );
+
+test("a client gets what its server has first read for the rollback", async () => {
+  await using lab = new StallLab();
+  const { ann, ofA, ofB, ofAnn } = await start(lab, { fleetPollMs: 5000 });
+  const ofBob = await openStock(await lab.client("bob", {}, ["a"]));
+  await ofBob.synced();
+  const stalled = lab.stall();
+  const writes = [add(ofAnn, "banned", 1), add(ofAnn, "lamp", 10)];
+  await stalled;
+  await lab.move(ann);
+  await Promise.all(writes);
+  lab.resume();
+  await lab.expectAll([ofA, ofB, ofAnn, ofBob], { lamp: 11 });
+});
+
+test("a live document continues, and has the edit of a client that has moved once", async () => {
+  await using lab = new StallLab();
+  const type = yjsDoc({ text: "text" });
+  const { a, b, ann } = await start(lab, { types: [stock, type] });
+  const [ofA, ofAnn] = [await a.open(["text"], type), await ann.open(["text"], type)];
+  const doc = await ofA.mutate((editor) => editor.doc);
+  const stalled = lab.stall();
+  const write = ofAnn.mutate((editor) => editor.doc.getText("text").insert(0, "ann"), CONFIRMED);
+  await stalled;
+  doc.getText("text").insert(3, " and");
+  await lab.move(ann);
+  await write;
+  lab.resume();
+  await a.sync();
+  doc.getText("text").insert(7, " server");
+  await lab.expectAll([ofA, ofAnn, await b.open(["text"], type)], { text: "ann and server" });
+});
 
 test("a write that was set aside for lack of a permission does not create its group later", async () => {
   await using lab = new StallLab();
@@ -112,12 +145,12 @@ test.each(["the same", "the next"])("the writes of others count once, in %s comm
   lab.resume();
   await Promise.all(own);
   const journal = await openStock(await lab.fleetServer("c"));
-  expect(journal.value().lamp).toBeGreaterThanOrEqual(11);
+  expect(journal.value()["lamp"]).toBeGreaterThanOrEqual(11);
   expect(await ofOther).toBe("counts");
   for (const write of own.slice(0, 3)) await ofB.atLeast(write.sessionToken);
   await ofA.mutate((each) => each.at("lamp").increment(1000));
   await lab.expectAll([ofA, ofB, ofAnn, ofBob, journal], { lamp: 1111 });
-  expect(other.value().desk).toBe(1);
+  expect(other.value()["desk"]).toBe(1);
   expect(lab.reported.filter((line) => !line.endsWith("ann lamp"))).toEqual(["a bob lamp"]);
   expect(await a.superseded()).toEqual([]);
 });

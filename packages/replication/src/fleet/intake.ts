@@ -4,6 +4,7 @@ import { type StoredGroup, decodeGroupKey, formatGroupId } from "@coppice/storag
 import { type ListedRow, type SharedGroup, decodeSharedMeta } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
 import { type Group, emptyMeta, refOf } from "../core/directory/group.ts";
+import { Run } from "../core/events/run.ts";
 import type { Issued } from "../core/group/incarnation.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -67,7 +68,8 @@ export class Intake {
     const { engine } = group;
     if (engine === undefined) throw new TypeError("a group that was replaced is not loaded");
     if (whole?.row.epoch === group.epoch) {
-      this.#apply(followed, group, whole);
+      // A run remembers that the former state has recorded it.
+      this.#apply(followed, group, { ...whole, runs: whole.runs.map(({ bytes }) => Run.decode(bytes)) });
       group.stateBytes = whole.snapshot?.body.length ?? 0;
       group.journalBytes = whole.records.reduce((sum, { bytes }) => sum + bytes.length, 0);
     }

@@ -61,7 +61,7 @@ export class Reissue {
   #rewrite(event: RunEvent): Run | undefined {
     const { type, state, latest } = this.#engine;
     const rebaser = rebaserOf(type);
-    // An encrypted type must not seal two contents as one event.
+    // The rewrite is taken back below, which only the built-in types support.
     if (rebaser === undefined || type.encryption !== undefined) return undefined;
     const transaction = this.#transaction;
     transaction.time = event.time;

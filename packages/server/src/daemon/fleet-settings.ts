@@ -38,7 +38,7 @@ const REFUSED: { readonly [Name in SettingName]?: string } = {
   syncInterval: NO_PEERS,
   interest: "every server serves every group",
   collectClientRows: "it collects no counter rows",
-  soleMember: "it has several servers",
+  soleMember: "its clients get the same guarantees without it",
   storage: ONE_STORAGE,
   backupTo: OWN_BACKUPS,
   backupInterval: OWN_BACKUPS,
