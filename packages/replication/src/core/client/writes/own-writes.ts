@@ -461,7 +461,7 @@ export class OwnWrites {
         base,
         runs[0] && this.uploads.bundles.noteOf(group, runs[0])?.follows,
       ),
-      isUnsent: (event) => server.features.has("sole") || this.#sent.isUnsent(group, event, server.link),
+      isUnsent: (event) => this.#sent.isUnsent(group, event, server),
       refusalOf: ({ actor, seq }) => invalid.get(actor + seq),
       notes: this.#core.notes.in(group),
       isExcluded: (event) =>
