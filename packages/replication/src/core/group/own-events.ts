@@ -98,8 +98,10 @@ export class OwnEvents {
       return bytes <= bytesMax;
     }
     transaction.rollback();
-    for (const part of parts) {
+    for (const [index, part] of parts.entries()) {
       writePart(type, state, part, this.#start(touched));
+      // The last part stands for the change, so it must not count without the others.
+      if (index > 0) transaction.note = { needs: [{ actor: transaction.actor, seq: transaction.seq - 1 }] };
       this.#end(transaction);
     }
     return parts.every(({ length }) => length <= bytesMax);

@@ -3,6 +3,7 @@ import {
   type AnyCrdtType,
   CLOCK_STEPS_PER_MS,
   CrdtError,
+  type Dot,
   VersionVector,
   cappedCounter,
   createActor,
@@ -29,6 +30,8 @@ import { Run } from "../events/run.ts";
 import { DEFAULT_LIMITS } from "../limits.ts";
 import type { RebaseRequest } from "./rebase.ts";
 import { GroupEngine } from "./engine.ts";
+import { writeNumber } from "./write-ids.ts";
+import type { WriteNote } from "./write-notes.ts";
 
 export const START = 1_800_000_000_000;
 export const HOUR = 3_600_000;
@@ -37,6 +40,8 @@ export const HOUR_BACK = { from: hybridTime(START + HOUR), by: HOUR * CLOCK_STEP
 
 /** One true clock, which moves with every reading, so that no two events have the same time. */
 export class Copies {
+  /** Of the writes of all copies. */
+  readonly notes: Map<number, WriteNote> = new Map();
   readonly #type: AnyCrdtType;
   #now = START;
   #actors = 0;
@@ -58,6 +63,7 @@ export class Copies {
       actor: (fresh: boolean) => (fresh ? actorOf(++this.#actors) : actor),
       sentBytesMax: () => bytesMax,
       isReadOnly: () => false,
+      noted: (_key: string, event: Dot, note: WriteNote) => void this.notes.set(writeNumber(event), note),
       wrote() {},
       altered() {},
       checkMembership() {},

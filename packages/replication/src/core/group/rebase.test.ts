@@ -265,6 +265,19 @@ describe("a Yjs change above the limit", () => {
     }
   });
 
+  test("does not count with its last part alone", () => {
+    const copies = new Copies(type);
+    const engine = copies.copy(1);
+    engine.mutate(type, ({ doc }: MutatorOf<typeof type>) => doc.getText("text").insert(0, "former"));
+    const client = copies.copy(2, engine, { bytesMax: 600 });
+    client.mutate(type, ({ doc }: MutatorOf<typeof type>) => {
+      doc.getText("text").delete(0, 6);
+      doc.getText("text").insert(0, "x".repeat(2000));
+    });
+    const { runs } = rebase(client, engine, { notes: copies.notes, isExcluded: ({ seq }) => seq === 1 });
+    expect([runs, engine.value(type)]).toEqual([[], { text: "former", items: [] }]);
+  });
+
   test("throws if one value is too large, and later edits do not depend on it", () => {
     const copies = new Copies(type);
     const [client, engine] = [copies.copy(2, undefined, { bytesMax: 600 }), copies.copy(1)];

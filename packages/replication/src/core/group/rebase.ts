@@ -71,6 +71,8 @@ export class Rebase {
   readonly runs: readonly Run[];
   /** In the order in which they were made. */
   readonly omitted: Omitted[] = [];
+  /** The events that bring back what a document had lost. */
+  readonly difference: Dot[] = [];
   /** Whether the base lacks events from before the runs. */
   readonly lacksEarlier: boolean;
   /** Whether the result has everything that the former state had. */
@@ -254,11 +256,11 @@ export class Rebase {
     const room = condenseTo === undefined ? undefined : condenseTo - (base?.body.length ?? 0);
     const deltas = this.#rebaser?.restoring?.(type, this.#state, this.#source.state, deltaBytesMax, room);
     if (deltas === undefined) return false;
-    let shares: Dot | undefined;
     for (const part of deltas) {
       writePart(type, this.#state, part, this.#begin(undefined, now));
-      shares = this.#end();
+      this.difference.push(this.#end());
     }
+    const shares = this.difference.at(-1);
     for (const [index, { event, note }] of this.omitted.entries())
       this.omitted[index] = { event, note: { ...note, omit: "void", shares } };
     return true;

@@ -61,6 +61,10 @@ export class Replacements {
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
     for (const { event, note } of omitted) this.#note(group, event, note, rebase !== undefined);
+    // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
+    const parts = rebase?.difference ?? [];
+    for (const [index, part] of parts.slice(1).entries())
+      this.#core.notes.add(group, part, { needs: [parts[index] as Dot] });
     const former = { epoch: group.epoch, vector: group.vector, kept: theirs };
     levels.setAltered(key, false);
     const replacement = { state, rebase, movesAside, writes, tellsWatchers: level !== "none" };
