@@ -1,5 +1,6 @@
 // A client keeps its confirmed writes, and sends them again to a server that was restored.
 import { gCounter, orLog } from "@coppice/crdt";
+import { yjsDoc } from "@coppice/crdt/yjs";
 import { type GroupId, createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, test, vi } from "vitest";
@@ -18,6 +19,7 @@ const DAY = 24 * 3_600_000;
 /** A client with this interval waits 0.6 s for absent authors. */
 const IMPATIENT = { syncIntervalMs: 10 };
 const log = orLog<string>();
+const text = yjsDoc({ body: "text" });
 const types = [gCounter, log];
 
 /** One server and several devices, whose disks outlive their processes. */
@@ -167,8 +169,31 @@ describe("a restored server", () => {
     await expect.poll(() => there.value()).toEqual(["a", "b"]);
   });
 
-  test("does not get one user's writes under the login of another", async () => {
+  test("that has the originals of a document's rebased edits again lets the client settle", async () => {
     await using site = new Site();
+    const options = { types: [text] };
+    const there = await (await site.serve(undefined, options)).open(ID, text);
+    await there.mutate(({ doc }) => doc.getText("body").insert(0, "server"));
+    const ann = await site.device("ann", options);
+    const here = await ann.open(ID, text);
+    await expect.poll(() => here.value()).toEqual({ body: "server" });
+    await here.mutate(({ doc }) => doc.getText("title").insert(0, "ann"), TAKEN);
+    await site.stop("ann");
+    const full = site.serverDisk;
+    for (const disk of [EMPTY, full]) {
+      const restored = await (await site.serve(disk, options)).open(ID, text);
+      const device = await site.device("ann", options);
+      const edited = await device.open(ID, text);
+      await expect.poll(() => restored.value()).toEqual({ body: "server" });
+      await edited.mutate(({ doc }) => doc.getText("title").insert(0, "!"), TAKEN);
+      await expect.poll(stateOf(device)).toEqual(SAVED);
+      await site.stop("ann");
+    }
+  });
+
+  test.each(["write", "read"])("gets one user's writes only after a user who may %s has left", async (level) => {
+    await using site = new Site();
+    site.users.set("bob", { id: "bob", rules: { [level]: [["notes"]] } });
     await site.serve();
     await add(await site.device("ann"), 1);
     await site.stop("ann");

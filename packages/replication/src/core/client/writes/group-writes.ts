@@ -35,8 +35,6 @@ export interface Plan {
   readonly invalid: Map<string, string>;
   /** The server has refused this client's deletion. */
   isEpochRefused?: boolean;
-  /** The server has copies of events that this client holds. Waiting for the originals would count them twice. */
-  hasCopies?: boolean;
   /** Only the events after the known base were requested. */
   usesBase?: boolean;
   /** How many states were too old for the rebase. */

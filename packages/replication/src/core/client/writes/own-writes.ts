@@ -309,7 +309,9 @@ export class OwnWrites {
       if (!this.#takeBack(group, vector)) return received.kind === "state";
       this.#acknowledge(server, group, vector);
     }
-    const isCopied = isSameGroup(group, ref) && group.engine?.isDocument === false && hasCopies(vector, group.vector);
+    // A document may hold a write twice, but the server refuses the second event.
+    const minds = group.engine !== undefined && (!group.engine.isDocument || this.owes(group));
+    const isCopied = minds && isSameGroup(group, ref) && hasCopies(vector, group.vector);
     if (isCopied) this.#planForCopies(server, group);
     const facts = { ...this.#factsOf(group), answer: kindOf(answer, server, group, this.records.of(group).plan) };
     if (!keepsState(nextStep(facts)))
@@ -351,8 +353,6 @@ export class OwnWrites {
   #planForCopies(server: Peer, group: Group): void {
     this.#core.selection.add(group.key);
     this.plan(server, group);
-    const { plan } = this.records.of(group);
-    if (plan !== undefined) plan.hasCopies = true;
   }
 
   /** An answer about a group that is not selected by itself lacks something. The group is selected until that is settled. */
@@ -426,7 +426,8 @@ export class OwnWrites {
       if (isSame) rebase = this.#rebase(server, group, state, plan);
       const isOvertaken =
         plan.overtaken < OVERTAKEN_STATES_MAX && !this.isLacking(group) && followsMissing(group, vector);
-      const mayCatchUp = isBehind && !this.#isOverdue(group) && plan.hasCopies !== true;
+      // Waiting for the originals of copies would count them twice.
+      const mayCatchUp = isBehind && !this.#isOverdue(group) && !hasCopies(vector, group.vector);
       step = nextStep({ ...facts, trial: { rebase, mayCatchUp, isOvertaken } });
       if (step === "wait-for-state") plan.overtaken++;
     }

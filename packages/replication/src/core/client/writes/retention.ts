@@ -8,7 +8,7 @@ import type { SyncParts } from "../../sync/sync-parts.ts";
 import type { OwnLevels } from "../own-levels.ts";
 import { confirmedVector, lostRuns } from "./confirmed-runs.ts";
 import type { Outbox } from "./outbox.ts";
-import { RetainedRuns, type RetainedRunsEnvironment } from "./retained-runs.ts";
+import { type Batch, RetainedRuns, type RetainedRunsEnvironment } from "./retained-runs.ts";
 
 /** So many closed groups are selected at a time, to be compared after a restart of the server. */
 const COMPARED_MAX = 32;
@@ -79,7 +79,12 @@ export class Retention {
    */
   takeBack(group: Group, theirs: VersionVector, mayWrite: boolean, again: () => void): readonly Run[] | undefined {
     const { key, engine } = group;
-    const isRetained = mayWrite && this.runs.groups.has(key);
+    const { outbox } = this.#link;
+    const present = outbox.record.user;
+    // Nobody knows whose the runs are that a server without names of users has confirmed. Those of another user wait for
+    // their author, whatever the level of the present one is.
+    const isOwed = ({ user }: Batch): boolean => (present === undefined || user === present ? mayWrite : user !== "");
+    const isRetained = this.runs.groups.get(key)?.batches.some(isOwed) === true;
     const confirmed = isRetained && engine !== undefined ? confirmedVector(engine) : group.vector;
     const lacks = isRetained && confirmed.aheadOf(theirs).some((actor) => engine?.incarnation.isOwn(actor) ?? true);
     const mustLoad = lacks && group.isLoading;
@@ -91,9 +96,7 @@ export class Retention {
     }
     this.#waiting.delete(key);
     if (this.#due.delete(key)) this.#served.set(key, theirs.clone());
-    const { outbox } = this.#link;
-    // Nobody knows whose the runs are that a server without names of users has confirmed.
-    const named = batches.filter(({ user }) => user !== "" || outbox.record.user === undefined);
+    const named = batches.filter(isOwed);
     const lost = lostRuns(named, confirmed, theirs);
     if (engine === undefined || lost.length === 0) return [];
     // A label also covers the earlier events of its actor, so the newest run is labelled first.
