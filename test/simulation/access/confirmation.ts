@@ -1,6 +1,6 @@
 // The oracle of confirmation: what a member confirms, or a client reports as saved, is in a member's store.
 import { VersionVector } from "@coppice/crdt";
-import type { Message } from "@coppice/replication/testing";
+import { type Message, Run } from "@coppice/replication/testing";
 import type { RecentStates, SummedState } from "../equal-sums.ts";
 import type { Host } from "./host.ts";
 import { type Ledger, clientOf } from "./ledger.ts";
@@ -14,6 +14,13 @@ export function claimOf(message: Message): Claim | undefined {
   if (message.kind === "point") return message.isReply ? message : undefined;
   if (message.kind === "vector" || message.kind === "state") return { ...message.group, vector: message.vector };
   return undefined;
+}
+
+/** A server has the events that it pushes. */
+function pushedBy(message: Message): Claim | undefined {
+  if (message.kind !== "events") return undefined;
+  const { actor, lastSeq } = Run.decode(message.run);
+  return { ...message.group, vector: new VersionVector([[actor, lastSeq]]) };
 }
 
 /** What a member must not confirm to `peer` with this message. `states`: those that its sums may stand for. */
@@ -46,7 +53,7 @@ export class SaveState {
   readonly #stage: Stage;
   readonly #ledger: Ledger;
   readonly #host: Host;
-  /** The last answer about each group on this link, raised by later acknowledgements, and when it came. */
+  /** The last answer about each group on this link, raised by later acknowledgements and events, and when it came. */
   readonly #answers = new Map<string, Claim & { readonly atMs: number }>();
   /** What the client held when this link began. Later events may be newer than an answer. */
   readonly #held = new Map<string, Claim>();
@@ -77,7 +84,7 @@ export class SaveState {
   received(message: Message): void {
     // An equal sum shows that the server has caught up.
     if (message.kind === "sums" && message.sums.length > 0) this.#answers.clear();
-    const claim = claimOf(message);
+    const claim = claimOf(message) ?? pushedBy(message);
     if (claim === undefined) return;
     const { key } = claim;
     const level = this.#host.core.serverLink?.answerTo(key) ?? "unavailable";
