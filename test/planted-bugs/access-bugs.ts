@@ -100,6 +100,12 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
       "this.#request.isUnsent(event) ||",
       "true ||",
     ),
+    bug(
+      "a copy does not keep its id",
+      "group/actor-layout",
+      "(first + NUMBERS - 1) % NUMBERS",
+      "(first + NUMBERS / 4) % NUMBERS",
+    ),
     bug("retained runs are not sent again", "client/writes/retention", "lostRuns(named, confirmed, theirs)", "[]"),
     bug(
       "retained runs are not stored",
@@ -113,7 +119,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
       "COMPARED_MAX = 32",
       "COMPARED_MAX = 0",
     ),
-    bug("a write is in doubt with a sole server", "client/writes/own-writes", 'server.features.has("sole") ||', ""),
+    bug("a write is in doubt with a sole server", "client/writes/sent-events", 'dropper.features.has("sole")', "false"),
     bug("one of two members is sole", "serving/protocol", "this.#effects.isSole?.() === true", "true"),
   ]),
   ...noticedBy("integrity", [

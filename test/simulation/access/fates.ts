@@ -1,11 +1,11 @@
 // The oracle of delivery, applied to one client: a committed write reaches the members, unless a listed exception applies.
-import { type Message, Run, RunWalk } from "@coppice/replication/testing";
+import { type Message, Run, RunWalk, writeNumber } from "@coppice/replication/testing";
 import type { Accounts } from "./accounts.ts";
 import type { Claim } from "./confirmation.ts";
 import { type Content, contentIn, idsIn, markOf, timesIn } from "./content.ts";
 import { DOCUMENT } from "./document.ts";
 import type { Host } from "./host.ts";
-import type { Ledger, Write } from "./ledger.ts";
+import type { EventId, Ledger, Write } from "./ledger.ts";
 import type { Login } from "./login.ts";
 import type { Stage } from "./stage.ts";
 import type { WireEnd } from "./wire.ts";
@@ -99,6 +99,7 @@ export class Fates {
         const write = this.#ledger.writes.find((each) => each.id === id);
         if (write === undefined) continue;
         if (!write.events.some((event) => event.actor === actor && event.seq === seq)) {
+          this.#checkId(write, { actor, seq });
           write.events.push({ actor, seq });
           write.base = this.#ledger.stores
             .get(this.#server?.peer ?? "")
@@ -111,6 +112,13 @@ export class Fates {
       }
     }
     return writes;
+  }
+
+  /** A document's changes have ids of their own, so its parts and differences may carry a write under any number. */
+  #checkId({ id, key, events: [original] }: Write, copy: EventId): void {
+    if (original === undefined || this.#stage.typeOf(key) === DOCUMENT) return;
+    if (writeNumber(copy) !== writeNumber(original))
+      this.#stage.violate("delivery", `the copy of ${id} in ${key} has another id than the write`);
   }
 
   /** The server has told the client that it has these events. */
