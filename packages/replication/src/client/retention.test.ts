@@ -5,6 +5,8 @@ import { type GroupId, createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, test, vi } from "vitest";
 import { checkValue } from "../access/checks.ts";
+import { unpackFrame } from "../core/wire/frames.ts";
+import { decodeAnyMessage } from "../core/wire/member-codec.ts";
 import { createNode } from "../create-node.ts";
 import type { Node } from "../member/node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
@@ -154,6 +156,36 @@ describe("a restored server", () => {
     const ann = await site.device("ann");
     for (const node of [server, bob, ann]) await expectCount(node, 6);
     await expect.poll(stateOf(ann)).toEqual(SAVED);
+  });
+
+  test("is waited for, although the client had planned a rebase for copies that the server has lost since", async () => {
+    await using site = new Site();
+    await site.serve();
+    await alternate(await site.device("ann"), await site.device("bob"), 1);
+    await Promise.all([site.stop("ann"), site.stop("bob")]);
+    const full = site.serverDisk;
+    const copier = await site.serve(EMPTY);
+    await site.device("bob", IMPATIENT);
+    await expectCount(copier, 1);
+    await site.stop("bob");
+    // Without its fence, the plan lasts until the next server.
+    const transport = site.network.transport("held");
+    const send = transport.send.bind(transport);
+    let fences = 0;
+    const held = vi.spyOn(transport, "send").mockImplementation((link, frame) => {
+      const isFence = unpackFrame(frame).some((bytes) => decodeAnyMessage(bytes)?.kind === "point");
+      return isFence ? ++fences > 0 : send(link, frame);
+    });
+    const ann = await site.device("ann", { transport });
+    await ann.open(ID, gCounter);
+    await expect.poll(() => fences).toBeGreaterThan(0);
+    site.notices.length = 0;
+    await site.serve(EMPTY);
+    held.mockRestore();
+    await expect.poll(() => site.notices.map(({ message }) => message).join()).toContain("the server lacks");
+    await site.serve(full);
+    await expect.poll(stateOf(ann)).toEqual(SAVED);
+    await expectCount(ann, 2);
   });
 
   test("gets the accepted part of a run whose rest was refused, and the rebased writes", async () => {
