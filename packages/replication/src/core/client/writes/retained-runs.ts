@@ -3,10 +3,10 @@
  *
  * The journal has a run until the next snapshot or stored end, so the run is copied only with that commit. A group has these notes:
  *
- * | name       | content                                                              |
- * |------------|----------------------------------------------------------------------|
- * | `i`        | the index, as JSON: the epoch, and `[at, bytes, user]` of each batch |
- * | `r` + `at` | the runs of a batch, as in a journal record                          |
+ * | name        | content                                                                      |
+ * |-------------|------------------------------------------------------------------------------|
+ * | `i`         | the index, as JSON: the epoch, and `[at, bytes, user, pieces]` of each batch |
+ * | `rAT.PIECE` | the runs that one commit has added to a batch, as in a journal record        |
  */
 import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
 import type { Group } from "../../directory/group.ts";
@@ -19,7 +19,7 @@ import type { OwnLevels } from "../own-levels.ts";
 export const RETAINED_INDEX = "i";
 export const RETAINED_BATCH = "r";
 
-/** The newest batch is stored again with each checkpoint, until it has this size or age. */
+/** Each checkpoint stores the index, so runs share a row of it up to this size or age. */
 const BATCH_BYTES = 8 * 1024;
 const BATCH_MS = 3_600_000;
 const KEPT_MS = 7 * 24 * 3_600_000 + BATCH_MS;
@@ -32,7 +32,10 @@ export interface Batch {
   /** Empty if the server does not name its users. */
   readonly user: string;
   bytes: number;
-  storedBytes: number;
+  /** How many notes hold its runs. */
+  pieces: number;
+  /** The runs that no note holds yet. */
+  readonly fresh: Run[];
   /** Undefined while they are only in the storage. */
   runs?: Run[] | undefined;
 }
@@ -69,8 +72,8 @@ export class RetainedRuns {
   /** Takes an index from the storage. */
   take({ id, bytes: index }: GroupNote): void {
     if (index === undefined) return;
-    const [epoch, rows] = decodeJson(index) as [number, [number, number, string][]];
-    const batches = rows.map(([at, bytes, user]) => ({ at, user, bytes, storedBytes: bytes }));
+    const [epoch, rows] = decodeJson(index) as [number, [number, number, string, number][]];
+    const batches = rows.map(([at, bytes, user, pieces]) => ({ at, user, bytes, pieces, fresh: [] }));
     this.groups.set(encodeGroupId(id), { id, epoch, batches, removed: [], rests: false });
   }
 
@@ -84,8 +87,9 @@ export class RetainedRuns {
     const now = Math.floor(this.#core.wallNow());
     let last = batches.at(-1);
     if (last?.runs === undefined || last.user !== user || last.bytes >= BATCH_BYTES || now - last.at > BATCH_MS)
-      batches.push((last = { at: Math.max(now, (last?.at ?? 0) + 1), user, bytes: 0, storedBytes: 0, runs: [] }));
+      batches.push((last = { at: Math.max(now, (last?.at ?? 0) + 1), user, bytes: 0, pieces: 0, fresh: [], runs: [] }));
     last.runs?.push(run);
+    last.fresh.push(run);
     last.bytes += run.bytes.length;
     retained.rests = false;
     while (batches.reduce((sum, { bytes }) => sum + bytes, 0) > GROUP_BYTES_MAX) removeOldest(retained);
@@ -102,8 +106,9 @@ export class RetainedRuns {
       retained.isReading = retained.rests = false;
       if (notes === undefined) return;
       const stored = new Map(notes.map(({ name, bytes }) => [name, bytes]));
-      // A damaged batch is missing.
-      for (const batch of retained.batches) batch.runs ??= decodeRuns(stored.get(nameOf(batch)) ?? new Uint8Array());
+      // A damaged piece is missing.
+      for (const batch of retained.batches)
+        batch.runs ??= namesOf(batch).flatMap((name) => decodeRuns(stored.get(name) ?? new Uint8Array()));
       then();
     });
     return undefined;
@@ -121,8 +126,7 @@ export class RetainedRuns {
    *
    * @param forgottenAt the notes of writes up to this time are gone, so those writes must not be sent again
    */
-  sweep(isUnsettled: (group: Group) => boolean, forgottenAt: number): void {
-    const now = this.#core.wallNow();
+  sweep(isUnsettled: (group: Group) => boolean, forgottenAt: number, now: number): void {
     for (const [key, retained] of this.groups) {
       const { batches, removed } = retained;
       if (!retained.rests) {
@@ -130,7 +134,7 @@ export class RetainedRuns {
         const isLoaded = group?.phase === "active" && group.epoch === retained.epoch;
         const isNeeded = retained.isReading === true || (group !== undefined && isUnsettled(group));
         for (const batch of isNeeded ? [] : isLoaded ? batches.slice(0, -1) : batches)
-          if (batch.storedBytes === batch.bytes) batch.runs = undefined;
+          if (batch.fresh.length === 0) batch.runs = undefined;
         if (!isLoaded) this.#store(key);
         retained.rests = !isLoaded && !batches.some(({ runs }) => runs);
       }
@@ -151,23 +155,24 @@ export class RetainedRuns {
     const isOver = this.#core.groups.view(key)?.epoch !== epoch || this.#levels.get(key) === "none";
     while (isOver && batches.length > 0) removeOldest(retained);
     if (batches.length === 0) this.groups.delete(key);
-    const changed = batches.filter(({ bytes, storedBytes }) => bytes > storedBytes);
+    const changed = batches.filter(({ fresh }) => fresh.length > 0);
     if (changed.length + removed.length === 0) return;
-    for (const batch of removed.splice(0)) note(nameOf(batch));
-    for (const batch of changed) {
-      note(nameOf(batch), encodeRuns(batch.runs ?? []));
-      batch.storedBytes = batch.bytes;
-    }
-    const rows = batches.map(({ at, bytes, user }) => [at, bytes, user]);
+    for (const name of removed.splice(0).flatMap(namesOf)) note(name);
+    for (const batch of changed) note(nameOf(batch, batch.pieces++), encodeRuns(batch.fresh.splice(0)));
+    const rows = batches.map(({ at, bytes, user, pieces }) => [at, bytes, user, pieces]);
     note(RETAINED_INDEX, rows.length > 0 ? encodeJson([epoch, rows]) : undefined);
   }
 }
 
-function nameOf({ at }: Batch): string {
-  return RETAINED_BATCH + at;
+function nameOf({ at }: Batch, piece: number): string {
+  return `${RETAINED_BATCH}${at}.${piece}`;
+}
+
+function namesOf(batch: Batch): string[] {
+  return Array.from({ length: batch.pieces }, (_, piece) => nameOf(batch, piece));
 }
 
 function removeOldest({ batches, removed }: Retained): void {
   const oldest = batches.shift() as Batch;
-  if (oldest.storedBytes > 0) removed.push(oldest);
+  if (oldest.pieces > 0) removed.push(oldest);
 }
