@@ -113,9 +113,10 @@ export class OpenWrite<Mutator> {
   static bundle(writes: readonly OpenWrite<unknown>[], removes: (write: OpenWrite<unknown>) => boolean): void {
     const made = writes.flatMap((write) => (write.#event === undefined ? [] : { write, event: write.#event }));
     const parts = made.map(({ write, event }) => [write.#engine.key, write.#engine.epoch, writeNumber(event)] as const);
+    const isMove = writes.some(removes);
     for (const [index, { write, event }] of parts.length > 1 ? made.entries() : []) {
       const listed = index === 0 || parts.length <= LISTED_MAX ? parts : parts.slice(0, 1);
-      write.#engine.noted(event, { parts: listed, removes: removes(write) });
+      write.#engine.noted(event, { parts: listed, removes: isMove ? removes(write) : undefined });
     }
   }
 

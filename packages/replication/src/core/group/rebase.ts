@@ -35,6 +35,8 @@ export interface RebaseRequest {
   /** Why the server has refused an event. It is left out, and so are its values in later writes of the same rows. */
   refusalOf?(event: Dot): string | undefined;
   readonly notes?: NotesOfGroup;
+  /** See `WriteNotes.mirrors`. */
+  mirrors?(undo: WriteNote, step: WriteNote): boolean;
   /** Whether it is certain that no member holds an event. */
   isUnsent(event: Dot): boolean;
   /** Whether the node may make further events. */
@@ -177,12 +179,25 @@ export class Rebase {
       .filter((event) => this.#noteOf(event)?.time === undefined);
     const events = all.filter((event) => !this.#find(event));
     for (const event of events) this.#open.add(writeNumber(event));
+    // An undo and its step are void in all their groups, or only here if one of them has no other group.
+    const everywhere = new Set<number>();
     const voided = undonePairs(all, {
+      mayPair: (event) => {
+        const note = this.#noteOf(event) as WriteNote;
+        const step = note.parts && note.undoes?.find((undone) => this.#noteOf(undone)?.parts);
+        if (step === undefined) return true;
+        if (request.mirrors?.(note, this.#noteOf(step) as WriteNote) !== true) return false;
+        everywhere.add(writeNumber(event)).add(writeNumber(step));
+        return true;
+      },
       undoes: (event) => this.#noteOf(event)?.undoes,
       isOmitted: (event) => request.refusalOf?.(event) !== undefined || this.#noteOf(event)?.omit !== undefined,
       mayOmit: (event) => !this.#find(event) && request.isUnsent(event) && !request.isExcluded(event),
     });
     let hasExcluded = false;
+    // The rows that a move has failed to bring here. They exist at their origin, so no later write may insert them.
+    const unmoved = new Set<string>();
+    const keysOf = (event: RunEvent): string[] => this.#rebaser?.keysOf?.(event.delta, event) ?? [];
     for (const event of events) {
       const note = this.#noteOf(event);
       const reason = request.refusalOf?.(event);
@@ -191,15 +206,19 @@ export class Rebase {
       const delta = isUnfit ? this.#rebaser?.lean?.(event.delta, event) : undefined;
       const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
       // A device that was restored finds copies of later writes. The rebase that made them has omitted this one.
-      const wasOmitted = this.#inBase.findOther(event.actor, event.seq + 1, this.#source.vector.get(event.actor));
-      const mayCount = !isExcluded && !wasOmitted && request.condenseTo === undefined && this.#hasNeeds(note);
+      const wasOmitted = this.#inBase.findLater(event.actor, event.seq + 1, this.#source.vector);
+      const isBarred = isExcluded || wasOmitted || (unmoved.size > 0 && keysOf(event).some((key) => unmoved.has(key)));
+      const mayCount = !isBarred && request.condenseTo === undefined && this.#hasNeeds(note);
       hasExcluded ||= isExcluded;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
-      else if (voided.has(event)) this.#omit(event, { omit: "void", shares: voided.get(event) });
+      else if (voided.has(event)) this.#omit(event, { omit: "void", shares: voided.get(event), isNeedless: !everywhere.has(writeNumber(event)) });
       else if (!mayCount || !((!isUnfit && this.#keep(event)) || this.#rewrite(event, context)))
         this.#omit(event, { omit: "aside", reason });
       else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
       this.#open.delete(writeNumber(event));
+      const last = this.omitted.at(-1);
+      if (note?.removes === false && last?.event === event && last.note.omit === "aside")
+        for (const key of keysOf(event)) unmoved.add(key);
     }
     return hasExcluded;
   }

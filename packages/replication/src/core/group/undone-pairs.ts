@@ -4,6 +4,8 @@ import { writeNumber } from "./write-ids.ts";
 
 export interface PairFacts<Event> {
   undoes(event: Event): readonly Dot[] | undefined;
+  /** Whether an undo may be omitted with its step, as far as their transactions are concerned. */
+  mayPair(undo: Event): boolean;
   /** Whether the event will not count in any case. */
   isOmitted(event: Event): boolean;
   mayOmit(event: Event): boolean;
@@ -33,7 +35,7 @@ export function undonePairs<Event extends Dot>(
       open.pop();
       for (const undone of last.step) omitted.set(undone, undefined);
       omitted.set(last.undo, undoes?.at(-1));
-    } else if (undoes === undefined) open = [];
+    } else if (undoes === undefined || !facts.mayPair(event)) open = [];
     else open.push({ undo: event, left: new Set(undoes.map(writeNumber)), step: [] });
   }
   return omitted;

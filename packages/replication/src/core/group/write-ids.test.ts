@@ -18,7 +18,8 @@ test.for(["c011e00000001000", "0000fffffffffffd"])("a copy of a write of %s has 
   expect([1, 2, 3, 4, 5, 6].filter((seq) => holdsWrite(vector, { actor: origin, seq }))).toEqual([1, 2, 4, 5]);
   expect(new HeldWrites(vector).find({ actor: origin, seq: 5 })).toEqual({ actor: copy, seq: 2 });
   expect(holdsWrite(vector, { actor: actor(digits, "b"), seq: 4 })).toBe(false);
-  expect([3, 4].map((seq) => hasCopies(vector, new VersionVector([[origin, seq]])))).toEqual([false, true]);
+  // A device that was restored to its third write finds that a rebase has omitted it.
+  expect([2, 3, 4].map((seq) => hasCopies(vector, new VersionVector([[origin, seq]])))).toEqual([false, true, true]);
 });
 
 test("a long vector shows a copy that was added after an earlier search", () => {
@@ -48,6 +49,7 @@ test.for([
   const events = backlog.split(" ").map((kind, index) => ({ actor: origin, seq: index + 1, kind }));
   const omitted = undonePairs(events, {
     undoes: ({ kind }) => kind.match(/\d/g)?.map((digit) => ({ actor: origin, seq: Number(digit) })),
+    mayPair: () => true,
     isOmitted: ({ kind }) => kind === "x",
     mayOmit: ({ kind }) => kind !== "s",
   });

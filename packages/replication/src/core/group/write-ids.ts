@@ -5,6 +5,8 @@
 import { type Actor, type Dot, SEQ_MAX, type VersionVector, actorNode } from "@coppice/crdt";
 import { NUMBERS, actorNumber } from "./actor-layout.ts";
 
+const LATER_MAX = 2 ** 16;
+
 export function writeNumber({ actor, seq }: Dot): number {
   return (actorNumber(actor) + seq) % NUMBERS;
 }
@@ -51,6 +53,14 @@ export class HeldWrites {
     return this.#vector.covers(event.actor, event.seq) ? event : this.findOther(event.actor, event.seq, event.seq);
   }
 
+  /**
+   * An event of another actor that holds a write from `first` on. `ours` may be from a backup of the device, which wrote on.
+   * Without a limit, an unrelated actor would match too often.
+   */
+  findLater(actor: Actor, first: number, ours: VersionVector): Dot | undefined {
+    return this.findOther(actor, first, ours.get(actor) + LATER_MAX);
+  }
+
   /** An event of another actor that holds one of the writes from `first` to `last`. */
   findOther(actor: Actor, first: number, last: number): Dot | undefined {
     const related =
@@ -74,5 +84,5 @@ export function holdsWrite(vector: VersionVector, event: Dot): boolean {
 /** Whether `theirs` has copies in place of events of `ours`. A join of both would count these writes twice. */
 export function hasCopies(theirs: VersionVector, ours: VersionVector): boolean {
   const held = new HeldWrites(theirs);
-  return ours.aheadOf(theirs).some((actor) => held.findOther(actor, theirs.get(actor) + 1, ours.get(actor)));
+  return ours.aheadOf(theirs).some((actor) => held.findLater(actor, theirs.get(actor) + 1, ours));
 }

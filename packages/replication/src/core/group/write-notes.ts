@@ -6,6 +6,8 @@ import { HeldWrites, writeNumber } from "./write-ids.ts";
 /** How the names of the stored records begin. The number of the write follows. */
 export const WRITE_NOTE = "w";
 
+type Part = readonly [key: string, epoch: number, number: number];
+
 /** Plain JSON. */
 export interface WriteNote {
   /** Own writes of the same group without which this one must not count. */
@@ -13,11 +15,13 @@ export interface WriteNote {
   /** The writes that this one undoes. It needs them, too. */
   readonly undoes?: readonly Dot[];
   /** The parts of its transaction. Of a large one only the first part lists all, and the others list the first. */
-  readonly parts?: readonly (readonly [key: string, epoch: number, number: number])[];
-  /** Of a part: it deletes a row. */
-  readonly removes?: boolean;
-  /** Of a part: the others count without it, because it had nothing left to change, or this client has deleted its group. */
+  readonly parts?: readonly Part[];
+  /** Of a part: whether it deletes a row. Undefined if no part does. */
+  readonly removes?: boolean | undefined;
+  /** Of a part: the others count without it. It is void by itself; or it has no `omit`, and this client has deleted its group. */
   readonly isNeedless?: boolean;
+  /** Of a part: it was sent without the others. */
+  readonly wentAlone?: boolean;
   /** Of a part: a server has confirmed writes of its group and lost them. */
   readonly wasLost?: boolean;
   /** Of the oldest unconfirmed write in a snapshot, which hides the time that it followed; see `Run.follows`. */
@@ -64,6 +68,27 @@ export class WriteNotes {
     return this.#groups.get(key)?.notes.get(writeNumber(event));
   }
 
+  /** All parts of a write's transaction, if it has one. */
+  partsOf(note: WriteNote | undefined): NonNullable<WriteNote["parts"]> {
+    const parts = note?.parts ?? [];
+    const [first] = parts;
+    return (first && this.#ofPart(first)?.parts) ?? parts;
+  }
+
+  #ofPart([key, , number]: Part): WriteNote | undefined {
+    return this.in({ key }).get(number);
+  }
+
+  /** Whether the transaction of `undo` undoes all of the transaction of `step` and nothing else, and no part has gone ahead. */
+  mirrors(undo: WriteNote, step: WriteNote): boolean {
+    const undone = this.partsOf(undo).flatMap((part) =>
+      (this.#ofPart(part)?.undoes ?? []).map((event) => part[0] + writeNumber(event)),
+    );
+    const parts = this.partsOf(step);
+    const isUndone = (part: Part): boolean => undone.includes(part[0] + part[2]) && !this.#ofPart(part)?.wentAlone;
+    return undone.length === parts.length && parts.every(isUndone);
+  }
+
   add(group: Named, write: Dot | number, added: WriteNote): void {
     const number = typeof write === "number" ? write : writeNumber(write);
     const note = { ...this.in(group).get(number), ...added, at: this.#now() };
@@ -103,13 +128,13 @@ export class WriteNotes {
   }
 
   /** Drops old notes of the groups that have nothing to send. Returns the time of the newest that was dropped for room, or 0. */
-  sweep(isSettled: (key: string) => boolean): number {
+  sweep(isSettled: (key: string) => boolean, now: number): number {
     const settled = [...this.#groups.values()]
       .filter(({ key }) => isSettled(key))
       .flatMap((group) => Array.from(group.notes, ([number, { at = 0 }]) => ({ group, number, at })));
     if (settled.length > SETTLED_MAX) settled.sort((a, b) => b.at - a.at);
     for (const [index, { group, number, at }] of settled.entries())
-      if (index >= SETTLED_MAX || this.#now() - at > KEPT_MS) this.#remove(group.id, group.key, number);
+      if (index >= SETTLED_MAX || now - at > KEPT_MS) this.#remove(group.id, group.key, number);
     return settled[SETTLED_MAX]?.at ?? 0;
   }
 

@@ -25,6 +25,8 @@ export interface BundlesEnvironment {
   through(group: Group, run: Run): readonly Run[] | undefined;
   /** See `Retention.served`. */
   served(key: string): VersionVector | undefined;
+  /** See `OwnEpochs.owes`. */
+  owesEpoch(group: Group): boolean;
   resume(group: Group): void;
   blocked(server: Peer, group: Group): void;
 }
@@ -92,8 +94,11 @@ export class Bundles {
    */
   gather(server: Peer, group: Group, run: Run): Bundle | undefined {
     const bundle: Bundle = new Map([[run, group]]);
-    if (!server.features.has("bundle") || this.#divided.has(run))
-      return this.#mayGoAlone(server, group, run) ? bundle : undefined;
+    if (!server.features.has("bundle") || this.#divided.has(run)) {
+      if (!this.#mayGoAlone(server, group, run)) return undefined;
+      this.#core.notes.add(group, firstOf(run), { wentAlone: true });
+      return bundle;
+    }
     const seen = new Set<unknown>();
     let bytes = 0;
     for (const [each, owner] of bundle) {
@@ -130,9 +135,7 @@ export class Bundles {
   }
 
   #partsOf(group: Group, run: Run): NonNullable<WriteNote["parts"]> {
-    const parts = this.noteOf(group, run)?.parts ?? [];
-    const [first] = parts;
-    return (first && this.#core.notes.in({ key: first[0] }).get(first[2])?.parts) ?? parts;
+    return this.#core.notes.partsOf(this.noteOf(group, run));
   }
 
   /** The parts of a run's transaction that the server lacks. Undefined if that is not known yet, or if the run is now omitted. */
@@ -147,6 +150,9 @@ export class Bundles {
     const wasLost = this.noteOf(owner, run)?.wasLost === true;
     for (const [key, , number] of this.#partsOf(owner, run)) {
       const [group, note] = [groups.get(key), notes.in({ key }).get(number)];
+      // The server may refuse the deletion of the part's group.
+      const isDeleting = note?.isNeedless === true && !note.omit && group && this.#environment.owesEpoch(group);
+      if (isDeleting && !this.#hasWaited(run, OBSTACLE_INTERVALS * syncIntervalMs)) return undefined;
       if (note?.isNeedless === true || this.#unselected.has(key)) continue;
       if (note?.omit !== undefined) return omit({ omit: note.omit, reason: note.reason });
       if (group?.hasJournalTail === true && group.phase !== "failed") {

@@ -110,6 +110,7 @@ export class OwnWrites {
       authors: this.authors,
       clock: link.clock,
       served: (key) => link.retention.served(key),
+      owesEpoch: (group) => this.epochs.owes(group),
       recipient: (group) => {
         const { plan, replacement } = this.records.of(group);
         const isHeld = plan !== undefined || replacement?.isStored === false || !this.#mayWrite(group);
@@ -465,6 +466,7 @@ export class OwnWrites {
       isUnsent: (event) => this.#sent.isUnsent(group, event, server),
       refusalOf: ({ actor, seq }) => invalid.get(actor + seq),
       notes: this.#core.notes.in(group),
+      mirrors: (undo, step) => this.#core.notes.mirrors(undo, step),
       isExcluded: (event) =>
         rebasedBefore.has(event.actor) ||
         this.authors.isForeign(group, event) ||
@@ -510,7 +512,7 @@ export class OwnWrites {
   }
 
   /** Drops the notes that are no longer needed. Call only while everything is stored. */
-  sweep(): void {
+  sweep(isOnline: boolean): void {
     const groupOf = (key: string): Group | undefined => this.#core.groups.get(key);
     for (const group of this.noted()) this.authors.sweep(group, this.epochs.owes(group));
     this.#sent.sweep(groupOf);
@@ -518,8 +520,10 @@ export class OwnWrites {
       const group = groupOf(key);
       return group === undefined || !(group.hasJournalTail || this.owes(group));
     };
-    const forgottenAt = this.#core.notes.sweep(isSettled);
-    this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt);
+    // Nothing expires by a clock that no server has corrected.
+    const now = isOnline ? this.#core.wallNow() : Number.NaN;
+    const forgottenAt = this.#core.notes.sweep(isSettled, now);
+    this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt, now);
     for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;
     const { shared } = this.#environment.table.setAside;
     for (const key of shared.keys()) if (isSettled(key)) shared.delete(key);

@@ -61,6 +61,9 @@ export class Replacements {
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
     for (const { event, note } of omitted) this.#note(group, event, note, rebase !== undefined);
+    // The deletion is refused, so the other parts of a transaction need the part in this group again.
+    for (const [number, { isNeedless, omit }] of owes && rebase === undefined ? this.#core.notes.in(group) : [])
+      if (isNeedless === true && !omit) this.#core.notes.add(group, number, { isNeedless: false });
     // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
     const parts = rebase?.difference ?? [];
     for (const [index, part] of parts.slice(1).entries())

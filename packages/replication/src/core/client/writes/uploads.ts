@@ -31,6 +31,8 @@ export interface UploadsEnvironment extends Pick<SyncParts, "acknowledgements" |
   random(): number;
   /** See `Retention.served`. */
   served(key: string): VersionVector | undefined;
+  /** See `OwnEpochs.owes`. */
+  owesEpoch(group: Group): boolean;
   /** The server, if writes to the group may go to it now. */
   recipient(group: Group): Peer | undefined;
   /** The next run can never be sent as it is. */

@@ -1,0 +1,104 @@
+// Transactions that meet an undo, a later write or a deletion, beyond the table of the exhaustive test.
+import { createClient, createMemoryNetwork, createNode, createUndoManager, pnCounter, saveState } from "coppice";
+import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/collections";
+import { SimulatedDisk } from "coppice/testing";
+import { expect, it } from "vitest";
+
+const cards = defineTable({
+  name: "cards",
+  key: ["board", "id"],
+  partitionBy: "board",
+  schema: unchecked<{ board: string; id: string; title?: string; n: number }>(),
+  fields: { n: pnCounter },
+});
+const audit = defineTable({ name: "audit", key: "id", schema: unchecked<{ id: string }>() });
+const COMMON = { types: [cards.type, audit.type], heartbeatMs: 20 };
+const REFUSED = { board: "p", id: "z", title: "bad", n: 0 };
+
+/** The server has the row `x` on the board `p`. The client has it too, and is offline. */
+async function start() {
+  const network = createMemoryNetwork({ redialMs: [10, 20] });
+  const server = await createNode({
+    ...COMMON,
+    clients: network.transport("server"),
+    access: {
+      identify: (id) => ({ id, rules: { write: [["cards"], ["audit"]], delete: [["cards", "mine"]] } }),
+      checks: [checkRows(cards, ({ after }) => (after?.title === "bad" ? "bad title" : undefined))],
+    },
+  });
+  const storage = new SimulatedDisk().backend();
+  const ann = await createClient({ ...COMMON, storage, credential: "ann", transport: network.transport("ann") });
+  await ann.connect("memory:/server");
+  const [table, log] = [await openTable(ann, cards), await openTable(ann, audit)];
+  await transact(() => table.put({ board: "p", id: "x", n: 5 }), { ack: { replicas: 1 }, timeoutMs: 60_000 });
+  network.partition("ann", "server");
+  network.reset("ann", "server");
+  const [served, servedLog] = [await openTable(server, cards), await openTable(server, audit)];
+  const show = (...tables: [typeof table, typeof log]) => [
+    ...Array.from(tables[0].rows(), ({ board, id, n }) => `${board}.${id}=${n}`),
+    ...Array.from(tables[1].rows(), ({ id }) => id),
+  ];
+  return {
+    ann,
+    table,
+    log,
+    move: (from: string, board: string, title = "good") =>
+      void transact(() => {
+        const n = table.get([from, "x"])?.n ?? 0;
+        void table.delete([from, "x"]);
+        void table.put({ board, id: "x", title, n });
+      }),
+    async endsWith(...rows: string[]) {
+      network.heal("ann", "server");
+      network.reset("ann", "server");
+      await expect
+        .poll(() => [saveState(ann).getSnapshot().status, show(served, servedLog), show(table, log)])
+        .toEqual(["saved on the server", rows, rows]);
+    },
+    [Symbol.asyncDispose]: () => ann.close().then(() => server.close()),
+  };
+}
+
+it("keeps the other table's part of a transaction that is undone in one table", async () => {
+  await using site = await start();
+  const { table, log } = site;
+  void table.put(REFUSED);
+  const manager = createUndoManager(table);
+  void transact(() => {
+    void table.update(["p", "x"], { title: "new" });
+    void log.put({ id: "renamed" });
+  });
+  await manager.undo();
+  await site.endsWith("p.x=5", "renamed");
+});
+
+it("undoes two moves of one step", async () => {
+  await using site = await start();
+  void site.table.put(REFUSED);
+  const manager = createUndoManager(site.table, { mergeMs: 600_000 });
+  site.move("p", "q");
+  site.move("q", "r");
+  await manager.undo();
+  await site.endsWith("p.x=5");
+});
+
+it.for(["a move", "a correction", "a deletion"])("sets %s aside with the refused move before it", async (next) => {
+  await using site = await start();
+  site.move("p", "q", "bad");
+  if (next === "a move") site.move("q", "r");
+  else if (next === "a correction") void site.table.update(["q", "x"], { title: "good" });
+  else void site.table.delete(["q", "x"]);
+  await site.endsWith("p.x=5");
+  const listed = (await site.ann.superseded()).find(({ id }) => String(id) === "cards,q");
+  expect(listed?.writes).toHaveLength(2);
+});
+
+it.for([
+  { board: "mine", outcome: "accepted", rows: [] },
+  { board: "q", outcome: "refused", rows: ["p.x=5"] },
+])("counts a move only if the deletion of its target does: $outcome", async ({ board, rows }) => {
+  await using site = await start();
+  site.move("p", board);
+  await site.ann.delete(["cards", board]);
+  await site.endsWith(...rows);
+});
