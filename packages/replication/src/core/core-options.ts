@@ -9,6 +9,7 @@ import type { Feature } from "./wire/features.ts";
 import type { Checksums } from "./wire/messages.ts";
 import type { NoticeSubject } from "./notice.ts";
 import type { Group } from "./directory/group.ts";
+import type { GroupEngine } from "./group/engine.ts";
 import type { Limits } from "./limits.ts";
 import type { Changes } from "./group/changes.ts";
 
@@ -84,6 +85,8 @@ export interface CoreOptions {
   readonly features?: readonly Feature[] | undefined;
   /** A version vector of more actors is sent as a sketch; the simulation lowers it. Default 32. */
   readonly wholeVectorActorsMax?: number | undefined;
+  /** For simulations: the class of the engines, in place of `GroupEngine`. */
+  readonly Engine?: typeof GroupEngine;
   /** For the simulation: deleted counters are collected however few they are. */
   readonly collectsEagerly?: boolean | undefined;
   /** For a tab, whose events leave through a client: the largest message that can be sent. */

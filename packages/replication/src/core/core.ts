@@ -191,6 +191,7 @@ export class Core {
       pipeline: this.pipeline,
       unseen: this.unseen,
       steps: this.#steps,
+      Engine: options.Engine,
       engine: {
         limits: options.limits,
         unacknowledgedMax: () => this.role.unacknowledgedMax ?? Number(this.selection.isPartial),

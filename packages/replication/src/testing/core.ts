@@ -12,7 +12,7 @@ export { packFrames, Reassembly, RESUMABLE_ID_MIN, unpackFrame } from "../core/w
 export { decodeAnyMessage as decodeMessage, encodeAnyMessage as encodeMessage } from "../core/wire/member-codec.ts";
 export { encodeList } from "../core/wire/selection-list.ts";
 export type { Message } from "../core/wire/messages.ts";
-export type { GroupEngine as ReplicationServer } from "../core/group/engine.ts";
+export type { ReleasedEngine as ReplicationServer } from "../core/group/released-engine.ts";
 export { decodeRuns, encodeRuns, Run, RunWalk } from "../core/events/run.ts";
 export { GroupTransaction } from "../core/events/group-transaction.ts";
 export { RunBuilder } from "../core/events/run-builder.ts";

@@ -3,6 +3,8 @@ import type { StoredGroup } from "@coppice/storage";
 import { type ClientRoleEnvironment, ServerLink } from "../core/client/link.ts";
 import type { CoreOptions as BaseOptions } from "../core/core-options.ts";
 import { Core as BaseCore } from "../core/core.ts";
+import { ChangeLog } from "../core/directory/change-log.ts";
+import { ReleasedEngine } from "../core/group/released-engine.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol, membersOf } from "../core/member-protocol.ts";
 import type { ClientProtocol } from "../core/serving/protocol.ts";
@@ -15,11 +17,13 @@ export interface CoreOptions extends BaseOptions {
 export class Core extends BaseCore {
   readonly serverLink: ServerLink | undefined = this.role instanceof ServerLink ? this.role : undefined;
   readonly members: MemberProtocol | undefined = membersOf(this);
+  readonly changes: ChangeLog = this.members?.changes ?? new ChangeLog();
   readonly adopt: (stored: StoredGroup) => boolean;
 
   constructor(options: CoreOptions) {
     const { client } = options;
-    super(options, (parts) => (client === undefined ? new MemberProtocol(parts) : new ServerLink(parts, client)));
+    super({ ...options, Engine: ReleasedEngine }, (parts) => (client === undefined ? new MemberProtocol(parts) : new ServerLink(parts, client)));
+    if (this.members === undefined) this.table.changeListeners.add((key) => this.changes.note(key));
     this.adopt = (stored) => adoptScanned(this.table, stored, options.now());
   }
 

@@ -2,7 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { Core } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
-import type { GroupEngine } from "../core/group/engine.ts";
+import type { ReleasedEngine } from "../core/group/released-engine.ts";
 import { GroupHost as BaseHost, type HostEnvironment as BaseEnvironment } from "../replica/group-host.ts";
 import type { GroupSubscriptions } from "../replica/subscriptions.ts";
 
@@ -16,7 +16,7 @@ export class GroupHost extends BaseHost {
   }
 
   /** The released name of `engine`. */
-  server(): GroupEngine {
-    return this.engine();
+  server(): ReleasedEngine {
+    return this.engine() as ReleasedEngine;
   }
 }

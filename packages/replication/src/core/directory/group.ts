@@ -16,6 +16,7 @@ import {
 } from "./group-rows.ts";
 import type { Issued } from "../group/incarnation.ts";
 import type { GroupEngine } from "../group/engine.ts";
+import type { ReleasedEngine } from "../group/released-engine.ts";
 import type { RestingGroup } from "./resting-group.ts";
 
 /** Where a group stands: known from the catalogue, being loaded, in memory, a tombstone, or not readable. */
@@ -172,9 +173,9 @@ export class Group {
     return this.#engine;
   }
 
-  /** The released name of `engine`, for simulations. */
-  get server(): GroupEngine | undefined {
-    return this.#engine;
+  /** The released name of `engine`. Only for the core of `./testing`, whose engines are of this class. */
+  get server(): ReleasedEngine | undefined {
+    return this.#engine as ReleasedEngine | undefined;
   }
 
   get typeName(): string {

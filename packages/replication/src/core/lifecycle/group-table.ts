@@ -41,6 +41,7 @@ export interface GroupTableEnvironment {
   readonly steps: StepQueue;
   readonly unseen: UnseenWrites;
   readonly engine: EngineEnvironment;
+  readonly Engine: typeof GroupEngine | undefined;
   /** Read what is stored of a group, then call `loaded` or `loadFailed`. */
   read(group: Group): void;
   /** An engine holds what is stored of its group, and is not in use yet. */
@@ -241,7 +242,7 @@ export class GroupTable {
   loaded(group: Group, stored: StoredGroup | undefined): void {
     this.#queue.done(group);
     if (group.phase !== "loading") return;
-    const engine = new GroupEngine(
+    const engine = new (this.#environment.Engine ?? GroupEngine)(
       this.#environment.engine,
       group.key,
       group.meta(),
