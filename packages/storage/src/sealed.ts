@@ -6,6 +6,7 @@ import { Writer } from "@coppice/crdt";
 import { crc32 } from "#platform";
 import { crcOf, crcOfText } from "./platform/crc.ts";
 import { StorageError } from "./error.ts";
+import { putUint32 } from "./little-endian.ts";
 
 export const SEAL_BYTES = 4;
 /** The place of a seal that is still to be written. */
@@ -48,10 +49,7 @@ export function seal(writer: Writer, place: string, start = 0): Uint8Array {
 export function writeSeal(record: Uint8Array, seed: number): void {
   const end = record.length - SEAL_BYTES;
   const crc = end > SHORT_BYTES_MAX ? crc32(record.subarray(0, end), seed) : crcOf(record, end, seed);
-  record[end] = crc & 255;
-  record[end + 1] = (crc >>> 8) & 255;
-  record[end + 2] = (crc >>> 16) & 255;
-  record[end + 3] = crc >>> 24;
+  putUint32(record, end, crc);
 }
 
 /** Up to here plain code is faster than a call of zlib. */

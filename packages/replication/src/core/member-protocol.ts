@@ -21,12 +21,11 @@ import { Neighbours } from "./peers/neighbours.ts";
 import { PeerDifferences } from "./peers/peer-differences.ts";
 import { PeerExchange } from "./peers/peer-exchange.ts";
 import { spansRestore } from "./group/restored-epoch.ts";
-import { decodeAnyMessage } from "./wire/member-codec.ts";
+import { decodeAnyMessage, encodeAnyMessage } from "./wire/member-codec.ts";
 import type { Peer } from "./peers/peer.ts";
 import { Rechecks } from "./peers/rechecks.ts";
 import { encoderFor } from "./peers/relay.ts";
 import { Router } from "./peers/router.ts";
-import { encodeMessage } from "./wire/message-codec.ts";
 import type { GroupRef, Heartbeat, Hello, Message } from "./wire/messages.ts";
 import { encodeEvents } from "./sync/acknowledgements.ts";
 import { ActorWarnings } from "./sync/actor-warnings.ts";
@@ -230,7 +229,7 @@ export class MemberProtocol implements CoreRole {
   }
 
   greeted(peer: Peer): void {
-    peer.post(encodeMessage({ kind: "limit", messageBytesMax: this.#environment.limits.messageBytesMax }));
+    peer.post(encodeAnyMessage({ kind: "limit", messageBytesMax: this.#environment.limits.messageBytesMax }));
   }
 
   admit(peer: Peer, message: Message): Message | undefined {
@@ -296,7 +295,7 @@ export class MemberProtocol implements CoreRole {
         return this.exchange.onMembers(peer, message);
       case "select":
         core.peers.selectors?.select(peer, message.selection, message.isSelected);
-        return peer.post(encodeMessage({ kind: "access", level: "delete", selection: message.selection }));
+        return peer.post(encodeAnyMessage({ kind: "access", level: "delete", selection: message.selection }));
       case "access":
         peer.knowsSelections = true;
         if (!peer.unanswered.delete(message.selection) || peer.unanswered.size > 0) return;

@@ -9,6 +9,7 @@ import { Writer } from "@coppice/crdt";
 import { type Digest, type GroupId, type GroupStorage, type ScannedSnapshot, decodeGroupKey } from "@coppice/storage";
 import { equals } from "uint8arrays/equals";
 import { nextTurn } from "@coppice/storage/basics";
+import { domainIfStoredAt } from "../core/directory/directory-queries.ts";
 import { groupHash } from "../core/group/digest.ts";
 import type { Peer } from "../core/peers/peer.ts";
 import { encodeAnyMessage } from "../core/wire/member-codec.ts";
@@ -179,7 +180,7 @@ export class ContentChecksums {
    */
   #writeContent(key: string, stored: ScannedSnapshot | undefined, writer: Writer): string | undefined {
     const { core } = this.#driver;
-    const domain = stored && core.groups.domainIfStoredAt(key, stored.row.digest);
+    const domain = stored && domainIfStoredAt(core.groups, key, stored.row.digest);
     writer.reset();
     try {
       if (stored !== undefined && domain !== undefined) {

@@ -44,7 +44,7 @@ export class MemberRole extends LocalRole {
       const events = await serveClients(this.driver, this.#services, options.clients);
       this.#clientEvents.attach({ ...events, damaged: () => {} });
     }
-    if (options.redialKnownPeers) options.transport?.discovered(toDial(former?.peers ?? []), "record");
+    if (options.redialKnownPeers ?? true) options.transport?.discovered(toDial(former?.peers ?? []), "record");
     const { known } = this.#services.members.collection;
     const bans = options.transport?.bans;
     const forgetBanned = (): void => known.ids.forEach((id) => bans?.isBanned?.(id) === true && known.forget(id));

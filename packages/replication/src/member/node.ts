@@ -3,6 +3,7 @@ import { type GroupId, decodeGroupKey, encodeGroupId } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
 import type { RecheckOptions } from "../access/access-options.ts";
 import type { NewShare, Share, ShareOptions, Shares } from "../access/shares.ts";
+import { countGroups } from "../core/directory/directory-queries.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import { BaseNode, openRole } from "../node/base-node.ts";
 import type { Driver } from "../node/driver.ts";
@@ -90,7 +91,7 @@ export class Node extends BaseNode {
 
   /** Returns the number of groups in each domain, without deleted ones, in constant time. */
   countGroups(): ReadonlyMap<string, number> {
-    return this.#driver.core.groups.counts();
+    return countGroups(this.#driver.core.groups);
   }
 
   /**

@@ -268,20 +268,16 @@ export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
     snapshotIntervalMs: 60_000,
   });
   return {
+    // The options that only a member reads pass unchanged.
+    ...options,
     types,
     transport: checkTransport("transport", options.transport),
-    clients: options.clients,
     credential: !isClient || typeof credential === "function" ? credential : checkCredentials(credential),
     user,
-    access: options.access,
     ...checkPolicies(options, policy),
     domains: options.domains && [...options.domains],
     replicate: checkReplicate(isClient ? { ...options, replicate: options.replicate ?? "opened" } : options),
     rosters: new Map(Object.entries(options.rosters ?? {}).map(([domain, ids]) => [domain, [...new Set(ids)]])),
-    collectClientRows: options.collectClientRows,
-    soleMember: options.soleMember,
-    redialKnownPeers: options.redialKnownPeers ?? true,
-    peerExchange: options.peerExchange ?? true,
     syncIntervalMs: checkInterval("syncIntervalMs", options.syncIntervalMs ?? 5000),
     idleGraceMs: checkInterval("idleGraceMs", options.idleGraceMs ?? 60_000),
     heartbeatMs: checkInterval("heartbeatMs", options.heartbeatMs ?? 1000),

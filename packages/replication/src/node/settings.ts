@@ -35,8 +35,8 @@ export interface ResolvedPolicy {
 export interface ResolvedNodeOptions {
   readonly types: readonly AnyCrdtType[];
   readonly transport: Transport | undefined;
-  readonly access: Access | undefined;
-  readonly clients: Transport | undefined;
+  readonly access?: Access | undefined;
+  readonly clients?: Transport | undefined;
   readonly credential: CredentialSource | undefined;
   readonly user: string | undefined;
   /** Of domains that have none of their own. */
@@ -48,10 +48,12 @@ export interface ResolvedNodeOptions {
   /** What is selected from the start (`selections.ts`); undefined for all groups of the domains. */
   readonly replicate: readonly string[] | undefined;
   readonly rosters: ReadonlyMap<string, readonly PeerId[]>;
-  readonly collectClientRows: boolean | undefined;
-  readonly soleMember: boolean | undefined;
-  readonly redialKnownPeers: boolean;
-  readonly peerExchange: boolean;
+  readonly collectClientRows?: boolean | undefined;
+  readonly soleMember?: boolean | undefined;
+  /** Default true. */
+  readonly redialKnownPeers?: boolean | undefined;
+  /** Default true. */
+  readonly peerExchange?: boolean | undefined;
   readonly syncIntervalMs: number;
   readonly idleGraceMs: number;
   readonly heartbeatMs: number;

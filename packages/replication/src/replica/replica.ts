@@ -133,13 +133,9 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
     return this.#host.acknowledge(engine, result, engine.version !== before, options);
   }
 
-  /** For `UndoManager`: makes a handle write with the mutators of another type; returns how to stop. */
-  static writeThrough(replica: Replica<unknown, unknown>, type: AnyCrdtType): () => void {
-    replica.#host.engine();
-    if (replica.#writer !== replica.type)
-      throw new TypeError("this replica has an undo manager already: close it, or open the group again");
+  /** For `UndoManager`: makes a handle write with the mutators of a type. */
+  static writeThrough(replica: Replica<unknown, unknown>, type: AnyCrdtType): void {
     replica.#writer = type;
-    return () => void (replica.#writer = replica.type);
   }
 
   /** For the functions that take a replica, such as `saveState`. */

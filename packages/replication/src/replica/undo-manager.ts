@@ -33,6 +33,22 @@ export function createUndoManager(replica: Layered | Replica<unknown, unknown>, 
   return new UndoManager(replica, new UndoHistory(replica.type, options));
 }
 
+/** The replicas that have an undo manager. */
+const managed = new WeakSet<Replica<unknown, unknown>>();
+
+/** Makes a replica write with the mutators of a history; returns how to stop. */
+function attach(replica: Replica<unknown, unknown>, type: AnyCrdtType): () => void {
+  // This throws if the replica is closed.
+  Replica.host(replica).engine();
+  if (managed.has(replica)) throw new TypeError("this replica has an undo manager already: close it, or open the group again");
+  if (type !== replica.type) managed.add(replica);
+  Replica.writeThrough(replica, type);
+  return () => {
+    managed.delete(replica);
+    Replica.writeThrough(replica, replica.type);
+  };
+}
+
 /** The steps of one replica that can be undone and redone. Made by {@link createUndoManager}. */
 export class UndoManager implements Disposable {
   readonly #replica: Replica<unknown, unknown>;
@@ -42,7 +58,7 @@ export class UndoManager implements Disposable {
   constructor(replica: Replica<unknown, unknown>, history: UndoHistory<AnyCrdtType>) {
     this.#replica = replica;
     this.#history = history;
-    this.#stops = [Replica.writeThrough(replica, history.type), replica.onDelete(() => history.clear())];
+    this.#stops = [attach(replica, history.type), replica.onDelete(() => history.clear())];
   }
 
   /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */

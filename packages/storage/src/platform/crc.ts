@@ -3,6 +3,7 @@
  * Approach to Building High Performance Software-based CRC Generators", ISCC 2005). For few bytes this beats a call of
  * native code.
  */
+import { getInt32 } from "../little-endian.ts";
 
 /** Table `n` (from `256 * n` on) holds what a byte makes of the remainder that is followed by `n` more bytes. */
 const TABLES = new Int32Array(8 * 256);
@@ -21,7 +22,7 @@ export function crcOf(bytes: Uint8Array, end: number, seed: number): number {
   let crc = ~seed;
   let at = 0;
   for (; at + 8 <= end; at += 8) {
-    crc ^= word(bytes, at);
+    crc ^= getInt32(bytes, at);
     crc =
       tabled(7, crc & 255) ^
       tabled(6, (crc >>> 8) & 255) ^
@@ -45,9 +46,4 @@ export function crcOfText(text: string): number {
 
 function tabled(table: number, byte: number): number {
   return TABLES[256 * table + byte] as number;
-}
-
-function word(bytes: Uint8Array, at: number): number {
-  const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8) | ((bytes[at + 2] as number) << 16);
-  return low | ((bytes[at + 3] as number) << 24);
 }

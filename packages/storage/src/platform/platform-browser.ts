@@ -1,5 +1,5 @@
 /** What browsers offer. Same names as `platform-node.ts`, but for those about LevelDB. */
-import { concat } from "uint8arrays/concat";
+import { Writer } from "@coppice/crdt";
 import { crcOf } from "./crc.ts";
 
 /** Ways to store bytes smaller; the numbers are part of the disk format. */
@@ -53,7 +53,7 @@ async function pump(stream: Transform, input: Uint8Array, lengthMax: number): Pr
   const reader = stream.readable.getReader();
   for (;;) {
     const { value: chunk } = await reader.read();
-    if (chunk === undefined) return concat(chunks, length);
+    if (chunk === undefined) break;
     length += chunk.length;
     if (length > lengthMax) {
       reader.cancel().catch(() => undefined);
@@ -61,6 +61,9 @@ async function pump(stream: Transform, input: Uint8Array, lengthMax: number): Pr
     }
     chunks.push(chunk);
   }
+  const whole = new Writer(length);
+  for (const chunk of chunks) whole.raw(chunk);
+  return whole.peek();
 }
 
 /** Creates a directory with its parents and returns the path in it for an engine's files. */

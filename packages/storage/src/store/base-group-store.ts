@@ -32,7 +32,6 @@ import { groupsOf, type MaybeLater, packCommit, type PackedCommit } from "./pack
 import { codecOf } from "./formats/packed-body.ts";
 import { tellRotten } from "./corrupt-files.ts";
 import { removeLooseParts, writeParts } from "./parts/loose-parts.ts";
-import type { ReceiptStore } from "./receipt-store.ts";
 import { StoreEngine } from "./store-engine.ts";
 import { quarantineOther, recordKey, SLOTS, SUPERSEDED_SPACE, SWEEP_SPACE } from "./formats/store-keys.ts";
 import { recordHasJournalTail, storedGroup } from "./load-group.ts";
@@ -70,7 +69,6 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   protected readonly states: WriteStateCache;
   protected readonly reads: GroupReads = new GroupReads();
   protected readonly queue: CommitQueue<PackingCommit>;
-  protected receipts: ReceiptStore | undefined;
   readonly #lifecycle = new Lifecycle();
 
   constructor(backend: StorageBackend, options: GroupStoreOptions, inventory?: Inventory) {
@@ -140,14 +138,12 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     this.checkOpen();
     const packing = this.pack(commit);
     if (packing instanceof Promise) packing.catch(() => undefined);
-    if (commit.receipts !== undefined) this.receipts?.sweep(this.now());
     // Queued before it is packed: a small commit must not overtake a large one that is still being compressed.
     await this.queue.add({ packing, sync: options.sync === true, signal: options.signal });
   }
 
   protected pack(commit: GroupCommit): MaybeLater<PackedCommit> {
-    const now = this.now();
-    return packCommit(commit, this.codec, now, this.receipts?.entries(commit.receipts ?? [], now) ?? []);
+    return packCommit(commit, this.codec, this.now(), []);
   }
 
   async load(id: GroupId, options: { signal?: AbortSignal } = {}): Promise<StoredGroup | undefined> {
@@ -285,10 +281,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 
   async sync(): Promise<void> {
     this.checkOpen();
-    const { inventory } = this.engine;
-    const end = await this.queue.alone(async () => inventory?.end);
+    // The commits before this call are written first.
+    await this.queue.alone(async () => {});
     await this.backend.sync();
-    await inventory?.synced(end);
   }
 
   async close(): Promise<void> {
@@ -389,11 +384,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     }
     this.engine.tails.add(planner.tails);
     this.states.trim();
-    this.engine.inventory?.add(planner.begun);
-    if (sync || this.engine.inventory?.isBehind === true) {
-      if (!sync) await this.backend.sync();
-      await this.engine.inventory?.synced();
-    }
+    await this.engine.inventory?.committed(planner.begun, sync, this.backend);
     for (const key of planner.sweeps) await sweepGroup(this.engine, key);
     if (planner.dropsParts) await this.#removeLooseParts();
   }

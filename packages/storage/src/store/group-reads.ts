@@ -3,9 +3,6 @@ import type { WholeRecords } from "./record-slots.ts";
 
 /** Most groups whose records are kept from a listing, about 700 bytes each. */
 const LISTED_MAX = 20_000;
-/** How often a pause in reading is looked for, and how many times at most. */
-const PAUSE_MS = 50;
-const PAUSES_MAX = 200;
 
 /** A read of a group, or several at once. */
 export interface Reading {
@@ -54,11 +51,9 @@ export class GroupReads {
     if (--reading.count === 0) this.#readings.delete(key);
   }
 
-  /** For work that can wait until the groups that are needed after a start have been read. */
-  async pause(signal: AbortSignal): Promise<void> {
-    for (let left = PAUSES_MAX; left > 0 && this.#readings.size > 0 && !signal.aborted; left--) {
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-    }
+  /** Whether any group is being read. */
+  get isBusy(): boolean {
+    return this.#readings.size > 0;
   }
 
   /** A group is about to be written to, until `wrote`. */

@@ -7,7 +7,7 @@ import { type GroupRecord, recordSeed } from "./formats/group-record.ts";
 import { readSlots, scanSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
 import { readHistory } from "./group-history.ts";
 import { encodeEarlier, expireEarlier, readEarlier } from "./journals/earlier-events.ts";
-import type { MaybeLater, PackedCommit } from "./pack-commit.ts";
+import { type MaybeLater, packCommit, type PackedCommit } from "./pack-commit.ts";
 import type {
   CatalogueRow,
   GroupCommit,
@@ -25,6 +25,9 @@ import { BaseGroupStore } from "./base-group-store.ts";
 import { Inventory } from "./inventory.ts";
 
 const DAY_MS = 24 * 3_600_000;
+/** How often a pause in reading is looked for, and how many times at most. */
+const PAUSE_MS = 50;
+const PAUSES_MAX = 200;
 
 /**
  * Returns a store for all groups of a node in one backend. Throws `INVALID_OPTIONS` or `INVALID_ADAPTER`. `open` fails
@@ -43,6 +46,7 @@ export function createGroupStore(backend: StorageBackend, options: GroupStoreOpt
 
 class GroupStore extends BaseGroupStore implements GroupStorage {
   readonly #inventory: Inventory;
+  readonly #receipts: ReceiptStore;
   /** Ends the comparison with the inventory. */
   #stopComparing = new AbortController();
   #comparing: Promise<void> | undefined;
@@ -53,7 +57,7 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
     const inventory = new Inventory(backend.inventory);
     super(backend, options, inventory);
     this.#inventory = inventory;
-    this.receipts = new ReceiptStore(this.engine, async (ops) => {
+    this.#receipts = new ReceiptStore(this.engine, async (ops) => {
       this.checkOpen();
       await this.queue.alone(() => this.engine.write(ops));
     });
@@ -61,7 +65,9 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
 
   protected override pack(commit: GroupCommit): MaybeLater<PackedCommit> {
     this.#expire();
-    const packing = super.pack(commit);
+    const now = this.now();
+    const packing = packCommit(commit, this.codec, now, this.#receipts.entries(commit.receipts ?? [], now));
+    if (commit.receipts !== undefined) this.#receipts.sweep(now);
     const { snapshots } = commit;
     if (snapshots?.some(({ earlier }) => earlier !== undefined) !== true) return packing;
     const records = Promise.all(snapshots.map((snapshot) => encodeEarlier(snapshot, this.codec)));
@@ -80,6 +86,13 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
       snapshot && readEarlier(this.engine, snapshot),
     ]);
     return earlier === undefined ? group : { ...group, earlier };
+  }
+
+  override async sync(): Promise<void> {
+    this.checkOpen();
+    const end = await this.queue.alone(async () => this.#inventory.end);
+    await this.backend.sync();
+    await this.#inventory.synced(end);
   }
 
   /** A node writes its record at each start and stop, so this also covers a store without commits. */
@@ -205,7 +218,7 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
 
   async readReceipt(_id: GroupId, name: string): Promise<Uint8Array | undefined> {
     this.checkOpen();
-    return await this.receipts?.read(name, this.now());
+    return await this.#receipts.read(name, this.now());
   }
 
   /** Tells of groups that are gone, when not as many are stored as there should be. Nobody waits for that. */
@@ -218,7 +231,10 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
   async #findLost(groups: number, sum: number, signal: AbortSignal): Promise<void> {
     const { end } = this.#inventory;
     await this.backend.sync();
-    await this.reads.pause(signal);
+    // The groups that are needed after a start are read first.
+    for (let left = PAUSES_MAX; left > 0 && this.reads.isBusy && !signal.aborted; left--) {
+      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    }
     if (await this.#inventory.confirm(groups, sum, end)) return;
     for (const { key } of await this.#inventory.compare(scanSlots(this.backend, "", signal))) {
       const id = orDamaged(() => decodeGroupKey(key));

@@ -10,7 +10,7 @@
  * It only ever names groups that are on stable storage: one that a power cut took was never promised, and is not missing.
  */
 import type { HybridTime } from "@coppice/crdt";
-import type { SideText } from "../backend.ts";
+import type { SideText, StorageBackend } from "../backend.ts";
 import { crcOfText } from "../platform/crc.ts";
 import type { BegunEpoch } from "./commit-planner.ts";
 import { emptyRecord, epochHash, GroupRecord, recordSeed } from "./formats/group-record.ts";
@@ -91,6 +91,14 @@ export class Inventory {
       this.#waiting.push({ key, epoch, time, type });
       if (isNew && this.#groups !== undefined) this.#groups++;
     }
+  }
+
+  /** Takes note of a commit, and syncs the backend when many epochs wait for that. */
+  async committed(begun: readonly BegunEpoch[], isSynced: boolean, backend: StorageBackend): Promise<void> {
+    this.add(begun);
+    if (!isSynced && !this.isBehind) return;
+    if (!isSynced) await backend.sync();
+    await this.synced();
   }
 
   /** Whether so many wait that they should be synced. */

@@ -2,7 +2,7 @@ import { lowerBound } from "../../lower-bound.ts";
 import { addDigest, equalDigest } from "../group/digest.ts";
 import type { Group } from "./group.ts";
 import { COMPARED, COUNTED, type GroupRows, type RowFlag, type RowNumber } from "./group-rows.ts";
-import type { DomainSum, List, Sketch as SketchMessage } from "../wire/messages.ts";
+import type { DomainSum, List } from "../wire/messages.ts";
 import { CELL_WORDS, type Difference, SKETCH_CELLS_MAX, Sketch } from "../wire/sketch.ts";
 import type { Digest } from "@coppice/storage";
 
@@ -134,26 +134,20 @@ export class DomainIndex {
     for (let at = 0; at < this.#size; at++) this.#rows.set(this.#members[at] as number, flag, isSet);
   }
 
-  /** Cells `from` to `to` of the sketch of all groups and digests, as of `version`. */
-  sketch(from: number, to: number): SketchMessage {
-    const cells = this.#sketchOf(to).cells(from, to);
-    return { kind: "sketch", domain: this.name, version: this.#version, from, cells };
-  }
-
   /** The groups that differ from those behind a peer's cells; undefined when the cells are too few. */
   differing(cells: Uint32Array): Difference | undefined {
-    return this.#sketchOf(cells.length / CELL_WORDS).difference(cells, (hash) =>
+    return this.sketchOf(cells.length / CELL_WORDS).difference(cells, (hash) =>
       this.withHash(hash).map((row) => this.#rows.digest(row)),
     );
   }
 
   /** How many of a peer's cells will likely do, when these were too few. */
   enough(cells: Uint32Array): number {
-    return this.#sketchOf(cells.length / CELL_WORDS).enough(cells);
+    return this.sketchOf(cells.length / CELL_WORDS).enough(cells);
   }
 
   /** The sketch, of `length` cells at least. */
-  #sketchOf(length: number): Sketch {
+  sketchOf(length: number): Sketch {
     if (this.#sketch !== undefined && this.#sketch.length >= length) return this.#sketch;
     let cells = SKETCH_CELLS;
     while (cells < length) cells *= SKETCH_GROWTH;

@@ -4,6 +4,7 @@ import { VersionVector, createActor, gCounter } from "@coppice/crdt";
 import { type CatalogueRow, type GroupId, encodeGroupId } from "@coppice/storage";
 import { describe, expect, it } from "vitest";
 import { groupHash } from "../group/digest.ts";
+import { countGroups } from "./directory-queries.ts";
 import { GroupDirectory } from "./group-directory.ts";
 import { listPages } from "./list-pages.ts";
 import { emptyMeta } from "./group.ts";
@@ -140,7 +141,7 @@ describe("the directory of groups", () => {
     const groups = directory(3);
     groups.addStored({ ...stored(3), epoch: 2 }, false);
     groups.add("quiet", "squiet!", "gcounter", 1);
-    const count = (): unknown => Object.fromEntries(groups.counts());
+    const count = (): unknown => Object.fromEntries(countGroups(groups));
     expect(count()).toEqual({ words: 3, "": 1 });
     const group = groups.get(keyOf(1));
     group?.restart(2, "gcounter");
@@ -164,7 +165,7 @@ describe("the directory of groups", () => {
       groups.rest();
     }
     expect([groups.size, [...groups.keys()].length, [...groups.views()].length]).toEqual([40, 40, 40]);
-    expect(groups.counts().get("passing")).toBe(0);
+    expect(countGroups(groups).get("passing")).toBe(0);
     for (let index = 0; index < 40; index++) expect(groups.get(keyOf(index))?.meta().digest).toEqual([index, 1]);
     expect(groups.add(idOf(0), held.key, "lww", 1)).toBe(held);
     expect(groups.get(held.key)).toMatchObject({ typeName: "lww", phase: "stored" });

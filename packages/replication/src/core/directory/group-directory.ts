@@ -10,6 +10,14 @@ import { RestingCodec, type RestingGroup, recordKey } from "./resting-group.ts";
 
 const DOZING_LOOKS = 8192;
 
+/** The tables of a directory; not to be changed by callers. */
+export interface DirectoryContents {
+  readonly rows: GroupRows;
+  readonly awake: ReadonlyMap<string, Group>;
+  /** By the number that the rows call a domain. */
+  readonly indexes: readonly DomainIndex[];
+}
+
 /** What is known of the groups of a node, by key. */
 export interface Groups {
   readonly size: number;
@@ -23,14 +31,12 @@ export interface Groups {
   nextKey(prefix: string, after: string): string | undefined;
   /** A read-only view of a group, which does not wake a resting one. */
   view(key: string): GroupView | undefined;
-  /** The domain of a living group whose state is not in memory and has this digest. Cheaper than {@link view}. */
-  domainIfStoredAt(key: string, digest: Digest): string | undefined;
   /** Every group; each is woken. */
   values(): Iterable<Group>;
   /** Read-only views of every group, which do not wake resting ones. */
   views(): Iterable<GroupView>;
-  /** How many groups of each domain are not deleted. */
-  counts(): ReadonlyMap<string, number>;
+  /** For the functions of `directory-queries.ts`. */
+  contents(): DirectoryContents;
 }
 
 /**
@@ -99,15 +105,6 @@ export class GroupDirectory implements Groups {
     return row === undefined ? undefined : this.#read(row);
   }
 
-  domainIfStoredAt(key: string, digest: Digest): string | undefined {
-    const [row, awake] = [this.#find(key), this.#awake.get(key)];
-    if (row === undefined || this.#rows.has(row, JOURNAL_TAIL)) return undefined;
-    const isStored = awake === undefined ? !this.#rows.has(row, DELETED) : awake.phase === "stored";
-    return isStored && equalDigest(awake?.digest() ?? this.#rows.digest(row), digest)
-      ? this.#indexOf(row).name
-      : undefined;
-  }
-
   #find(key: string): RowNumber | undefined {
     const row = this.#rows.find(key);
     return row === undefined || this.#rows.has(row, VACANT) ? undefined : row;
@@ -134,12 +131,8 @@ export class GroupDirectory implements Groups {
     }
   }
 
-  counts(): ReadonlyMap<string, number> {
-    const counts = this.#indexes.map(() => 0);
-    for (const row of this.#rows.taken()) {
-      if (!this.#rows.has(row, DELETED)) (counts[this.#rows.domain(row)] as number)++;
-    }
-    return new Map(this.#indexes.map(({ name }, number) => [name, counts[number] ?? 0]));
+  contents(): DirectoryContents {
+    return { rows: this.#rows, awake: this.#awake, indexes: this.#indexes };
   }
 
   /** Whether the digests of all these groups are known. */

@@ -68,18 +68,10 @@ export class AntiEntropy {
     if (this.isFetching(peer)) return;
     peer.lastSyncAt = this.#core.now();
     const { selection, groups } = this.#core;
-    if (selection.isPartial && !peer.knowsSelections) return this.#askSelected(peer);
+    if (selection.isPartial && !peer.knowsSelections) return this.#responder()?.askSelected(peer);
     const settled = this.sections.of(peer).filter(({ index }) => groups.knowsDigests(index));
     const sums = settled.map(({ name, index }) => sumOf(name, index));
     peer.post(encodeMessage({ kind: "sums", isReply: false, sums }));
-  }
-
-  /** A peer that knows no selections tells nothing by itself. */
-  #askSelected(peer: Peer): void {
-    for (const key of this.#core.selection.selections.groups) {
-      const group = this.#core.groups.get(key);
-      if (group !== undefined) this.ask(peer, group);
-    }
   }
 
   onSums(peer: Peer, { isReply, sums }: Sums): void {

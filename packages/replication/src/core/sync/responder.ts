@@ -114,6 +114,14 @@ export class Responder {
     return ours.groups;
   }
 
+  /** A peer that knows no selections tells nothing by itself. A client's server always knows them. */
+  askSelected(peer: Peer): void {
+    for (const key of this.#core.selection.selections.groups) {
+      const group = this.#core.groups.get(key);
+      if (group !== undefined) this.#antiEntropy.ask(peer, group);
+    }
+  }
+
   /** Has a section compared that a peer has otherwise. */
   compare(peer: Peer, { domain, groups: ours }: DomainSum, theirs: number): void {
     if (this.#antiEntropy.isFetching(peer)) return;
@@ -130,8 +138,10 @@ export class Responder {
   }
 
   #sketch(peer: Peer, name: string, from: number, to: number): void {
-    const sketch = this.#antiEntropy.sections.get(peer, name)?.index?.sketch(from, to);
-    if (sketch !== undefined) peer.post(encodeAnyMessage(sketch));
+    const index = this.#antiEntropy.sections.get(peer, name)?.index;
+    if (index === undefined) return;
+    const cells = index.sketchOf(to).cells(from, to);
+    peer.post(encodeAnyMessage({ kind: "sketch", domain: index.name, version: index.version, from, cells }));
   }
 
   /** A peer has nothing of these groups: to ask it for them would bring nothing. */

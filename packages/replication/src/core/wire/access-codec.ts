@@ -3,6 +3,7 @@ import { type Reader, type Writer, malformed } from "@coppice/crdt";
 import { GROUP_KEY_BYTES_MAX } from "@coppice/storage";
 import {
   ACCESS_ANSWERS,
+  type Access,
   type AccessMessage,
   type AllSelections,
   CREDENTIALS_MAX,
@@ -15,7 +16,7 @@ import {
 } from "./messages.ts";
 
 /** The messages that only a member writes. */
-export type ServerMessage = Extract<AccessMessage, { kind: "levels" | "refusal" | "users" | "recheck" }>;
+export type ServerMessage = CredentialReply | Extract<AccessMessage, { kind: "access" | "levels" | "refusal" | "users" | "recheck" }>;
 
 export function writeServerMessage(writer: Writer, message: Exclude<ServerMessage, { kind: "users" }>): void {
   if (message.kind === "levels") {
@@ -24,6 +25,11 @@ export function writeServerMessage(writer: Writer, message: Exclude<ServerMessag
     return;
   }
   if (message.kind === "refusal") return writeRefusal(writer, message);
+  if (message.kind === "credential") return writeReply(writer, message);
+  if (message.kind === "access") {
+    writer.byte(ACCESS_ANSWERS.indexOf(message.level));
+    return writer.string(message.selection);
+  }
   writer.string(message.origin);
   writer.uint(message.clock);
   writer.string(message.user);
@@ -37,7 +43,7 @@ export function writeAccess(writer: Writer, message: Exclude<AccessMessage, Serv
     writer.uint(message.id);
     return writer.uint(message.fragments);
   }
-  writer.byte(message.kind === "select" ? Number(message.isSelected) : ACCESS_ANSWERS.indexOf(message.level));
+  writer.byte(Number(message.isSelected));
   writer.string(message.selection);
 }
 
@@ -67,20 +73,22 @@ function writeSelections(writer: Writer, { sum, list }: AllSelections): void {
   writer.uint(list);
 }
 
-function writeCredential(writer: Writer, message: Credential | CredentialReply): void {
-  writer.byte(Number(message.isReply));
-  writer.uint(message.serial);
-  if (message.isReply) {
-    writer.uint(message.accepted);
-    writer.uint(message.validMs);
-    return writer.uint(message.messageBytesMax);
-  }
-  writer.uint(message.credentials.length);
-  for (const credential of message.credentials) writer.string(credential);
+function writeCredential(writer: Writer, { serial, credentials }: Credential): void {
+  writer.byte(0);
+  writer.uint(serial);
+  writer.uint(credentials.length);
+  for (const credential of credentials) writer.string(credential);
+}
+
+function writeReply(writer: Writer, { serial, accepted, validMs, messageBytesMax }: CredentialReply): void {
+  writer.byte(1);
+  for (const number of [serial, accepted, validMs, messageBytesMax]) writer.uint(number);
 }
 
 /** The messages that only a member reads. */
-export function readForServer(reader: Reader, kind: "selections" | "recheck"): AccessMessage {
+export function readForServer(reader: Reader, kind: "select" | "credential" | "selections" | "recheck"): AccessMessage {
+  if (kind === "select") return { kind, isSelected: readChoice(reader, kind, 1) === 1, selection: readName(reader) };
+  if (kind === "credential") return readChoice(reader, kind, 1) === 1 ? readReply(reader) : readCredential(reader);
   if (kind === "selections") {
     const hasSum = reader.uintMax(1, "the number of sums") === 1;
     const sum = hasSum ? { groups: reader.uint(), digest: [reader.uint32(), reader.uint32()] as const } : undefined;
@@ -93,8 +101,8 @@ export function readForServer(reader: Reader, kind: "selections" | "recheck"): A
 
 export function readAccess(
   reader: Reader,
-  kind: Exclude<AccessMessage["kind"], "selections" | "recheck">,
-): AccessMessage {
+  kind: Exclude<AccessMessage["kind"], "select" | "selections" | "recheck">,
+): AccessMessage | undefined {
   if (kind === "levels") {
     const levels = Array.from({ length: reader.count() }, () => LEVELS[reader.uintMax(LEVELS.length, "a level") - 1]);
     return { kind, levels };
@@ -105,23 +113,28 @@ export function readAccess(
     const length = reader.uintMax(CREDENTIALS_MAX, "the number of users");
     return { kind, users: Array.from({ length }, () => reader.string()) };
   }
-  const byte = reader.byte();
-  const level = ACCESS_ANSWERS[byte];
-  if (level === undefined || (kind !== "access" && byte > 1)) throw malformed(`${byte} in a message of kind ${kind}`);
-  if (kind === "credential") return readCredential(reader, byte === 1);
-  const selection = readName(reader);
-  return kind === "select" ? { kind, isSelected: byte === 1, selection } : { kind, level, selection };
+  // A client has no use for credentials.
+  if (kind === "credential") return readChoice(reader, kind, 1) === 1 ? readReply(reader) : undefined;
+  const level = ACCESS_ANSWERS[readChoice(reader, kind, ACCESS_ANSWERS.length - 1)] as Access["level"];
+  return { kind, level, selection: readName(reader) };
 }
 
-function readCredential(reader: Reader, isReply: boolean): Credential | CredentialReply {
-  const kind = "credential";
-  const serial = reader.uint();
-  const count = reader.uintMax(CREDENTIALS_MAX, "the number of credentials");
-  if (isReply)
-    return { kind, isReply, serial, accepted: count, validMs: reader.uint(), messageBytesMax: reader.uint() };
-  const credentials = Array.from({ length: count }, () => reader.string());
+function readChoice(reader: Reader, kind: AccessMessage["kind"], max: number): number {
+  const byte = reader.byte();
+  if (byte > max) throw malformed(`${byte} in a message of kind ${kind}`);
+  return byte;
+}
+
+function readReply(reader: Reader): CredentialReply {
+  const [serial, accepted] = [reader.uint(), reader.uintMax(CREDENTIALS_MAX, "the number of credentials")];
+  return { kind: "credential", isReply: true, serial, accepted, validMs: reader.uint(), messageBytesMax: reader.uint() };
+}
+
+function readCredential(reader: Reader): Credential {
+  const [serial, length] = [reader.uint(), reader.uintMax(CREDENTIALS_MAX, "the number of credentials")];
+  const credentials = Array.from({ length }, () => reader.string());
   if (!credentials.every(fitsCredential)) throw malformed(`a credential of more than ${CREDENTIAL_BYTES_MAX} bytes`);
-  return { kind, isReply, serial, credentials };
+  return { kind: "credential", isReply: false, serial, credentials };
 }
 
 /** Whether a text is short enough for a credential. */

@@ -74,6 +74,11 @@ function writeAny(writer: Writer, message: Message): void {
       return message.processes && writeStrings(writer, message.processes);
     case "users":
       return writeStrings(writer, message.users);
+    case "limit":
+      return writer.uint(message.messageBytesMax);
+    case "credential":
+      return message.isReply ? writeServerMessage(writer, message) : writeBody(writer, message);
+    case "access":
     case "levels":
     case "refusal":
     case "recheck":
@@ -103,6 +108,8 @@ function readAny(reader: Reader, kind: string | undefined): Message | undefined 
       return readKnown(reader);
     case "members":
       return { kind, members: readMany(reader, 3, readMember) };
+    case "select":
+    case "credential":
     case "selections":
     case "recheck":
       return readForServer(reader, kind);

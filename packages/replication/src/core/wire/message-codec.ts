@@ -83,7 +83,7 @@ let kept = new Writer(1024);
 export type CommonMessage = Exclude<
   Message,
   | ServerMessage
-  | { kind: "heartbeat" | "links" | "list" | "state" | "check" | "checksums" | "sketch" | "members" | "known" }
+  | { kind: "limit" | "heartbeat" | "links" | "list" | "state" | "check" | "checksums" | "sketch" | "members" | "known" }
 >;
 
 /** Encodes one message: `byte kind, body`. */
@@ -109,8 +109,6 @@ export function writeBody(writer: Writer, message: CommonMessage): void {
       return writeHello(writer, message);
     case "summary":
       return writeSummary(writer, message);
-    case "limit":
-      return writer.uint(message.messageBytesMax);
     case "features":
       return writer.uint(message.bits);
     case "events":
@@ -309,7 +307,6 @@ export function readMessage(reader: Reader, kind: string | undefined): Message |
       };
     case "sketch":
       return readSketch(reader);
-    case "select":
     case "access":
     case "credential":
     case "levels":

@@ -27,6 +27,7 @@
 import { type Actor, type HybridTime, Reader, VersionVector } from "@coppice/crdt";
 import { StorageError } from "../../error.ts";
 import { decodeGroupKey, type GroupId } from "../../group-id.ts";
+import { getInt32, putUint32 } from "../../little-endian.ts";
 import { type History, type Meta, readFacts, readHistory, writeFacts, writeHistory } from "./group-meta.ts";
 import type { CatalogueRow, Digest, GroupSnapshot, JournalEnd } from "../storage-types.ts";
 import { type PackedBody, packedBytes, readPackedBody, writePackedBody } from "./packed-body.ts";
@@ -316,13 +317,6 @@ export class GroupRecord implements CatalogueRow {
   }
 }
 
-function putUint32(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value & 255;
-  bytes[at + 1] = (value >>> 8) & 255;
-  bytes[at + 2] = (value >>> 16) & 255;
-  bytes[at + 3] = value >>> 24;
-}
-
 function putUint48(bytes: Uint8Array, at: number, value: number): void {
   putUint32(bytes, at, value >>> 0);
   const high = Math.floor(value / 2 ** 32);
@@ -331,8 +325,7 @@ function putUint48(bytes: Uint8Array, at: number, value: number): void {
 }
 
 function getUint32(bytes: Uint8Array, at: number): number {
-  const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8) | ((bytes[at + 2] as number) << 16);
-  return (low | ((bytes[at + 3] as number) << 24)) >>> 0;
+  return getInt32(bytes, at) >>> 0;
 }
 
 function getUint48(bytes: Uint8Array, at: number): number {
