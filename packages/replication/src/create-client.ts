@@ -48,7 +48,9 @@ async function assemble(parts: NodeParts): Promise<{ node: BaseNode; role: Local
   const { credential, policy } = parts.options;
   // A server takes events and no states, so the journal keeps them for the first login.
   const hasJournal = parts.storage.durability("-").durable && policy.durability !== "snapshot";
-  const createRole = (): CoreRole => ({ unacknowledgedMax: hasJournal ? Number.POSITIVE_INFINITY : 0 });
+  // Any finite message size makes the core note what each write means, which that server will need.
+  const createRole = (): CoreRole =>
+    hasJournal ? { unacknowledgedMax: Infinity, messageBytesMax: Number.MAX_SAFE_INTEGER } : { unacknowledgedMax: 0 };
   const role =
     credential === undefined
       ? new LocalRole(new Driver(parts, { createRole }), parts.pins, {})

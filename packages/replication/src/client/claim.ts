@@ -1,15 +1,15 @@
 // Derives a name for a client's user before a server has identified that user; see `Authors`.
-import { CHANGING } from "../core/client/writes/authors.ts";
+import { CHANGING, CONSTANT } from "../core/client/writes/authors.ts";
 import { nodeDigits } from "../core/node-name.ts";
 import type { ResolvedNodeOptions } from "../node/settings.ts";
 
-/** A hash, because it is stored. `fetched`: what the function `credential` has just returned. */
+/** Made of hashes, because it is stored. `fetched`: what the function `credential` has just returned. */
 export function claimOf({ user, credential }: ResolvedNodeOptions, fetched?: readonly string[]): string | undefined {
   const isFunction = typeof credential === "function";
   const [first] = isFunction ? (fetched ?? []) : [credential].flat();
-  const name = user ?? subjectOf(first);
-  const text = name ?? first;
-  return text && (name === undefined && isFunction ? CHANGING : "") + nodeDigits(text);
+  const subject = subjectOf(first);
+  const claim = first && (subject ? "" : isFunction ? CHANGING : CONSTANT) + nodeDigits(subject || first);
+  return user === undefined ? claim : `${nodeDigits(user)}=${claim ?? ""}`;
 }
 
 /** The issuer and subject of a JSON Web Token, which stay the same when it is renewed. The server verifies the token. */

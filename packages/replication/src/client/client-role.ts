@@ -5,7 +5,6 @@ import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { ServerLink } from "../core/client/link.ts";
 import type { Group } from "../core/directory/group.ts";
 import { RETAINED_INDEX } from "../core/client/writes/retained-runs.ts";
-import { WRITE_NOTE } from "../core/group/write-notes.ts";
 import { ReplicationError } from "../error.ts";
 import { known } from "../node/groups.ts";
 import { LocalRole } from "../node/local-role.ts";
@@ -54,22 +53,23 @@ class ClientRole extends LocalRole {
     const { driver } = this;
     // The outbox record must name this start, or the next one would not trust it.
     if (Object.keys(this.#session.outbox?.groups ?? {}).length > 0) this.#link.outbox.changed();
-    await Promise.all([driver.setAside.load(), this.saveFiles(), this.#readNotes()]);
+    await Promise.all([driver.setAside.load(), this.saveFiles(), this.#readRetained()]);
     await super.start(former, signal);
     this.#link.claim();
-    if (former === undefined || former.nodeId === driver.id) return;
-    // A server takes no events of another node. As lacking events they count as unsent, until it has them or they are set aside.
+    const isRenamed = former?.nodeId !== driver.id;
+    if (former === undefined || !(isRenamed || this.#link.isBeforeFirstLogin)) return;
+    // A server takes no events of another node, and no snapshot, in which release 0.2.0 leaves a guest's writes. As lacking events
+    // they count as unsent, until it has them or they are set aside.
     for (const group of driver.core.groups.values())
-      if (group.hasJournalTail || !group.isEmpty) this.#link.outbox.edit(group).lackedMs ??= 0;
+      if (group.hasJournalTail ? isRenamed : !group.isEmpty) this.#link.outbox.edit(group).lackedMs ??= 0;
     this.#link.outbox.changedVitally();
     await new Promise<void>((resolve, reject) =>
       this.#link.beforeCommit((failure) => (failure === undefined ? resolve() : reject(failure))),
     );
   }
 
-  async #readNotes(): Promise<void> {
-    for (const note of await this.#session.listNotes(WRITE_NOTE)) this.driver.core.notes.take(note, false);
-    for (const note of await this.#session.listNotes(RETAINED_INDEX)) this.#link.retention.runs.take(note);
+  async #readRetained(): Promise<void> {
+    for (const note of await this.driver.listNotes(RETAINED_INDEX)) this.#link.retention.runs.take(note);
   }
 
   /** A failure is a notice. */
@@ -105,6 +105,8 @@ class ClientRole extends LocalRole {
     const { driver } = this;
     const { credentials } = this.#link;
     const isDecided = (): boolean => {
+      // If the node closed before the function `credential` has answered, a deletion would count as the last user's.
+      if (needed === "delete" && credentials.isFetching && this.#link.writes.authors.needsClaim) return false;
       if (!this.#lacks(key, needed)) return true;
       // Only reading is worth waiting for a link: a deletion is sent later.
       if (credentials.status === "offline") return needed !== "read";
@@ -122,6 +124,7 @@ class ClientRole extends LocalRole {
     try {
       // Asked for as a type that it cannot have, the server names the right one, and sends no content.
       const isNowhere = !groups.has(key) && (await this.probe(key, "-", signal));
+      this.#link.learnUser();
       await this.#require({ id, key }, "delete", signal);
       if (!isNowhere || groups.has(key)) await super.delete(known(this.driver, id).id, signal);
     } finally {

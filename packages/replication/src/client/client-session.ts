@@ -104,16 +104,10 @@ export class ClientSession implements ClientRoleEnvironment {
       .catch((error: unknown) => this.driver.notice("STORAGE_FAILED", `the levels of groups: ${String(error)}`)));
   }
 
-  async listNotes(prefix: string, id?: GroupId): Promise<GroupNote[]> {
-    const notes: GroupNote[] = [];
-    for await (const page of this.driver.storage.listNotes?.(id === undefined ? { prefix } : { prefix, id }) ?? [])
-      notes.push(...page);
-    return notes;
-  }
-
   readRetained(id: GroupId, done: (notes: readonly GroupNote[] | undefined) => void): void {
     const { driver } = this;
-    void this.listNotes(RETAINED_BATCH, id)
+    void driver
+      .listNotes(RETAINED_BATCH, id)
       .catch((error: unknown) => {
         if (!driver.isStopped) driver.notice("STORAGE_FAILED", `retained writes: ${String(error)}`, { group: id });
       })

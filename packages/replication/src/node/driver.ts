@@ -3,6 +3,8 @@ import { type Actor, createActor } from "@coppice/crdt";
 import {
   type BaseGroupStorage,
   type GroupCommit,
+  type GroupId,
+  type GroupNote,
   StorageError,
   type StoredGroup,
   domainOf,
@@ -15,6 +17,7 @@ import type { CoreEffects, CoreOptions } from "../core/core-options.ts";
 import { Core, type RoleEnvironment } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
 import { markProcess, markRecounting } from "../core/group/actor-layout.ts";
+import { WRITE_NOTE } from "../core/group/write-notes.ts";
 import { nodeBytes } from "../core/node-name.ts";
 import type { NoticeSubject } from "../core/notice.ts";
 import { ServerLink } from "../core/client/link.ts";
@@ -243,11 +246,19 @@ export class Driver {
     return () => clearTimeout(timer);
   }
 
+  async listNotes(prefix: string, id?: GroupId): Promise<GroupNote[]> {
+    const notes: GroupNote[] = [];
+    for await (const page of this.storage.listNotes?.(id === undefined ? { prefix } : { prefix, id }) ?? [])
+      notes.push(...page);
+    return notes;
+  }
+
   /**
    * Reads the catalogue; then the node can serve. Degraded groups, and those whose journal has no stored end, are
    * loaded next, in the background.
    */
   async list(signal: AbortSignal | undefined): Promise<void> {
+    if (this.core.isJudged) for (const note of await this.listNotes(WRITE_NOTE)) this.core.notes.take(note, false);
     const first: string[] = [];
     const options = { deleted: true, journalled: true, ...(signal !== undefined && { signal }) };
     for await (const rows of this.storage.listGroups(options)) {

@@ -161,7 +161,10 @@ export class ServerLink implements CoreRole {
   }
 
   moved(group: Group): void {
-    if (group.phase === "deleted" && this.#core.groups.has(group.key)) this.writes.epochs.deleted(group.key);
+    if (group.phase === "deleted" && this.#core.groups.has(group.key)) {
+      this.writes.epochs.deleted(group.key);
+      this.writes.authors.wrote(group.key);
+    }
     if (group.phase !== "active") return;
     // Its deletion is an earlier process's, whose user may not be the next one.
     if (!group.isCompared && !group.isEmpty && group.engine?.issued === undefined && mayBeRecreated(group))
@@ -183,9 +186,13 @@ export class ServerLink implements CoreRole {
     }
   }
 
+  learnUser(): void {
+    if (this.writes.authors.needsClaim) this.credentials.fetchOnce();
+  }
+
   /** What the outbox says about a write is stored before the write is. */
   beforeCommit(then: (failure?: Error) => void): void {
-    if (this.writes.authors.needsClaim) this.credentials.fetchOnce();
+    this.learnUser();
     this.outbox.whenSaved((isBlocked) =>
       then(isBlocked ? new ReplicationError("STORAGE_FAILED", "the user of the writes was not stored") : undefined),
     );
@@ -207,15 +214,20 @@ export class ServerLink implements CoreRole {
     return group.engine?.ownRuns().some((run) => this.writes.authors.isForeignRun(group, run)) === true;
   }
 
+  /** Whether no server has accepted a login on this storage. Before 0.2.0, only the levels showed that one had. */
+  get isBeforeFirstLogin(): boolean {
+    const { user, claim } = this.outbox.record;
+    return (user ?? claim) === undefined && this.#environment.levels.entries.size === 0;
+  }
+
   /** Records whose writes follow. Call once the stored groups are listed. */
   claim(fetched?: readonly string[]): void {
     const claim = this.#client.claim?.(fetched);
-    if (claim !== undefined) this.writes.authors.claim(claim, () => this.writes.mayOwe());
+    if (claim !== undefined) this.writes.authors.claim(claim, this.isBeforeFirstLogin);
   }
 
   /** The application has another credential, which may be another user's. */
   renewCredential(): void {
-    for (const group of this.#environment.table.active) group.engine?.ownRuns();
     this.writes.authors.expectLogin();
     this.claim();
     this.#renewedSerial = this.credentials.renew();
@@ -385,6 +397,7 @@ export class ServerLink implements CoreRole {
     this.credentials.onReply(reply);
     if (this.credentials.isAccepted && reply.serial >= this.#renewedSerial) this.#onAccepted(server, reply);
     if (reply.accepted === 0) {
+      if (this.credentials.isRejected && this.credentials.status === "refused") this.writes.authors.refused();
       this.#forgetAnswers(server);
       this.#environment.endProbes();
     } else if (!wasAccepted) {

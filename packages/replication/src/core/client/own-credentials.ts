@@ -49,6 +49,10 @@ export class OwnCredentials {
     return this.#status;
   }
 
+  get isFetching(): boolean {
+    return this.#isFetching;
+  }
+
   /** Whether the server has answered the newest credentials. */
   get isSettled(): boolean {
     return !this.#isFetching && this.#repeat === undefined;
@@ -93,7 +97,7 @@ export class OwnCredentials {
       this.#isFetching = false;
       if (credentials === undefined) {
         // The former ones may still be good on a new link.
-        if (this.#status !== "pending") return;
+        if (this.#status !== "pending") return this.#environment.wake();
       } else {
         [this.#credentials, this.#serial] = [credentials, serial];
         this.#environment.fetched(credentials);

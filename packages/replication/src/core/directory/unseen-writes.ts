@@ -14,6 +14,8 @@ import type { GroupRef } from "../wire/messages.ts";
  * or had the same sum of the whole domain.
  */
 export class UnseenWrites {
+  /** A client sets it; see `Authors.isGuest`. */
+  isGuest: ((group: Group) => boolean) | undefined;
   readonly #node: string;
   /** Domains of which a peer had everything once in this process. */
   readonly #seenDomains = new Set<string>();
@@ -72,16 +74,20 @@ export class UnseenWrites {
 
   /**
    * A node that has never had a group assumes epoch 1. What it writes there after a restore depends on nothing that the
-   * restore has dropped, and belongs to the restored epoch. Returns these runs, if they are all that a loaded group holds.
+   * restore has dropped, and belongs to the restored epoch. What a guest has written belongs to any later epoch. Returns these
+   * runs, if they are all that a loaded group holds.
    */
   firstWrites(group: Group, { epoch, type }: GroupRef): readonly Run[] | undefined {
     const { engine } = group;
-    if (engine?.epoch !== 1 || epoch === 1 || epoch % 2 === 0 || type !== engine.typeName) return undefined;
+    if (engine === undefined || epoch <= engine.epoch || epoch % 2 === 0 || type !== engine.typeName) return undefined;
+    const isGuest = this.isGuest?.(group) === true;
+    if (!isGuest && engine.epoch > 1) return undefined;
+    const from = isGuest ? 0 : restoredAt(epoch) || Infinity;
     engine.settleType();
     // Only a client knows that no peer has confirmed them.
     const runs = engine.ownRuns();
     const isAll = runs.reduce((sum, { count }) => sum + count, 0) === engine.vector.total();
-    return isAll && runs.every((run) => unixMs(run.timeOf(0)) >= (restoredAt(epoch) || Infinity)) ? runs : undefined;
+    return isAll && runs.every((run) => unixMs(run.timeOf(0)) >= from) ? runs : undefined;
   }
 
   #ownBeyond(ours: VersionVector, theirs: VersionVector | undefined): number {

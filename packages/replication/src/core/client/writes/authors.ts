@@ -5,19 +5,22 @@ import type { Run } from "../../events/run.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
 import type { Outbox } from "./outbox.ts";
 
-/** Begins a claim that stands for a credential which the application may replace for the same user. */
+/** Begin the hash of an opaque credential: one that the application may replace for the same user, and one that it cannot. */
 export const CHANGING = "~";
+export const CONSTANT = "!";
 const NAMELESS: readonly string[] = [];
 
 /**
- * Only a server can say which user a credential stands for. Until it has, the user is known by a *claim*: a hash of the option
- * `user`, or of the credential. Writes without a label belong to the pending claim, or else to the user of the last accepted
- * login. They are labelled when that owner changes, so a store with one user and one claim keeps no labels.
+ * Only a server can say which user a credential stands for. Until it has, the user is known by a *claim*: a hash of the
+ * credential or its subject, after a hash of the option `user` and `=` if that is set. Writes without a label belong to the
+ * pending claim, or else to the user of the last accepted login. They are labelled when that owner changes, so a store with one
+ * user and one claim keeps no labels.
  */
 export class Authors {
   readonly #outbox: Outbox;
-  /** The runs made since a login is expected; undefined while none is. */
-  #ofNextLogin: WeakSet<Run> | undefined = new WeakSet();
+  readonly #groups: () => readonly Group[];
+  /** The runs made, and the keys of the groups deleted, since a login is expected; undefined while none is. */
+  #ofNextLogin: Set<Run | string> | undefined = new Set();
   /** Of the present login; undefined before the first. */
   #users: readonly string[] | undefined;
   /** The latest since a login is expected. */
@@ -25,8 +28,10 @@ export class Authors {
   /** A claim that has led to two users. */
   #ambiguous: string | undefined;
 
-  constructor(outbox: Outbox) {
+  /** @param groups lists those that may hold unconfirmed writes or deletions */
+  constructor(outbox: Outbox, groups: () => readonly Group[]) {
     this.#outbox = outbox;
+    this.#groups = groups;
   }
 
   get expectsLogin(): boolean {
@@ -35,45 +40,62 @@ export class Authors {
 
   /** Whether the credential should be fetched to learn whose writes are being stored. */
   get needsClaim(): boolean {
-    return this.expectsLogin && this.#claim === undefined && this.#outbox.record.claim !== CHANGING;
+    return this.expectsLogin && this.#outbox.record.claim !== CHANGING;
   }
 
   expectLogin(): void {
-    this.#ofNextLogin = new WeakSet();
+    // This ends the open runs, which are the former user's.
+    for (const { engine } of this.#groups()) engine?.ownRuns();
+    this.#ofNextLogin = new Set();
     this.#claim = undefined;
   }
 
-  wrote(run: Run): void {
-    this.#ofNextLogin?.add(run);
+  /** Takes a new run, or the key of a group that was just deleted. */
+  wrote(write: Run | string): void {
+    this.#ofNextLogin?.add(write);
   }
 
-  /** The application has named its user, or given a credential. Until `expectLogin`, further claims mean the same user. */
-  claim(claim: string, groups: () => Iterable<Group>): void {
+  /**
+   * The application has named its user, or given a credential. Until `expectLogin`, the successor of an opaque credential means
+   * the same user. `isFirst`: no server has accepted a login on this storage.
+   */
+  claim(claim: string, isFirst: boolean): void {
+    if (this.#claim !== undefined && this.#claim[0] !== CHANGING && !isSame(this.#claim, claim)) this.expectLogin();
     const { record } = this.#outbox;
     const former = this.#claim;
     this.#claim = claim;
     if (former !== undefined || !this.expectsLogin) return former === claim ? undefined : this.#rename(former, claim);
-    const isKnown = claim === record.claim || claim[0] === record.claim;
-    const pending = isKnown ? undefined : claim;
+    this.#setPending(isSame(claim, record.claim) || claim[0] === record.claim ? undefined : claim, isFirst);
+  }
+
+  /** An opaque credential that the server refuses names nobody, so the writes made with it count as made without one. */
+  refused(): void {
+    if (this.#claim?.[0] === CHANGING || this.#claim?.[0] === CONSTANT) this.#setPending(undefined);
+  }
+
+  #setPending(pending: string | undefined, isFirst?: boolean): void {
+    const { record } = this.#outbox;
     if (pending === record.pending) return;
     const owner = record.pending ?? record.user;
-    if (owner !== undefined) for (const group of groups()) this.#label(group, owner);
+    for (const group of this.#groups())
+      if (owner !== undefined) this.#label(group, owner);
+      else if (isFirst) this.#outbox.edit(group).isGuest = true;
     record.pending = pending;
     // After a crash, later writes would count as the former owner's.
     this.#outbox.changedVitally();
   }
 
   /** The newest credentials were accepted. Returns whether the user has changed. `expires`: they have a lifetime. */
-  loggedIn(users: readonly string[] | undefined, expires: boolean, groups: () => Iterable<Group>): boolean {
+  loggedIn(users: readonly string[] | undefined, expires: boolean): boolean {
     const { record } = this.#outbox;
     const { user: former, pending } = record;
     const before = [former, pending, record.claim].join();
     const hasChanged = former !== undefined && users?.includes(former) === false;
-    if (hasChanged && pending === undefined) for (const group of groups()) this.#label(group, former);
-    if (hasChanged && this.#claim === record.claim) this.#ambiguous = this.#claim;
+    if (hasChanged && pending === undefined) for (const group of this.#groups()) this.#label(group, former);
+    if (hasChanged && isSame(this.#claim, record.claim)) this.#ambiguous = this.#claim;
     record.user = users?.[0] ?? former;
     record.pending = undefined;
-    const claim = this.#claim === this.#ambiguous ? undefined : this.#claim;
+    const claim = isSame(this.#claim, this.#ambiguous) ? undefined : this.#claim;
     record.claim = expires && claim?.[0] === CHANGING ? CHANGING : claim;
     if (record.user !== undefined) this.#rename(claim, record.user);
     if (hasChanged) this.#outbox.changedVitally();
@@ -85,18 +107,20 @@ export class Authors {
   }
 
   #rename(from: string | undefined, to: string): void {
-    if (from === undefined) return;
     const { pending, groups } = this.#outbox.record;
-    const renamed = <Name>(name: Name): Name | string => (name === from ? (this.#outbox.changed(), to) : name);
+    const renamed = <Name extends string | undefined>(name: Name): Name | string =>
+      isSame(name, from) ? (this.#outbox.changed(), to) : name;
     this.#outbox.record.pending = renamed(pending);
     for (const notes of Object.values(groups)) {
-      for (const field of ["author", "deleter"] as const) if (notes[field] === from) notes[field] = renamed(from);
+      for (const field of ["author", "deleter"] as const)
+        if (notes[field] !== undefined) notes[field] = renamed(notes[field]);
       for (const label of notes.authors ?? []) label[2] = renamed(label[2]);
     }
   }
 
   #label(group: Group, user: string): void {
     const { engine } = group;
+    if (this.#ofNextLogin?.has(group.key) === true) return;
     if (engine === undefined) return void (this.#outbox.edit(group).author ??= user);
     if (mayBeRecreated(group)) this.#outbox.edit(group).deleter ??= user;
     const runs = [...engine.recentOwnRuns(), ...engine.ownRuns()].filter((run) => this.#ofNextLogin?.has(run) !== true);
@@ -117,8 +141,14 @@ export class Authors {
     this.#label(group, user);
   }
 
+  /** Whether a guest has made the group in its present epoch, without having seen the server's group of that id. */
+  isGuest(group: Group): boolean {
+    return this.#outbox.notesOf(group)?.isGuest === true;
+  }
+
   /** Whether an event, or without one a group's deletion, is of another user than the present one. */
   isForeign(group: Group, event?: Dot): boolean {
+    if (event === undefined && this.isGuest(group)) return true;
     const user = this.#userOf(group, event);
     const { record } = this.#outbox;
     if (user === undefined || user === (record.pending ?? record.user) || this.#users === NAMELESS) return false;
@@ -137,12 +167,19 @@ export class Authors {
 
   /** Drops the labels of a group of which no event is left that could be sent. */
   sweep(group: Group, owesEpoch: boolean): void {
-    const { author, deleter, authors } = this.#outbox.notesOf(group) ?? {};
+    const { author, deleter, authors, isGuest } = this.#outbox.notesOf(group) ?? {};
     if (group.hasJournalTail) return;
     if (author !== undefined && !owesEpoch) delete this.#outbox.edit(group).author;
     if (deleter !== undefined && !owesEpoch) delete this.#outbox.edit(group).deleter;
+    if (isGuest && !owesEpoch && !group.engine?.ownRuns().length) delete this.#outbox.edit(group).isGuest;
     if (authors !== undefined && group.engine === undefined) delete this.#outbox.edit(group).authors;
   }
+}
+
+/** Compares the option `user` if both claims have it, and otherwise the credential. */
+function isSame(a: string | undefined, b: string | undefined): boolean {
+  const part = a?.includes("=") && b?.includes("=") ? 0 : -1;
+  return a !== undefined && a.split("=").at(part) === b?.split("=").at(part);
 }
 
 /** Whether a loaded group is in a later epoch of which the server has confirmed nothing, so that it may lack the deletion. */

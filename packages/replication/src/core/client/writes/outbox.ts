@@ -13,6 +13,8 @@ export interface GroupNotes {
   author?: string;
   /** The user who may have deleted the group before this epoch. */
   deleter?: string;
+  /** The group was made before the storage had a user, so its epoch is unrelated to the server's. */
+  isGuest?: true;
   /** For how long linked servers have lacked events that this client holds. See `LostEvents`. */
   lackedMs?: number;
 }

@@ -93,7 +93,12 @@ export class OwnWrites {
     this.#environment = environment;
     this.#link = link;
     this.epochs = new OwnEpochs(core, environment.table);
-    this.authors = new Authors(link.outbox);
+    this.authors = new Authors(link.outbox, () =>
+      [...core.groups.values()].filter(
+        (group) => group.hasJournalTail || group.phase === "active" || this.epochs.owes(group),
+      ),
+    );
+    core.unseen.isGuest = (group) => this.authors.isGuest(group);
     this.#sent = new SentEvents(link.outbox, this.records);
     this.#lost = new LostEvents(link.outbox, this.records);
     this.#replacements = new Replacements(core, {
@@ -125,16 +130,9 @@ export class OwnWrites {
 
   /** The server has accepted the newest credentials. Returns whether they are another user's than the last ones. */
   loggedIn(users: readonly string[] | undefined, expires: boolean): boolean {
-    const hasChanged = this.authors.loggedIn(users, expires, () => this.mayOwe());
+    const hasChanged = this.authors.loggedIn(users, expires);
     for (const group of this.#environment.table.active) this.uploads.resume(group);
     return hasChanged;
-  }
-
-  /** The groups that may hold unconfirmed writes or deletions. */
-  mayOwe(): Group[] {
-    return [...this.#core.groups.values()].filter(
-      (group) => group.hasJournalTail || group.phase === "active" || this.epochs.owes(group),
-    );
   }
 
   /** Whether the server is not known to have every own write and deletion. */
@@ -431,6 +429,10 @@ export class OwnWrites {
       step = nextStep({ ...facts, trial: { rebase, mayCatchUp, isOvertaken } });
       if (step === "wait-for-state") plan.overtaken++;
     }
+    // A guest has deleted only its own group, so its later writes pass into the server's epoch.
+    const takesWrites = ref.epoch === 0 || (ref.epoch % 2 === 1 && ref.type === group.typeName);
+    if (step === "set-aside" && takesWrites && facts.mayWrite && this.authors.isGuest(group))
+      rebase = this.#rebase(server, group, state, plan);
     if (keepsState(step)) {
       this.#endPlan(group, step);
       this.uploads.checkClock(group, false);
@@ -445,7 +447,7 @@ export class OwnWrites {
     server: Peer,
     group: Group,
     base: State | undefined,
-    { refusal, invalid, condenseTo }: Plan,
+    { refusal, invalid, condenseTo }: Partial<Plan> = {},
   ): Rebase | undefined {
     const engine = group.engine;
     if (engine === undefined) return undefined;
@@ -463,7 +465,7 @@ export class OwnWrites {
         runs[0] && this.uploads.bundles.noteOf(group, runs[0])?.follows,
       ),
       isUnsent: (event) => this.#sent.isUnsent(group, event, server),
-      refusalOf: ({ actor, seq }) => invalid.get(actor + seq),
+      refusalOf: ({ actor, seq }) => invalid?.get(actor + seq),
       notes: this.#core.notes.in(group),
       isExcluded: (event) =>
         rebasedBefore.has(event.actor) ||
@@ -487,7 +489,8 @@ export class OwnWrites {
       state,
       rebase,
       plan: record.plan,
-      owes: this.owes(group),
+      // Nothing is rolled back if a guest has deleted a group that the server never had.
+      owes: this.owes(group) && !(ref.epoch === 0 && group.phase === "deleted" && this.authors.isGuest(group)),
       isLacking: this.isLacking(group),
     };
     // Documents and encrypted groups have no checks, so their backlogs meet no series of refusals.
