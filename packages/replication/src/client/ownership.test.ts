@@ -1,4 +1,5 @@
 // Whose writes a client's storage holds: those from before a sign-up, and those of users who share it.
+import { setTimeout } from "node:timers/promises";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, test } from "vitest";
 import { type ClientOptions, createClient } from "../create-client.ts";
@@ -18,6 +19,7 @@ const types = [notes];
 
 /** A credential is a user's name with anything after `@`, or a token with that subject. With `@!`, it expires. */
 function identify(credential: string) {
+  if (credential === "typo") return undefined;
   const payload = credential.split(".")[1];
   const id = payload === undefined ? credential.replace(/@.*/, "") : (JSON.parse(atob(payload)) as { sub: string }).sub;
   return { id, rules: { delete: [["notes"]] }, ...(credential.includes("@!") && { expiresAt: Date.now() + 1e7 }) };
@@ -47,12 +49,10 @@ class Site extends Application {
     }));
   }
 
-  /** The write is confirmed after all earlier ones that the client sends at once. */
   async signIn(options: Partial<ClientOptions>, name?: string): Promise<BaseNode> {
     const device = await this.visit(options, name);
     await device.connect("memory:/server-clients");
-    for (const value of ["a", "b", "c"])
-      await (await device.open(OTHER, notes)).mutate((map) => map.set("visit", value), TAKEN);
+    await confirm(device);
     return device;
   }
 
@@ -73,6 +73,12 @@ class Site extends Application {
     await this.#device?.close();
     await super[Symbol.asyncDispose]();
   }
+}
+
+/** These writes are confirmed after all earlier ones that the client sends at once. */
+async function confirm(device: BaseNode): Promise<void> {
+  for (const value of ["a", "b", "c"])
+    await (await device.open(OTHER, notes)).mutate((map) => map.set("visit", value), TAKEN);
 }
 
 async function write(device: BaseNode, recreate = false): Promise<void> {
@@ -102,6 +108,35 @@ describe("writes before the sign-up", () => {
     await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
     expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x" });
   });
+
+  test("count as unsent and are set aside if a snapshot has replaced their events", async () => {
+    await using site = new Site();
+    await site.serve();
+    const id = await site.transportId();
+    await write(await site.visit({ durability: "snapshot" }));
+    const ann = await site.signIn({ credential: "ann" }, id);
+    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
+  });
+
+  // An even epoch is a deletion, and the account has no group in epoch 0.
+  test.each([1, 2, 3].flatMap((ours) => [0, 1, 3, 5].map((theirs) => [ours, theirs] as const)))(
+    "in epoch %i leave the account's group in its epoch %i, and join it",
+    async (ours, theirs) => {
+      await using site = new Site();
+      const [server, guest] = [await site.serve(), await site.visit()];
+      for (const [node, last, key] of [[server, theirs, "account"] as const, [guest, ours, "guest"] as const])
+        for (let epoch = 1; epoch <= last; epoch++)
+          if (epoch % 2 === 0) await node.delete(ID);
+          else await (await node.open(ID, notes, { recreate: true })).mutate((map) => map.set(key, `${epoch}`));
+      const ann = await site.signIn({ credential: "ann" }, await site.transportId());
+      await expect.poll(() => saveState(ann).getSnapshot()).toEqual(SAVED);
+      const expected = { ...(theirs > 0 && { account: `${theirs}` }), ...(ours !== 2 && { guest: `${ours}` }) };
+      for (const node of [server, ann]) {
+        const replica = await node.open(ID, notes);
+        await expect.poll(() => [replica.status.epoch, replica.value()]).toEqual([theirs || 1, expected]);
+      }
+    },
+  );
 });
 
 const WAYS: Record<string, (user: string, serial: number) => Partial<ClientOptions>> = {
@@ -120,6 +155,79 @@ describe.each(Object.entries(WAYS))("with %s", (_, as) => {
     const bob = await site.signIn(as("bob", 3));
     expect([there.value(), saveState(bob).getSnapshot().hasUnsent]).toEqual([{}, true]);
     await site.signIn(as("ann", 4));
+    await expect.poll(() => there.value()).toEqual({ offline: "x" });
+  });
+
+  test("an offline deletion is not the last user's", async () => {
+    await using site = new Site();
+    const server = await site.serve();
+    await write(server);
+    await (await (await site.signIn(as("bob", 1))).open(ID, notes)).synced();
+    await (await site.visit(as("ann", 2))).delete(ID);
+    const bob = await site.signIn(as("bob", 3));
+    await expect.poll(() => saveState(bob).getSnapshot()).toEqual(SAVED);
+    expect(server.group(ID)?.epoch).toBe(1);
+  });
+});
+
+test.each(["slow", "failing"])("a deletion is not the last user's if the function is %s at first", async (kind) => {
+  await using site = new Site();
+  const server = await site.serve();
+  await write(server);
+  await (await (await site.signIn({ credential: "bob" })).open(ID, notes)).synced();
+  let calls = 0;
+  const credential = async (): Promise<string> => {
+    if (kind === "slow") await setTimeout(50);
+    else if (calls++ === 0) throw new Error("offline");
+    return "ann";
+  };
+  const ann = await site.visit({ credential });
+  await ann.delete(ID);
+  if (kind === "failing") {
+    // The link makes the client call the function again, and no login follows.
+    await site.server({ types, access: { identify: () => new Promise(() => {}) } }, "silent");
+    await ann.connect("memory:/silent-clients");
+    await expect.poll(() => calls).toBe(2);
+  }
+  const bob = await site.signIn({ credential: "bob" });
+  await expect.poll(() => saveState(bob).getSnapshot()).toEqual(SAVED);
+  expect(server.group(ID)?.epoch).toBe(1);
+});
+
+test("a token of another subject does not take the writes of the same run", async () => {
+  await using site = new Site();
+  const there = await (await site.serve()).open(ID, notes);
+  let calls = 0;
+  const device = await site.visit({ credential: () => jwt(calls++ === 0 ? "ann" : "bob", 1) });
+  await write(device);
+  await expect.poll(() => calls).toBe(1);
+  await device.connect("memory:/server-clients");
+  await confirm(device);
+  expect(there.value()).toEqual({});
+  await site.signIn({ credential: jwt("ann", 2) });
+  await expect.poll(() => there.value()).toEqual({ offline: "x" });
+});
+
+test.each(["typo", () => "typo"])("writes with a refused credential wait for a login (%s)", async (credential) => {
+  await using site = new Site();
+  const there = await (await site.serve()).open(ID, notes);
+  const device = await site.visit({ credential });
+  await write(device);
+  await device.connect("memory:/server-clients");
+  await expect.poll(() => device.login).toBe("refused");
+  await site.signIn({ credential: "ann" });
+  await expect.poll(() => there.value()).toEqual({ offline: "x" });
+});
+
+describe.each([
+  ["a constant credential", () => "ann"],
+  ["a function", (serial: number) => () => jwt("ann", serial)],
+])("with %s, offline writes are sent", (_, credential) => {
+  test.each(["added", "removed"])("after the option user was %s", async (change) => {
+    await using site = new Site();
+    const there = await (await site.serve()).open(ID, notes);
+    await write(await site.visit({ credential: credential(1), ...(change === "removed" && { user: "Ann" }) }));
+    await site.signIn({ credential: credential(2), ...(change === "added" && { user: "Ann" }) });
     await expect.poll(() => there.value()).toEqual({ offline: "x" });
   });
 });
