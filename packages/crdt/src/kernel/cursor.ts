@@ -22,13 +22,13 @@ import {
  * its store up each time, so it stays right when the store is removed and made again.
  */
 export class Cursor {
-  readonly state: KernelState;
-  readonly transaction: Transaction | undefined;
-  readonly open: OpenDelta;
-  readonly parent: Cursor | undefined;
-  readonly key: string;
-  readonly kind: number;
-  readonly recorder: Recorder | undefined;
+  declare readonly state: KernelState;
+  declare readonly transaction: Transaction | undefined;
+  declare readonly open: OpenDelta;
+  declare readonly parent: Cursor | undefined;
+  declare readonly key: string;
+  declare readonly kind: number;
+  declare readonly recorder: Recorder | undefined;
   readonly #depth: number;
 
   constructor(

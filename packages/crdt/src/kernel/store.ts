@@ -49,9 +49,9 @@ const TIME_LOW = 2 ** 22;
 
 /** What stands in place of the value in the few registers that have more: other kinds under the key, concurrent writes. */
 class Crowded {
-  readonly value: Stored;
-  readonly sibling: Store | undefined;
-  readonly more: RegisterDot[] | undefined;
+  declare readonly value: Stored;
+  declare readonly sibling: Store | undefined;
+  declare readonly more: RegisterDot[] | undefined;
 
   constructor(value: Stored, sibling: Store | undefined, more: RegisterDot[] | undefined) {
     this.value = value;
@@ -195,11 +195,11 @@ export interface MapIndex {
 
 /** A map: under each key a chain of children, one of each kind. */
 export class MapStore {
-  readonly kind: number;
+  declare readonly kind: number;
   sibling: Store | undefined = undefined;
   /** Where this map is attached, so that it can be taken off when it becomes empty. */
-  parent: MapStore | undefined;
-  readonly key: string;
+  declare parent: MapStore | undefined;
+  declare readonly key: string;
   children: Map<string, Store> = new Map();
   /** Whether there may be children that are not alive, or several under one key: then the size must be counted. */
   irregular = false;

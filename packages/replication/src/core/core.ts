@@ -58,16 +58,16 @@ export class Core {
   readonly #options: CoreOptions;
   readonly #effects: CoreEffects;
   readonly #notice: CoreEffects["notice"] = (...notice) => this.#effects.notice(...notice);
-  readonly table: GroupTable;
+  declare readonly table: GroupTable;
   readonly peerTable: PeerTable = new PeerTable();
   readonly #steps = new StepQueue(() => this.#wake());
   readonly #changed = new Set<Group>();
   readonly #sync: SyncParts;
   readonly #protocol: PeerProtocol;
-  readonly presence: PresenceTable;
-  readonly broadcasts: Broadcasts;
-  readonly watch: SyncWatch;
-  readonly unseen: UnseenWrites;
+  declare readonly presence: PresenceTable;
+  declare readonly broadcasts: Broadcasts;
+  declare readonly watch: SyncWatch;
+  declare readonly unseen: UnseenWrites;
   readonly notes: WriteNotes = new WriteNotes(
     (note) => {
       this.pipeline.note(note);
@@ -78,10 +78,10 @@ export class Core {
   readonly counts: Counts = noCounts();
   readonly #housekeeping: Housekeeping;
   readonly #backpressure: Backpressure;
-  readonly pipeline: CommitPipeline;
-  readonly selection: OwnSelection;
-  readonly levels: OwnLevels;
-  readonly role: CoreRole;
+  declare readonly pipeline: CommitPipeline;
+  declare readonly selection: OwnSelection;
+  declare readonly levels: OwnLevels;
+  declare readonly role: CoreRole;
   /** By epoch. */
   readonly #actors = new Map<number, Actor>();
   /** For intervals: the wall clock may be set back. */

@@ -75,7 +75,8 @@ export class NodeServices<OwnRole extends Role = Role> {
         checksums: (peer, message) => this.checksums.onMessage(peer, message),
         rechecked: (user, prefix) => this.access.rechecked(user, prefix),
         discovered: (addresses, teller) => {
-          if (this.#driver.options.peerExchange ?? true) this.#driver.transport().discovered(addresses, "peers", teller);
+          if (this.#driver.options.peerExchange ?? true)
+            this.#driver.transport().discovered(addresses, "peers", teller);
         },
       },
       checkMember: ({ domain }) => checkMember(this.#driver.options, domain, this.#driver.id),

@@ -67,13 +67,13 @@ export interface DriverHooks extends Pick<CoreOptions, "sentBytesMax" | "unstore
 
 /** Carries out the effects of a core, and passes it the events of storage, transport and clock. */
 export class Driver {
-  readonly id: PeerId;
-  readonly incarnation: string;
-  readonly options: ResolvedNodeOptions;
-  readonly storage: BaseGroupStorage;
-  readonly core: Core;
+  declare readonly id: PeerId;
+  declare readonly incarnation: string;
+  declare readonly options: ResolvedNodeOptions;
+  declare readonly storage: BaseGroupStorage;
+  declare readonly core: Core;
   readonly serverLink: ServerLink | undefined;
-  readonly setAside: SetAside;
+  declare readonly setAside: SetAside;
   readonly subscriptions: Subscriptions = new Subscriptions(this);
   /** Since the start. */
   readonly traffic: { framesIn: number; framesOut: number; bytesIn: number; bytesOut: number } = {
@@ -86,7 +86,7 @@ export class Driver {
   readonly noticed: Map<string, number> = new Map();
   readonly interruptions: Interruptions = new Interruptions();
   /** Whether a server judges this node's writes. */
-  readonly isClient: boolean;
+  declare readonly isClient: boolean;
   readonly #hooks: DriverHooks;
   readonly #stopWatchers = new Set<() => void>();
   #timer: ReturnType<typeof setInterval> | undefined;

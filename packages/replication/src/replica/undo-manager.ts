@@ -40,7 +40,8 @@ const managed = new WeakSet<Replica<unknown, unknown>>();
 function attach(replica: Replica<unknown, unknown>, type: AnyCrdtType): () => void {
   // This throws if the replica is closed.
   Replica.host(replica).engine();
-  if (managed.has(replica)) throw new TypeError("this replica has an undo manager already: close it, or open the group again");
+  if (managed.has(replica))
+    throw new TypeError("this replica has an undo manager already: close it, or open the group again");
   if (type !== replica.type) managed.add(replica);
   Replica.writeThrough(replica, type);
   return () => {

@@ -22,7 +22,9 @@ export class Core extends BaseCore {
 
   constructor(options: CoreOptions) {
     const { client } = options;
-    super({ ...options, Engine: ReleasedEngine }, (parts) => (client === undefined ? new MemberProtocol(parts) : new ServerLink(parts, client)));
+    super({ ...options, Engine: ReleasedEngine }, (parts) =>
+      client === undefined ? new MemberProtocol(parts) : new ServerLink(parts, client),
+    );
     if (this.members === undefined) this.table.changeListeners.add((key) => this.changes.note(key));
     this.adopt = (stored) => adoptScanned(this.table, stored, options.now());
   }

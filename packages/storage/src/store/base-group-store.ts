@@ -58,17 +58,17 @@ interface QueuedCommit {
  * @internal For the other packages of this project.
  */
 export class BaseGroupStore implements BaseGroupStorage, Claimant {
-  protected readonly backend: StorageBackend;
-  protected readonly engine: StoreEngine;
+  declare protected readonly backend: StorageBackend;
+  declare protected readonly engine: StoreEngine;
   readonly #loader: GroupLoader;
-  protected readonly codec: ReturnType<typeof codecOf>;
-  protected readonly now: () => number;
-  protected readonly onDamage: (damage: Damage) => void;
+  declare protected readonly codec: ReturnType<typeof codecOf>;
+  declare protected readonly now: () => number;
+  declare protected readonly onDamage: (damage: Damage) => void;
   /** Undefined where nobody listens, who would be told of it the next time. */
   readonly #tellEngine: ((damage: Damage) => void) | undefined;
-  protected readonly states: WriteStateCache;
+  declare protected readonly states: WriteStateCache;
   protected readonly reads: GroupReads = new GroupReads();
-  protected readonly queue: CommitQueue<PackingCommit>;
+  declare protected readonly queue: CommitQueue<PackingCommit>;
   readonly #lifecycle = new Lifecycle();
 
   constructor(backend: StorageBackend, options: GroupStoreOptions, inventory?: Inventory) {

@@ -9,10 +9,10 @@ export const SHORT_LOG_MAX = 32;
 
 /** A backend as a group store uses it: reads are coalesced, and it is known what journals there are, and whether any has a tail. */
 export class StoreEngine {
-  readonly backend: StorageBackend;
-  readonly journals: JournalIndex;
-  readonly tails: JournalTails;
-  readonly inventory: Inventory | undefined;
+  declare readonly backend: StorageBackend;
+  declare readonly journals: JournalIndex;
+  declare readonly tails: JournalTails;
+  declare readonly inventory: Inventory | undefined;
   readonly #reader: CoalescedReader<string, Uint8Array | undefined>;
   readonly #logs: CoalescedReader<LogRange, LogEntry[]>;
 

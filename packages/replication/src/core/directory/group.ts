@@ -53,25 +53,25 @@ export type GroupView = Readonly<
  * which creates this object again when needed.
  */
 export class Group {
-  readonly key: string;
-  readonly domain: string;
+  declare readonly key: string;
+  declare readonly domain: string;
   /** Its row in the directory. */
-  readonly row: RowNumber;
+  declare readonly row: RowNumber;
   readonly #rows: GroupRows;
   #meta: GroupMeta;
   #engine: GroupEngine | undefined;
-  phase: GroupPhase;
+  declare phase: GroupPhase;
   /** Why it could not be loaded. */
   failure: unknown;
   /** When the newest snapshot was taken, in Unix milliseconds, and the engine's version then. */
-  snapshotAt: number;
+  declare snapshotAt: number;
   snapshotVersion = 0;
   /** Of the newest snapshot as it is stored. */
-  snapshotBytes: number;
+  declare snapshotBytes: number;
   /** Of the same before compression, which is what memory and work depend on; known once the group was loaded. */
-  stateBytes: number;
+  declare stateBytes: number;
   /** Bytes journalled since the newest snapshot. */
-  journalBytes: number;
+  declare journalBytes: number;
   /** While it is loaded: the time of the oldest of those events, and when this process journalled the first; Unix ms. */
   journalAt = 0;
   appendedAt: number | undefined;

@@ -38,14 +38,14 @@ export interface RestingGroup {
 
 /** Meta data whose id, vector and frontier are decoded when they are asked for. */
 class RestingMeta implements GroupMeta {
-  readonly type: string;
-  readonly epoch: number;
-  readonly time: HybridTime;
-  readonly digest: Digest;
+  declare readonly type: string;
+  declare readonly epoch: number;
+  declare readonly time: HybridTime;
+  declare readonly digest: Digest;
   readonly #key: string;
   readonly #actors: ActorNumbers;
   /** The history as it is in the record. */
-  readonly packed: Uint8Array;
+  declare readonly packed: Uint8Array;
   #id: GroupId | undefined;
   #decoded: { readonly vector: VersionVector; readonly frontier: readonly Actor[] } | undefined;
 

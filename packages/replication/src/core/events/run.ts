@@ -44,16 +44,16 @@ const NO_ROWS: readonly DependencyRow[] = [];
 
 /** A run. Its columns stay encoded and are read when needed, in the order of events. */
 export class Run {
-  readonly bytes: Uint8Array;
-  readonly actor: Actor;
-  readonly firstSeq: number;
-  readonly count: number;
+  declare readonly bytes: Uint8Array;
+  declare readonly actor: Actor;
+  declare readonly firstSeq: number;
+  declare readonly count: number;
   /** In the order of events; only of those that depend on something. */
-  readonly dependencies: readonly DependencyRow[];
+  declare readonly dependencies: readonly DependencyRow[];
   /** Where its columns begin in its bytes. */
-  readonly timesAt: number;
-  readonly lengthsAt: number;
-  readonly deltasAt: number;
+  declare readonly timesAt: number;
+  declare readonly lengthsAt: number;
+  declare readonly deltasAt: number;
   /** Whether these bytes were handed to the journal already. */
   isRecorded = false;
   /** On a client: the latest time in the group before this run was applied. It is unknown for a run that a snapshot holds. */
@@ -116,12 +116,12 @@ export class Run {
 
 /** A walk over the events of a run from index `from` up to `to`. */
 export class RunWalk implements EventWalk {
-  readonly actor: Actor;
-  readonly bytes: Uint8Array;
-  seq: number;
+  declare readonly actor: Actor;
+  declare readonly bytes: Uint8Array;
+  declare seq: number;
   time: HybridTime = 0;
-  start: number;
-  end: number;
+  declare start: number;
+  declare end: number;
   readonly #times: Reader;
   readonly #lengths: Reader;
   #left: number;

@@ -17,18 +17,18 @@ export interface StateEnvironment {
 }
 
 export class GroupState {
-  readonly id: GroupId;
-  readonly key: string;
-  readonly typeName: string;
-  readonly epoch: number;
-  type: AnyCrdtType;
-  state: unknown;
+  declare readonly id: GroupId;
+  declare readonly key: string;
+  declare readonly typeName: string;
+  declare readonly epoch: number;
+  declare type: AnyCrdtType;
+  declare state: unknown;
   /** About how long the encoded state is: what it was last, and the events since. */
   bytes = 0;
   /** Events handed to the journal in this epoch. */
   position = 0;
-  protected readonly past: CausalPast;
-  protected readonly clock: HybridClock;
+  declare protected readonly past: CausalPast;
+  declare protected readonly clock: HybridClock;
   protected unknownBase: GroupSnapshot | undefined;
   /** The last view that was asked for, and its type. */
   #view: unknown;

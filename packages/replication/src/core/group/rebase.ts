@@ -211,7 +211,8 @@ export class Rebase {
       const mayCount = !isBarred && request.condenseTo === undefined && this.#hasNeeds(note);
       hasExcluded ||= isExcluded;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
-      else if (voided.has(event)) this.#omit(event, { omit: "void", shares: voided.get(event), isNeedless: !everywhere.has(writeNumber(event)) });
+      else if (voided.has(event))
+        this.#omit(event, { omit: "void", shares: voided.get(event), isNeedless: !everywhere.has(writeNumber(event)) });
       else if (!mayCount || !((!isUnfit && this.#keep(event)) || this.#rewrite(event, context)))
         this.#omit(event, { omit: "aside", reason });
       else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });

@@ -38,11 +38,11 @@ export interface PeerSketch {
 
 /** A linked peer: its domains, its limits, and the queue of messages to it. */
 export class Peer {
-  readonly link: Link;
-  reassembly: Reassembly;
+  declare readonly link: Link;
+  declare reassembly: Reassembly;
   readonly #queueBytesMax: number;
   /** The largest message that it takes. */
-  sentBytesMax: number;
+  declare sentBytesMax: number;
   /** Larger messages travel in fragments of this size. */
   fragmentBytes: number = FRAGMENT_BYTES_MAX;
   /** Of the messages that can be resumed; see `Downloads` and `ResumableRuns`. */
@@ -96,7 +96,7 @@ export class Peer {
    */
   readonly #sketches = new Map<string, PeerSketch>();
 
-  readonly meter: PeerMeter;
+  declare readonly meter: PeerMeter;
   /** Groups of which events were ignored because they came too fast. */
   readonly deferred: Set<string> = new Set();
   /** How far its wall clock is ahead of ours, in milliseconds; undefined before its first heartbeat. */

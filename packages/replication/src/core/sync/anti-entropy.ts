@@ -42,10 +42,10 @@ export class AntiEntropy {
   readonly #responder: () => Responder | undefined;
   readonly #core: CoreEnvironment;
   readonly #admission: Admission;
-  readonly requests: Requests;
-  readonly missing: MissingGroups;
+  declare readonly requests: Requests;
+  declare readonly missing: MissingGroups;
   readonly #large: LargeStates;
-  readonly sections: Sections;
+  declare readonly sections: Sections;
   /** Groups that were repaired from a peer, with that peer, until the other neighbours are told. */
   readonly #learnt = new Map<Group, PeerId>();
 

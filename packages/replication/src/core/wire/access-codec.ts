@@ -16,7 +16,9 @@ import {
 } from "./messages.ts";
 
 /** The messages that only a member writes. */
-export type ServerMessage = CredentialReply | Extract<AccessMessage, { kind: "access" | "levels" | "refusal" | "users" | "recheck" }>;
+export type ServerMessage =
+  | CredentialReply
+  | Extract<AccessMessage, { kind: "access" | "levels" | "refusal" | "users" | "recheck" }>;
 
 export function writeServerMessage(writer: Writer, message: Exclude<ServerMessage, { kind: "users" }>): void {
   if (message.kind === "levels") {
@@ -127,7 +129,14 @@ function readChoice(reader: Reader, kind: AccessMessage["kind"], max: number): n
 
 function readReply(reader: Reader): CredentialReply {
   const [serial, accepted] = [reader.uint(), reader.uintMax(CREDENTIALS_MAX, "the number of credentials")];
-  return { kind: "credential", isReply: true, serial, accepted, validMs: reader.uint(), messageBytesMax: reader.uint() };
+  return {
+    kind: "credential",
+    isReply: true,
+    serial,
+    accepted,
+    validMs: reader.uint(),
+    messageBytesMax: reader.uint(),
+  };
 }
 
 function readCredential(reader: Reader): Credential {

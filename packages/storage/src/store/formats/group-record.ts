@@ -233,22 +233,22 @@ function readParts(record: Uint8Array, reader: Reader): Parts | undefined {
 
 /** A whole record, as a row of the catalogue; what costs most is decoded when it is asked for. */
 export class GroupRecord implements CatalogueRow {
-  readonly key: string;
-  bytes: Uint8Array;
-  readonly epoch: number;
-  readonly type: string;
-  readonly time: HybridTime;
-  readonly digest: Digest;
+  declare readonly key: string;
+  declare bytes: Uint8Array;
+  declare readonly epoch: number;
+  declare readonly type: string;
+  declare readonly time: HybridTime;
+  declare readonly digest: Digest;
   readonly snapshotBytes: number;
-  readonly snapshotAt: number;
-  readonly journalPosition: number;
-  readonly degraded: boolean;
+  declare readonly snapshotAt: number;
+  declare readonly journalPosition: number;
+  declare readonly degraded: boolean;
   isJournalled?: boolean;
   declare journalEnd?: JournalEnd | undefined;
-  readonly generation: number;
-  readonly seq: number;
-  readonly isApart: boolean;
-  readonly parts: Parts | undefined;
+  declare readonly generation: number;
+  declare readonly seq: number;
+  declare readonly isApart: boolean;
+  declare readonly parts: Parts | undefined;
   readonly #bodyAt: number;
   readonly #historyAt: number;
   #id: GroupId | undefined;
