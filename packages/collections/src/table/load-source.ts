@@ -76,7 +76,8 @@ function textOf(value: unknown): string {
 
 /** Whether loads are noted. Not on a client: a note makes members remove the writes of others, past the server's checks. */
 export function notesLoads({ node, definition }: Pick<TableStore, "node" | "definition">): boolean {
-  return definition.fieldNames.length > 0 && !internalsOf(node).isClient;
+  const { isClient, isJudged } = internalsOf(node);
+  return definition.fieldNames.length > 0 && !isClient && !isJudged;
 }
 
 /** Undefined if the load adds up with all others. Throws `TypeError` for a bad option. */

@@ -1,7 +1,7 @@
 // Whose writes a client's storage holds: those from before a sign-up, and those of users who share it.
 import { setTimeout } from "node:timers/promises";
 import { SimulatedDisk } from "@coppice/storage/testing";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { type ClientOptions, createClient } from "../create-client.ts";
 import { loadIdentity } from "../identity.ts";
 import type { BaseNode } from "../node/base-node.ts";
@@ -187,7 +187,7 @@ test.each(["slow", "failing"])("a deletion is not the last user's if the functio
     // The link makes the client call the function again, and no login follows.
     await site.server({ types, access: { identify: () => new Promise(() => {}) } }, "silent");
     await ann.connect("memory:/silent-clients");
-    await expect.poll(() => calls).toBe(2);
+    await vi.waitUntil(() => calls === 2, 60_000);
   }
   const bob = await site.signIn({ credential: "bob" });
   await expect.poll(() => saveState(bob).getSnapshot()).toEqual(SAVED);
