@@ -252,6 +252,17 @@ describe("replace", () => {
     expect(table.get(1)).toEqual(first);
   });
 
+  it("calls the option row once for each line, with an object that it can clone", async () => {
+    const { table, load } = await start();
+    let id = 0;
+    const copy = structuredClone;
+    await load("id,note\n7,\n8,\n", { replace: true, row: (line) => ({ id: ++id, ...(copy(line) && {}) }) });
+    expect(Array.from(table.rows(), (row) => [row.id, row.note])).toEqual([
+      [1, "keep"],
+      [2, "keep"],
+    ]);
+  });
+
   it.each([
     ["removes a field that has the values of a column", (cell: string) => cell, undefined],
     ["keeps a field that only appears together with a cell", () => "seen", "keep"],

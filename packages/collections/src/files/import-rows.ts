@@ -229,7 +229,7 @@ class Import {
     const { format, row: make, wholeRows = false, keepOmitted = false } = this.#options;
     const isPartial = !wholeRows && formatOf(this.#file.name, format) === "csv";
     if (make !== undefined && isPartial && !keepOmitted)
-      this.#optional = new OptionalColumns(this.#fields, (field) => this.#isStored(field));
+      this.#optional = new OptionalColumns(this.#fields, (field) => this.#isStored(field), String(make));
     const lineOf = new Map<string, number>();
     const fill = async (replacement: Replacement): Promise<void> => {
       const parts: CheckedLine[] = [];

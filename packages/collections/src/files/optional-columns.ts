@@ -7,7 +7,7 @@ import { isRecord } from "../copy-of.ts";
 import type { AnyRow } from "../table/table-index.ts";
 import type { ReadLine } from "./cell-values.ts";
 import type { FileLine } from "./file-line.ts";
-import { type MakeRow, watchCopying, watchedLine } from "./watched-line.ts";
+import { type MakeRow, mayCopy, watchedLine } from "./watched-line.ts";
 
 /** A column from which a field may come. */
 interface Origin {
@@ -21,6 +21,7 @@ interface Origin {
 export class OptionalColumns {
   readonly #fields: readonly string[];
   readonly #isStored: (field: string) => boolean;
+  readonly #source: string;
   /** Those that no line has ruled out. */
   #origins: Origin[] | undefined;
   /** Columns with the name of a field that are empty in some, and in all lines of this batch. */
@@ -28,7 +29,7 @@ export class OptionalColumns {
   #blank: Origin[] = [];
   /** Whether the last row had all filled cells under their own names. */
   #seemsCopied = false;
-  /** Observed for one line at most, and only if it decides the result. */
+  /** Set only if it decides the result. */
   #isCopied: boolean | undefined;
   /** Columns that a skipped line fills: the function may read them only to select lines. */
   readonly #selecting = new Set<string>();
@@ -37,8 +38,12 @@ export class OptionalColumns {
   /** The empty cells that the function has read, by line. */
   readonly #read = new Map<number, readonly string[]>();
 
-  /** @param isStored whether any row of the table has a field */
-  constructor(fields: readonly string[], isStored: (field: string) => boolean) {
+  /**
+   * @param isStored whether any row of the table has a field
+   * @param source of the option `row`
+   */
+  constructor(fields: readonly string[], isStored: (field: string) => boolean, source: string) {
+    this.#source = source;
     this.#fields = fields;
     this.#isStored = isStored;
   }
@@ -67,7 +72,10 @@ export class OptionalColumns {
     const empty = (this.#origins ?? []).filter(({ column }) => isEmpty(cells[column]) && !missing.includes(column));
     const read = new Set<string>();
     const watched = watchedLine(cells, [...new Set(empty.map(({ column }) => column))], read);
-    const row = this.#call(watched, make);
+    const open = (this.#seemsCopied ? this.#sparse : this.#blank).filter((origin) => this.#origins?.includes(origin));
+    const doubtful = open.map(({ column }) => column);
+    if (doubtful.length > 0) this.#isCopied ??= mayCopy(this.#source, doubtful);
+    const row = make(watched);
     const columns = Object.keys(cells);
     if (row === undefined) {
       for (const column of columns) if (doubt === undefined && !isEmpty(cells[column])) this.#selecting.add(column);
@@ -79,14 +87,6 @@ export class OptionalColumns {
     for (const origin of this.#origins ?? []) if (Object.hasOwn(row, origin.field)) origin.isFilled = true;
     this.#seemsCopied = columns.every((name) => isEmpty(cells[name]) || Object.hasOwn(row, name));
     if (read.size > 0) this.#read.set(line, [...read]);
-    return row;
-  }
-
-  #call(line: AnyRow, make: MakeRow): AnyRow | undefined {
-    const open = this.#seemsCopied ? this.#sparse : this.#blank;
-    if (this.#isCopied !== undefined || !open.some((origin) => this.#origins?.includes(origin))) return make(line);
-    const { row, isCopied } = watchCopying(line, make);
-    if (row !== undefined || isCopied) this.#isCopied = isCopied;
     return row;
   }
 

@@ -18,18 +18,13 @@ export function watchedLine(cells: AnyRow, columns: readonly string[], read: Set
   return line;
 }
 
+/** Syntax that reads cells without naming them: a rest or spread of a variable, a loop over keys, and functions that copy. */
+const COPYING = /\.\.\.\s*[\w$]+\s*[,}]|\bfor\s*\([^)]*\bin\b|\b(?:entries|keys|values|assign|stringify)\s*\(|clone/i;
+
 /**
- * Tells whether `make` copies a line, as `({ note, ...rest }) => rest` does. Only a proxy can tell that from reading each
- * cell by name. A function that fails to clone the proxy is called again with the line itself.
+ * Whether the function with this source may copy a line, as `({ note, ...rest }) => rest` does, instead of reading these columns by name. At run time
+ * only a proxy could tell, and a proxy cannot be cloned. So the source decides, and a doubt counts as a copy, which removes nothing.
  */
-export function watchCopying(line: AnyRow, make: MakeRow): { row: AnyRow | undefined; isCopied: boolean } {
-  let isCopied = false;
-  const copy = Object.defineProperties({}, Object.getOwnPropertyDescriptors(line));
-  try {
-    const row = make(new Proxy(copy, { ownKeys: (target) => ((isCopied = true), Reflect.ownKeys(target)) }));
-    return { row, isCopied };
-  } catch (error) {
-    if (!/clone/i.test(String(error))) throw error;
-    return { row: make(line), isCopied: true };
-  }
+export function mayCopy(source: string, columns: readonly string[]): boolean {
+  return COPYING.test(source) || !columns.some((column) => source.includes(column));
 }
