@@ -110,8 +110,8 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     bug(
       "retained runs are not stored",
       "client/writes/retained-runs",
-      "encodeRuns(batch.runs ?? [])",
-      "encodeRuns([])",
+      "encodeRuns(batch.fresh.splice(0))",
+      "encodeRuns(batch.fresh.splice(0).slice(0, 0))",
     ),
     bug(
       "closed groups are not compared after a restore",
@@ -163,8 +163,8 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
       bug(
         "a refusal takes the later writes with it",
         "client/writes/own-writes",
-        "invalid.get(actor + seq)",
-        "invalid.get(actor + seq) ?? invalid.get(actor + (seq - 1))",
+        "invalid?.get(actor + seq)",
+        "invalid?.get(actor + seq) ?? invalid?.get(actor + (seq - 1))",
       ),
     ]),
   ].map((each) => ({ ...each, hasChecks: true })),
