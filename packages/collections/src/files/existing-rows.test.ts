@@ -240,9 +240,14 @@ describe("replace", () => {
     expect(table.get(1)).toEqual(first);
   });
 
-  it("keeps a field whose column the option row drops", async () => {
+  const omit = (line: object, key: string) => Object.fromEntries(Object.entries(line).filter(([name]) => name !== key));
+  it.for<(line: Readonly<Record<string, unknown>>) => Record<string, unknown>>([
+    ({ note: _note, ...rest }) => rest,
+    (line) => omit({ ...line }, "note"),
+    ({ id, note }) => (note === "skip" ? {} : { id }),
+  ])("keeps a field whose column the option row drops or only reads: %s", async (row) => {
     const { table, load, first } = await start();
-    await load("id,note\n1,\n", { replace: true, row: ({ note: _note, ...rest }) => rest });
+    await load("id,note\n1,\n", { replace: true, row });
     expect([...table.rows()]).toEqual([first]);
   });
 

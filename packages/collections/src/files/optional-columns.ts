@@ -1,13 +1,13 @@
 /**
  * Finds the fields that the option `row` leaves out because their cells are empty. The function reads such a cell, and
  * returns the field for exactly those lines that fill it. The column has the field's name, in any letter case, or its values.
- * A function that copies its line reads all cells, whatever it needs, and so removes nothing.
+ * A function that copies its line reads all cells, whatever it needs. Where that may be so, its source must set the field.
  */
 import { isRecord } from "../copy-of.ts";
 import type { AnyRow } from "../table/table-index.ts";
 import type { ReadLine } from "./cell-values.ts";
 import type { FileLine } from "./file-line.ts";
-import { type MakeRow, mayCopy, watchedLine } from "./watched-line.ts";
+import { type MakeRow, setsField, watchedLine } from "./watched-line.ts";
 
 /** A column from which a field may come. */
 interface Origin {
@@ -21,7 +21,6 @@ interface Origin {
 export class OptionalColumns {
   readonly #fields: readonly string[];
   readonly #isStored: (field: string) => boolean;
-  readonly #source: string;
   /** Those that no line has ruled out. */
   #origins: Origin[] | undefined;
   /** Columns with the name of a field that are empty in some, and in all lines of this batch. */
@@ -29,8 +28,8 @@ export class OptionalColumns {
   #blank: Origin[] = [];
   /** Whether the last row had all filled cells under their own names. */
   #seemsCopied = false;
-  /** Set only if it decides the result. */
-  #isCopied: boolean | undefined;
+  /** The fields that the function's source sets. */
+  readonly #set: ReadonlySet<string>;
   /** Columns that a skipped line fills: the function may read them only to select lines. */
   readonly #selecting = new Set<string>();
   /** Fields without a column of their name that all rows have, but empty: an empty column may be meant for them. */
@@ -43,7 +42,7 @@ export class OptionalColumns {
    * @param source of the option `row`
    */
   constructor(fields: readonly string[], isStored: (field: string) => boolean, source: string) {
-    this.#source = source;
+    this.#set = new Set(fields.filter((field) => setsField(source, field)));
     this.#fields = fields;
     this.#isStored = isStored;
   }
@@ -68,13 +67,11 @@ export class OptionalColumns {
 
   /** Calls `make`, and notes what it does with the cells of a line. */
   watch({ line, row: cells, missing = [], doubt }: ReadLine, make: MakeRow): AnyRow | undefined {
-    if (this.#isCopied === true) return make(cells);
+    const doubtful = (this.#seemsCopied ? this.#sparse : this.#blank).map(({ field }) => field);
+    this.#origins = this.#origins?.filter(({ field }) => this.#set.has(field) || !doubtful.includes(field));
     const empty = (this.#origins ?? []).filter(({ column }) => isEmpty(cells[column]) && !missing.includes(column));
     const read = new Set<string>();
     const watched = watchedLine(cells, [...new Set(empty.map(({ column }) => column))], read);
-    const open = (this.#seemsCopied ? this.#sparse : this.#blank).filter((origin) => this.#origins?.includes(origin));
-    const doubtful = open.map(({ column }) => column);
-    if (doubtful.length > 0) this.#isCopied ??= mayCopy(this.#source, doubtful);
     const row = make(watched);
     const columns = Object.keys(cells);
     if (row === undefined) {
@@ -96,9 +93,8 @@ export class OptionalColumns {
 
   /** The fields that a line empties. Known only when the whole file has been read. */
   emptied(line: number): string[] {
-    if (this.#isCopied === true) return [];
     const read = this.#read.get(line) ?? [];
-    const trustsNames = this.#isCopied === false && this.#unexplained?.length === 0;
+    const trustsNames = this.#unexplained?.length === 0;
     const origins = this.#origins?.filter(
       ({ column, isFilled, isNamesake }) =>
         (isFilled ?? (isNamesake && trustsNames && !this.#selecting.has(column))) && read.includes(column),

@@ -18,13 +18,14 @@ export function watchedLine(cells: AnyRow, columns: readonly string[], read: Set
   return line;
 }
 
-/** Syntax that reads cells without naming them: a rest or spread of a variable, a loop over keys, and functions that copy. */
-const COPYING = /\.\.\.\s*[\w$]+\s*[,}]|\bfor\s*\([^)]*\bin\b|\b(?:entries|keys|values|assign|stringify)\s*\(|clone/i;
-
 /**
- * Whether the function with this source may copy a line, as `({ note, ...rest }) => rest` does, instead of reading these columns by name. At run time
- * only a proxy could tell, and a proxy cannot be cloned. So the source decides, and a doubt counts as a copy, which removes nothing.
+ * Whether the source of a function visibly sets a field: by an assignment, or in an object that follows a condition or `return`.
+ * The calls cannot show that for a column which no line fills, nor tell it from a copy of the line. A doubt removes nothing.
  */
-export function mayCopy(source: string, columns: readonly string[]): boolean {
-  return COPYING.test(source) || !columns.some((column) => source.includes(column));
+export function setsField(source: string, field: string): boolean {
+  const name = field.replaceAll(/[^\p{L}\p{N}_]/gu, ".");
+  const condition = String.raw`&&|\|\||\?|(?:\}|null|undefined|void 0)\s*:|return`;
+  const inObject = String.raw`(?:${condition})[\s(]*\{(?:[^{}]*,)?\s*["']?${name}["']?\s*[:,}]`;
+  const assigned = String.raw`(?:\.${name}|\[["']${name}["']\])\s*=[^=]`;
+  return new RegExp(`${inObject}|${assigned}`, "u").test(source);
 }
