@@ -68,28 +68,42 @@ test.for([false, true])("rechecks do not keep a group behind one that fails (ret
   }
 });
 
+/** 500 groups are readable, and then `decide` fails so often. `answer` takes a turn, in which the group `bad` fails. */
+function afterOutage(retriesSingly: boolean, failures: number) {
+  const keys = Array.from({ length: 500 }, (_, index) => encodeGroupId(`g${index}`));
+  const calls: Parameters<RightsEnvironment["decide"]>[] = [];
+  const identify: RightsEnvironment["identify"] = (_credential, done) => done({ id: "ann" });
+  const decide: RightsEnvironment["decide"] = (...call) => void calls.push(call);
+  const environment = { selected: new Set(keys), retriesSingly, identify, decide, answered: () => {} };
+  const rights = new Rights(environment, "", { id: "ann" });
+  const answer = (level: "read" | "none" | undefined, bad?: string): void => {
+    rights.retry();
+    rights.ask();
+    for (const [, groups, done] of calls.splice(0))
+      done(groups.some((group) => String(group) === bad) ? undefined : level && groups.map(() => level));
+  };
+  answer("read");
+  rights.recheck("");
+  for (let round = 0; round < failures; round++) answer(undefined);
+  return { keys, rights, answer };
+}
+
 test.for([false, true])("a revocation after an outage takes a few calls (retriesSingly: %s)", (retriesSingly) => {
-  for (const failures of [1, 3, 12]) {
-    const keys = Array.from({ length: 500 }, (_, index) => encodeGroupId(`g${index}`));
-    const calls: Parameters<RightsEnvironment["decide"]>[] = [];
-    const environment: RightsEnvironment = {
-      selected: new Set(keys),
-      retriesSingly,
-      identify: (_credential, done) => done({ id: "ann" }),
-      decide: (...call) => void calls.push(call),
-      answered: () => {},
-    };
-    const rights = new Rights(environment, "", { id: "ann" });
-    const answer = (level: "read" | "none" | undefined): void => {
-      rights.retry();
-      rights.ask();
-      for (const [, groups, done] of calls.splice(0)) done(level && groups.map(() => level));
-    };
-    answer("read");
+  for (const failures of [1, 3, 12, 200, 2000]) {
+    const { keys, rights, answer } = afterOutage(retriesSingly, failures);
     rights.recheck("");
-    for (let round = 0; round < failures; round++) answer(undefined);
-    rights.recheck("");
-    for (let round = 0; round < failures + 4; round++) answer("none");
+    for (let round = 0; round < 6; round++) answer("none");
     expect(keys.filter((key) => rights.levelOf(key) !== "none")).toEqual([]);
+  }
+});
+
+test.for([false, true])("a named group does not wait for one that keeps failing (retriesSingly: %s)", (isSingly) => {
+  for (const failures of [1, 60, 2000]) {
+    const { keys, rights, answer } = afterOutage(isSingly, failures);
+    for (let round = 0; round < 5; round++) answer("read", "g100");
+    const revoked = keys.at(-1) as string;
+    rights.recheck(revoked);
+    for (let round = 0; round < 2; round++) answer("none", "g100");
+    expect(rights.levelOf(revoked)).toBe("none");
   }
 });

@@ -44,6 +44,8 @@ export class Rights {
   readonly #failed = new Set<string>();
   /** Those of the failed groups that have failed by themselves. They join no other call, which they would fail again. */
   readonly #isolated = new Set<string>();
+  /** Those of the wanted groups that a recheck has named by a prefix. They do not wait for the search for a failing group. */
+  readonly #named = new Set<string>();
   /** Halved at each failure, which isolates a group that makes `decide` throw. */
   #retrySize = BATCH_MAX;
   /** Successful retries since the last failed one, and after how many all failed groups are retried at once. */
@@ -97,6 +99,7 @@ export class Rights {
       if (this.rules.levelOf(key) !== undefined) this.deselect(key);
       else if (key.startsWith(prefix) || !this.#decided.has(key)) {
         this.#wanted.add(key);
+        if (prefix !== "" && key.startsWith(prefix) && this.#failed.size > 0) this.#named.add(key);
         this.#mayRetry ||= this.#isolated.has(key);
       }
     }
@@ -110,6 +113,7 @@ export class Rights {
     this.#asked.delete(key);
     this.#decided.delete(key);
     this.#wanted.delete(key);
+    this.#named.delete(key);
     this.#failed.delete(key);
     this.#isolated.delete(key);
   }
@@ -154,14 +158,17 @@ export class Rights {
   #nextBatch(): string[] {
     const wanted = [...this.#wanted].filter((key) => !this.#isolated.has(key));
     const mayRetry = this.#mayRetry && this.#failed.size > 0;
-    const due = mayRetry && this.#isSearching ? wanted.filter((key) => !this.#decided.has(key)) : wanted;
+    const unnamed = mayRetry && this.#isSearching ? wanted.filter((key) => !this.#decided.has(key)) : wanted;
+    const named = [...this.#named].filter((key) => !this.#isolated.has(key) || this.#named.size === 1);
+    const due = named.length > 0 ? named : unnamed;
     if (!mayRetry && due.length === 0) return [];
     this.#wasRetry = mayRetry && (due.length === 0 || !this.#wasRetry);
     if (!this.#wasRetry) return this.#inTurn("other", due).slice(0, BATCH_MAX);
     this.#mayRetry = false;
     const failed = this.#inTurn("retry", [...this.#failed]);
     const together = failed.filter((key) => !this.#isolated.has(key));
-    if (this.#streak >= this.#recoveryStreak && together.length > 0) return together.slice(0, BATCH_MAX);
+    // A long outage isolates groups, too.
+    if (this.#streak >= this.#recoveryStreak) return (together.length > 0 ? together : failed).slice(0, BATCH_MAX);
     if (this.#environment.retriesSingly || this.#isolated.has(failed[0] as string)) return failed.slice(0, 1);
     return together.slice(0, this.#retrySize);
   }
@@ -176,7 +183,7 @@ export class Rights {
 
   #countRetry(hasSucceeded: boolean, groups: number): void {
     if (!hasSucceeded && groups > 1 && this.#streak >= this.#recoveryStreak) this.#recoveryStreak *= RECOVERY_FACTOR;
-    const isOver = this.#failed.size === this.#isolated.size;
+    const isOver = this.#failed.size === (hasSucceeded ? 0 : this.#isolated.size);
     if (isOver) this.#recoveryStreak = RECOVERY_STREAK;
     this.#streak = hasSucceeded && !isOver ? this.#streak + 1 : 0;
   }
@@ -185,6 +192,7 @@ export class Rights {
     if (keys.length === 0) return;
     for (const key of keys) {
       this.#wanted.delete(key);
+      this.#named.delete(key);
       // Only a retry moves a group to the back: frequent rechecks must not restart the search for the one that fails.
       if (this.#wasRetry) this.#failed.delete(key);
     }
@@ -196,7 +204,7 @@ export class Rights {
       const defers = yields && this.isRechecking;
       for (const [index, key] of keys.entries()) {
         if (!this.#asked.has(key)) continue;
-        this.#isolated.delete(key);
+        if (levels !== undefined) this.#isolated.delete(key);
         if (levels !== undefined) this.#failed.delete(key);
         if (!this.#environment.selected.has(key) || this.rules.levelOf(key) !== undefined) continue;
         if (levels === undefined) {
@@ -207,7 +215,7 @@ export class Rights {
       }
       if (this.#failed.size === this.#isolated.size) this.#retrySize = BATCH_MAX;
       else if (levels === undefined && keys.length > 1)
-        this.#retrySize = Math.min(this.#retrySize, Math.ceil(keys.length / 2));
+        this.#retrySize = Math.min(this.#wasRetry ? BATCH_MAX : this.#retrySize, Math.ceil(keys.length / 2));
       if (this.#wasRetry) this.#countRetry(levels !== undefined, keys.length);
       this.#isSearching = this.#wasRetry && levels !== undefined;
       this.#mayRetry = this.#failed.size > 0 && (levels !== undefined || (this.#mayRetry && !this.#wasRetry));
