@@ -19,6 +19,9 @@ import { ClientSession } from "./client-session.ts";
 import { readLevels } from "./stored-levels.ts";
 import { readOutbox } from "./stored-outbox.ts";
 
+/** A claim that no credential has. */
+const NOBODY = "-";
+
 /** How long `open` waits for the server's answer before it goes on with what is known here. */
 const ANSWER_MS = 2000;
 
@@ -55,6 +58,8 @@ class ClientRole extends LocalRole {
     if (Object.keys(this.#session.outbox?.groups ?? {}).length > 0) this.#link.outbox.changed();
     await Promise.all([driver.setAside.load(), this.saveFiles(), this.#readRetained()]);
     await super.start(former, signal);
+    // A store with peers and no outbox was a member's, so its deletions are not a guest's.
+    if (former?.peers.length && !this.#session.outbox) this.#link.outbox.record.claim = NOBODY;
     this.#link.claim();
     const isRenamed = former?.nodeId !== driver.id;
     if (former === undefined || !(isRenamed || this.#link.isBeforeFirstLogin)) return;
