@@ -23,7 +23,7 @@ export async function trimPackages(root) {
   }
 }
 
-/** Removes docstrings, which editors read from the declarations, and indents with tabs. Hints for bundlers stay. */
+/** Removes docstrings, which editors read from the declarations, and lines of comments, and indents with tabs. Hints for bundlers stay. */
 export async function trimModule(code, file) {
   // Not installed yet when `npm pack` starts in a fresh clone.
   const { parseSync, Visitor } = await import("oxc-parser");
@@ -33,7 +33,7 @@ export async function trimModule(code, file) {
   const keep = (node) => literals.push(node);
   new Visitor({ TemplateElement: keep, Literal: keep }).visit(program);
   const multiline = literals.filter(({ start, end }) => code.slice(start, end).includes("\n"));
-  return code.replaceAll(/^ *\/\*\*(?:(?!\*\/)[^])*\*\/\r?\n|^(?: {4})+/gm, (text, at) => {
+  return code.replaceAll(/^ *\/\*\*(?:(?!\*\/)[^])*\*\/\r?\n|^ *\/\/ .*\r?\n|^(?: {4})+/gm, (text, at) => {
     if (multiline.some(({ start, end }) => start < at && at < end) || /[@#]__|@license/.test(text)) return text;
     return text.endsWith("\n") ? "" : "\t".repeat(text.length / 4);
   });
