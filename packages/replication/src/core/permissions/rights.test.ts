@@ -107,3 +107,14 @@ test.for([false, true])("a named group does not wait for one that keeps failing 
     expect(rights.levelOf(revoked)).toBe("none");
   }
 });
+
+test.for([false, true])("a folder does not wait for a group that keeps failing (retriesSingly: %s)", (isSingly) => {
+  for (const failures of [1, 60, 2000]) {
+    const { keys, rights, answer } = afterOutage(isSingly, failures);
+    const prefix = encodeGroupId("g4").slice(0, -1);
+    rights.recheck(prefix);
+    for (let round = 0; round < 4; round++) answer("none", "g100");
+    const folder = keys.filter((key) => key.startsWith(prefix));
+    expect(folder.map((key) => rights.levelOf(key))).toEqual(Array(111).fill("none"));
+  }
+});

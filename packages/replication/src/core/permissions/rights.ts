@@ -158,17 +158,17 @@ export class Rights {
   #nextBatch(): string[] {
     const wanted = [...this.#wanted].filter((key) => !this.#isolated.has(key));
     const mayRetry = this.#mayRetry && this.#failed.size > 0;
-    const unnamed = mayRetry && this.#isSearching ? wanted.filter((key) => !this.#decided.has(key)) : wanted;
-    const named = [...this.#named].filter((key) => !this.#isolated.has(key) || this.#named.size === 1);
-    const due = named.length > 0 ? named : unnamed;
+    const isUrgent = (key: string): boolean => this.#named.has(key) || !this.#decided.has(key);
+    const open = mayRetry && this.#isSearching ? wanted.filter(isUrgent) : wanted;
+    // An outage isolates sound groups too, so the named ones among the isolated get a call of their own.
+    const due = open.length > 0 ? open : [...this.#named];
     if (!mayRetry && due.length === 0) return [];
     this.#wasRetry = mayRetry && (due.length === 0 || !this.#wasRetry);
     if (!this.#wasRetry) return this.#inTurn("other", due).slice(0, BATCH_MAX);
     this.#mayRetry = false;
     const failed = this.#inTurn("retry", [...this.#failed]);
     const together = failed.filter((key) => !this.#isolated.has(key));
-    // A long outage isolates groups, too.
-    if (this.#streak >= this.#recoveryStreak) return (together.length > 0 ? together : failed).slice(0, BATCH_MAX);
+    if (this.#streak >= this.#recoveryStreak && together.length > 0) return together.slice(0, BATCH_MAX);
     if (this.#environment.retriesSingly || this.#isolated.has(failed[0] as string)) return failed.slice(0, 1);
     return together.slice(0, this.#retrySize);
   }
@@ -183,9 +183,16 @@ export class Rights {
 
   #countRetry(hasSucceeded: boolean, groups: number): void {
     if (!hasSucceeded && groups > 1 && this.#streak >= this.#recoveryStreak) this.#recoveryStreak *= RECOVERY_FACTOR;
-    const isOver = this.#failed.size === (hasSucceeded ? 0 : this.#isolated.size);
+    const isOver = this.#failed.size === this.#isolated.size;
     if (isOver) this.#recoveryStreak = RECOVERY_STREAK;
     this.#streak = hasSucceeded && !isOver ? this.#streak + 1 : 0;
+  }
+
+  /** An isolated group has an answer, so the others were probably not at fault either. */
+  #endOutage(): void {
+    this.#isolated.clear();
+    this.#retrySize = BATCH_MAX;
+    this.#recoveryStreak = RECOVERY_STREAK;
   }
 
   #decide(keys: readonly string[]): void {
@@ -202,9 +209,9 @@ export class Rights {
       this.#isDeciding = false;
       // The end of a recheck asks again about every group without a decision.
       const defers = yields && this.isRechecking;
+      if (levels !== undefined && keys.some((key) => this.#isolated.has(key))) this.#endOutage();
       for (const [index, key] of keys.entries()) {
         if (!this.#asked.has(key)) continue;
-        if (levels !== undefined) this.#isolated.delete(key);
         if (levels !== undefined) this.#failed.delete(key);
         if (!this.#environment.selected.has(key) || this.rules.levelOf(key) !== undefined) continue;
         if (levels === undefined) {
