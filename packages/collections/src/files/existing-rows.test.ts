@@ -244,6 +244,11 @@ describe("replace", () => {
   it.for<(line: Readonly<Record<string, unknown>>) => Record<string, unknown>>([
     ({ note: _note, ...rest }) => rest,
     (line) => omit({ ...line }, "note"),
+    (line) => {
+      const copy = { ...line };
+      copy["note"] = String(copy["note"]).trim();
+      return omit(copy, "note");
+    },
     ({ id, note }) => (note === "skip" ? {} : { id }),
   ])("keeps a field whose column the option row drops or only reads: %s", async (row) => {
     const { table, load, first } = await start();

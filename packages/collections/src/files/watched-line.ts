@@ -19,13 +19,13 @@ export function watchedLine(cells: AnyRow, columns: readonly string[], read: Set
 }
 
 /**
- * Whether the source of a function visibly sets a field: by an assignment, or in an object that follows a condition or `return`.
+ * Whether the source of a function visibly sets a field: by an assignment or in an object that follows a condition, or in a `return`.
  * The calls cannot show that for a column which no line fills, nor tell it from a copy of the line. A doubt removes nothing.
  */
 export function setsField(source: string, field: string): boolean {
   const name = field.replaceAll(/[^\p{L}\p{N}_]/gu, ".");
   const condition = String.raw`&&|\|\||\?|(?:\}|null|undefined|void 0)\s*:|return`;
   const inObject = String.raw`(?:${condition})[\s(]*\{(?:[^{}]*,)?\s*["']?${name}["']?\s*[:,}]`;
-  const assigned = String.raw`(?:\.${name}|\[["']${name}["']\])\s*=[^=]`;
-  return new RegExp(`${inObject}|${assigned}`, "u").test(source);
+  const assigned = String.raw`(?:\bif\s*\([^;]*\)|else|&&)[\s({]*[\w$]+(?:\.${name}|\[["']${name}["']\])\s*=[^=]`;
+  return new RegExp(`${inObject}|${assigned}`, "u").test(source.replaceAll(/\/\*[^]*?\*\/|\/\/.*/g, ""));
 }
