@@ -16,7 +16,7 @@ export type CrdtErrorCode =
 /** An error of a data type or codec. Programming errors are `TypeError`s and `RangeError`s instead. */
 export class CrdtError extends Error {
   override readonly name = "CrdtError";
-  readonly code: CrdtErrorCode;
+  declare readonly code: CrdtErrorCode;
 
   constructor(code: CrdtErrorCode, message: string, options?: ErrorOptions) {
     super(message, options);

@@ -17,9 +17,9 @@ const leads = new WeakMap<VectorBase, WeakMap<VectorBase, readonly Actor[]>>();
 
 /** A shared base, and the entries that differ from it. */
 export class LongVector {
-  readonly base: VectorBase;
+  declare readonly base: VectorBase;
   readonly #changes: Map<Actor, number>;
-  size: number;
+  declare size: number;
 
   constructor(base: VectorBase, changes: Map<Actor, number> = new Map(), size: number = base.actors.length) {
     this.base = base;

@@ -33,7 +33,7 @@ export type ReplicationErrorCode =
 /** An error of a node, replica or transport. Programming errors are `TypeError`s instead. */
 export class ReplicationError extends Error {
   override readonly name = "ReplicationError";
-  readonly code: ReplicationErrorCode;
+  declare readonly code: ReplicationErrorCode;
 
   constructor(code: ReplicationErrorCode, message: string, options?: ErrorOptions) {
     super(message, options);

@@ -28,7 +28,7 @@ export type StorageErrorCode =
 /** An error of a storage. Programming errors are `TypeError`s instead. */
 export class StorageError extends Error {
   override readonly name = "StorageError";
-  readonly code: StorageErrorCode;
+  declare readonly code: StorageErrorCode;
 
   constructor(code: StorageErrorCode, message: string, options?: ErrorOptions) {
     super(message, options);

@@ -99,7 +99,7 @@ export class DeltaReader {
   readonly #rootKind: number;
   readonly #rootShape: Shape;
   /** The actors named by the delta: entry 0 is the event's own. */
-  readonly actors: Actor[];
+  declare readonly actors: Actor[];
   #lastMap: Path | undefined;
 
   constructor(source: Reader, at: Stamp, root: Store) {

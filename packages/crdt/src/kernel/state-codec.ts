@@ -152,7 +152,7 @@ export function decodeState(kind: number, body: Uint8Array, known?: VersionVecto
 
 /** Does what {@link decodeState} does, a part at a time. */
 export class StateReader {
-  readonly state: KernelState;
+  declare readonly state: KernelState;
   readonly #reader: Reader;
   readonly #baseTime: number;
   /** What the receiver knows of each actor. */

@@ -4,7 +4,7 @@ import { ActorTable, type CounterRow, type Store, createStore } from "./store.ts
 /** The state of every type that stands on the kernel. */
 export class KernelState {
   readonly actors: ActorTable = new ActorTable();
-  readonly root: Store;
+  declare readonly root: Store;
   /** Rows that the last join has kept although the other replica had collected their beginning; see `recount`. */
   declare uncancelled: Set<CounterRow> | undefined;
 

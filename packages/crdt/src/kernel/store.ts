@@ -17,7 +17,7 @@ export const NO_ACTOR = -1;
  * afresh each time.
  */
 export class Sealed {
-  readonly bytes: Uint8Array;
+  declare readonly bytes: Uint8Array;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
@@ -67,7 +67,7 @@ class Crowded {
 export class RegisterStore {
   /** Actor and kind in one small integer, and the time as two: other numbers would each take an object of their own. */
   #place: number;
-  seq: number;
+  declare seq: number;
   #timeHigh: number;
   #timeLow: number;
   #held: Stored | Crowded;
@@ -149,7 +149,7 @@ export interface CounterRow {
 
 /** A counter: a row for each actor that added something. */
 export class CounterStore {
-  readonly kind: number;
+  declare readonly kind: number;
   sibling: Store | undefined = undefined;
   rows: CounterRow[] = [];
 
@@ -169,7 +169,7 @@ export interface LogEntry extends RegisterDot {
 
 /** A log: entries ordered by time, actor, seq and index. */
 export class LogStore {
-  readonly kind: number;
+  declare readonly kind: number;
   sibling: Store | undefined = undefined;
   entries: LogEntry[] = [];
   /** Whether there may be entries that hide others; see `UNDONE`. */

@@ -31,7 +31,7 @@ export interface AccessControlEnvironment {
  */
 export class AccessControl {
   /** How long an answer may be used before it is asked for again. */
-  readonly recheckIntervalMs: number;
+  declare readonly recheckIntervalMs: number;
   /** Of a node that takes clients. */
   shares: Shares | undefined;
   readonly #access: Access | undefined;

@@ -27,12 +27,12 @@ export interface ClientMemory {
 }
 
 export class ClientSession implements ClientRoleEnvironment {
-  readonly levels: ReadonlyMap<string, OwnLevel>;
-  readonly outbox: OutboxRecord | undefined;
-  readonly dialler: ServerDialler;
+  declare readonly levels: ReadonlyMap<string, OwnLevel>;
+  declare readonly outbox: OutboxRecord | undefined;
+  declare readonly dialler: ServerDialler;
   readonly loginWatchers: Watchers<(status: LoginStatus) => void> = new Watchers();
-  readonly driver: Driver;
-  readonly findKeys: (group: Group) => void;
+  declare readonly driver: Driver;
+  declare readonly findKeys: (group: Group) => void;
   /** How often the server has said that it does not serve something. */
   refusals = 0;
   readonly #source: CredentialSource;

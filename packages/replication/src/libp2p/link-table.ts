@@ -352,7 +352,7 @@ export class LinkTable {
 /** This stream is not needed, because another link with the peer stands or is about to. */
 export class DuplicateLinkError extends Error {
   override readonly name = "DuplicateLinkError";
-  readonly peer: PeerId;
+  declare readonly peer: PeerId;
 
   constructor(peer: PeerId) {
     super(`another link with ${peer} stands`);

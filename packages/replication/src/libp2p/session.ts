@@ -26,13 +26,13 @@ export type SessionState = "greeting" | "waiting" | "up" | "retired" | "ended";
 
 /** One stream on its way to being the link with a peer, and after. */
 export class Session {
-  readonly peer: PeerId;
+  declare readonly peer: PeerId;
   /** Where the other end of the connection is. */
-  readonly remoteAddress: string;
-  readonly isRelayed: boolean;
+  declare readonly remoteAddress: string;
+  declare readonly isRelayed: boolean;
   /** Whether the stream's protocol has MEMBERS frames. */
-  readonly carriesMembers: boolean;
-  readonly channel: Channel;
+  declare readonly carriesMembers: boolean;
+  declare readonly channel: Channel;
   state: SessionState = "greeting";
   hello: Hello | undefined;
   link: Link | undefined;
@@ -40,7 +40,7 @@ export class Session {
   decision = 0;
   timer: NodeJS.Timeout | undefined;
   /** Settles the dial that made this stream; absent where the other side dialled. */
-  readonly outcome: { resolve(link: Link): void; reject(error: Error): void } | undefined;
+  declare readonly outcome: { resolve(link: Link): void; reject(error: Error): void } | undefined;
 
   constructor(stream: Stream, connection: Connection, events: SessionEvents, outcome: Session["outcome"]) {
     this.peer = connection.remotePeer.toString();

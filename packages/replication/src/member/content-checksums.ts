@@ -229,7 +229,7 @@ function hashOf(bytes: Uint8Array): Digest {
 
 /** For each bucket, the two lanes of its groups' hashes, added up modulo 2^32. */
 class Sums {
-  readonly bytes: Uint8Array;
+  declare readonly bytes: Uint8Array;
   readonly #view: DataView;
 
   constructor(bytes: Uint8Array) {

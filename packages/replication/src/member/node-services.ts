@@ -27,12 +27,12 @@ import type { UserWrites } from "./user-writes.ts";
 const ADOPTED_MIN = 4096;
 
 export class NodeServices<OwnRole extends Role = Role> {
-  readonly role: OwnRole;
-  readonly storage: GroupStorage;
-  readonly members: MemberProtocol;
-  readonly checksums: ContentChecksums;
-  readonly access: AccessControl;
-  readonly guard: WriteGuard;
+  declare readonly role: OwnRole;
+  declare readonly storage: GroupStorage;
+  declare readonly members: MemberProtocol;
+  declare readonly checksums: ContentChecksums;
+  declare readonly access: AccessControl;
+  declare readonly guard: WriteGuard;
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
   receipts: Receipts | undefined;
   userWrites: UserWrites | undefined;

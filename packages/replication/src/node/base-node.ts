@@ -49,9 +49,9 @@ export function openRole(node: BaseNode): Role {
 /** A running node; the result of `createClient`. `createNode` returns the subclass `Node`. */
 export class BaseNode implements AsyncDisposable {
   /** The node's id; with libp2p its peer id. */
-  readonly id: PeerId;
+  declare readonly id: PeerId;
   /** 16 hexadecimal digits, fresh for each start. */
-  readonly incarnation: string;
+  declare readonly incarnation: string;
   readonly #role: Role;
   readonly #driver: Driver;
   #closing: Promise<void> | undefined;

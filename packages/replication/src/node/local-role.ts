@@ -23,7 +23,7 @@ import { type SaveFacts, UnsentGroups } from "./unsent-groups.ts";
 
 /** By itself this is the role of a `createClient` without a transport. */
 export class LocalRole implements Role, LinkConditions {
-  readonly driver: Driver;
+  declare readonly driver: Driver;
   readonly loginWatchers: Watchers<(status: LoginStatus) => void> = new Watchers();
   readonly #hooks: NodeHooks;
   readonly #pins: Pins;

@@ -91,7 +91,7 @@ export function checkLoaded(group: Group): void {
  * members, and the count of open handles. A `Replica` puts the type's functions on top.
  */
 export class GroupHost {
-  readonly environment: HostEnvironment;
+  declare readonly environment: HostEnvironment;
   readonly #group: Group;
   readonly #type: AnyCrdtType;
   readonly #core: Core;

@@ -52,7 +52,7 @@ interface Known<Value> {
  * its node is closed, all members except `close`, `status` and `digest` throw `CLOSED`.
  */
 export class Replica<Value, Mutator extends View, View = Mutator> implements Disposable {
-  readonly type: CrdtType<unknown, Value, Mutator, View>;
+  declare readonly type: CrdtType<unknown, Value, Mutator, View>;
   readonly #host: GroupHost;
   readonly #allowsLocked: boolean;
   /** Whose mutators write: `type`, unless an undo manager listens. */

@@ -16,7 +16,7 @@ export class ServerClock {
   readonly #outbox: Outbox;
   readonly #wallNow: () => number;
   /** What to add to the device's clock for the times of events. It is stored, so it also applies after an offline start. */
-  offsetMs: number;
+  declare offsetMs: number;
 
   constructor(outbox: Outbox, wallNow: () => number) {
     this.#outbox = outbox;

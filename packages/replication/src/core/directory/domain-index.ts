@@ -17,9 +17,9 @@ const NO_DOMAIN = -1;
 
 /** The groups of one domain that have something to tell, by hash, with the sum of their digests kept up to date. */
 export class DomainIndex {
-  readonly name: string;
+  declare readonly name: string;
   /** What the rows call it. */
-  readonly number: number;
+  declare readonly number: number;
   readonly #rows: GroupRows;
   #members = new Uint32Array(4);
   #size = 0;

@@ -10,7 +10,7 @@ interface Membership {
 
 /** A group's transaction of one tick: its stamp moves on with each `mutate`, and it writes into the tick's builder. */
 export class GroupTransaction implements Transaction {
-  readonly delta: Writer;
+  declare readonly delta: Writer;
   actor: Actor = "" as Actor;
   seq = 0;
   time: HybridTime = 0;

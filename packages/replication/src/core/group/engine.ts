@@ -61,8 +61,8 @@ export class GroupEngine extends GroupState {
   #own: OwnEvents | undefined;
   #fresh: FreshRun[] = NO_FRESH;
   #pending: PendingBuffer = NOTHING_PENDING;
-  readonly recent: RecentRuns;
-  readonly unacknowledged: Unacknowledged;
+  declare readonly recent: RecentRuns;
+  declare readonly unacknowledged: Unacknowledged;
   readonly #changes = new ChangedKeys();
   /** Bytes of the states and events that were applied since it was loaded. */
   appliedBytes = 0;

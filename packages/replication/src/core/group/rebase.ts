@@ -70,19 +70,19 @@ export interface Omitted {
 /** The constructor computes the result on a copy of the base, and changes nothing. */
 export class Rebase {
   /** To be applied on the base, in order. Some are the original events, which keep their ids. */
-  readonly runs: readonly Run[];
+  declare readonly runs: readonly Run[];
   /** In the order in which they were made. */
   readonly omitted: Omitted[] = [];
   /** The events that bring back what a document had lost. */
   readonly difference: Dot[] = [];
   /** Whether the base lacks events from before the runs. */
-  readonly lacksEarlier: boolean;
+  declare readonly lacksEarlier: boolean;
   /** Whether the result has everything that the former state had. */
-  readonly isComplete: boolean;
+  declare readonly isComplete: boolean;
   /** Whether every event of the former state keeps its id, so that there is nothing to do. */
-  readonly isNeedless: boolean;
+  declare readonly isNeedless: boolean;
   /** Whether the result may lack events only because a key of an encrypted group is missing. */
-  readonly lacksKey: boolean;
+  declare readonly lacksKey: boolean;
   readonly #source: RebaseSource;
   readonly #request: RebaseRequest;
   readonly #rebaser: Rebaser<unknown> | undefined;

@@ -83,11 +83,11 @@ export class GroupTable {
   readonly #environment: GroupTableEnvironment;
   readonly #types = new Map<string, AnyCrdtType>();
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
-  readonly groups: GroupDirectory;
+  declare readonly groups: GroupDirectory;
   readonly #active = new Set<Group>();
   readonly #queue: LoadQueue;
   #hasToldFull = false;
-  readonly setAside: SetAsideStates;
+  declare readonly setAside: SetAsideStates;
   readonly #loading = new Map<Group, ((group: Group) => void)[]>();
   /** Large groups that were read and are being decoded, each with its engine to be. */
   readonly #restoring = new Map<Group, GroupEngine>();

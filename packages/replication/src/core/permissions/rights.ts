@@ -35,8 +35,8 @@ const RECOVERY_FACTOR = 32;
 export class Rights {
   readonly #environment: RightsEnvironment;
   #credential: string;
-  user: User;
-  rules: CompiledRules;
+  declare user: User;
+  declare rules: CompiledRules;
   isRevoked = false;
   readonly #decided = new Map<string, Level>();
   /** Groups to ask about at once, and those whose question has failed. */
@@ -99,7 +99,7 @@ export class Rights {
       if (this.rules.levelOf(key) !== undefined) this.deselect(key);
       else if (key.startsWith(prefix) || !this.#decided.has(key)) {
         this.#wanted.add(key);
-        if (prefix !== "" && key.startsWith(prefix) && this.#failed.size > 0) this.#named.add(key);
+        if (prefix !== "" && key.startsWith(prefix)) this.#named.add(key);
         this.#mayRetry ||= this.#isolated.has(key);
       }
     }

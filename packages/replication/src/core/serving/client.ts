@@ -47,18 +47,18 @@ export interface WaitingMessage {
 /** A peer with rights. Whatever is queued about a group is checked against them once more, since it may have waited. */
 export class Client extends Peer {
   readonly #environment: ClientEnvironment;
-  readonly login: Login;
+  declare readonly login: Login;
   /** The part of its actors that names it. */
-  readonly node: string;
+  declare readonly node: string;
   /** The levels of the groups that it has selected one by one, as it was told them. Undecided ones are missing. */
   readonly levels: Map<string, Level> = new Map();
   /** The list of its message `selections`, and the sum that came with it, until all levels are known. */
   listed: readonly string[] = [];
   firstSums: Sums | undefined;
-  readonly events: PeerMeter;
-  readonly presentations: Bucket;
+  declare readonly events: PeerMeter;
+  declare readonly presentations: Bucket;
   /** Messages of any kind; an expensive one counts as many. */
-  readonly work: Bucket;
+  declare readonly work: Bucket;
   /** Messages dropped since the last heartbeat interval. */
   dropped = 0;
   /** How many messages about its rights were queued. Heartbeats carry the number, so it notices a lost one. */

@@ -74,10 +74,10 @@ const NOTICES_BURST = 20;
 
 /** A member only answers its clients and pushes to them. So it works for those that are busy, however many are linked. */
 export class ClientProtocol {
-  readonly downloads: Downloads;
+  declare readonly downloads: Downloads;
   readonly uploads: InterruptedUploads = new InterruptedUploads();
   /** Counts the new groups and epochs of links, and the new groups of HTTP. */
-  readonly takeNewGroup: UserRate;
+  declare readonly takeNewGroup: UserRate;
   readonly #core: CoreEnvironment;
   readonly #environment: ClientProtocolEnvironment;
   readonly #effects: ClientEffects;

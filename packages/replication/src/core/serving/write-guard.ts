@@ -56,7 +56,7 @@ const FAILED: Objection = { cause: "failed", reason: "the server could not check
 export class WriteGuard {
   /** The newest first. */
   readonly refusals: RecentRefusal[] = [];
-  readonly sizes: GroupSizes;
+  declare readonly sizes: GroupSizes;
   readonly #environment: WriteGuardEnvironment;
   readonly #checks: readonly (readonly [selection: string, check: Check])[];
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);

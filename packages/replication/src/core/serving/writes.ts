@@ -53,7 +53,7 @@ export interface ClientWritesEnvironment extends SyncParts {
 export class ClientWrites {
   readonly #core: CoreEnvironment;
   readonly #environment: ClientWritesEnvironment;
-  readonly checks: ClientChecks;
+  declare readonly checks: ClientChecks;
   readonly #takeActor: UserRate<Actor>;
 
   constructor(core: CoreEnvironment, environment: ClientWritesEnvironment) {

@@ -52,9 +52,9 @@ interface Round {
 }
 
 export class Collection {
-  readonly known: KnownMembers;
+  declare readonly known: KnownMembers;
   readonly lineage: Lineage = new Lineage();
-  readonly census: Census;
+  declare readonly census: Census;
   readonly #environment: CollectionEnvironment;
   readonly #surveyAt = new WeakMap<GroupEngine, number>();
   /** Groups with enough to collect, in the order of their turns. */

@@ -64,10 +64,10 @@ export interface ResumableResponses {
 }
 
 export class Responder {
-  readonly sent: SentResponses;
+  declare readonly sent: SentResponses;
   /** Of a member that serves clients. */
   readonly #downloads: () => ResumableResponses | undefined;
-  readonly summaries: Summaries;
+  declare readonly summaries: Summaries;
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
   readonly #acknowledgements: Acknowledgements;

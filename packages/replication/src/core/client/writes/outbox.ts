@@ -48,7 +48,7 @@ export interface OutboxEnvironment {
 
 export class Outbox {
   /** Call `changed` after changing it. */
-  readonly record: OutboxRecord;
+  declare readonly record: OutboxRecord;
   readonly #environment: OutboxEnvironment;
   readonly #saved: () => void;
   /** Changes are numbered: the latest, the latest that a save has finished with, and the latest that is stored. */

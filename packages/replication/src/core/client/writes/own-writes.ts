@@ -73,9 +73,9 @@ const OVERTAKEN_STATES_MAX = 20;
  * again after a restart, so neither a refusal nor a planned rebase needs a record of its own.
  */
 export class OwnWrites {
-  readonly epochs: OwnEpochs;
-  readonly authors: Authors;
-  readonly uploads: Uploads;
+  declare readonly epochs: OwnEpochs;
+  declare readonly authors: Authors;
+  declare readonly uploads: Uploads;
   readonly records: WriteRecords = new WriteRecords();
   readonly #core: CoreEnvironment;
   readonly #environment: OwnWritesEnvironment;

@@ -26,7 +26,7 @@ export interface RetentionLink {
 }
 
 export class Retention {
-  readonly runs: RetainedRuns;
+  declare readonly runs: RetainedRuns;
   readonly #core: CoreEnvironment;
   readonly #environment: RetentionEnvironment;
   readonly #link: RetentionLink;

@@ -53,8 +53,8 @@ interface Upload {
 }
 
 export class Uploads {
-  readonly resumable: ResumableRuns;
-  readonly bundles: Bundles;
+  declare readonly resumable: ResumableRuns;
+  declare readonly bundles: Bundles;
   readonly #core: CoreEnvironment;
   readonly #environment: UploadsEnvironment;
   #uploads = new WeakMap<GroupEngine, Upload>();
