@@ -103,6 +103,8 @@ export function secretFiles(_location: string): SecretFiles | undefined {
   return undefined;
 }
 
+export const HAS_SIDE_TEXTS: boolean = false;
+
 export function sideText(_location: string, _name: string): undefined {
   return undefined;
 }

@@ -178,6 +178,9 @@ export function secretFiles(location: string): SecretFiles | undefined {
   };
 }
 
+/** A constant, so that bundlers leave the code for such texts out of pages. */
+export const HAS_SIDE_TEXTS: boolean = true;
+
 /** A text in a file of mode 0600 in a backend's directory, or undefined where there are no files. */
 export function sideText(location: string, name: string): SideText | undefined {
   const path = join(location, name);

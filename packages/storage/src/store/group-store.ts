@@ -1,4 +1,5 @@
 // Adds to the base store what members and tools need: scans of all contents, history, receipts and the inventory.
+import { HAS_SIDE_TEXTS } from "#platform";
 import { checkOptions } from "../check-options.ts";
 import { isStorageBackend, PAGE_BYTES, type StorageBackend } from "../backend.ts";
 import { orDamaged, StorageError } from "../error.ts";
@@ -45,7 +46,7 @@ export function createGroupStore(backend: StorageBackend, options: GroupStoreOpt
 }
 
 class GroupStore extends BaseGroupStore implements GroupStorage {
-  readonly #inventory: Inventory;
+  readonly #inventory: Inventory | undefined;
   readonly #receipts: ReceiptStore;
   /** Ends the comparison with the inventory. */
   #stopComparing = new AbortController();
@@ -54,7 +55,7 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
   #expiredAt = Number.NEGATIVE_INFINITY;
 
   constructor(backend: StorageBackend, options: GroupStoreOptions) {
-    const inventory = new Inventory(backend.inventory);
+    const inventory = HAS_SIDE_TEXTS ? new Inventory(backend.inventory) : undefined;
     super(backend, options, inventory);
     this.#inventory = inventory;
     this.#receipts = new ReceiptStore(this.engine, async (ops) => {
@@ -90,9 +91,9 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
 
   override async sync(): Promise<void> {
     this.checkOpen();
-    const end = await this.queue.alone(async () => this.#inventory.end);
+    const end = await this.queue.alone(async () => this.#inventory?.end);
     await this.backend.sync();
-    await this.#inventory.synced(end);
+    await this.#inventory?.synced(end);
   }
 
   /** A node writes its record at each start and stop, so this also covers a store without commits. */
@@ -223,20 +224,21 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
 
   /** Tells of groups that are gone, when not as many are stored as there should be. Nobody waits for that. */
   protected override listed(groups: number, sum: number): void {
-    if (this.#comparing !== undefined || !this.#inventory.differs(groups)) return;
+    const inventory = this.#inventory;
+    if (this.#comparing !== undefined || inventory?.differs(groups) !== true) return;
     this.#stopComparing = new AbortController();
-    this.#comparing = this.#findLost(groups, sum, this.#stopComparing.signal).catch(() => undefined);
+    this.#comparing = this.#findLost(inventory, groups, sum, this.#stopComparing.signal).catch(() => undefined);
   }
 
-  async #findLost(groups: number, sum: number, signal: AbortSignal): Promise<void> {
-    const { end } = this.#inventory;
+  async #findLost(inventory: Inventory, groups: number, sum: number, signal: AbortSignal): Promise<void> {
+    const { end } = inventory;
     await this.backend.sync();
     // The groups that are needed after a start are read first.
     for (let left = PAUSES_MAX; left > 0 && this.reads.isBusy && !signal.aborted; left--) {
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
-    if (await this.#inventory.confirm(groups, sum, end)) return;
-    for (const { key } of await this.#inventory.compare(scanSlots(this.backend, "", signal))) {
+    if (await inventory.confirm(groups, sum, end)) return;
+    for (const { key } of await inventory.compare(scanSlots(this.backend, "", signal))) {
       const id = orDamaged(() => decodeGroupKey(key));
       const reason = "nothing is left of it but its name in the inventory";
       this.onDamage({ id, record: "catalogue", action: "quarantined", reason });
