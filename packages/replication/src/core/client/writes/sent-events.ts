@@ -76,10 +76,12 @@ export class SentEvents {
     if (sent.recipient !== recipient)
       for (const reach of sent.actors.values()) reach.elsewhere = Math.max(reach.elsewhere, reach.sent);
     sent.recipient = recipient;
+    // Every server of a fleet announces features, so one without any is in no fleet.
+    const isUnfenced = server.features.size > 0 && !server.features.has("sole");
     for (const { actor, lastSeq } of runs) {
       const reach = sent.actors.get(actor);
       if (reach !== undefined) reach.sent = Math.max(reach.sent, lastSeq);
-      if (!server.features.has("sole")) sent.unfenced.set(actor, Math.max(lastSeq, sent.unfenced.get(actor) ?? 0));
+      if (isUnfenced) sent.unfenced.set(actor, Math.max(lastSeq, sent.unfenced.get(actor) ?? 0));
     }
   }
 
