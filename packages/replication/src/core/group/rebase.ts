@@ -218,7 +218,8 @@ export class Rebase {
       else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
       this.#open.delete(writeNumber(event));
       const last = this.omitted.at(-1);
-      if (note?.removes === false && !note.undoes && last?.event === event && last.note.omit === "aside")
+      if (note?.undoes) for (const key of keysOf(event)) unmoved.delete(key);
+      else if (note?.removes === false && last?.event === event && last.note.omit === "aside")
         for (const key of keysOf(event)) unmoved.add(key);
     }
     return hasExcluded;
