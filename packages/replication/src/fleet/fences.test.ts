@@ -275,7 +275,8 @@ test("a client does not rebase an increment that it has sent to a server without
   const ofAnn = await openStock(ann);
   expect(await add(ofAnn, "lamp", 1)).toBe("counts");
   // As if the server were of release 0.2.0.
-  for (const server of roleOf(ann).driver.core.peers.values()) server.features = new Set();
+  for (const server of roleOf(ann).driver.core.peers.values())
+    server.features = new Set([...server.features].filter((feature) => feature !== "sole"));
   const stalled = lab.stall();
   const writes = [add(ofAnn, "banned", 1), add(ofAnn, "lamp", 10)];
   await stalled;
