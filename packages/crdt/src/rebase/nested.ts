@@ -1,10 +1,11 @@
 // Rebases the operations of the types that have parts: any of these can be a counter, a log, a list or a tree.
 import { collect, gcInfo } from "../kernel/collect.ts";
-import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { recountRows } from "../kernel/recount.ts";
 import { reveal } from "../kernel/register.ts";
 import type { KernelRules } from "../kernel/rules.ts";
 import { CAPPED } from "../types/capped-format.ts";
+import { rowOf } from "../types/row-version.ts";
 import { rewriteAppend } from "./appends.ts";
 import { carryListStructure, lacksTarget } from "./dependencies.ts";
 import { incrementRewriter } from "./increments.ts";
@@ -30,7 +31,8 @@ export function nestedRewriter(valueOf?: (operation: Operation) => unknown): (op
     const isRow = valueOf !== undefined && operation.cursor.parent?.parent === undefined;
     const value = isRow ? valueOf(operation) : reveal(operation.value);
     if (isRow && value === undefined) return false;
-    rewriteWrite(operation, shiftTimesIn(value, operation));
+    const isUpdate = operation.cursor.kind === KIND_MVREGISTER && Array.isArray(value) && rowOf(value) !== undefined;
+    rewriteWrite(operation, shiftTimesIn(value, operation), isUpdate);
     return true;
   };
 }

@@ -38,37 +38,40 @@ function namedBy({ details, actors }: Operation): Map<Actor, number> {
 
 /**
  * The dots of a store that the original had seen: those that it names, and older ones that are gone from the former state.
- * The original could not name the latter, because an event that is now lost had already replaced them.
+ * The original could not name the latter if an event that is now lost had already replaced them. They may also be concurrent,
+ * and replaced by a later write that is omitted. The result is then that of the two writes in the order of their times.
  */
 function seenDots(
   { cursor, at, context }: Operation,
   named: ReadonlyMap<Actor, number>,
   store: Store | undefined,
   former: Store | undefined,
+  onlyNamed = false,
 ): RegisterDot[] {
   let alive: Set<string> | undefined;
   return dotsOf(store).filter((dot) => {
     const { actor, seq } = context.originOf({ actor: cursor.state.actors.name(dot.actor), seq: dot.seq });
     if (seq <= (named.get(actor) ?? 0)) return true;
-    if (dot.time >= at.time || !context.formerVector.covers(actor, seq)) return false;
+    if (onlyNamed || dot.time >= at.time || !context.formerVector.covers(actor, seq)) return false;
     alive ??= new Set(dotsOf(former).map((other) => context.former.actors.name(other.actor) + other.seq));
     return !alive.has(actor + seq);
   });
 }
 
 /** The live writes that a register write replaces in the new state. */
-export function replacedDots(operation: Operation): RegisterDot[] {
+export function replacedDots(operation: Operation, onlyNamed = false): RegisterDot[] {
   const { cursor, former, at } = operation;
-  return seenDots(operation, namedBy(operation).set(at.actor, at.seq), cursor.find(), former.find());
+  return seenDots(operation, namedBy(operation).set(at.actor, at.seq), cursor.find(), former.find(), onlyNamed);
 }
 
-export function rewriteWrite(operation: Operation, given: unknown): void {
+/** @param merges for the update of a row, which lacks the fields of concurrent writes: only named writes are replaced */
+export function rewriteWrite(operation: Operation, given: unknown, merges = false): void {
   const { cursor } = operation;
   const transaction = cursor.begin();
   const { delta, seq, time } = transaction;
   const { state } = cursor;
   const own = state.own(transaction);
-  const seen = replacedDots(operation).filter(({ actor }) => actor !== own);
+  const seen = replacedDots(operation, merges).filter(({ actor }) => actor !== own);
   cursor.writePath(delta);
   delta.uint(1 + seen.length);
   for (const dot of seen) {

@@ -9,6 +9,7 @@ import {
   orLog,
   pnCounter,
   rowMap,
+  struct,
 } from "@coppice/crdt";
 import { automergeDoc } from "@coppice/crdt/automerge";
 import { Random } from "@coppice/crdt/testing";
@@ -289,4 +290,18 @@ describe("a Yjs change above the limit", () => {
     rebase(client, engine, { isExcluded: (event) => !client.fits(event, 600) });
     expect(engine.value(type)).toEqual({ text: "later", items: [] });
   });
+});
+
+test.each([
+  ["a table", rowMap({}), (rows: any) => rows],
+  ["a nested map of rows", struct({ rows: rowMap({}) }), (all: any) => all.rows],
+])("an update in %s keeps an older concurrent field that only an omitted write had seen", (_, type, rowsOf) => {
+  const set = (fields: object) => (root: unknown) => rowsOf(root).set("a", { ...rowsOf(root).get("a"), ...fields });
+  const { engine, client, write, value } = restored(type as AnyCrdtType, set({ title: "first" }));
+  write(set({ bob: 1 }), engine);
+  write(set({ ann: 1 }));
+  join(client, engine);
+  write(set({ ann: 2 }));
+  rebase(client, engine, { shift: RENAME_ALL, isExcluded: ({ seq }) => seq === 2 });
+  expect(rowsOf(value())).toEqual({ a: { title: "first", bob: 1, ann: 1 } });
 });
