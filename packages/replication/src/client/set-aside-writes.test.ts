@@ -1,4 +1,6 @@
+import { setTimeout } from "node:timers/promises";
 import { orMap, pnCounter } from "@coppice/crdt";
+import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { expect, test } from "vitest";
 import type { Access } from "../access/access-options.ts";
@@ -20,7 +22,9 @@ const coreOf = (node: BaseNode) => openRole(node).driver.core;
 
 async function start(app: Application, options: NodeOptions = {}) {
   const server = await app.server({ types, access, ...options });
-  const ann = await app.client("ann", { types, storage: new SimulatedDisk().backend() }, []);
+  const disk = new SimulatedDisk();
+  const storage = createGroupStore(disk.backend());
+  const ann = await app.client("ann", { types, storage }, []);
   const here = await ann.open(["stock"], stock);
   const add = (key: string, amount: number) =>
     here
@@ -29,7 +33,7 @@ async function start(app: Application, options: NodeOptions = {}) {
         () => "counts",
         (error: unknown) => (error as Error).message,
       );
-  return { server, ann, here, add, there: await server.open(["stock"], stock) };
+  return { server, ann, disk, storage, here, add, there: await server.open(["stock"], stock) };
 }
 
 test("the refusals of a backlog share one state, which lists each write", async () => {
@@ -49,6 +53,18 @@ test("the refusals of a backlog share one state, which lists each write", async 
   expect((await ann.readSuperseded(["stock"], 1, state?.serial))?.value).toEqual({ lamp: -3, sofa: -1 });
   expect(await ann.removeSuperseded(["stock"], 1, state?.serial)).toBe(true);
   expect(await ann.superseded()).toEqual([]);
+});
+
+test("a write that has rejected does not return after a power cut", async () => {
+  await using app = new Application();
+  const { ann, disk, storage, add } = await start(app);
+  const commit = storage.commit.bind(storage);
+  storage.commit = (...given) => setTimeout(20).then(() => commit(...given));
+  const afterCut = add("lamp", -1).then(() => disk.afterPowerCut());
+  await ann.connect("memory:/server-clients");
+  const again = await app.start("again", [], { types, credential: "ann", storage: (await afterCut).backend() });
+  expect((await again.open(["stock"], stock)).value()).toEqual({});
+  expect(await again.superseded()).toHaveLength(1);
 });
 
 test("removing a state keeps the writes that were added after it was listed", async () => {

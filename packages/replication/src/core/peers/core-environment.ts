@@ -64,6 +64,7 @@ export interface CoreEnvironment {
     concealUnstored(): void;
     dirty(group: Group): void;
     note(note: GroupNote): void;
+    whenSettled(callback: () => void): void;
   };
   /** See `GroupTable.enterEpoch`. */
   enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean;

@@ -269,7 +269,9 @@ export class Acknowledgements {
   #end(key: string, waiting: Waiting, failure?: Error): void {
     if (this.#waiting.get(key)?.has(waiting) !== true) return;
     this.#remove(key, waiting);
-    waiting.done(failure);
+    if (failure === undefined) waiting.done();
+    // Until the omission of the write is stored, a crash would bring the write back, and it could still count.
+    else this.#core.storage.whenSettled(() => waiting.done(failure));
   }
 
   #remove(key: string, waiting: Waiting): void {
