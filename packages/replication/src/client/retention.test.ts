@@ -9,6 +9,7 @@ import { unpackFrame } from "../core/wire/frames.ts";
 import { decodeAnyMessage } from "../core/wire/member-codec.ts";
 import { createNode } from "../create-node.ts";
 import type { Node } from "../member/node.ts";
+import { roleOf } from "../node/base-node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
 import { saveState } from "../node/save-state.ts";
 import { Application } from "./clients.test-support.ts";
@@ -80,6 +81,7 @@ class Site extends Application {
 }
 
 const EMPTY = new SimulatedDisk();
+const serverLinkOf = (node: Node) => roleOf(node).driver.serverLink!;
 const stateOf = (node: Node) => () => saveState(node).getSnapshot();
 
 async function add(node: Node, amount: number, id: GroupId = ID): Promise<void> {
@@ -106,6 +108,22 @@ async function alternate(ann: Node, bob: Node, rounds: number): Promise<number> 
 }
 
 describe("a restored server", () => {
+  test.each([400 * DAY, -400 * DAY])("gets the writes of a device whose clock has jumped by %d ms", async (jumpMs) => {
+    await using site = new Site();
+    await site.serve();
+    let skewMs = 0;
+    const ann = await site.device("ann", { now: () => Date.now() + skewMs });
+    await add(ann, 1);
+    skewMs = jumpMs;
+    await add(ann, 10);
+    await expect.poll(stateOf(ann)).toEqual(SAVED);
+    serverLinkOf(ann).sweep();
+    await site.stop("ann");
+    const server = await site.serve(EMPTY);
+    await site.device("ann");
+    await expectCount(server, 11);
+  });
+
   test("gets the writes of closed groups from a client that has restarted, and again after a second restore", async () => {
     await using site = new Site();
     await site.serve();
@@ -286,12 +304,14 @@ describe("retained runs", () => {
     ["a week has passed", 8 * DAY, () => {}],
   ])("are removed when %s", async (_, laterMs, end) => {
     await using site = new Site();
-    const server = await site.serve();
+    let aheadMs = 0;
+    const server = await site.serve(undefined, { now: () => Date.now() + aheadMs });
     await add(await site.device("ann"), 1);
     expect(await site.retained("ann")).toHaveLength(2);
+    aheadMs = laterMs;
     const storage = createGroupStore(site.diskOf("ann").backend());
     const commit = vi.spyOn(storage, "commit");
-    await end(await site.device("ann", { storage, now: () => Date.now() + laterMs }), site, server);
+    await end(await site.device("ann", { storage }), site, server);
     await expect.poll(() => commit.mock.calls.some(([{ notes }]) => notes)).toBe(true);
     expect(await site.retained("ann")).toEqual([]);
   });

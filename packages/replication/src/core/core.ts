@@ -73,7 +73,7 @@ export class Core {
       this.pipeline.note(note);
       this.#wake();
     },
-    () => this.#options.now(),
+    () => this.#tickClock.now(),
   );
   readonly counts: Counts = noCounts();
   readonly #housekeeping: Housekeeping;

@@ -578,7 +578,7 @@ export class ServerLink implements CoreRole {
     const { selection, groups, storage } = this.#core;
     const { levels } = this.#environment;
     this.writes.epochs.dropTombstones((key) => this.#held.has(key));
-    if (storage.isIdle && storage.failure === undefined) this.writes.sweep(this.credentials.status === "accepted");
+    if (storage.isIdle && storage.failure === undefined) this.writes.sweep();
     for (const key of selection.selections.groups) {
       const isOver =
         this.#answers.get(key) === "none" && this.#core.wallNow() - (levels.entries.get(key)?.since ?? 0) >= KEPT_MS;

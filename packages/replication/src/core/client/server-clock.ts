@@ -17,6 +17,8 @@ export class ServerClock {
   readonly #wallNow: () => number;
   /** What to add to the device's clock for the times of events. It is stored, so it also applies after an offline start. */
   declare offsetMs: number;
+  /** The last time that a server has sent. Retention counts by it, because the device's clock may jump at any moment. */
+  heardAt = 0;
 
   constructor(outbox: Outbox, wallNow: () => number) {
     this.#outbox = outbox;
@@ -27,7 +29,7 @@ export class ServerClock {
 
   /** The server has sent its time. */
   heard(now: number): void {
-    const aheadMs = now - this.#wallNow();
+    const aheadMs = (this.heardAt = now) - this.#wallNow();
     const former = this.offsetMs;
     this.offsetMs = Math.abs(aheadMs) > TOLERANCE_MS ? aheadMs : 0;
     const { record } = this.#outbox;

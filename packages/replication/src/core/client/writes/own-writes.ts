@@ -515,7 +515,7 @@ export class OwnWrites {
   }
 
   /** Drops the notes that are no longer needed. Call only while everything is stored. */
-  sweep(isOnline: boolean): void {
+  sweep(): void {
     const groupOf = (key: string): Group | undefined => this.#core.groups.get(key);
     for (const group of this.noted()) this.authors.sweep(group, this.epochs.owes(group));
     this.#sent.sweep(groupOf);
@@ -523,8 +523,7 @@ export class OwnWrites {
       const group = groupOf(key);
       return group === undefined || !(group.hasJournalTail || this.owes(group));
     };
-    // Nothing expires by a clock that no server has corrected.
-    const now = isOnline ? this.#core.wallNow() : Number.NaN;
+    const now = this.#link.clock.heardAt;
     const forgottenAt = this.#core.notes.sweep(isSettled, now);
     this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt, now);
     for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;

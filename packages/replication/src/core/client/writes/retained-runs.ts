@@ -27,7 +27,7 @@ const GROUP_BYTES_MAX = 1024 * 1024;
 
 /** Runs of one user, in the order in which they were confirmed. */
 export interface Batch {
-  /** When it began, in Unix milliseconds. It is unique in its group. */
+  /** When it began, in Unix milliseconds of the server. It is unique in its group. */
   readonly at: number;
   /** Empty if the server does not name its users. */
   readonly user: string;
@@ -77,14 +77,13 @@ export class RetainedRuns {
     this.groups.set(encodeGroupId(id), { id, epoch, batches, removed: [], rests: false });
   }
 
-  add({ id, key, epoch }: Group, run: Run, user: string): void {
+  add({ id, key, epoch }: Group, run: Run, user: string, now: number): void {
     if (this.groups.get(key)?.epoch !== epoch) {
       this.#store(key);
       this.groups.set(key, { id, epoch, batches: [], removed: [], rests: false });
     }
     const retained = this.groups.get(key) as Retained;
     const { batches } = retained;
-    const now = Math.floor(this.#core.wallNow());
     let last = batches.at(-1);
     if (last?.runs === undefined || last.user !== user || last.bytes >= BATCH_BYTES || now - last.at > BATCH_MS)
       batches.push((last = { at: Math.max(now, (last?.at ?? 0) + 1), user, bytes: 0, pieces: 0, fresh: [], runs: [] }));
@@ -139,9 +138,7 @@ export class RetainedRuns {
         retained.rests = !isLoaded && !batches.some(({ runs }) => runs);
       }
       const count = removed.length;
-      // The clock may have been set back.
-      while (batches[0] && (Math.abs(now - batches[0].at) > KEPT_MS || batches[0].at <= forgottenAt))
-        removeOldest(retained);
+      while (batches[0] && batches[0].at <= Math.max(now - KEPT_MS, forgottenAt)) removeOldest(retained);
       if (removed.length > count || this.#levels.get(key) === "none") this.#store(key);
     }
   }

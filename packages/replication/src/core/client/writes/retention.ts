@@ -6,6 +6,7 @@ import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { SyncParts } from "../../sync/sync-parts.ts";
 import type { OwnLevels } from "../own-levels.ts";
+import type { ServerClock } from "../server-clock.ts";
 import { confirmedVector, lostRuns } from "./confirmed-runs.ts";
 import type { Outbox } from "./outbox.ts";
 import { type Batch, RetainedRuns, type RetainedRunsEnvironment } from "./retained-runs.ts";
@@ -21,6 +22,7 @@ export interface RetentionEnvironment extends Pick<SyncParts, "antiEntropy"> {
 /** See `ServerLink`. */
 export interface RetentionLink {
   readonly outbox: Outbox;
+  readonly clock: ServerClock;
   hold(key: string): () => void;
   answerTo(key: string): string | undefined;
 }
@@ -52,7 +54,7 @@ export class Retention {
   }
 
   confirmed(group: Group, run: Run): void {
-    this.runs.add(group, run, this.#userOf(group, run));
+    this.runs.add(group, run, this.#userOf(group, run), Math.floor(this.#link.clock.heardAt));
     this.#served.get(group.key)?.merge(new VersionVector([[run.actor, run.lastSeq]]));
   }
 
