@@ -144,6 +144,8 @@ describe("cells", () => {
     [z.date(), ["1769853600"], "option epoch"],
     [z.coerce.date(), ["1769853600"], "option epoch"],
     [z.coerce.date(), ["20260131"], "option epoch"],
+    [z.coerce.date(), ["(5)"], "is a number"],
+    [z.coerce.date(), ["1 234"], "is a number"],
     [z.coerce.date(), ["1769853600000000"], "option epoch"],
     [z.array(z.date()), [tokyo], "option timeZone"],
     [z.array(z.coerce.date()), ["[1769853600]"], "has 1769853600 at .0, which is a number"],

@@ -191,7 +191,7 @@ export class CellValues {
     const cells = Object.keys(given).map((field) => this.#cellOf(line, field, given));
     const borrowed: string[] = [];
     let output = this.#accepted(given, cells, borrowed);
-    if (!this.#trustsSchema && output !== given) output = this.#corrected(given, cells, output);
+    if (!this.#trustsSchema && output !== given) output = this.#corrected(line.row, given, cells, output);
     for (const field of borrowed) delete given[field];
     return { given, output, borrowed, cells };
   }
@@ -298,9 +298,9 @@ export class CellValues {
   }
 
   /** Replaces the values that the schema accepts only by coercion, or hides with a fallback or a default. */
-  #corrected(given: Record<string, unknown>, cells: readonly Cell[], accepted: Row): Row {
+  #corrected(written: Row, given: Record<string, unknown>, cells: readonly Cell[], accepted: Row): Row {
     const probe = new RowProbe(given, (row) => this.#validate(row));
-    const context = { style: this.#style, isCsv: this.#empty !== undefined, probe };
+    const context = { style: this.#style, isCsv: this.#empty !== undefined, probe, written };
     const defaults = cells
       .filter(({ field, readings, reading }) => readings === EMPTY && reading === 0 && accepted[field] !== undefined)
       .map(({ field }) => ({ path: [field] }));

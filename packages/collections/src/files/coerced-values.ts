@@ -27,6 +27,8 @@ export interface LineContext {
   readonly style: FileStyle;
   readonly isCsv: boolean;
   readonly probe: RowProbe;
+  /** The values as the file has them. */
+  readonly written: Readonly<Record<string, unknown>>;
 }
 
 /** No schema parses or accepts this, so its result is a fallback. A string would also reach the schema's own parser. */
@@ -129,7 +131,7 @@ function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unkn
   const { style, probe } = context;
   const offers = new Map<Leaf, unknown>();
   for (const leaf of leaves) {
-    const reading = betterReading(leaf, style);
+    const reading = betterReading(leaf, context);
     if (reading !== undefined && !isEqualValue(reading, coerced(leaf))) offers.set(leaf, reading);
   }
   // A transform may follow the coercion. The schema then makes the same of a cell and of JavaScript's reading of it.
@@ -158,21 +160,26 @@ function isStated(leaf: Leaf, { decimals, orders, timeZone }: FileStyle): boolea
 }
 
 /** Undefined where the importer knows no better than JavaScript. */
-function betterReading(leaf: Leaf, style: FileStyle): unknown {
+function betterReading(leaf: Leaf, { style, written }: LineContext): unknown {
   const { content, result } = leaf;
   const text = String(content).trim();
   if (result instanceof Date && style.epoch === undefined) {
-    if (typeof content === "number" ? mayBeMilliseconds(content) : /^\d{4}$/.test(text)) return undefined;
+    const wasText = leaf.path.length === 1 && typeof written[fieldOf(leaf)] === "string";
+    if (typeof content === "number" ? mayBeMilliseconds(content, wasText) : /^\d{4}$/.test(text)) return undefined;
   }
   const reading = readAs(result, content, fieldOf(leaf), { ...style, presumedMarks: /\./, isCoerced: true });
   const isAltered = result instanceof Date ? isImpossibleDay(text) : /^[+-]?\d{16,}$/.test(text);
   return reading ?? (isAltered ? notOfKind(leaf) : undefined);
 }
 
-/** Seconds, 20260131 and the days of a spreadsheet would all be odd times early in 1970, and microseconds after 5138. */
-function mayBeMilliseconds(number: number): boolean {
+/**
+ * Seconds, 20260131 and the days of a spreadsheet would all be odd times early in 1970, and microseconds after 5138.
+ * A small number counts only if JSON has it as one: a text such as `(5)` is an amount.
+ */
+function mayBeMilliseconds(number: number, wasText: boolean): boolean {
   const size = Math.abs(number);
-  return size >= 1e10 ? size < 1e14 : size % (size < 1e4 ? 1 : HOUR_MS) === 0;
+  if (size < 1e4) return !wasText && Number.isInteger(size);
+  return size >= 1e10 ? size < 1e14 : size % HOUR_MS === 0;
 }
 
 /** What JavaScript makes of a value where one like its result is wanted. */
