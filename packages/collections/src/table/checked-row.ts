@@ -28,6 +28,10 @@ export interface RowWrite {
 export interface PutTerms extends ErasingTerms {
   /** Whether an unchanged row stores its defaults and the results of `read`. */
   readonly migrates: boolean;
+  /** Whether the input was completed with the stored fields, as a line of CSV is. */
+  readonly isPart?: boolean;
+  /** Whether the write is part of `replaceAll`, or of an import with `replace`. */
+  readonly replaces?: boolean;
 }
 
 const MIGRATING: PutTerms = { migrates: true };
@@ -59,7 +63,11 @@ export function planPut(
   const stored = output === given && read === undefined ? undefined : find(checked);
   if (stored === undefined) return { row: checked, filled: undefined, merged };
   const held = shownOf(definition, stored);
-  if (!definition.keepsUnknownFields) return reconcile(schema, { held: withOnly(held, given), given, checked }, merged);
+  if (!definition.keepsUnknownFields) {
+    // A copy of a row has its unknown fields. Only those at the top level stay, and none in a replacement.
+    const wanted = terms.isPart === true ? given : { ...(terms.replaces === true ? {} : given), ...checked };
+    return reconcile(schema, { held: withOnly(withOnly(held, given), wanted), given, checked }, merged);
+  }
   const write = reconcile(schema, { held, given, checked }, merged);
   const isChanged = changedFields(held, write).length > 0;
   // Putting a row back unchanged is how a program stores its migration.
@@ -88,11 +96,11 @@ export function planPart(
   input: AnyRow,
   part: RowPart | undefined,
   find: FindStored,
-  versionOf: VersionOf,
+  { versionOf, replaces }: { readonly versionOf: VersionOf; readonly replaces: boolean },
 ): RowWrite {
   const stored = part && find(part.keyed);
   const whole = part && stored && { ...without(shownOf(definition, stored), part.fields), ...input };
-  const terms = { migrates: false, versionOf };
+  const terms = { migrates: false, isPart: part !== undefined, replaces, versionOf };
   const write = planPut(definition, whole ?? input, part === undefined ? find : () => stored, terms);
   return whole === undefined ? write : { ...write, named: part?.fields };
 }

@@ -145,6 +145,16 @@ it("keepUnknownFields: false erases what read drops under a schema that accepts 
   expect(await after(old, { keepUnknownFields: false, schema: unchecked(), read: drop }, putAll)).toEqual(clean);
 });
 
+it("keepUnknownFields: false erases unknown fields that a copy of the row still has", async () => {
+  const load = (text: string, format: "csv" | "jsonl") => (table: Rows) =>
+    importRows(table, new Blob([text]), { format, replace: true });
+  const erasing = { keepUnknownFields: false };
+  expect(await after(old, erasing, (table) => table.replaceAll([...table.rows()]))).toEqual(clean);
+  expect(await after(old, erasing, putAll)).toEqual({ ...clean, card: "1" });
+  expect(await after(old, erasing, load(JSON.stringify(old), "jsonl"))).toEqual(clean);
+  expect(await after(old, erasing, load("id,name\na,Ann\n", "csv"))).toEqual(old);
+});
+
 it("an update of a renamed field does not reveal its former name", async () => {
   const options = { schema: unchecked(), read: (row: Row): Row => ("name" in row ? row : rename(row)) };
   const stored = await after({ id: "a", title: "Ann" }, options, (table) => table.update("a", { name: "Bea" }));

@@ -308,7 +308,7 @@ export class OpenTable {
     const plan = (input: AnyRow, part: RowPart | undefined): RowWrite =>
       migrates
         ? planPut(definition, input, findStored, terms)
-        : planPart(definition, input, part, findStored, versionOf);
+        : planPart(definition, input, part, findStored, { versionOf, replaces: false });
     if (definition.fieldNames.length === 0 || !definition.hasInitialValues) {
       return (input, part) => {
         const write = plan(input, part);

@@ -2,7 +2,7 @@
 import { isEqualValue } from "@coppice/crdt";
 import { copyOf } from "../copy-of.ts";
 import { rowKeyText } from "../order/row-key.ts";
-import { type RowPart, type RowWrite, planPart } from "./checked-row.ts";
+import { type FindStored, type RowPart, type RowWrite, planPart } from "./checked-row.ts";
 import type { TableStore } from "./store.ts";
 import { checkUnique, isNeedless, rowAfter, storeRow } from "./store-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
@@ -43,16 +43,10 @@ export class Replacement {
 
   /** Validates a row. It is copied, because a source may change one object again and again. */
   add(row: AnyRow, part?: RowPart): void {
-    const { definition, findStored, versionOf } = this.#store;
+    const { definition, findStored } = this.#store;
     const input = copyOf(row);
     let basis: WantedRow["basis"];
-    const write = planPart(
-      definition,
-      input,
-      part,
-      (checked) => (basis = { stored: findStored(checked) }).stored,
-      versionOf,
-    );
+    const write = this.#planRow(input, part, (checked) => (basis = { stored: findStored(checked) }).stored);
     this.#wanted.set(rowKeyText(definition, write.row), { input, part, write, basis });
   }
 
@@ -88,6 +82,11 @@ export class Replacement {
     });
   }
 
+  #planRow(input: AnyRow, part: RowPart | undefined, find: FindStored): RowWrite {
+    const { definition, versionOf } = this.#store;
+    return planPart(definition, input, part, find, { versionOf, replaces: true });
+  }
+
   #isUnwanted(key: string, row: AnyRow): boolean {
     return !this.#wanted.has(key) && this.#leniency?.isSpared(row) !== true;
   }
@@ -102,7 +101,7 @@ export class Replacement {
         const isCurrent = basis === undefined || isEqualValue(basis.stored, group.stored(key));
         planned.set(key, {
           group,
-          write: isCurrent ? write : planPart(store.definition, input, part, () => group.stored(key), store.versionOf),
+          write: isCurrent ? write : this.#planRow(input, part, () => group.stored(key)),
         });
       } catch (error) {
         this.#refuse(key, error);
