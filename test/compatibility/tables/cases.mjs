@@ -73,7 +73,8 @@ const VALUES = {
 
 const numbered = { row: (line) => (/^\d+$/.test(line.id) ? line : undefined) };
 const sparse = ({ Nr, Titel, Notiz }) => ({ id: Nr, name: Titel, ...(Notiz && { note: Notiz }) });
-const optional = (line) => ({ id: line.id, name: line.name, ...(line.note.length > 1 && { note: line.note }) });
+const optional = (line) => ({ id: line.id, name: line.name, ...(line.note && { note: line.note }) });
+const longer = (line) => ({ id: line.id, name: line.name, ...(line.note.length > 1 && { note: line.note }) });
 const german = (...notes) => `Nr,Titel,Notiz\n${notes.map((note, at) => `${at},Nut,${note}\n`).join("")}`;
 const NOTED = "id,name,note\n1,Nut,old\n2,Bolt,old\n";
 const whole = { like: SECOND, former: { file: { wholeRows: true } } };
@@ -120,7 +121,7 @@ const LINES = {
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: optional, replace: true }),
   },
   "row omits a field whose column has another name and no values": {
-    ...whole,
+    like: FIRST,
     run: imports(item, [german("a"), german("")], { row: sparse, replace: true }),
   },
   "row omits a field whose column has another name": {
@@ -129,7 +130,11 @@ const LINES = {
   },
   "row omits a field for a filled cell": {
     ...whole,
-    run: imports(item, [NOTED, "id,name,note\n1,Nut,-\n"], { row: optional, replace: true }),
+    run: imports(item, [NOTED, "id,name,note\n1,Nut,-\n"], { row: longer, replace: true }),
+  },
+  "row omits a field under another condition": {
+    ...whole,
+    run: imports(item, [NOTED, "id,name,note\n1,Nut,\n2,Bolt,new\n"], { row: longer, replace: true }),
   },
   "row omits a field without replace": { ...whole, run: imports(item, [german("a"), german("")], { row: sparse }) },
   "a file lacks a column": { ...whole, run: imports(item, [NOTED, "id,name\n1,Nut\n"], { replace: true }) },
@@ -165,6 +170,7 @@ const WRITES = {
     run: migration({ ...locked, read: (row) => item.parse(row) }, putAll),
   },
   "read drops a field that older versions may write": { ...erasing, run: migration({ read: drop }, putAll) },
+  "replaceAll is given an unknown field": { ...erasing, run: migration({}, replaceAll) },
   "put without an unknown field": { ...erasing, run: migration({}, (table) => table.put(ANN)) },
   "update after read adds a field": {
     ...erasing,

@@ -273,18 +273,6 @@ describe("replace", () => {
     ]);
   });
 
-  it.each([
-    ["removes a field that has the values of a column", (cell: string) => cell, undefined],
-    ["keeps a field that only appears together with a cell", () => "seen", "keep"],
-  ])("%s of another name", async (_name, noteOf, note) => {
-    const { table, load } = await start();
-    await load("Nr,Text\n1,\n2,new\n", {
-      replace: true,
-      row: ({ Nr, Text }) => ({ id: Number(Nr), ...(Text !== "" && { note: noteOf(Text as string) }) }),
-    });
-    expect(table.get(1)?.note).toBe(note);
-  });
-
   it.each(["note", "email", "plan"])(
     "keeps the %s that a short line lacks, also under the option row",
     async (field) => {

@@ -18,6 +18,8 @@ export interface FileLine {
   readonly missing?: readonly string[] | undefined;
   /** Whether those are read as empty cells. They still remove no stored value. */
   readonly omitsEmpty?: boolean;
+  /** Fields that are removed if the option `row` has left them out, because their cells are empty. */
+  readonly emptied?: readonly string[] | undefined;
 }
 
 /** Whether a cell is a long number as a spreadsheet shortens it. As a key it would stand for many rows. */

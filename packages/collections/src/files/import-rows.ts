@@ -166,8 +166,6 @@ interface CheckedLine {
   readonly key: string;
   /** Undefined where a line is a whole row. */
   readonly part: RowPart | undefined;
-  /** Required fields that keep their stored values. */
-  readonly borrowed: readonly string[];
 }
 
 /** One file on its way into a table. */
@@ -228,29 +226,22 @@ class Import {
   async replace(): Promise<void> {
     const { format, row: make, wholeRows = false, keepOmitted = false } = this.#options;
     const isPartial = !wholeRows && formatOf(this.#file.name, format) === "csv";
-    if (make !== undefined && isPartial && !keepOmitted)
-      this.#optional = new OptionalColumns(this.#fields, (field) => this.#isStored(field), String(make));
+    const plain = this.#fields.filter((field) => !this.#definition.fieldNames.includes(field));
+    if (make !== undefined && isPartial && !keepOmitted) this.#optional = new OptionalColumns(plain, String(make));
     const lineOf = new Map<string, number>();
     const fill = async (replacement: Replacement): Promise<void> => {
-      const parts: CheckedLine[] = [];
-      const add = ({ line, row, key, part }: CheckedLine): boolean => {
-        try {
-          replacement.add(row, part);
-          lineOf.set(key, line);
-          return true;
-        } catch (error) {
-          this.#refuse(line, ofRow(error), part?.keyed ?? row);
-          return false;
-        }
-      };
       for await (const batch of this.#batches()) {
-        for (const line of batch) {
-          if (!add(line)) continue;
-          this.#count(line.key);
-          if (this.#optional?.mayEmpty(line.line) === true) parts.push(line);
+        for (const { line, row, key, part } of batch) {
+          try {
+            replacement.add(row, part);
+          } catch (error) {
+            this.#refuse(line, ofRow(error), part?.keyed ?? row);
+            continue;
+          }
+          lineOf.set(key, line);
+          this.#count(key);
         }
       }
-      for (const line of this.#emptied(parts)) if (lineOf.get(line.key) === line.line) add(line);
       this.#checkHeader();
       this.#checkFooter();
     };
@@ -263,20 +254,6 @@ class Import {
         this.#report(lineOf.get(key) ?? 0, ofRow(error));
       },
     });
-  }
-
-  /** The lines whose stored rows have a field that the option `row` leaves out for an empty cell, now naming that field. */
-  *#emptied(lines: readonly CheckedLine[]): Generator<CheckedLine, undefined> {
-    for (const line of lines) {
-      const { part, borrowed } = line;
-      if (part === undefined) continue;
-      const held = this.#held(part.keyed);
-      const kept = new Set([...borrowed, ...this.#definition.fieldNames]);
-      const emptied =
-        this.#optional?.emptied(line.line).filter((field) => held?.[field] !== undefined && !kept.has(field)) ?? [];
-      if (emptied.length > 0) yield { ...line, part: { ...part, fields: [...part.fields, ...emptied] } };
-    }
-    return undefined;
   }
 
   /** Throws if rows would be deleted that may be in the lines above the header. */
@@ -300,11 +277,6 @@ class Import {
   #lacksRows(): boolean {
     for (const row of this.#table.rows())
       if (!this.#keys.has(rowKeyText(this.#definition, row)) && !this.#spared.has(row)) return true;
-    return false;
-  }
-
-  #isStored(field: string): boolean {
-    for (const row of this.#table.rows()) if (row[field] !== undefined) return true;
     return false;
   }
 
@@ -339,7 +311,6 @@ class Import {
     });
     const shortLines = new ShortLines({ areComplete: wholeRows, areMapped: this.#options.row !== undefined });
     for await (const found of inBatches(this.#lines(isCsv))) {
-      this.#optional?.preview(found);
       const mapped = found.flatMap((line) => this.#mapped(line));
       const lines = isCsv ? shortLines.judge(mapped) : mapped;
       if (isCsv) values.learn(lines.filter(isRead));
@@ -377,14 +348,13 @@ class Import {
     const { row: make } = this.#options;
     const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
     if (make === undefined || !isRead(found)) return found.doubt === undefined ? found : refused(found.doubt);
-    const call = (cells: AnyRow): AnyRow | undefined => {
-      const made = make(cells, { file: this.#file.name, line: found.line });
-      return made === null ? {} : made;
-    };
     const doubt = found.doubt ?? found.cut;
+    // The function may change the cells.
+    const emptied = this.#optional?.emptiedBy(found);
     let row: AnyRow | undefined;
     try {
-      row = this.#optional === undefined ? call(found.row) : this.#optional.watch(found, call);
+      const made = make(found.row, { file: this.#file.name, line: found.line });
+      row = made === null ? {} : made;
     } catch (error) {
       if (doubt === undefined) throw error;
       return refused(doubt);
@@ -398,7 +368,7 @@ class Import {
     // Two functions may take different counts from one file.
     const { keyFields, fieldNames } = this.#definition;
     this.#file.load?.addValues([...keyFields, ...fieldNames].map((field) => row[field]));
-    return { ...found, row: { ...row } };
+    return { ...found, row: { ...row }, emptied };
   }
 
   #checked(found: FileLine, values: CellValues, isCsv: boolean): CheckedLine | undefined {
@@ -411,12 +381,13 @@ class Import {
       this.#checkColumns(found.row, read, isCsv);
       if (found.missing !== undefined) this.#checkShortLine(found, read);
       const isPart = isCsv && this.#options.wholeRows !== true;
-      const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
+      const emptied = found.emptied?.filter((field) => !Object.hasOwn(found.row, field) && !borrowed.includes(field));
+      const part = isPart ? { keyed: output, fields: Object.keys(found.row).concat(emptied ?? []) } : undefined;
       if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues)
-        return { line, row: given, key, part, borrowed };
+        return { line, row: given, key, part };
       const onIgnored = (field: string): void => void this.#ignored.add(field);
       const merged = mergedCells(this.#definition, found.row, { style: this.#style, isCsv, onIgnored });
-      return { line, row: { ...given, ...merged }, key, part, borrowed };
+      return { line, row: { ...given, ...merged }, key, part };
     } catch (error) {
       // Cells are in the wrong columns if one before them is missing.
       const hasKey = error instanceof CellError && !this.#definition.keyFields.includes(error.field ?? "");
