@@ -52,6 +52,9 @@ describe("the members' checker", LIMIT, () => {
 describe("the clients' checker", LIMIT, () => {
   test("holds under the default faults", () => expectToHold("clients"));
 
+  test("sets nothing aside under everyday faults", () =>
+    expectToHold("clients --faults links,client-restart,client-kill,server-restart,server-kill,idle,tokens"));
+
   // A client that is cut off never recovers, so waiting for it would only cost time.
   test.each([
     ["drop", "LOST", 120],

@@ -3,6 +3,7 @@ import type { Client } from "./client.ts";
 import { crashImage } from "./crash-image.ts";
 import type { World } from "./world.ts";
 
+/** `check` is no event: servers have checks, and some writes are invalid. */
 export const FAULTS = [
   "links",
   "client-restart",
@@ -11,10 +12,12 @@ export const FAULTS = [
   "server-kill",
   "idle",
   "tokens",
+  "check",
+  "revoke",
+  "restore",
+  "clock",
 ] as const;
-/** `check` is no event: servers have checks, and some writes are invalid. */
-export const OPTIONAL_FAULTS = ["check", "revoke", "restore", "clock"] as const;
-export type Fault = (typeof FAULTS)[number] | (typeof OPTIONAL_FAULTS)[number];
+export type Fault = (typeof FAULTS)[number];
 
 const MINUTE_MS = 60_000;
 const CLOCK_OFFSETS_MS = [0, 10, -10, 120, -120, 400 * 24 * 60].map((minutes) => minutes * MINUTE_MS);

@@ -6,7 +6,7 @@ import type { Checker, Round } from "../checker.ts";
 import { Deck } from "../deck.ts";
 import { auditOwnWrites, auditSaved } from "./audits.ts";
 import { awaitSaved, converge } from "./convergence.ts";
-import { FAULTS, type Fault, Faults, OPTIONAL_FAULTS } from "./faults.ts";
+import { FAULTS, type Fault, Faults } from "./faults.ts";
 import { FIRST_GROUPS } from "./groups.ts";
 import { judge } from "./oracle.ts";
 import { causeOf } from "./set-aside.ts";
@@ -41,7 +41,7 @@ export const clients: Checker<Options, Fault, Plant> = {
     patience: [120, "seconds that nodes may take to converge"],
   },
   faults: FAULTS,
-  optionalFaults: OPTIONAL_FAULTS,
+  optionalFaults: [],
   plants: PLANTS,
   async run(round) {
     const { seed, options, faults, folder, report } = round;
