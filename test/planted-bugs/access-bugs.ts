@@ -55,7 +55,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   bug("sums and lists cover what is selected", "sync/sections", "peer.replicates(group)", "true"),
   bug("a prefix needs no rule", "serving/client", 'this.login.ruledLevelOf(key) !== "none"', "true"),
   // Rights over time
-  bug("a level is cached for ever", "permissions/rights", "key.startsWith(prefix) || ", ""),
+  bug("a level is cached for ever", "permissions/rights", "key.startsWith(prefix)", "false"),
   bug("a credential never ends", "serving/protocol", "client.login.expiresAt > this.#core.wallNow()", "true"),
   bug("a revoked credential counts", "permissions/rights", "this.isRevoked = true", "void 0"),
   bug("a queue outlives the right", "serving/levels", "client.discardQueue()", "false"),

@@ -60,7 +60,6 @@ export class UserGrant extends Grant {
     this.#rights = new Rights(
       {
         selected: this.#selected,
-        retriesSingly: true,
         identify: (_credential, done) => void (this.#identified = this.#identify(credential, done)),
         decide: (_user, groups, done) => void this.#decide(groups, done),
         answered: (keys) => this.#update(keys?.filter((key) => this.#selected.has(key)) ?? this.#decisions.keys()),
@@ -156,7 +155,8 @@ export class UserGrant extends Grant {
     } catch (error) {
       done(undefined);
       for (const [key, decision] of first) {
-        if (this.#decisions.get(key) === decision) this.#rights.deselect(key);
+        // Another call may have answered meanwhile.
+        if (this.#decisions.get(key) === decision && decision?.level === undefined) this.#rights.deselect(key);
         decision?.reject(error);
       }
       if (groups.length > 1 && !this.#isClosed) this.#rights.retry();

@@ -1,6 +1,10 @@
+import { Random } from "@coppice/crdt/testing";
 import { encodeGroupId } from "@coppice/storage";
 import { expect, test } from "vitest";
 import { Rights, type RightsEnvironment } from "./rights.ts";
+import { TIMEOUT_MS, drawSchedule, play } from "./schedules.test-support.ts";
+
+const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 
 test.for(["new groups", "rechecks"])("%s that keep failing do not block the retry of a revocation", (flood) => {
   const keys = ["bad", "a", "b", "c"].map((id) => encodeGroupId(id));
@@ -31,50 +35,13 @@ test.for(["new groups", "rechecks"])("%s that keep failing do not block the retr
   expect(keys.map((key) => rights.levelOf(key))).toEqual(["read", "none", "none", "none"]);
 });
 
-test.for([false, true])("rechecks do not keep a group behind one that fails (retriesSingly: %s)", (retriesSingly) => {
-  for (const size of [3, 5, 40]) {
-    for (const [bad, revoked] of [
-      [0, 1],
-      [0, size - 1],
-      [size - 1, size - 2],
-    ] as const) {
-      const keys = Array.from({ length: size }, (_, index) => encodeGroupId(`g${index}`));
-      const calls: Parameters<RightsEnvironment["decide"]>[] = [];
-      const environment: RightsEnvironment = {
-        selected: new Set(keys),
-        retriesSingly,
-        identify: (_credential, done) => done({ id: "ann" }),
-        decide: (...call) => void calls.push(call),
-        answered: () => {},
-      };
-      const rights = new Rights(environment, "", { id: "ann" });
-      rights.ask();
-      calls.pop()?.[2](keys.map(() => "read"));
-      const key = encodeGroupId(`g${revoked}`);
-      // Each failure may cost a timeout, so their number bounds the delay.
-      let failures = 0;
-      for (let round = 0; round < 200 && rights.levelOf(key) !== "none"; round++) {
-        rights.recheck("");
-        rights.retry();
-        rights.ask();
-        const [, groups, done] = calls.pop() as (typeof calls)[number];
-        const fails = groups.map(String).includes(`g${bad}`);
-        failures += Number(fails);
-        done(fails ? undefined : groups.map((group) => (String(group) === `g${revoked}` ? "none" : "read")));
-      }
-      expect(rights.levelOf(key)).toBe("none");
-      expect(failures).toBeLessThanOrEqual(retriesSingly ? 3 : 2 * Math.ceil(Math.log2(size)) + 1);
-    }
-  }
-});
-
 /** 500 groups are readable, and then `decide` fails so often. `answer` takes a turn, in which the group `bad` fails. */
-function afterOutage(retriesSingly: boolean, failures: number) {
+function afterOutage(failures: number) {
   const keys = Array.from({ length: 500 }, (_, index) => encodeGroupId(`g${index}`));
   const calls: Parameters<RightsEnvironment["decide"]>[] = [];
   const identify: RightsEnvironment["identify"] = (_credential, done) => done({ id: "ann" });
   const decide: RightsEnvironment["decide"] = (...call) => void calls.push(call);
-  const environment = { selected: new Set(keys), retriesSingly, identify, decide, answered: () => {} };
+  const environment = { selected: new Set(keys), identify, decide, answered: () => {} };
   const rights = new Rights(environment, "", { id: "ann" });
   const answer = (level: "read" | "none" | undefined, bad?: string): void => {
     rights.retry();
@@ -88,18 +55,18 @@ function afterOutage(retriesSingly: boolean, failures: number) {
   return { keys, rights, answer };
 }
 
-test.for([false, true])("a revocation after an outage takes a few calls (retriesSingly: %s)", (retriesSingly) => {
+test("a revocation after an outage takes a few calls", () => {
   for (const failures of [1, 3, 12, 200, 2000]) {
-    const { keys, rights, answer } = afterOutage(retriesSingly, failures);
+    const { keys, rights, answer } = afterOutage(failures);
     rights.recheck("");
     for (let round = 0; round < 6; round++) answer("none");
     expect(keys.filter((key) => rights.levelOf(key) !== "none")).toEqual([]);
   }
 });
 
-test.for([false, true])("a named group does not wait for one that keeps failing (retriesSingly: %s)", (isSingly) => {
+test("a named group does not wait for one that keeps failing", () => {
   for (const failures of [1, 60, 2000]) {
-    const { keys, rights, answer } = afterOutage(isSingly, failures);
+    const { keys, rights, answer } = afterOutage(failures);
     for (let round = 0; round < 5; round++) answer("read", "g100");
     const revoked = keys.at(-1) as string;
     rights.recheck(revoked);
@@ -108,9 +75,9 @@ test.for([false, true])("a named group does not wait for one that keeps failing 
   }
 });
 
-test.for([false, true])("a folder does not wait for a group that keeps failing (retriesSingly: %s)", (isSingly) => {
+test("a folder does not wait for a group that keeps failing", () => {
   for (const failures of [1, 60, 2000]) {
-    const { keys, rights, answer } = afterOutage(isSingly, failures);
+    const { keys, rights, answer } = afterOutage(failures);
     const prefix = encodeGroupId("g4").slice(0, -1);
     rights.recheck(prefix);
     for (let round = 0; round < 4; round++) answer("none", "g100");
@@ -118,3 +85,33 @@ test.for([false, true])("a folder does not wait for a group that keeps failing (
     expect(folder.map((key) => rights.levelOf(key))).toEqual(Array(111).fill("none"));
   }
 });
+
+test("a group that hangs is asked about by itself, and delays no later recheck", () => {
+  const random = new Random(FIRST_SEED);
+  for (let round = 0; round < 10; round++) {
+    const drawn = drawSchedule(random);
+    const failing = new Map([[(drawn.revoked + 1) % drawn.groups, "hangs" as const]]);
+    const schedule = { ...drawn, failing, isFlaky: false, outageMs: 0, revokesAt: 30_000 };
+    expect(play(schedule, random).delayMs).toBeLessThanOrEqual(3 * schedule.callMs);
+  }
+});
+
+function checkBounds(seeds: number): void {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
+    const random = new Random(seed);
+    const schedule = drawSchedule(random);
+    const { delayMs, relapses, outage, openMax } = play(schedule, random);
+    const { failing, groups, retryMs, callMs } = schedule;
+    const boundMs = (failing.size + 1) * (TIMEOUT_MS + retryMs) + 2 * (Math.log2(groups) + 1) * callMs;
+    expect(delayMs, `seed ${seed}`).toBeLessThanOrEqual(boundMs);
+    expect(relapses, `seed ${seed}`).toBe(0);
+    // The failed recheck of a single group isolates it, and isolated groups are a second kind.
+    const kinds = schedule.revokesAt < schedule.outageMs && schedule.scope !== "all" ? 2 : 1;
+    expect(outage.calls, `seed ${seed}`).toBeLessThanOrEqual(kinds * outage.causes);
+    expect(outage.openMax, `seed ${seed}`).toBeLessThanOrEqual(kinds * 2);
+    expect(openMax, `seed ${seed}`).toBeLessThanOrEqual(72);
+  }
+}
+
+test("the delay of a revocation and the calls during an outage are bounded", () => checkBounds(50));
+test("they are bounded in many schedules", { tags: "deep" }, () => checkBounds(1000));

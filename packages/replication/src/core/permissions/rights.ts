@@ -9,8 +9,6 @@ export type Identity = User | "refused" | "unavailable";
 export interface RightsEnvironment {
   /** Keys of the groups that the client has selected one by one. */
   readonly selected: ReadonlySet<string>;
-  /** Whether failed groups are retried one by one. Halves take fewer calls, but a group that hangs costs a timeout for each. */
-  readonly retriesSingly?: boolean;
   identify(credential: string, done: (identity: Identity) => void): void;
   /** `levels` is undefined when the application gave no answer. With `yields`, a first "none" waits for a pending recheck. */
   decide(
@@ -24,13 +22,31 @@ export interface RightsEnvironment {
 
 /** Groups in one call of `decide`. */
 const BATCH_MAX = 1000;
-/** After so many successful retries in a row, the failure was probably an outage. Each wrong guess multiplies the number. */
-const RECOVERY_STREAK = 2;
-const RECOVERY_FACTOR = 32;
+/** Calls in a lane of parts. Every other lane has one call at a time. */
+const PARTS_MAX = 32;
+/** Pending rechecks of more prefixes become one of all groups. */
+const PREFIXES_MAX = 16;
+const half = (size: number): number => Math.min(Math.ceil(size / 2), BATCH_MAX);
+
+/** Kinds never share a call, so a client cannot block a revocation with bad ids, and an isolated group fails no others. */
+type Kind = `${"decided" | "new"}${"" | " isolated"}`;
+
+/** A call waits only for those of its lane, which have the same purpose and kind. */
+interface Call {
+  readonly purpose: "batch" | "single" | "part";
+  readonly kind: Kind;
+  readonly serial: number;
+  readonly size: number;
+  /** Its groups, except those that were deselected meanwhile, or that a later call has answered. */
+  readonly open: Set<string>;
+}
 
 /**
- * The rights of one credential on one link or HTTP request. One `identify` and one `decide` are under way at most, so
- * answers cannot overtake each other. Former answers count until new ones arrive.
+ * The rights of one credential on one link or HTTP request. Former answers count until new ones arrive.
+ *
+ * The groups of a failed batch join a queue. Single retries take them in order, so a group waits for each failing one
+ * at most once. Each success also has the queue asked about in parts of half the former size, whether or not those
+ * have ended, so a group is soon in a part that succeeds. While nothing succeeds, only `retry` starts a retry.
  */
 export class Rights {
   readonly #environment: RightsEnvironment;
@@ -39,37 +55,24 @@ export class Rights {
   declare rules: CompiledRules;
   isRevoked = false;
   readonly #decided = new Map<string, Level>();
-  /** Groups to ask about at once, and those whose question has failed. */
   readonly #wanted = new Set<string>();
-  readonly #failed = new Set<string>();
-  /** Those of the failed groups that have failed by themselves. They join no other call, which they would fail again. */
-  readonly #isolated = new Set<string>();
-  /** Those of the wanted groups that a recheck has named by a prefix. They do not wait for the search for a failing group. */
-  readonly #named = new Set<string>();
-  /** Halved at each failure, which isolates a group that makes `decide` throw. */
-  #retrySize = BATCH_MAX;
-  /** Successful retries since the last failed one, and after how many all failed groups are retried at once. */
-  #streak = 0;
-  #recoveryStreak = RECOVERY_STREAK;
-  /** Whether the last call was a retry, and has succeeded. */
-  #isSearching = false;
-  #mayRetry = false;
-  #isDeciding = false;
-  /** Whether the last retry, and the last other call, was about groups that have a level. */
-  readonly #wasDecided = { retry: false, other: false };
-  #wasRetry = false;
-  /** Of the call under way. A group that was deselected meanwhile may have missed a recheck. */
-  #asked = new Set<string>();
+  /** The queue, with the serial of each group's last failed batch and the size of its next part, 0 if it is isolated. */
+  readonly #failed = new Map<string, { readonly serial: number; size: number }>();
+  readonly #calls = new Set<Call>();
+  #lastSerial = 0;
+  /** The serial before the last halving. Only a later call leads to the next, or parts would multiply before they end. */
+  #halvedAt = 0;
+  #mayRetry: "no" | "singly" | "in parts" = "no";
   #identifying: "no" | "yes" | "failed" = "no";
-  /** What the keys begin with that the next recheck concerns; undefined when none is due. */
-  #recheck: string | undefined;
+  /** What the keys begin with that the next recheck concerns. */
+  #prefixes: readonly string[] = [];
 
   constructor(environment: RightsEnvironment, credential: string, user: User) {
     this.#environment = environment;
     this.#credential = credential;
     this.user = user;
     this.rules = new CompiledRules(user.rules);
-    this.#wantBelow("");
+    this.#wantBelow([""]);
   }
 
   /** Undefined while there is no decision. */
@@ -79,29 +82,25 @@ export class Rights {
 
   /** Whether a recheck waits for `identify`. */
   get isRechecking(): boolean {
-    return this.#recheck !== undefined || this.#identifying === "yes";
+    return this.#prefixes.length > 0 || this.#identifying === "yes";
   }
 
   /** Takes another credential of the same user. */
   renew(credential: string, user: User): void {
     this.#credential = credential;
-    this.#setUser(user, "");
+    this.#setUser(user, [""]);
   }
 
-  #setUser(user: User, prefix: string): void {
+  #setUser(user: User, prefixes: readonly string[]): void {
     this.user = user;
     this.rules = new CompiledRules(user.rules);
-    this.#wantBelow(prefix);
+    this.#wantBelow(prefixes);
   }
 
-  #wantBelow(prefix: string): void {
+  #wantBelow(prefixes: readonly string[]): void {
     for (const key of this.#environment.selected) {
       if (this.rules.levelOf(key) !== undefined) this.deselect(key);
-      else if (key.startsWith(prefix) || !this.#decided.has(key)) {
-        this.#wanted.add(key);
-        if (prefix !== "" && key.startsWith(prefix)) this.#named.add(key);
-        this.#mayRetry ||= this.#isolated.has(key);
-      }
+      else if (prefixes.some((prefix) => key.startsWith(prefix)) || !this.#decided.has(key)) this.#wanted.add(key);
     }
   }
 
@@ -110,123 +109,124 @@ export class Rights {
   }
 
   deselect(key: string): void {
-    this.#asked.delete(key);
+    for (const { open } of this.#calls) open.delete(key);
     this.#decided.delete(key);
     this.#wanted.delete(key);
-    this.#named.delete(key);
     this.#failed.delete(key);
-    this.#isolated.delete(key);
   }
 
   /** Has the credential identified again, and then the groups decided whose keys begin with `prefix`. */
   recheck(prefix: string): void {
-    this.#recheck = (this.#recheck ?? prefix) === prefix ? prefix : "";
+    if (this.#prefixes.includes(prefix)) return;
+    this.#prefixes = this.#prefixes.length < PREFIXES_MAX ? [...this.#prefixes, prefix] : [""];
   }
 
   /** Allows failed questions once more; returns whether there are any. */
   retry(): boolean {
-    this.#mayRetry = this.#failed.size > 0;
+    if (this.#failed.size > 0 && this.#mayRetry === "no") this.#mayRetry = "singly";
     if (this.#identifying === "failed") this.recheck("");
-    return this.#mayRetry || this.#identifying === "failed";
+    return this.#failed.size > 0 || this.#identifying === "failed";
   }
 
   /** Asks what is due. Call at the end of a tick, so that all its groups go into one question. */
   ask(): void {
     // The groups of a failed recheck were decided with the former claims.
-    if (this.#recheck !== undefined && this.#identifying !== "yes")
-      this.#identify(this.#identifying === "failed" ? "" : this.#recheck);
-    if (!this.#isDeciding && (this.#wanted.size > 0 || this.#mayRetry)) this.#decide(this.#nextBatch());
+    if (this.#prefixes.length > 0 && this.#identifying !== "yes")
+      this.#identify(this.#identifying === "failed" ? [""] : this.#prefixes);
+    const mayRetry = this.#mayRetry;
+    if (this.#wanted.size === 0 && mayRetry === "no") return;
+    this.#mayRetry = "no";
+    if (mayRetry === "in parts") this.#halvedAt = this.#lastSerial;
+    for (const [kind, keys] of this.#byKind(this.#wanted)) this.#decide("batch", kind, keys.slice(0, BATCH_MAX));
+    for (const [kind, keys] of this.#byKind(mayRetry === "no" ? [] : this.#failed.keys())) {
+      if (this.#decide("single", kind, keys.slice(0, 1))) keys.shift();
+      if (mayRetry === "singly" || kind.endsWith("isolated")) continue;
+      while (keys[0] !== undefined) this.#decide("part", kind, keys.splice(0, this.#failed.get(keys[0])?.size || 1));
+    }
   }
 
-  #identify(prefix: string): void {
+  #identify(prefixes: readonly string[]): void {
     const credential = this.#credential;
-    this.#recheck = undefined;
+    this.#prefixes = [];
     this.#identifying = "yes";
     this.#environment.identify(credential, (identity) => {
       this.#identifying = identity === "unavailable" ? "failed" : "no";
-      if (identity === "unavailable" || credential !== this.#credential) this.#wantBelow(prefix);
+      if (identity === "unavailable" || credential !== this.#credential) this.#wantBelow(prefixes);
       else if (identity === "refused") this.isRevoked = true;
       else {
-        if (identity.id !== this.user.id) this.#decided.clear();
-        this.#setUser(identity, prefix);
+        if (identity.id !== this.user.id) for (const key of this.#environment.selected) this.deselect(key);
+        this.#setUser(identity, prefixes);
       }
       this.#environment.answered();
     });
   }
 
-  /** Retries take turns with other calls. A recheck waits while retries succeed, because it would meet the failing group again. */
-  #nextBatch(): string[] {
-    const wanted = [...this.#wanted].filter((key) => !this.#isolated.has(key));
-    const mayRetry = this.#mayRetry && this.#failed.size > 0;
-    const isUrgent = (key: string): boolean => this.#named.has(key) || !this.#decided.has(key);
-    const open = mayRetry && this.#isSearching ? wanted.filter(isUrgent) : wanted;
-    // An outage isolates sound groups too, so the named ones among the isolated get a call of their own.
-    const due = open.length > 0 ? open : [...this.#named];
-    if (!mayRetry && due.length === 0) return [];
-    this.#wasRetry = mayRetry && (due.length === 0 || !this.#wasRetry);
-    if (!this.#wasRetry) return this.#inTurn("other", due).slice(0, BATCH_MAX);
-    this.#mayRetry = false;
-    const failed = this.#inTurn("retry", [...this.#failed]);
-    const together = failed.filter((key) => !this.#isolated.has(key));
-    if (this.#streak >= this.#recoveryStreak && together.length > 0) return together.slice(0, BATCH_MAX);
-    if (this.#environment.retriesSingly || this.#isolated.has(failed[0] as string)) return failed.slice(0, 1);
-    return together.slice(0, this.#retrySize);
+  /** The group that the call isolates if it fails. A single retry needs a success before it, to rule out an outage. */
+  #suspectOf({ purpose, size, open: [key = ""] }: Call): string | undefined {
+    const isCredible = purpose !== "single" || this.#halvedAt >= (this.#failed.get(key)?.serial ?? 0);
+    return size === 1 && isCredible ? key : undefined;
   }
 
-  /** Groups with a level and new groups take turns, and never share a call: a client must not block its revocation with bad ids. */
-  #inTurn(kind: "retry" | "other", keys: string[]): string[] {
-    const others = keys.filter((key) => this.#decided.has(key) !== this.#wasDecided[kind]);
-    if (others.length === 0) return keys;
-    this.#wasDecided[kind] = !this.#wasDecided[kind];
-    return others;
-  }
-
-  #countRetry(hasSucceeded: boolean, groups: number): void {
-    if (!hasSucceeded && groups > 1 && this.#streak >= this.#recoveryStreak) this.#recoveryStreak *= RECOVERY_FACTOR;
-    const isOver = this.#failed.size === this.#isolated.size;
-    if (isOver) this.#recoveryStreak = RECOVERY_STREAK;
-    this.#streak = hasSucceeded && !isOver ? this.#streak + 1 : 0;
-  }
-
-  /** An isolated group has an answer, so the others were probably not at fault either. */
-  #endOutage(): void {
-    this.#isolated.clear();
-    this.#retrySize = BATCH_MAX;
-    this.#recoveryStreak = RECOVERY_STREAK;
-  }
-
-  #decide(keys: readonly string[]): void {
-    if (keys.length === 0) return;
+  /** Leaves out the suspects of calls under way, which may be hanging. */
+  #byKind(keys: Iterable<string>): Map<Kind, string[]> {
+    const suspects = new Set([...this.#calls].map((call) => this.#suspectOf(call)));
+    const kinds = new Map<Kind, string[]>();
     for (const key of keys) {
-      this.#wanted.delete(key);
-      this.#named.delete(key);
-      // Only a retry moves a group to the back: frequent rechecks must not restart the search for the one that fails.
-      if (this.#wasRetry) this.#failed.delete(key);
+      if (suspects.has(key)) continue;
+      const state = this.#decided.has(key) ? "decided" : "new";
+      const kind: Kind = this.#failed.get(key)?.size === 0 ? `${state} isolated` : state;
+      if (kinds.get(kind)?.push(key) === undefined) kinds.set(kind, [key]);
     }
-    this.#isDeciding = true;
-    this.#asked = new Set(keys);
+    return kinds;
+  }
+
+  /** Makes the call if its lane has room, and returns whether it had. */
+  #decide(purpose: Call["purpose"], kind: Kind, keys: readonly string[]): boolean {
+    const lane = [...this.#calls].filter((call) => call.purpose === purpose && call.kind === kind);
+    if (lane.length >= (purpose === "part" ? PARTS_MAX : 1)) return false;
+    const call = { purpose, kind, serial: ++this.#lastSerial, size: keys.length, open: new Set(keys) };
+    this.#calls.add(call);
+    for (const key of keys) {
+      const failure = this.#failed.get(key);
+      if (purpose === "batch") this.#wanted.delete(key);
+      else if (purpose === "part" && failure) failure.size = Math.min(failure.size, half(call.size));
+    }
     this.#environment.decide(this.user, keys.map(decodeGroupKey), (levels, yields = false) => {
-      this.#isDeciding = false;
+      this.#calls.delete(call);
       // The end of a recheck asks again about every group without a decision.
-      const defers = yields && this.isRechecking;
-      if (levels !== undefined && keys.some((key) => this.#isolated.has(key))) this.#endOutage();
-      for (const [index, key] of keys.entries()) {
-        if (!this.#asked.has(key)) continue;
-        if (levels !== undefined) this.#failed.delete(key);
-        if (!this.#environment.selected.has(key) || this.rules.levelOf(key) !== undefined) continue;
-        if (levels === undefined) {
-          this.#failed.add(key);
-          if (keys.length === 1) this.#isolated.add(key);
-        } else if (!defers || levels[index] !== "none" || this.#decided.has(key))
-          this.#decided.set(key, levels[index] ?? "none");
-      }
-      if (this.#failed.size === this.#isolated.size) this.#retrySize = BATCH_MAX;
-      else if (levels === undefined && keys.length > 1)
-        this.#retrySize = Math.min(this.#wasRetry ? BATCH_MAX : this.#retrySize, Math.ceil(keys.length / 2));
-      if (this.#wasRetry) this.#countRetry(levels !== undefined, keys.length);
-      this.#isSearching = this.#wasRetry && levels !== undefined;
-      this.#mayRetry = this.#failed.size > 0 && (levels !== undefined || (this.#mayRetry && !this.#wasRetry));
+      if (levels !== undefined) this.#accept(call, keys, levels, yields && this.isRechecking);
+      else this.#fail(call);
       this.#environment.answered(keys);
     });
+    return true;
+  }
+
+  #accept({ kind, serial, open }: Call, keys: readonly string[], levels: readonly Level[], defers: boolean): void {
+    for (const [index, level] of levels.entries()) {
+      const key = keys[index] ?? "";
+      if (!open.has(key) || !this.#environment.selected.has(key)) continue;
+      for (const earlier of this.#calls) if (earlier.serial < serial) earlier.open.delete(key);
+      // A call that began before the failed batch may have missed its recheck.
+      if (serial > (this.#failed.get(key)?.serial ?? 0)) this.#failed.delete(key);
+      if (!defers || level !== "none" || this.#decided.has(key)) this.#decided.set(key, level);
+    }
+    // If an isolated group has recovered, the others probably have too.
+    if (kind.endsWith("isolated")) for (const each of this.#failed.values()) each.size ||= half(this.#failed.size);
+    if (serial > this.#halvedAt) this.#mayRetry = "in parts";
+    else if (this.#mayRetry === "no") this.#mayRetry = "singly";
+  }
+
+  #fail(call: Call): void {
+    const { purpose, kind, serial, size, open } = call;
+    // Groups that have waited for this batch join the queue too, because the next one may hang as well.
+    const keys = purpose === "batch" ? [...open, ...(this.#byKind(this.#wanted).get(kind) ?? [])] : [];
+    // A group keeps its place and size, so that frequent rechecks do not restart the search.
+    for (const key of keys) this.#failed.set(key, { serial, size: this.#failed.get(key)?.size ?? half(keys.length) });
+    const [key = ""] = open;
+    const failure = this.#failed.get(key);
+    if (size > 1 || failure === undefined) return;
+    if (key === this.#suspectOf(call)) failure.size = 0;
+    this.#failed.delete(key);
+    this.#failed.set(key, failure);
   }
 }
