@@ -95,6 +95,22 @@ test("a redo has the outcome of the write that it repeats", async () => {
   expect(there.value()).toEqual({ sofa: 4 });
 });
 
+test("a redo counts although another writer of the device has come between it and its undo", async () => {
+  await using app = new Application();
+  const { ann, here, add, there } = await start(app);
+  const history = createUndoManager(here);
+  const refused = add("lamp", -1);
+  history.startStep();
+  void add("sofa", 4);
+  history.undo();
+  const other = await ann.open(["stock"], stock);
+  other.mutate((each) => each.at("desk").increment(1));
+  const redone = history.redo(STORED);
+  await ann.connect("memory:/server-clients");
+  await Promise.all([refused, redone]);
+  expect(there.value()).toEqual({ sofa: 4, desk: 1 });
+});
+
 test("a server announces that it is the only member only while it knows no other", async () => {
   await using app = new Application();
   const isSole = async (name: string, server: string): Promise<boolean | undefined> => {

@@ -22,6 +22,8 @@ export function undonePairs<Event extends Dot>(
   facts: PairFacts<Event>,
 ): Map<Event, Dot | undefined> {
   const omitted = new Map<Event, Dot | undefined>();
+  // Undos whose redo stays. They stay too, because the redo needs them.
+  const redone = new Set<number>();
   let open: { readonly undo: Event; readonly left: Set<number>; readonly step: Event[] }[] = [];
   // From the newest, so that a redo cancels the undo, and the original stays.
   for (const event of events.toReversed()) {
@@ -35,8 +37,10 @@ export function undonePairs<Event extends Dot>(
       open.pop();
       for (const undone of last.step) omitted.set(undone, undefined);
       omitted.set(last.undo, undoes?.at(-1));
-    } else if (undoes === undefined || !facts.mayPair(event)) open = [];
+      continue;
+    } else if (undoes === undefined || redone.has(writeNumber(event)) || !facts.mayPair(event)) open = [];
     else open.push({ undo: event, left: new Set(undoes.map(writeNumber)), step: [] });
+    if (!facts.isOmitted(event)) for (const undone of undoes ?? []) redone.add(writeNumber(undone));
   }
   return omitted;
 }
