@@ -125,7 +125,11 @@ export function planUpdate(
       ? { row: checked, filled: undefined }
       : reconcile(schema, { held, given, checked, changes }, merged);
   const write = { row, filled, merged, named };
-  if (!definition.keepsUnknownFields) return write;
+  if (!definition.keepsUnknownFields) {
+    // Only the named fields lose the unknown ones within them.
+    const pruned = without(withOnly(row, checked), Object.keys(without(row, named)));
+    return { ...write, row: { ...row, ...pruned } };
+  }
   const least = erased(definition, stored, held, { versionOf });
   const kept = ifReadAlike(definition, least, stored, held);
   return throughRead(definition, { stored, kept, shown: held }, write, false);

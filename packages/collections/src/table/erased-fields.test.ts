@@ -151,6 +151,9 @@ it("keepUnknownFields: false erases unknown fields that a copy of the row still 
   const erasing = { keepUnknownFields: false };
   expect(await after(old, erasing, (table) => table.replaceAll([...table.rows()]))).toEqual(clean);
   expect(await after(old, erasing, putAll)).toEqual({ ...clean, card: "1" });
+  const update = (changes: object) => (table: Rows) => table.update("a", changes);
+  expect(await after(old, erasing, update({ pay: old.pay }))).toEqual({ ...clean, card: "1" });
+  expect(await after(old, erasing, update({ name: "Bea" }))).toEqual({ ...old, name: "Bea" });
   expect(await after(old, erasing, load(JSON.stringify(old), "jsonl"))).toEqual(clean);
   expect(await after(old, erasing, load("id,name\na,Ann\n", "csv"))).toEqual(old);
 });
