@@ -25,10 +25,17 @@ const IS_EMPTY = new RegExp(String.raw`^(?:@\.length===?0|@===?${EMPTY}|${EMPTY}
 const CONVERSION =
   /^\+|\b(?:Number|BigInt|String|parseFloat|parseInt|JSON|Math|new Date|\d\w*)\b|\.\w+|"\w*"|===?|[@(),*/]/g;
 
-/** Whether a function returns a field exactly if a column's cell is filled, and with a value made of that cell alone. */
-export function followsCell(source: FunctionSource, field: string, column: string): boolean {
-  const outcome = (isFilled: boolean): Outcome => new Trace(source, wordOf(field), wordOf(column), isFilled).run();
-  return outcome(true) === true && outcome(false) === false;
+/**
+ * Undefined unless a function returns a field exactly if a column's cell is filled, and with a value made of that cell alone.
+ * Otherwise the other fields that it sets only for a filled cell. Code that may set unknown fields appears as its text.
+ */
+export function followCell(source: FunctionSource, field: string, column: string): string[] | undefined {
+  const traceOf = (isFilled: boolean): Trace => new Trace(source, wordOf(field), wordOf(column), isFilled);
+  const [filled, empty] = [traceOf(true), traceOf(false)];
+  if (filled.run() !== true || empty.run() !== false) return undefined;
+  const always = new Set(empty.others(filled));
+  const others = filled.others(filled).filter((code) => !always.has(code));
+  return others.map((code) => /^(?:\w+\.)?(\w+)[:=]/.exec(code)?.[1] ?? `(${code})`);
 }
 
 class Trace {
@@ -42,6 +49,8 @@ class Trace {
   readonly #aliases: string[] = [];
   /** The variable whose object has got the field. */
   #holder: string | undefined;
+  /** The properties and objects, and the statements, that were passed because they leave the field alone. */
+  readonly #passed = { parts: [] as string[], statements: [] as string[] };
 
   constructor(source: FunctionSource, field: string, column: string, isFilled: boolean) {
     this.#source = source;
@@ -66,6 +75,17 @@ class Trace {
     return undefined;
   }
 
+  /** The code that `run` has passed and that may set other fields of the row, whose variable `filled` has found. */
+  others(filled: Trace): string[] {
+    const holder = new RegExp(String.raw`\b${filled.#holder ?? "@"}\b`);
+    return [...this.#passed.parts, ...this.#passed.statements.filter((code) => holder.test(code))];
+  }
+
+  /** Notes code that leaves the field alone. Returns false for any other. */
+  #pass(text: string, kind: "parts" | "statements"): boolean {
+    return this.#isInert(text) && this.#passed[kind].push(this.#source.unfolded(text)) > 0;
+  }
+
   #statements(block: string): string[] {
     return (isBraced(block) ? this.#source.inside(block) : block).match(STATEMENT) ?? [];
   }
@@ -79,13 +99,15 @@ class Trace {
       const holds = isFilter || this.#test(condition);
       if (holds !== undefined) return this.#statements(holds ? then : otherwise);
     }
-    if (/^(?:if|else|for|while|do)\b/.test(statement)) return this.#isInert(statement) ? [] : undefined;
+    if (/^(?:if|else|for|while|do)\b/.test(statement)) return this.#pass(statement, "statements") ? [] : undefined;
     if (isParenthesized(statement)) return [this.#source.inside(statement)];
     const [, keyword, first = "", rest] = /^(return\b ?)?([^,]+),(.+)$/.exec(statement) ?? [];
     if (rest !== undefined) return [first, keyword === undefined ? rest : `return ${rest}`];
     const guarded = this.#guarded(statement);
     if (guarded !== undefined) return guarded;
-    return this.#assign(statement.replace(/^(?:const|let|var)\b ?/, "")) || this.#isInert(statement) ? [] : undefined;
+    return this.#assign(statement.replace(/^(?:const|let|var)\b ?/, "")) || this.#pass(statement, "statements")
+      ? []
+      : undefined;
   }
 
   /** Whether a statement is an assignment whose effect is now noted. */
@@ -134,7 +156,7 @@ class Trace {
     if (holds !== undefined) return this.#object(holds ? then : otherwise);
     const guarded = this.#guarded(text);
     if (guarded !== undefined) return this.#object(guarded.join());
-    return this.#isInert(text) ? false : undefined;
+    return this.#pass(text, "parts") ? false : undefined;
   }
 
   #merged(parts: readonly string[]): Outcome {
@@ -142,7 +164,7 @@ class Trace {
       if (part.startsWith("...")) return this.#object(part.slice(3));
       const [, key, value = part] = /^"?(\w+)"?(?::(.+))?$/.exec(part) ?? [];
       if (key === this.#field) return this.#isCell(value) || undefined;
-      return this.#isInert(part) ? false : undefined;
+      return this.#pass(key === undefined ? part : `${key}:${value}`, "parts") ? false : undefined;
     });
     return outcomes.includes(undefined) ? undefined : outcomes.includes(true);
   }

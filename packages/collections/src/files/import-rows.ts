@@ -166,6 +166,8 @@ interface CheckedLine {
   readonly key: string;
   /** Undefined where a line is a whole row. */
   readonly part: RowPart | undefined;
+  /** Fields that are removed besides, because the option `row` has left them out for empty cells. */
+  readonly emptied: readonly string[];
 }
 
 /** One file on its way into a table. */
@@ -231,9 +233,10 @@ class Import {
     const lineOf = new Map<string, number>();
     const fill = async (replacement: Replacement): Promise<void> => {
       for await (const batch of this.#batches()) {
-        for (const { line, row, key, part } of batch) {
+        for (const checked of batch) {
+          const { line, row, key, part } = checked;
           try {
-            replacement.add(row, part);
+            addTo(replacement, checked);
           } catch (error) {
             this.#refuse(line, ofRow(error), part?.keyed ?? row);
             continue;
@@ -349,8 +352,7 @@ class Import {
     const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
     if (make === undefined || !isRead(found)) return found.doubt === undefined ? found : refused(found.doubt);
     const doubt = found.doubt ?? found.cut;
-    // The function may change the cells.
-    const emptied = this.#optional?.emptiedBy(found);
+    const emptiedIn = this.#optional?.watch(found);
     let row: AnyRow | undefined;
     try {
       const made = make(found.row, { file: this.#file.name, line: found.line });
@@ -368,7 +370,7 @@ class Import {
     // Two functions may take different counts from one file.
     const { keyFields, fieldNames } = this.#definition;
     this.#file.load?.addValues([...keyFields, ...fieldNames].map((field) => row[field]));
-    return { ...found, row: { ...row }, emptied };
+    return { ...found, row: { ...row }, emptied: emptiedIn?.(row) };
   }
 
   #checked(found: FileLine, values: CellValues, isCsv: boolean): CheckedLine | undefined {
@@ -381,13 +383,15 @@ class Import {
       this.#checkColumns(found.row, read, isCsv);
       if (found.missing !== undefined) this.#checkShortLine(found, read);
       const isPart = isCsv && this.#options.wholeRows !== true;
-      const emptied = found.emptied?.filter((field) => !Object.hasOwn(found.row, field) && !borrowed.includes(field));
-      const part = isPart ? { keyed: output, fields: Object.keys(found.row).concat(emptied ?? []) } : undefined;
+      const emptied = (found.emptied ?? []).filter(
+        (field) => !Object.hasOwn(found.row, field) && !borrowed.includes(field),
+      );
+      const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
       if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues)
-        return { line, row: given, key, part };
+        return { line, row: given, key, part, emptied };
       const onIgnored = (field: string): void => void this.#ignored.add(field);
       const merged = mergedCells(this.#definition, found.row, { style: this.#style, isCsv, onIgnored });
-      return { line, row: { ...given, ...merged }, key, part };
+      return { line, row: { ...given, ...merged }, key, part, emptied };
     } catch (error) {
       // Cells are in the wrong columns if one before them is missing.
       const hasKey = error instanceof CellError && !this.#definition.keyFields.includes(error.field ?? "");
@@ -458,6 +462,18 @@ class Import {
     }
     return undefined;
   }
+}
+
+/** The emptied fields stay if the schema refuses the stored row without them: a field that stays may need them. */
+function addTo(replacement: Replacement, { row, part, emptied }: CheckedLine): void {
+  if (part !== undefined && emptied.length > 0) {
+    try {
+      return replacement.add(row, { ...part, fields: [...part.fields, ...emptied] });
+    } catch (error) {
+      ofRow(error);
+    }
+  }
+  replacement.add(row, part);
 }
 
 /** Whether a value of JSON has a text at any depth, perhaps as a number. */

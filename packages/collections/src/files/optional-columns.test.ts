@@ -11,6 +11,7 @@ const schema = z.object({ id: z.string(), name: z.string(), note: z.string().opt
 const SCOPE = `
   const b = (l) => ({ id: l.id, name: l.name }), log = () => {}, OFF = false, side = new Map(), __assign = Object.assign;
   const strip = (r) => (delete r.note, r), stored = (l) => t.get(l.id).note;
+  const lock = (l) => { delete l.note; }, blank = (l) => { l.note = ""; }, more = () => ({ until: "May" });
   const compact = (r) => Object.fromEntries(Object.entries(r).filter(([, cell]) => cell !== ""));`;
 
 /** The note of the first row after an import whose first line has an empty cell. */
@@ -40,6 +41,7 @@ const REMOVING = [
   "(l) => { let r = b(l); if (l.note) r = { ...r, note: l.note }; return r; }",
   "function toRow(l) { const { id, name, note: text } = l; const r = { id, name, ...(text && { note: text }) }; return r; }",
   "({ row(l) { return { ...b(l), ...(Boolean(l.note) && { note: l.note }) }; } }).row",
+  "(l) => { log(structuredClone(l)); return { ...b(l), ...(l.note && { note: l.note }) }; }",
   // As minifiers and compilers write them.
   "e=>{let t=b(e);return e.note&&(t.note=e.note),t}",
   'e=>{let{id:t,name:n,note:o}=e,r={id:t,name:n};return""===o||(r.note=o),r}',
@@ -95,6 +97,18 @@ const KEEPING = [
   "(l) => ({ ...b(l), ...(l.note && { note: `${stored(l)}; ${l.note}` }) })",
   '(l) => ({ ...b(l), ...(l.note && { note: "seen" }) })',
   "(l) => ({ ...t.get(l.id), ...b(l), ...(l.note && { note: l.note }) })",
+  // Another field is set under the same test.
+  "(l) => ({ ...b(l), ...(l.note && { note: l.note, until: l.until }) })",
+  "(l) => ({ ...b(l), ...(l.note && { note: l.note, ...more() }) })",
+  "(l) => { const { until } = l; return l.note ? { ...b(l), note: l.note, until } : b(l); }",
+  "(l) => { const r = b(l); if (l.note) { r.until = l.until; r.note = l.note; } return r; }",
+  "(l) => { const r = b(l); if (l.note) { __assign(r, more()); r.note = l.note; } return r; }",
+  "(l) => { const r = b(l); if (l.note) { r.note = l.note; if (l.until) r.until = l.until; } return r; }",
+  "(l) => { const r = b(l); if (l.note) r.note = l.note; if (l.note) r.seen = true; return r; }",
+  "e=>{let t=b(e);return e.note&&(t.note=e.note,t.seen=!0),t}",
+  // Another function changes the cell.
+  "(l) => { lock(l); return { ...b(l), ...(l.note && { note: l.note }) }; }",
+  "(l) => { blank(l); return { ...b(l), ...(l.note && { note: l.note }) }; }",
   // The source does not show what happens.
   "(l) => compact({ id: l.id, name: l.name, note: l.note })",
   "((l) => ({ ...b(l), ...(l.note && { note: l.note }) })).bind(null)",
@@ -120,4 +134,14 @@ describe.each([
 
 it("a cell that a short line lacks removes no field", async () => {
   expect(await noteAfter("(l) => ({ ...b(l), ...(l.note && { note: l.note }) })", "1,A\n2,B,x\n")).toBe("mine");
+});
+
+it("a field stays if the schema requires it beside another stored one", async () => {
+  const paired = schema.extend({ by: z.string().optional() }).refine((row) => "note" in row === "by" in row);
+  await using node = await createNode({});
+  const table = await openTable(node, defineTable({ name: "items", key: "id", schema: paired }));
+  await table.put({ id: "1", name: "old", note: "mine", by: "Ann" });
+  const row = runInThisContext("({ id, name, note }) => ({ id, name, ...(note && { note }) })") as (line: Row) => Row;
+  await importRows(table, new Blob(["id,name,note\n1,A,\n"]), { format: "csv", replace: true, row });
+  expect(table.get("1")).toEqual({ id: "1", name: "A", note: "mine", by: "Ann" });
 });
