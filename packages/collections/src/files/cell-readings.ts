@@ -1,5 +1,6 @@
 /** The values that a cell may stand for, in the order in which they are offered to the schema. */
 import { isEqualValue, parseExactJson, valueFromJson } from "@coppice/crdt";
+import { isRecord } from "../copy-of.ts";
 import { type DateStyle, readDate, readEpoch } from "./cell-date.ts";
 import { type Decimal, readNumber } from "./cell-number.ts";
 import { type Convention, Unclear } from "./convention.ts";
@@ -89,6 +90,15 @@ function readArray(text: string): (string | null)[] | undefined {
 function readNumberArray(text: string): unknown {
   const items = readArray(text)?.map((item) => (item === null ? null : (readJson(`[${item}]`) as unknown[])?.[0]));
   return items?.every((item) => item === null || typeof item === "number") === true ? items : undefined;
+}
+
+/** The strings of a cell, at any depth. Each comes with its place: the names that lead to it, without the indexes of lists. */
+export function textsOf(cell: unknown, place: string, found: [string, string][] = []): [string, string][] {
+  const parts = typeof cell === "string" ? (readJson(cell) ?? readArray(cell)) : cell;
+  if (Array.isArray(parts)) for (const item of parts) textsOf(item, `${place}.`, found);
+  else if (isRecord(parts)) for (const name in parts) textsOf(parts[name], `${place}.${name}`, found);
+  else if (typeof cell === "string") found.push([cell, place]);
+  return found;
 }
 
 const asNumber = ofText((text, field, style) => readNumber(text, field, style.decimals, style.presumedMarks));

@@ -25,6 +25,7 @@ const tokyo = '"{""2026-01-31 19:00:00""}"';
 const euros = z.preprocess((text) => (typeof text === "string" ? Number.parseFloat(text) * 100 : text), z.number());
 const rounded = z.coerce.number().transform(Math.round);
 const later = z.coerce.date().transform((date) => new Date(date.getTime() + 3_600_000));
+const piped = z.string().pipe(z.coerce.date());
 const ofText = (parse: (text: string) => unknown, type: z.ZodType): z.ZodType =>
   z.preprocess((cell) => (typeof cell === "string" ? parse(cell) : cell), type);
 
@@ -75,6 +76,35 @@ describe("cells", () => {
       z.coerce.date(),
       ["73526400000", "86400000"],
       [new Date("1972-05-01"), new Date("1970-01-02")],
+    ],
+    [
+      "other coerced dates",
+      z.coerce.date(),
+      ["2026", "2026-01", "Jan 2026", "5-Jan-26", "Mon 1/5/2026", ten.toString(), "Sat Jan 31 10:00:00 +0000 2026"],
+      [new Date("2026"), new Date("2026"), new Date(2026, 0), new Date(2026, 0, 5), new Date(2026, 0, 5), ten, ten],
+    ],
+    [
+      "other coerced times in a zone",
+      z.coerce.date(),
+      [
+        "1/31/26 19:00",
+        "1/31/26 7:00 PM",
+        "31-Jan-26 19:00",
+        "Sat Jan 31 2026 19:00",
+        "1/31/26 5:00 EST",
+        "1/31/26 11:00+01:00",
+      ],
+      [ten, ten, ten, ten, ten, ten],
+      { timeZone: "Asia/Tokyo" },
+    ],
+    ["piped times in a zone", piped, ["2026-01-31 19:00", "1/31/26 19:00"], [ten, ten], { timeZone: "Asia/Tokyo" }],
+    ["piped days in an order", piped, ["01/02/2026"], [new Date("2026-02-01")], { dateOrder: "dmy" }],
+    [
+      "a trusted schema with an order",
+      z.coerce.date(),
+      ["01/02/2026"],
+      [new Date("2026-02-01")],
+      { dateOrder: "dmy", trustSchema: true },
     ],
     ["coercion that is trusted", z.coerce.boolean(), ["false"], [true], { trustSchema: true }],
     ["a list with a fallback", z.array(z.coerce.boolean()).catch([]), ["{t,f}", "x"], [[true, false], []]],
@@ -160,6 +190,31 @@ describe("cells", () => {
     await expect(read(column(...cells), schema, options)).rejects.toThrow(message);
   });
 
+  it.each([
+    "Jan-26",
+    "5-Jan",
+    "5-Jan 10:00",
+    "Jan 5-7",
+    "TBD 1",
+    "5-",
+    "1/5",
+    "Week 5 2026",
+    "30 Feb 2026",
+    "2/30/26",
+    "no",
+  ])("are not coerced to a date: %s", async (cell) => {
+    for (const schema of [z.coerce.date(), z.coerce.date().optional(), piped])
+      await expect(read(column(cell), schema)).rejects.toThrow("a date is written as");
+    await expect(read(column(`["${cell}"]`), z.array(z.coerce.date()))).rejects.toThrow("line 2: v");
+  });
+
+  it.each(["5. 1. 2026", "5.1.2026.", "05 01 2026", "Mon 05/01/2026", "05/01/2026 10:00 EST"])(
+    "are not coerced against the option dateOrder: %s",
+    async (cell) => {
+      await expect(read(column(cell), z.coerce.date(), { dateOrder: "dmy" })).rejects.toThrow("the month first");
+    },
+  );
+
   it("take their decimal mark from columns of numbers only", async () => {
     const text = "id;v;other\na;1.200;3.0\n";
     await expect(read(text, z.number())).rejects.toThrow("option decimal");
@@ -177,8 +232,8 @@ describe("cells", () => {
   });
 
   it("that contradict how earlier batches were read are refused", async () => {
-    const lines = Array.from({ length: 1000 }, (_, id) => `${id},1.200\n`).join("");
-    await expect(read(`id,v\n${lines}z,"2,5"\n`, z.number())).rejects.toThrow("another decimal mark");
+    const lines = Array.from({ length: 999 }, (_, id) => `${id},1.200\n`).join("");
+    await expect(read(`id,v\na,0.5\n${lines}z,"2,5"\n`, z.number())).rejects.toThrow("another decimal mark");
   });
 
   it.each<[z.ZodType, unknown, unknown]>([

@@ -7,8 +7,8 @@ import { copyOf, isRecord } from "../copy-of.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { pathOf, setAt, validateChange } from "../table/foreign-values.ts";
 import { without } from "../table/read-row.ts";
-import { orderShown } from "./cell-date.ts";
-import { decimalShown } from "./cell-number.ts";
+import { isAmbiguousDate, orderShown } from "./cell-date.ts";
+import { decimalShown, isAmbiguousCell } from "./cell-number.ts";
 import {
   ABSENT,
   EMPTY,
@@ -20,6 +20,7 @@ import {
   OMITTED,
   QUOTED_EMPTY,
   type Reading,
+  textsOf,
 } from "./cell-readings.ts";
 import { type Correction, exampleOf, findCorrections, kindOf } from "./coerced-values.ts";
 import { type Convention, Unclear } from "./convention.ts";
@@ -27,6 +28,9 @@ import { type FileLine, isShortened } from "./file-line.ts";
 import { RowProbe, type Validated } from "./row-probe.ts";
 
 type Row = Readonly<Record<string, unknown>>;
+
+/** The start of a number or a date, which may follow the name of a weekday. */
+const NUMERIC = /^\s*(?:[a-z]+[., ]+)?[+\u2212(-]?[\d.,\uff10-\uff19]/i;
 
 /** A line whose cells could be read. */
 export type ReadLine = FileLine & { readonly row: Row };
@@ -86,7 +90,7 @@ export class CellValues {
   readonly #findRow: FindRow;
   /** The reading that each field needed last, as most rows are alike. */
   readonly #last = new Map<readonly Reading[], Map<string, number>>();
-  /** Columns whose cells resemble numbers or dates, but are something else. */
+  /** Columns, and places within them, whose cells resemble numbers or dates, but are something else. */
   readonly #unrelated = new Set<string>();
   /** The stored row of the present line, if it has values that the schema refuses. The line may keep those. */
   #foreign: Row | undefined;
@@ -99,6 +103,11 @@ export class CellValues {
     this.#empty = { string: undefined, null: EMPTY, absent: EMPTY_NOT_NULL }[empty];
   }
 
+  /** Whether later lines may still change how the lines so far are read. */
+  get isOpen(): boolean {
+    return this.#style.decimals.isOpen || this.#style.orders.isOpen;
+  }
+
   /** Collects the decimal marks and date orders of some lines, from those columns only that hold numbers or dates. */
   learn(lines: readonly ReadLine[]): void {
     const { decimals, orders } = this.#style;
@@ -106,40 +115,33 @@ export class CellValues {
       let trial: { readonly values: LineValues | undefined } | undefined;
       const read = (): LineValues | undefined => (trial ??= { values: this.#tried(line) }).values;
       for (const field in line.row) {
-        const content = line.row[field];
-        if (
-          typeof content !== "string" ||
-          !/^\s*[+\u2212(-]?[\d.,\uff10-\uff19]/.test(content) ||
-          this.#unrelated.has(field)
-        )
-          continue;
-        if (decimals.given === undefined) this.#note(decimals, decimalShown(content), read, field);
-        if (orders.given === undefined) this.#note(orders, orderShown(content), read, field);
+        for (const [text, place] of textsOf(line.row[field], field)) {
+          if (!NUMERIC.test(text) || this.#unrelated.has(place)) continue;
+          const [mark, order, cell] = [decimalShown(text), orderShown(text), { text, field, place }];
+          if (mark !== undefined || isAmbiguousCell(text)) this.#note(decimals, mark, read, cell);
+          if (order !== undefined || isAmbiguousDate(text)) this.#note(orders, order, read, cell);
+        }
       }
     }
   }
 
-  /** In JSON Lines, other lines decide nothing. They only keep coercion from reading a field in a second order. */
-  learnDayFirst(lines: readonly ReadLine[]): void {
-    for (const { row } of lines) {
-      for (const field in row) {
-        const content = row[field];
-        if (typeof content === "string" && orderShown(content) === "dmy") this.#style.dayFirst.add(field);
-      }
-    }
-  }
-
+  /** @param choice undefined for an ambiguous cell */
   #note<Choice extends string>(
     to: Convention<Choice>,
     choice: Choice | undefined,
     read: () => LineValues | undefined,
-    field: string,
+    { text, field, place }: Readonly<Record<"text" | "field" | "place", string>>,
   ): void {
-    const line = choice === undefined || to.has(field, choice) ? undefined : read();
-    if (choice === undefined || line === undefined) return;
-    const values = [line.given[field], line.output[field]];
-    if (values.some((value) => typeof value === "number" || value instanceof Date)) to.add(field, choice);
-    else this.#unrelated.add(field);
+    // Values of JSON may come from several programs. They only prevent a guess that they contradict.
+    const decides = choice !== undefined && place === field && this.#empty !== undefined;
+    if (to.given !== undefined || to.knows(field, choice, decides)) return;
+    const line = read();
+    if (line === undefined) return to.add(field, choice, false);
+    const isConverted = decides
+      ? [line.given[field], line.output[field]].some((value) => typeof value === "number" || value instanceof Date)
+      : !textsOf(line.output[field], field).some(([kept, at]) => at === place && kept.trim() === text.trim());
+    if (isConverted) to.add(field, choice, decides);
+    else this.#unrelated.add(place);
   }
 
   /** Undefined for a bad line, which is reported when it is read in earnest. */
@@ -191,7 +193,7 @@ export class CellValues {
     const cells = Object.keys(given).map((field) => this.#cellOf(line, field, given));
     const borrowed: string[] = [];
     let output = this.#accepted(given, cells, borrowed);
-    if (!this.#trustsSchema && output !== given) output = this.#corrected(line.row, given, cells, output);
+    if (output !== given) output = this.#corrected(line.row, given, cells, output);
     for (const field of borrowed) delete given[field];
     return { given, output, borrowed, cells };
   }
@@ -260,6 +262,8 @@ export class CellValues {
       for (const cell of issues === undefined ? cells : []) {
         if (cell.content === "" && cell.readings !== FILLED && isMadeUp(given[cell.field], output[cell.field])) {
           refused.set(cell, "a value is required");
+        } else if (typeof cell.content === "string" && isBitAsDate(given[cell.field], output[cell.field])) {
+          refused.set(cell, "is not a date");
         }
       }
       // The key comes first, so that the stored row can be found if another cell fails.
@@ -300,8 +304,14 @@ export class CellValues {
   /** Replaces the values that the schema accepts only by coercion, or hides with a fallback or a default. */
   #corrected(written: Row, given: Record<string, unknown>, cells: readonly Cell[], accepted: Row): Row {
     const probe = new RowProbe(given, (row) => this.#validate(row));
-    const context = { style: this.#style, isCsv: this.#empty !== undefined, probe, written };
-    const defaults = cells
+    const context = {
+      style: this.#style,
+      isCsv: this.#empty !== undefined,
+      probe,
+      written,
+      trustsSchema: this.#trustsSchema,
+    };
+    const defaults = (this.#trustsSchema ? [] : cells)
       .filter(({ field, readings, reading }) => readings === EMPTY && reading === 0 && accepted[field] !== undefined)
       .map(({ field }) => ({ path: [field] }));
     const nulls = [...probe.results(defaults, () => null)].filter(([, result]) => result === null);
@@ -357,6 +367,11 @@ function remedyFor(content: unknown, refusal: string): string {
     return `; if it means no value, set the option nullValue to ${JSON.stringify(content)}`;
   }
   return /\bdate\b/i.test(refusal) ? "; a date is written as 2026-01-31" : "";
+}
+
+/** Whether coercion made a date in 1970 of a word such as "no". */
+function isBitAsDate(given: unknown, output: unknown): boolean {
+  return typeof given === "boolean" && output instanceof Date && output.getTime() === Number(given);
 }
 
 /** Whether a schema made something of nothing: `Number(null)` is 0, and `String(undefined)` is a string. */

@@ -4,7 +4,7 @@
  */
 import { isEqualValue } from "@coppice/crdt";
 import { isRecord } from "../copy-of.ts";
-import { isImpossibleDay } from "./cell-date.ts";
+import { NO_DATE, checkCoercedDate } from "./cell-date.ts";
 import { ABSENT, FILLED, type FileStyle, isReadingOf, readAs } from "./cell-readings.ts";
 import { Unclear } from "./convention.ts";
 import type { Path, RowProbe } from "./row-probe.ts";
@@ -27,6 +27,8 @@ export interface LineContext {
   readonly style: FileStyle;
   readonly isCsv: boolean;
   readonly probe: RowProbe;
+  /** Whether only those strings are corrected whose format an option or their column states. */
+  readonly trustsSchema: boolean;
   /** The values as the file has them. */
   readonly written: Readonly<Record<string, unknown>>;
 }
@@ -40,7 +42,10 @@ const HOUR_MS = 3_600_000;
 export function findCorrections(given: unknown, output: unknown, context: LineContext): Correction[] {
   const found: Leaf[] = [];
   collect(given, output, [], found);
-  const leaves = found.filter((leaf) => !isAsWritten(leaf, context.style));
+  const { style, trustsSchema } = context;
+  const isOpen = (leaf: Leaf): boolean =>
+    !trustsSchema || (typeof leaf.content === "string" && isPlainCoercion(leaf) && isStated(leaf, style));
+  const leaves = found.filter((leaf) => isOpen(leaf) && !isAsWritten(leaf, style));
   if (leaves.length === 0) return [];
   const isBlind = keepsResult(leaves, () => NONSENSE, context);
   const nulls = leaves.filter(({ content }) => content === null);
@@ -138,6 +143,8 @@ function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unkn
   const changed = [...offers.keys()].filter((leaf) => !isPlainCoercion(leaf));
   const transformed = keepsResult(changed, coerced, context);
   for (const leaf of changed) if (!transformed.has(leaf)) offers.delete(leaf);
+  const texts = ofDateTexts(offers, context);
+  for (const [leaf] of texts) offers.delete(leaf);
   // A parser for strings may agree with JavaScript, but unlike coercion it does not take an object that wraps one.
   const guesses = [...offers.keys()].filter((leaf) => typeof leaf.content === "string" && !isStated(leaf, style));
   const coercing = keepsResult(guesses, ({ content }) => Object(content), context);
@@ -148,9 +155,27 @@ function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unkn
   const misread = [...keepsResult(refused, coerced, context)];
   const taken = [...results].filter(([leaf, result]) => kindOf(result) === kindOf(leaf.result));
   return [
+    ...texts,
     ...taken.map(([leaf]): [Leaf, unknown] => [leaf, offers.get(leaf)]),
     ...misread.map((leaf): [Leaf, unknown] => [leaf, new Unclear(coerced(leaf), "is accepted only if it is misread")]),
   ];
+}
+
+/** A schema may pass strings to `new Date` and refuse all else. It gets the ISO text of a date that would be plainly wrong. */
+function ofDateTexts(offers: ReadonlyMap<Leaf, unknown>, context: LineContext): [Leaf, unknown][] {
+  const wrong = [...offers.keys()].filter((leaf) => {
+    const [{ content, result }, offer] = [leaf, offers.get(leaf)];
+    if (typeof content !== "string" || !(result instanceof Date) || !isPlainCoercion(leaf)) return false;
+    if (offer instanceof Unclear)
+      return offer === NO_DATE || Number.isFinite(Number(content)) || isStated(leaf, context.style);
+    // The local midnight of the right day is the schema's own choice.
+    const differs = content.includes(":") || Math.abs(Number(offer) - Number(result)) >= 24 * HOUR_MS;
+    return differs && isStated(leaf, context.style);
+  });
+  return [...keepsResult(wrong, ({ result }) => (result as Date).toJSON(), context)].map((leaf) => {
+    const offer = offers.get(leaf) as Date | Unclear;
+    return [leaf, offer instanceof Unclear ? new Unclear(leaf.content, offer.reason) : offer.toJSON()];
+  });
 }
 
 /** Whether an option, or the other cells of its column, say how a value is written. */
@@ -167,9 +192,10 @@ function betterReading(leaf: Leaf, { style, written }: LineContext): unknown {
     const wasText = leaf.path.length === 1 && typeof written[fieldOf(leaf)] === "string";
     if (typeof content === "number" ? mayBeMilliseconds(content, wasText) : /^\d{4}$/.test(text)) return undefined;
   }
-  const reading = readAs(result, content, fieldOf(leaf), { ...style, presumedMarks: /\./, isCoerced: true });
-  const isAltered = result instanceof Date ? isImpossibleDay(text) : /^[+-]?\d{16,}$/.test(text);
-  return reading ?? (isAltered ? notOfKind(leaf) : undefined);
+  const lenient = { ...style, presumedMarks: /\./, isCoerced: true };
+  const reading = readAs(result, content, fieldOf(leaf), lenient);
+  if (result instanceof Date) return reading ?? checkCoercedDate(text, fieldOf(leaf), lenient);
+  return reading ?? (/^[+-]?\d{16,}$/.test(text) ? notOfKind(leaf) : undefined);
 }
 
 /**

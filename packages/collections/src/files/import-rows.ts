@@ -313,15 +313,26 @@ class Import {
       findRow: (given) => (wholeRows ? undefined : this.#held(knownPart(this.#definition.schema, given))),
     });
     const shortLines = new ShortLines({ areComplete: wholeRows, areMapped: this.#options.row !== undefined });
-    for await (const found of inBatches(this.#lines(isCsv))) {
-      const mapped = found.flatMap((line) => this.#mapped(line));
-      const lines = isCsv ? shortLines.judge(mapped) : mapped;
-      if (isCsv) values.learn(lines.filter(isRead));
-      else values.learnDayFirst(lines.filter(isRead));
-      yield lines.flatMap((line) => this.#checked(line, values, isCsv) ?? []);
+    const endTurn = async (): Promise<void> => {
       onProgress?.({ rows: this.#keys.size, bad: this.#bad, bytes: this.#bytes, size: this.#file.size });
       await nextTurn();
       checkAborted(signal);
+    };
+    const waiting: (readonly FileLine[])[] = [];
+    for await (const found of inBatches(this.#lines(isCsv))) {
+      const mapped = found.flatMap((line) => this.#mapped(line));
+      const lines = isCsv ? shortLines.judge(mapped) : mapped;
+      values.learn(lines.filter(isRead));
+      waiting.push(lines);
+      // A stored guess could not be taken back, and a stream cannot be read twice. Only the last batch is not full.
+      if (values.isOpen && found.length === ROWS_PER_TURN) {
+        await endTurn();
+        continue;
+      }
+      for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+        yield next.flatMap((line) => this.#checked(line, values, isCsv) ?? []);
+        await endTurn();
+      }
     }
     return undefined;
   }
