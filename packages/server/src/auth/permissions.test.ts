@@ -286,6 +286,21 @@ test("a watch identifies its user again after decide has failed", { tags: "deep"
   await sees(entrance, "ended");
 });
 
+test("a watch does not repeat identify and decide at once while both fail", async () => {
+  const server = await start();
+  const { app } = server;
+  const entrance = await http(server);
+  for (const id of ["a", "b"]) entrance.watch(id);
+  await sees(entrance, 1);
+  let calls = 0;
+  // A loop of microtasks would never let the test end.
+  app.beforeIdentify = () => ++calls < 1000 && fail();
+  app.levels = {};
+  server.node.recheckAccess();
+  await expect.poll(() => server.notices).toContain("ACCESS_UNAVAILABLE");
+  expect(calls).toBeLessThan(100);
+});
+
 test("a request is not answered by rules that a recheck has outdated meanwhile", async () => {
   const answers = [ann({ write: ["a"] })];
   const server: Server = await start({

@@ -159,7 +159,7 @@ export class UserGrant extends Grant {
         if (this.#decisions.get(key) === decision && decision?.level === undefined) this.#rights.deselect(key);
         decision?.reject(error);
       }
-      if (groups.length > 1 && !this.#isClosed) this.#rights.retry();
+      if (groups.length > 1 && !this.#isClosed) this.#rights.retryGroups();
       this.#retryLater();
     }
   }

@@ -115,3 +115,50 @@ function checkBounds(seeds: number): void {
 
 test("the delay of a revocation and the calls during an outage are bounded", () => checkBounds(50));
 test("they are bounded in many schedules", { tags: "deep" }, () => checkBounds(1000));
+
+/** Two readable groups. The test answers each call. */
+function byHand() {
+  const keys = ["a", "b"].map((id) => encodeGroupId(id));
+  const identifies: Parameters<RightsEnvironment["identify"]>[1][] = [];
+  const calls: Parameters<RightsEnvironment["decide"]>[2][] = [];
+  const environment: RightsEnvironment = {
+    selected: new Set(keys),
+    identify: (_credential, done) => void identifies.push(done),
+    decide: (_user, _groups, done) => void calls.push(done),
+    answered: () => rights.ask(),
+  };
+  const rights = new Rights(environment, "token", { id: "ann" });
+  const recheck = (): void => (rights.recheck(""), rights.ask());
+  rights.ask();
+  calls.pop()?.(["read", "read"]);
+  return { key: keys[0] as string, rights, identifies, calls, recheck };
+}
+
+test("of two overlapping calls, the second answer does not count, and its question is repeated", () => {
+  const { key, rights, identifies, calls, recheck } = byHand();
+  recheck();
+  identifies.pop()?.({ id: "ann" });
+  calls.pop()?.(undefined);
+  rights.retry();
+  rights.ask();
+  const retry = calls.pop();
+  rights.renew("token", { id: "ann" });
+  rights.ask();
+  expect(calls).toHaveLength(1);
+  const batch = calls.pop();
+  retry?.(["none"]);
+  batch?.(["read", "read"]);
+  expect(rights.levelOf(key)).toBe("none");
+  for (const done of calls.splice(0)) done(["write"]);
+  expect(rights.levelOf(key)).toBe("write");
+});
+
+test("a slow identify does not override a renewal with the same credential", () => {
+  const { key, rights, identifies, recheck } = byHand();
+  recheck();
+  rights.renew("token", { id: "ann", rules: { read: ["a"] } });
+  identifies.pop()?.({ id: "ann", rules: { write: ["a"] } });
+  expect(rights.levelOf(key)).toBe("read");
+  identifies.pop()?.("refused");
+  expect(rights.isRevoked).toBe(true);
+});

@@ -37,7 +37,7 @@ interface Call {
   readonly kind: Kind;
   readonly serial: number;
   readonly size: number;
-  /** Its groups, except those that were deselected meanwhile, or that a later call has answered. */
+  /** Its groups, except those that were deselected meanwhile, or that another call has answered. */
   readonly open: Set<string>;
 }
 
@@ -50,7 +50,8 @@ interface Call {
  */
 export class Rights {
   readonly #environment: RightsEnvironment;
-  #credential: string;
+  /** Each renewal makes a new object, also if the text is the same. */
+  #credential: { readonly text: string };
   declare user: User;
   declare rules: CompiledRules;
   isRevoked = false;
@@ -69,7 +70,7 @@ export class Rights {
 
   constructor(environment: RightsEnvironment, credential: string, user: User) {
     this.#environment = environment;
-    this.#credential = credential;
+    this.#credential = { text: credential };
     this.user = user;
     this.rules = new CompiledRules(user.rules);
     this.#wantBelow([""]);
@@ -87,7 +88,7 @@ export class Rights {
 
   /** Takes another credential of the same user. */
   renew(credential: string, user: User): void {
-    this.#credential = credential;
+    this.#credential = { text: credential };
     this.#setUser(user, [""]);
   }
 
@@ -123,9 +124,14 @@ export class Rights {
 
   /** Allows failed questions once more; returns whether there are any. */
   retry(): boolean {
-    if (this.#failed.size > 0 && this.#mayRetry === "no") this.#mayRetry = "singly";
+    this.retryGroups();
     if (this.#identifying === "failed") this.recheck("");
     return this.#failed.size > 0 || this.#identifying === "failed";
+  }
+
+  /** Allows one failed group once more. Unlike `retry`, it may follow a failure at once, because it starts no batch. */
+  retryGroups(): void {
+    if (this.#failed.size > 0 && this.#mayRetry === "no") this.#mayRetry = "singly";
   }
 
   /** Asks what is due. Call at the end of a tick, so that all its groups go into one question. */
@@ -149,9 +155,12 @@ export class Rights {
     const credential = this.#credential;
     this.#prefixes = [];
     this.#identifying = "yes";
-    this.#environment.identify(credential, (identity) => {
+    this.#environment.identify(credential.text, (identity) => {
       this.#identifying = identity === "unavailable" ? "failed" : "no";
-      if (identity === "unavailable" || credential !== this.#credential) this.#wantBelow(prefixes);
+      const isRenewed = credential !== this.#credential;
+      // Either this answer or that of the renewal may be the older one.
+      if (isRenewed) for (const prefix of prefixes) this.recheck(prefix);
+      if (identity === "unavailable" || isRenewed) this.#wantBelow(prefixes);
       else if (identity === "refused") this.isRevoked = true;
       else {
         if (identity.id !== this.user.id) for (const key of this.#environment.selected) this.deselect(key);
@@ -205,7 +214,9 @@ export class Rights {
     for (const [index, level] of levels.entries()) {
       const key = keys[index] ?? "";
       if (!open.has(key) || !this.#environment.selected.has(key)) continue;
-      for (const earlier of this.#calls) if (earlier.serial < serial) earlier.open.delete(key);
+      // A call that began later may still have read the permission earlier, so its question is repeated.
+      for (const other of this.#calls)
+        if (other.open.delete(key) && other.serial > serial && other.purpose === "batch") this.#wanted.add(key);
       // A call that began before the failed batch may have missed its recheck.
       if (serial > (this.#failed.get(key)?.serial ?? 0)) this.#failed.delete(key);
       if (!defers || level !== "none" || this.#decided.has(key)) this.#decided.set(key, level);
