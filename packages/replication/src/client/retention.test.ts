@@ -236,6 +236,72 @@ describe("a restored server", () => {
     await site.device("ann");
     await expectCount(server, 1);
   });
+
+  test.each(["ann", "bob"])("gets one user's writes after %s was unable to read their group", async (user) => {
+    await using site = new Site();
+    await site.serve();
+    await add(await site.device("ann"), 1);
+    await site.stop("ann");
+    site.users.set(user, { id: user });
+    const server = await site.serve(EMPTY);
+    const device = await site.device("ann", { credential: user });
+    await expect.poll(stateOf(device)).toEqual(SAVED);
+    await expect(device.open(ID, gCounter)).rejects.toMatchObject({ code: "FORBIDDEN" });
+    expect(await site.retained("ann")).toHaveLength(2);
+    site.users.set(user, { id: user, rules: { write: [["notes"]] } });
+    await site.device("ann");
+    await expectCount(server, 1);
+  });
+
+  test("has the writes of closed groups before the client reports them as saved", async () => {
+    await using site = new Site();
+    await site.serve();
+    const ids = Array.from({ length: 34 }, (_, index) => ["notes", index]);
+    const first = await site.device("ann");
+    for (const id of ids) await add(first, 1, id);
+    await site.stop("ann");
+    const server = await site.serve(EMPTY);
+    const state = saveState(await site.device("ann"));
+    const held = await new Promise((resolve) => {
+      state.subscribe(
+        () => state.getSnapshot().status === SAVED.status && resolve(ids.filter((id) => server.group(id))),
+      );
+    });
+    expect(held).toEqual(ids);
+  });
+});
+
+describe("closed groups with retained runs", () => {
+  /** The client has no heartbeat, at which it would compare them. */
+  const STILL = { heartbeatMs: 600_000 };
+
+  test.each([
+    ["count as unsent after a restart of the server", true, "accepted", true],
+    ["are not compared again with the same server process", false, "accepted", false],
+    ["do not count as unsent if the login is refused", true, "refused", false],
+  ])("%s", async (_, restarts, login, hasUnsent) => {
+    await using site = new Site();
+    await site.serve();
+    await add(await site.device("ann"), 1);
+    await site.stop("ann");
+    if (restarts) await site.serve();
+    if (login === "refused") site.users.set("ann", undefined);
+    const ann = await site.device("ann", STILL);
+    await expect.poll(() => ann.login).toBe(login);
+    expect(saveState(ann).getSnapshot().hasUnsent).toBe(hasUnsent);
+  });
+
+  test.each(["deleted", "created again", "of another type"])("settle if the group is %s", async (change) => {
+    await using site = new Site();
+    await site.serve();
+    await add(await site.device("ann"), 1);
+    await site.stop("ann");
+    const server = await site.serve(change === "of another type" ? EMPTY : undefined);
+    if (change !== "of another type") await server.delete(ID);
+    if (change !== "deleted") await (await server.open(ID, log, { recreate: true })).mutate((all) => all.append("x"));
+    const ann = await site.device("ann");
+    await expect.poll(stateOf(ann)).toMatchObject({ status: SAVED.status });
+  });
 });
 
 describe("retained runs", () => {
@@ -271,16 +337,6 @@ describe("retained runs", () => {
         await ann.open(ID, gCounter);
         await server.delete(ID);
         await expect.poll(() => ann.group(ID)?.phase).toBe("deleted");
-      },
-    ],
-    [
-      "access is revoked",
-      0,
-      async (ann, site, server) => {
-        const counter = await ann.open(ID, gCounter);
-        site.users.set("ann", { id: "ann" });
-        server.recheckAccess({ user: "ann" });
-        await expect.poll(() => counter.access).toBe("none");
       },
     ],
     ["a week has passed", 8 * DAY, () => {}],

@@ -60,9 +60,10 @@ export class UnsentGroups {
   }
 
   #unsent(): Group[] {
-    const { core } = this.#driver;
+    const { core, serverLink } = this.#driver;
     for (const group of core.active) if (core.hasUnsent(group)) this.#candidates.add(group.key);
-    for (const group of this.#driver.serverLink?.writes.noted() ?? []) this.#candidates.add(group.key);
+    for (const group of serverLink?.writes.noted() ?? []) this.#candidates.add(group.key);
+    for (const key of serverLink?.retention.due ?? []) this.#candidates.add(key);
     return [...this.#candidates].flatMap((key) => {
       const group = core.groups.get(key);
       if (group !== undefined && core.hasUnsent(group)) return [group];

@@ -203,7 +203,7 @@ export class ServerLink implements CoreRole {
   }
 
   hasUnsent(group: Group): boolean {
-    return this.writes.isLacking(group) || this.writes.epochs.owes(group);
+    return this.writes.isLacking(group) || this.writes.epochs.owes(group) || this.retention.due.has(group.key);
   }
 
   isConfirmed(group: Group, { actor, seq }: Dot): boolean {
@@ -280,7 +280,6 @@ export class ServerLink implements CoreRole {
     server.sentBytesMax = this.messageBytesMax;
     this.#users = undefined;
     this.writes.uploads.linkUp();
-    this.retention.linkUp(server);
     server.fragmentBytes = CLIENT_FRAGMENT_BYTES;
     this.#heard = 0;
     this.#answers.clear();
@@ -396,6 +395,7 @@ export class ServerLink implements CoreRole {
     }
     this.credentials.onReply(reply);
     if (this.credentials.isAccepted && reply.serial >= this.#renewedSerial) this.#onAccepted(server, reply);
+    if (reply.accepted > 0) this.retention.loggedIn(server);
     if (reply.accepted === 0) {
       if (this.credentials.isRejected && this.credentials.status === "refused") this.writes.authors.refused();
       this.#forgetAnswers(server);
@@ -471,6 +471,8 @@ export class ServerLink implements CoreRole {
     this.#answers.set(key, level);
     this.#environment.levels.set(key, level);
     const group = groups.get(key);
+    // The server may have been restored while it did not answer about the group.
+    if (wasExcluded && level !== "none") this.retention.compare([key]);
     if (level === "none") {
       this.#environment.endProbes(key);
       if (group !== undefined) group.isCompared = false;

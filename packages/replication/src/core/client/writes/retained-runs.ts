@@ -14,7 +14,6 @@ import { type Run, decodeRuns, encodeRuns } from "../../events/run.ts";
 import { decodeJson, encodeJson } from "../../group/write-notes.ts";
 import type { Commit } from "../../lifecycle/commit-contents.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
-import type { OwnLevels } from "../own-levels.ts";
 
 export const RETAINED_INDEX = "i";
 export const RETAINED_BATCH = "r";
@@ -60,12 +59,10 @@ export class RetainedRuns {
   /** By group key. */
   readonly groups: Map<string, Retained> = new Map();
   readonly #core: CoreEnvironment;
-  readonly #levels: OwnLevels;
   readonly #environment: RetainedRunsEnvironment;
 
-  constructor(core: CoreEnvironment, levels: OwnLevels, environment: RetainedRunsEnvironment) {
+  constructor(core: CoreEnvironment, environment: RetainedRunsEnvironment) {
     this.#core = core;
-    this.#levels = levels;
     this.#environment = environment;
   }
 
@@ -122,7 +119,7 @@ export class RetainedRuns {
   }
 
   /**
-   * Removes what has expired or was revoked, and frees memory. Call only while everything is stored.
+   * Removes what has expired, and frees memory. Call only while everything is stored.
    *
    * @param forgottenAt the notes of writes up to this time are gone, so those writes must not be sent again
    */
@@ -142,7 +139,7 @@ export class RetainedRuns {
       // The clock may have been set back.
       while (batches[0] && (Math.abs(now - batches[0].at) > KEPT_MS || batches[0].at <= forgottenAt))
         removeOldest(retained);
-      if (removed.length > count || this.#levels.get(key) === "none") this.#store(key);
+      if (removed.length > count) this.#store(key);
     }
   }
 
@@ -152,7 +149,7 @@ export class RetainedRuns {
     if (retained === undefined) return;
     const { id, epoch, batches, removed } = retained;
     const note = (name: string, bytes?: Uint8Array): void => this.#core.storage.note({ id, name, bytes });
-    const isOver = this.#core.groups.view(key)?.epoch !== epoch || this.#levels.get(key) === "none";
+    const isOver = this.#core.groups.view(key)?.epoch !== epoch;
     while (isOver && batches.length > 0) removeOldest(retained);
     if (batches.length === 0) this.groups.delete(key);
     const changed = batches.filter(({ fresh }) => fresh.length > 0);

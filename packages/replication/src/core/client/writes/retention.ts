@@ -5,7 +5,6 @@ import type { Run } from "../../events/run.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { SyncParts } from "../../sync/sync-parts.ts";
-import type { OwnLevels } from "../own-levels.ts";
 import { confirmedVector, lostRuns } from "./confirmed-runs.ts";
 import type { Outbox } from "./outbox.ts";
 import { type Batch, RetainedRuns, type RetainedRunsEnvironment } from "./retained-runs.ts";
@@ -14,7 +13,6 @@ import { type Batch, RetainedRuns, type RetainedRunsEnvironment } from "./retain
 const COMPARED_MAX = 32;
 
 export interface RetentionEnvironment extends Pick<SyncParts, "antiEntropy"> {
-  readonly levels: OwnLevels;
   wake(): void;
 }
 
@@ -32,9 +30,11 @@ export class Retention {
   readonly #link: RetentionLink;
   /** The groups of which an answer lacks own events, until a later answer finds the group and its runs in memory. */
   readonly #waiting = new Set<string>();
-  /** The process of the last server, the groups that it has not answered about, and those of them that are selected for that. */
+  /** The server process and the user of the last login. */
   #server: string | undefined;
-  #due = new Set<string>();
+  /** The groups that this server has not answered about, and may have lost. They count as unsent. */
+  readonly due: Set<string> = new Set();
+  /** Those of them that are selected for that answer. */
   readonly #held = new Map<string, () => void>();
   /** What that server holds of the groups that were due. */
   readonly #served = new Map<string, VersionVector>();
@@ -48,7 +48,7 @@ export class Retention {
     this.#core = core;
     this.#environment = environment;
     this.#link = link;
-    this.runs = new RetainedRuns(core, environment.levels, client);
+    this.runs = new RetainedRuns(core, client);
   }
 
   confirmed(group: Group, run: Run): void {
@@ -58,8 +58,8 @@ export class Retention {
 
   /** What the server holds of a group, as far as this user can learn; undefined while it is being asked. */
   served(key: string): VersionVector | undefined {
-    if (!this.#served.has(key)) this.#due.add(key);
-    return this.#due.has(key) ? undefined : this.#served.get(key);
+    if (!this.#served.has(key)) this.due.add(key);
+    return this.due.has(key) ? undefined : this.#served.get(key);
   }
 
   /** See `Authors` for the labels. */
@@ -95,7 +95,7 @@ export class Retention {
       return undefined;
     }
     this.#waiting.delete(key);
-    if (this.#due.delete(key)) this.#served.set(key, theirs.clone());
+    if (this.due.delete(key)) this.#served.set(key, theirs.clone());
     const named = batches.filter(isOwed);
     const lost = lostRuns(named, confirmed, theirs);
     if (engine === undefined || lost.length === 0) return [];
@@ -118,38 +118,44 @@ export class Retention {
     return runs;
   }
 
-  /** Only a server that has restarted can have been restored. */
-  linkUp({ link: { peer, incarnation } }: Peer): void {
-    const server = `${peer} ${incarnation}`;
+  /** Only a server that has restarted can have been restored. It answers only about the groups that the user may read. */
+  loggedIn({ link: { peer, incarnation } }: Peer): void {
+    const { outbox } = this.#link;
+    const server = `${peer} ${incarnation} ${outbox.record.user}`;
     if (server === this.#server) return;
     this.#server = server;
     this.#served.clear();
+    this.due.clear();
+    if (server !== outbox.record.comparedWith) this.compare(this.runs.groups.keys());
+  }
+
+  /** Makes those of the groups due that have retained runs. */
+  compare(keys: Iterable<string>): void {
     const { outbox } = this.#link;
-    const isCompared = server === outbox.record.comparedWith;
-    this.#due = new Set(isCompared ? [] : this.runs.groups.keys());
-    // The former server may never get what this one confirms.
-    if (!isCompared) outbox.record.comparedWith = undefined;
-    if (!isCompared) outbox.changed();
+    for (const key of keys) if (this.runs.groups.has(key)) this.due.add(key);
+    // Also if none is due: the former server may never get what this one confirms.
+    outbox.record.comparedWith = undefined;
+    outbox.changed();
     this.#finish();
   }
 
   /** Requests the next groups that are due. Call at each heartbeat while the login is accepted. */
   tick(server: Peer): void {
     const link = this.#link;
-    for (const key of this.#due) {
+    for (const key of this.due) {
       const answer = link.answerTo(key);
       if (this.#core.groups.has(key) && answer !== "unavailable" && answer !== "none") continue;
-      this.#due.delete(key);
+      this.due.delete(key);
       this.#served.set(key, new VersionVector());
     }
     for (const [key, release] of this.#held) {
-      const group = this.#due.has(key) ? this.#core.groups.get(key) : undefined;
+      const group = this.due.has(key) ? this.#core.groups.get(key) : undefined;
       if (group === undefined) {
         this.#held.delete(key);
         release();
       } else if (link.answerTo(key) !== undefined) this.#environment.antiEntropy.request(server, group);
     }
-    for (const key of this.#due)
+    for (const key of this.due)
       if (this.#held.size < COMPARED_MAX && !this.#held.has(key)) this.#held.set(key, link.hold(key));
     this.#finish();
   }
@@ -157,7 +163,7 @@ export class Retention {
   /** Records that the comparison is complete, once the runs that it has taken back are stored. */
   #finish(): void {
     const { outbox } = this.#link;
-    if (this.#due.size > 0 || !this.#core.storage.isIdle || outbox.record.comparedWith === this.#server) return;
+    if (this.due.size > 0 || !this.#core.storage.isIdle || outbox.record.comparedWith === this.#server) return;
     outbox.record.comparedWith = this.#server;
     outbox.changed();
   }
