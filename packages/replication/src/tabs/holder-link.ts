@@ -3,6 +3,7 @@ import { encodeGroupId } from "@coppice/storage";
 import { abortable, checkAborted, onAbort } from "@coppice/storage/basics";
 import { bytesToHex, randomBytes } from "../bytes.ts";
 import { ReplicationError, closed } from "../error.ts";
+import { invalid } from "../option-checks.ts";
 import type { PeerId } from "../transport.ts";
 import { browser, onPageCache, openChannel, postOnce, takeLock } from "./browser.ts";
 import type { HolderCalls } from "./holder-calls.ts";
@@ -25,6 +26,8 @@ export class HolderLink {
   readonly tab: string = bytesToHex(randomBytes(6));
   readonly #life = new AbortController();
   readonly #calls = new Map<number, Call>();
+  readonly #user: string | undefined;
+  readonly #failed: (error: unknown) => void;
   #joined = new AbortController();
   #send: (request: Request) => void = () => {};
   #sent = new VectorChanges();
@@ -34,6 +37,12 @@ export class HolderLink {
   #id: PeerId | undefined;
   /** Gets all news before their replies settle, and a new holder's before the open calls are made again. */
   onNews: (news: News) => void = () => {};
+
+  /** @param failed the present holder is another user's. The calls wait for the next one. */
+  constructor(user: string | undefined, failed: (error: unknown) => void) {
+    this.#user = user;
+    this.#failed = failed;
+  }
 
   /** Fires when the link has ended for good, with the error that calls reject with. */
   get signal(): AbortSignal {
@@ -119,7 +128,12 @@ export class HolderLink {
     }
   }
 
-  #accepts({ version, id }: Welcome): boolean {
+  #accepts({ version, id, user }: Welcome): boolean {
+    // A version of the application without the option must keep working beside one that has it.
+    if (user && this.#user && user !== this.#user) {
+      this.#failed(invalid("another tab has this storage open for another user: close that tab"));
+      return false;
+    }
     if (version === VERSION && id === (this.#id ??= id)) return true;
     const cause = version === VERSION ? "the browser has cleared the storage" : "another tab runs another version";
     this.close(new ReplicationError("STORAGE_FAILED", `${cause}: reload the tabs of this page`));

@@ -166,7 +166,8 @@ export class Holder {
     return [...this.#tabs.values()].flatMap((tab) => {
       const updates = [...tab.calls.subscriptions.values()].flatMap((subscription) => subscription.next() ?? []);
       if (!isForAll && !tab.isNew && updates.length + tab.replies.length === 0) return [];
-      const welcome = { version: VERSION, id: this.#node.id, readsChanges: true } as const;
+      const { user } = this.#driver.options;
+      const welcome = { version: VERSION, id: this.#node.id, user, readsChanges: true } as const;
       const first = tab.isNew && { welcome, rows: this.#rows(this.#listed) };
       tab.isNew = false;
       return [[tab, { ...common, ...first, updates, replies: tab.replies.splice(0) }] as const];

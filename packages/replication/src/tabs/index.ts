@@ -76,15 +76,16 @@ async function start<Made extends BaseNode>(
 ): Promise<Made> {
   const storage = sharedBackend(options);
   const name = nameOf(storage);
-  const link = new HolderLink();
   let driver: TabDriver | undefined;
+  const failed = (error: unknown): void => (driver === undefined ? link.close(error) : driver.takeoverFailed(error));
+  const link: HolderLink = new HolderLink(options.user, failed);
   const candidate = new Candidate({
     name,
     kind,
     options: { ...options, storage },
     transport: shared.transport,
     formerStores: shared.formerStores ?? [],
-    failed: (error) => (driver === undefined ? link.close(error) : driver.takeoverFailed(error)),
+    failed,
   });
   const close = (): Promise<void> => {
     link.close();

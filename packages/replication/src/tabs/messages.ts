@@ -43,6 +43,8 @@ export interface Reply {
 export interface Welcome {
   readonly version: number;
   readonly id: PeerId;
+  /** The holder's option `user`. */
+  readonly user?: string | undefined;
   /** The holder reads vectors as changes. */
   readonly readsChanges?: true;
 }

@@ -7,6 +7,7 @@ import { levelStorage } from "@coppice/storage/level";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { abortable } from "@coppice/storage/basics";
 import {
+  type Access,
   type BaseNode,
   type Level,
   type Node,
@@ -560,4 +561,42 @@ it("a tab refuses groups outside its domains", async () => {
   const b = await tab({ domains: ["a"] });
   await expect(b.open(["b", "x"], map)).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
   expect((await b.open(["a", "x"], map)).value()).toEqual({});
+});
+
+describe("tabs of two users", () => {
+  it("the second does not start, unless one of them has no option user", async () => {
+    const { transport } = await serve();
+    const as = (user?: string) => tab({ credential: user ?? "ann", ...(user && { user }) }, { transport });
+    const ann = await as("ann");
+    await expect(as("bob")).rejects.toMatchObject({ code: "INVALID_OPTIONS", message: /another user/ });
+    const nameless = await as();
+    await ann.close();
+    await nameless.sync();
+    await (await (await as("ann")).open("m", map)).mutate((m) => m.set("k", 1));
+  });
+
+  it("a tab that wakes up under the other user's leader keeps its writes until its own turn", async () => {
+    const network = createMemoryNetwork();
+    const authors: string[] = [];
+    const access: Access = { identify: (id) => ({ id }), decide: (_, groups) => groups.map(() => "write") };
+    await start({
+      clients: network.transport("server"),
+      access: { ...access, onWrite: ({ user }) => void authors.push(user.id) },
+    });
+    const as = (user: string) => tab({ credential: user, user }, { transport: () => network.transport("page") });
+    const ann = await as("ann");
+    const replica = await ann.open("m", map);
+    ann.fire("freeze");
+    const bob = await as("bob");
+    await bob.connect("memory:/server");
+    ann.fire("resume");
+    const written = replica.mutate((m) => m.set("k", 1));
+    await expect.poll(() => saveState(ann).getSnapshot().status).toBe("not saved");
+    expect(ann.notices).toEqual(["STORAGE_FAILED"]);
+    await (await bob.open("other", map)).mutate((m) => m.set("k", 1), { ack: { replicas: 1 }, timeoutMs: 60_000 });
+    await bob.close();
+    await written;
+    await ann.connect("memory:/server");
+    await expect.poll(() => authors).toEqual(["bob", "ann"]);
+  });
 });
