@@ -111,7 +111,7 @@ class ClientRole extends LocalRole {
     const { credentials } = this.#link;
     const isDecided = (): boolean => {
       // If the node closed before the function `credential` has answered, a deletion would count as the last user's.
-      if (needed === "delete" && credentials.isFetching && this.#link.writes.authors.needsClaim) return false;
+      if (needed === "delete" && credentials.isFetching && this.#link.writes.authors.expectsLogin) return false;
       if (!this.#lacks(key, needed)) return true;
       // Only reading is worth waiting for a link: a deletion is sent later.
       if (credentials.status === "offline") return needed !== "read";

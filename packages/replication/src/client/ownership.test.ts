@@ -2,6 +2,7 @@
 import { setTimeout } from "node:timers/promises";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, test, vi } from "vitest";
+import type { Access } from "../access/access-options.ts";
 import { type ClientOptions, createClient } from "../create-client.ts";
 import { loadIdentity } from "../identity.ts";
 import type { BaseNode } from "../node/base-node.ts";
@@ -19,7 +20,8 @@ const types = [notes];
 
 /** A credential is a user's name with anything after `@`, or a token with that subject. With `@!`, it expires. */
 function identify(credential: string) {
-  if (credential === "typo") return undefined;
+  if (credential === "typo" || credential.endsWith("revoked")) return undefined;
+  if (credential.endsWith("throws")) throw new Error("unknown session");
   const payload = credential.split(".")[1];
   const id = payload === undefined ? credential.replace(/@.*/, "") : (JSON.parse(atob(payload)) as { sub: string }).sub;
   return { id, rules: { delete: [["notes"]] }, ...(credential.includes("@!") && { expiresAt: Date.now() + 1e7 }) };
@@ -206,6 +208,68 @@ test("a token of another subject does not take the writes of the same run", asyn
   expect(there.value()).toEqual({});
   await site.signIn({ credential: jwt("ann", 2) });
   await expect.poll(() => there.value()).toEqual({ offline: "x" });
+});
+
+describe("an opaque credential that changes between an offline write and the connection", () => {
+  /** Writes under the first credential, and connects under the second. Returns the states of the login, and the notices. */
+  async function change(site: Site, first: string, second: string, user?: string): Promise<string[]> {
+    let calls = 0;
+    const told: string[] = [];
+    const device = await site.visit({
+      credential: () => (calls++ === 0 ? first : second),
+      onNotice: ({ code }) => void told.push(code),
+      ...(user && { user }),
+    });
+    device.onLogin((status) => told.push(status));
+    await write(device);
+    await expect.poll(() => calls).toBe(1);
+    await device.connect("memory:/server-clients");
+    await expect.poll(() => calls).toBe(2);
+    await expect.poll(() => told.includes("NOT_REPLICATED") || !saveState(device).getSnapshot().hasUnsent).toBe(true);
+    return told;
+  }
+
+  async function serve(site: Site, isRevoked = () => false): Promise<string[]> {
+    const authors: string[] = [];
+    const access: Access = {
+      identify: (credential) => (credential.startsWith("ann") && isRevoked() ? undefined : identify(credential)),
+      onWrite: ({ user, group }) => void (group[1] === ID[1] && authors.push(user.id)),
+    };
+    await site.server({ types, access });
+    return authors;
+  }
+
+  test.each([undefined, "ann@!0", "bob@!0"])("gives the write to its user (last login: %s)", async (last) => {
+    await using site = new Site();
+    const authors = await serve(site);
+    if (last !== undefined) await site.signIn({ credential: () => last });
+    await change(site, "ann@!1", "bob@!2");
+    await site.signIn({ credential: () => "ann@!3" });
+    await expect.poll(() => authors).toEqual(["ann"]);
+  });
+
+  test.each([
+    ["ann@1", "ann@1", undefined],
+    ["ann@!1", "ann@!1", undefined],
+    ["ann@1", "ann@2", "Ann"],
+  ])("does so after a login with %s, if %s is revoked (user: %s)", async (last, first, user) => {
+    await using site = new Site();
+    let isRevoked = false;
+    const authors = await serve(site, () => isRevoked);
+    await site.signIn({ credential: () => last, ...(user && { user }) });
+    isRevoked = true;
+    await change(site, first, "bob@3", user);
+    isRevoked = false;
+    await site.signIn({ credential: "ann" });
+    await expect.poll(() => authors).toEqual(["ann"]);
+  });
+
+  test.each(["ann@1", "ann@revoked", "ann@throws"])("sends the write if it only replaces %s", async (first) => {
+    await using site = new Site();
+    const authors = await serve(site);
+    expect(await change(site, first, "ann@2")).toEqual(["pending", "accepted"]);
+    await expect.poll(() => authors).toEqual(["ann"]);
+  });
 });
 
 test.each(["typo", () => "typo"])("writes with a refused credential wait for a login (%s)", async (credential) => {

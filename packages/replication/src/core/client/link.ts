@@ -187,7 +187,7 @@ export class ServerLink implements CoreRole {
   }
 
   learnUser(): void {
-    if (this.writes.authors.needsClaim) this.credentials.fetchOnce();
+    if (this.writes.authors.expectsLogin) this.credentials.fetchOnce();
   }
 
   /** What the outbox says about a write is stored before the write is. */
@@ -284,7 +284,7 @@ export class ServerLink implements CoreRole {
     this.#heard = 0;
     this.#answers.clear();
     this.#greeting.linkUp(server);
-    this.credentials.linkUp(server);
+    this.credentials.linkUp(server, this.writes.authors.hasUnknownClaim);
     this.#downloads.linkUp(server, this.#core.now());
     this.#greet(server);
   }

@@ -22,6 +22,8 @@ export interface OwnCredentialsEnvironment {
 
 /** The part of a credential's time after which the next one is fetched. */
 const RENEW_AFTER = 4 / 5;
+/** A trial ends after so many heartbeats: a server whose `identify` throws for an old credential never answers. */
+const TRIAL_HEARTBEATS = 5;
 
 export class OwnCredentials {
   readonly #core: CoreEnvironment;
@@ -33,6 +35,8 @@ export class OwnCredentials {
   #fetches = 0;
   #serial = 0;
   #answered = 0;
+  /** The serial of credentials that were fetched offline, and are presented only to learn their user. */
+  #trial = 0;
   #isFetching = false;
   #renewAt = Number.NEGATIVE_INFINITY;
   /** While fetching brings nothing that is accepted, and while a presentation has no answer. */
@@ -74,9 +78,14 @@ export class OwnCredentials {
     this.#environment.loginChanged(status);
   }
 
-  linkUp(server: Peer): void {
+  /** `isUnknown`: writes were made under the newest credentials, and the next ones may be another user's. */
+  linkUp(server: Peer, isUnknown: boolean): void {
     this.#server = server;
     this.#setStatus("pending");
+    if (isUnknown && Math.max(this.#answered, this.#trial) < this.#serial) {
+      this.#trial = this.#serial;
+      this.#renewAt = this.#core.now() + TRIAL_HEARTBEATS * this.#environment.heartbeatMs;
+    }
     if (this.#core.now() < this.#renewAt) this.present();
     else if (!this.#isFetching) this.renew();
   }
@@ -127,7 +136,9 @@ export class OwnCredentials {
   }
 
   onReply({ serial, accepted, validMs }: CredentialReply): void {
-    const status = accepted > 0 ? "accepted" : validMs === 0 ? "expired" : "refused";
+    // The application may have replaced the credentials of a trial long ago, so it is not told of their refusal.
+    const failure = serial === this.#trial ? "pending" : validMs === 0 ? "expired" : "refused";
+    const status = accepted > 0 ? "accepted" : failure;
     if (status === "expired" && this.#status !== "expired") {
       this.#core.notice("CREDENTIAL_EXPIRED", "the credential has expired; writes wait until there is a new one");
     }
@@ -135,6 +146,7 @@ export class OwnCredentials {
     this.#answered = serial;
     if (serial !== this.#serial) return;
     this.#repeat = undefined;
+    if (serial === this.#trial) return void (serial === this.#fetches && this.renew());
     const refused = status === "expired" ? this.#refused : this.#credentials.length - accepted;
     if (refused > this.#refused) {
       const which =
@@ -151,7 +163,7 @@ export class OwnCredentials {
 
   tick(now: number): void {
     if (this.#server === undefined) return;
-    if (this.#repeat !== undefined) {
+    if (this.#repeat !== undefined && (this.#trial !== this.#fetches || now < this.#renewAt)) {
       if (this.#repeat.take(now)) this.#post();
     } else if (!this.#isFetching && now >= this.#renewAt && (this.#refetch?.take(now) ?? true)) this.renew();
   }

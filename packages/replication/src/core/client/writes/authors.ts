@@ -38,9 +38,9 @@ export class Authors {
     return this.#ofNextLogin !== undefined;
   }
 
-  /** Whether the credential should be fetched to learn whose writes are being stored. */
-  get needsClaim(): boolean {
-    return this.expectsLogin && this.#outbox.record.claim !== CHANGING;
+  /** Whether only a server can tell if the next credential is the same user's as the latest. */
+  get hasUnknownClaim(): boolean {
+    return this.expectsLogin && this.#claim?.[0] === CHANGING && !isSame(this.#claim, this.#outbox.record.claim);
   }
 
   expectLogin(): void {
@@ -56,16 +56,19 @@ export class Authors {
   }
 
   /**
-   * The application has named its user, or given a credential. Until `expectLogin`, the successor of an opaque credential means
-   * the same user. `isFirst`: no server has accepted a login on this storage.
+   * The application has named its user, or given a credential. Until `expectLogin`, the successor of an unknown opaque
+   * credential means the same user. `isFirst`: no server has accepted a login on this storage.
    */
   claim(claim: string, isFirst: boolean): void {
     if (this.#claim !== undefined && this.#claim[0] !== CHANGING && !isSame(this.#claim, claim)) this.expectLogin();
     const { record } = this.#outbox;
     const former = this.#claim;
+    // The writes so far are known to be the last user's, whoever the new credential stands for.
+    if (this.expectsLogin && former !== claim && isSame(former, record.claim)) this.expectLogin();
     this.#claim = claim;
     if (former !== undefined || !this.expectsLogin) return former === claim ? undefined : this.#rename(former, claim);
-    this.#setPending(isSame(claim, record.claim) || claim[0] === record.claim ? undefined : claim, isFirst);
+    const isLastUser = isSame(claim, record.claim) || (claim[0] === CHANGING && record.expires === true);
+    this.#setPending(isLastUser ? undefined : claim, isFirst);
   }
 
   /** An opaque credential that the server refuses names nobody, so the writes made with it count as made without one. */
@@ -95,8 +98,8 @@ export class Authors {
     if (hasChanged && isSame(this.#claim, record.claim)) this.#ambiguous = this.#claim;
     record.user = users?.[0] ?? former;
     record.pending = undefined;
-    const claim = isSame(this.#claim, this.#ambiguous) ? undefined : this.#claim;
-    record.claim = expires && claim?.[0] === CHANGING ? CHANGING : claim;
+    const claim = (record.claim = isSame(this.#claim, this.#ambiguous) ? undefined : this.#claim);
+    record.expires = expires && claim?.[0] === CHANGING;
     if (record.user !== undefined) this.#rename(claim, record.user);
     if (hasChanged) this.#outbox.changedVitally();
     else if (before !== [record.user, undefined, record.claim].join()) this.#outbox.changed();

@@ -26,6 +26,8 @@ export interface OutboxRecord {
   /** The claim of that login, and a later one that no server has accepted yet. See `Authors`. */
   claim?: string | undefined;
   pending?: string | undefined;
+  /** That login had an opaque credential with a lifetime, from a function. So the same user will bring another one. */
+  expires?: boolean;
   /** When the last review of closed groups ended, and the last key that the present one has finished. See `ClosedGroups`. */
   review?: readonly [number, string];
   /** See `ServerClock`. */
