@@ -4,6 +4,7 @@ import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, test, vi } from "vitest";
 import type { Access } from "../access/access-options.ts";
 import { type ClientOptions, createClient } from "../create-client.ts";
+import { createNode } from "../create-node.ts";
 import { loadIdentity } from "../identity.ts";
 import type { BaseNode } from "../node/base-node.ts";
 import { notes } from "../node/nodes.test-support.ts";
@@ -118,6 +119,26 @@ describe("writes before the sign-up", () => {
     await write(await site.visit({ durability: "snapshot" }));
     const ann = await site.signIn({ credential: "ann" }, id);
     await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
+  });
+
+  test("arrive from a store that has the random id of an earlier release, whose own writes are set aside", async () => {
+    await using site = new Site();
+    const server = await site.serve();
+    // A member without a transport gets such an id, and takes a snapshot, as those clients did.
+    const earlier = await createNode({ types, storage: site.disk.backend() });
+    await write(earlier);
+    await earlier.snapshot();
+    await earlier.close();
+    const ids = [ID, ["notes", "new"]];
+    for (const id of ids) {
+      const guest = await site.visit();
+      expect(guest.id).toBe(earlier.id);
+      await (await guest.open(id, notes)).mutate((map) => map.set("later", "y"));
+    }
+    const ann = await site.signIn({ credential: "ann" }, await site.transportId());
+    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
+    for (const id of ids) expect((await server.open(id, notes)).value()).toEqual({ later: "y" });
+    expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x", later: "y" });
   });
 
   // An even epoch is a deletion, and the account has no group in epoch 0.

@@ -43,6 +43,8 @@ export type MergeGroup = (target: Driver, source: Driver, theirs: Group) => Prom
 
 export interface DriverParts {
   readonly id: PeerId;
+  /** The node that its actors name. Default: `id`. */
+  readonly writer?: PeerId | undefined;
   /** 16 hexadecimal digits, fresh for each start. */
   readonly incarnation: string;
   readonly options: ResolvedNodeOptions;
@@ -93,7 +95,7 @@ export class Driver {
   #awaitsTurn = false;
   #isStopped = false;
 
-  constructor({ id, incarnation, options, storage, pins }: DriverParts, hooks: DriverHooks) {
+  constructor({ id, writer = id, incarnation, options, storage, pins }: DriverParts, hooks: DriverHooks) {
     this.id = id;
     this.incarnation = incarnation;
     this.options = options;
@@ -101,13 +103,13 @@ export class Driver {
     this.#hooks = hooks;
     this.isClient = hooks.isClient === true;
     this.setAside = new SetAside(storage);
-    this.core = new Core(this.#coreOptions(pins), hooks.createRole);
+    this.core = new Core(this.#coreOptions(pins, writer), hooks.createRole);
     if (this.core.role instanceof ServerLink) this.serverLink = this.core.role;
   }
 
-  #coreOptions(pins: readonly string[]): CoreOptions {
+  #coreOptions(pins: readonly string[], writer: PeerId): CoreOptions {
     const { id, options, storage } = this;
-    const node = nodeBytes(id);
+    const node = nodeBytes(writer);
     const newActor = (): Actor => {
       const actor = createActor(node, randomBytes(8));
       return this.isClient ? markRecounting(actor) : markProcess(actor, this.incarnation);

@@ -94,8 +94,10 @@ async function startOn<Store extends BaseGroupStorage, Made>(
       { ...context, events: clientEvents.events, ...(started !== undefined && { id: started }) },
       starting,
     );
-    const id = started ?? served ?? record?.nodeId ?? (await firstId(context, isClient));
-    const { node, role } = await assemble({ id, incarnation, options, storage, pins, starts, clientEvents });
+    const known = started ?? served ?? record?.nodeId;
+    const writer = isClient && isFree(known, options) ? await laterId(context) : undefined;
+    const id = known ?? writer ?? bytesToHex(randomBytes(16));
+    const { node, role } = await assemble({ id, writer, incarnation, options, storage, pins, starts, clientEvents });
     const write = (nodeId: string): Promise<void> =>
       storage.writeNode({ nodeId, starts: starts + 1, clean: false, peers: record?.peers ?? [] });
     // A client keeps a former id until its role has marked the writes that were made under it.
@@ -115,9 +117,13 @@ async function startOn<Store extends BaseGroupStorage, Made>(
   }
 }
 
-/** A server takes only events under the id of the link, so a client takes the id that a later transport will find. */
-async function firstId(context: TransportContext, isClient: boolean): Promise<string> {
+/** Whether no transport has given a client its id. Releases up to 0.2.0 gave a guest a random one, which stays its `id`. */
+function isFree(id: string | undefined, { credential }: ResolvedNodeOptions): boolean {
+  return id === undefined || (credential === undefined && /^[\da-f]{32}$/.test(id));
+}
+
+/** A server takes only events under the id of the link, so a client writes under the id that a later transport will find. */
+async function laterId(context: TransportContext): Promise<string | undefined> {
   // An insecure page has no Web Crypto, and works without a transport.
-  const identity = isClient ? await loadIdentity(context).catch(() => {}) : undefined;
-  return identity?.id ?? bytesToHex(randomBytes(16));
+  return (await loadIdentity(context).catch(() => {}))?.id;
 }
