@@ -4,6 +4,9 @@ import type { CredentialSource } from "../access/access-options.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { ServerLink } from "../core/client/link.ts";
 import type { Group } from "../core/directory/group.ts";
+import { isRecounting } from "../core/group/actor-layout.ts";
+import { actorsWith } from "../core/group/write-ids.ts";
+import { nodeDigits } from "../core/node-name.ts";
 import { RETAINED_INDEX } from "../core/client/writes/retained-runs.ts";
 import { ReplicationError } from "../error.ts";
 import { known } from "../node/groups.ts";
@@ -54,20 +57,27 @@ class ClientRole extends LocalRole {
 
   override async start(former: NodeRecord | undefined, signal: AbortSignal | undefined): Promise<void> {
     const { driver } = this;
-    // The outbox record must name this start, or the next one would not trust it.
-    if (Object.keys(this.#session.outbox?.groups ?? {}).length > 0) this.#link.outbox.changed();
-    await Promise.all([driver.setAside.load(), this.saveFiles(), this.#readRetained()]);
+    const { outbox } = this.#link;
+    const stored = this.#session.outbox;
+    await Promise.all([driver.setAside.load(), this.#readRetained()]);
     await super.start(former, signal);
     // A store with peers and no outbox was a member's, so its deletions are not a guest's.
-    if (former?.peers.length && !this.#session.outbox) this.#link.outbox.record.claim = NOBODY;
+    if (former?.peers.length && !stored) outbox.record.claim = NOBODY;
     this.#link.claim();
     const isRenamed = former?.nodeId !== driver.id;
-    if (former === undefined || !(isRenamed || this.#link.isBeforeFirstLogin)) return;
+    const isFirst = former !== undefined && (isRenamed || this.#link.isBeforeFirstLogin);
+    // A guest may also have come between two logins. It does not update the outbox, and does not mark its actors.
+    const node = stored && stored.start !== former?.starts && nodeDigits(driver.id);
+    const mayBeUnsent = (group: Group): boolean =>
+      isFirst || (!!node && !this.#lacks(group.key, "read") && !actorsWith(group.vector, node).every(isRecounting));
     // A server takes no events of another node, and no snapshot, in which release 0.2.0 leaves a guest's writes. As lacking events
     // they count as unsent, until it has them or they are set aside.
-    for (const group of driver.core.groups.values())
-      if (group.hasJournalTail ? isRenamed : !group.isEmpty) this.#link.outbox.edit(group).lackedMs ??= 0;
-    this.#link.outbox.changedVitally();
+    for (const group of isFirst || node ? driver.core.groups.values() : [])
+      if (group.hasJournalTail ? isRenamed : !group.isEmpty && mayBeUnsent(group)) outbox.edit(group).lackedMs ??= 0;
+    // The record must name this start, or the next one would not trust it.
+    outbox.changed();
+    if (!isFirst) return this.saveFiles();
+    outbox.changedVitally();
     await new Promise<void>((resolve, reject) =>
       this.#link.beforeCommit((failure) => (failure === undefined ? resolve() : reject(failure))),
     );

@@ -121,6 +121,19 @@ describe("writes before the sign-up", () => {
     await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
   });
 
+  test("are set aside likewise if the guest has come between two logins", async () => {
+    await using site = new Site();
+    await site.serve();
+    await site.signIn({ credential: "ann" });
+    expect(saveState(await site.visit({ credential: "ann" })).getSnapshot().hasUnsent).toBe(false);
+    await write(await site.visit({ durability: "snapshot" }));
+    for (const _ of [1, 2])
+      expect(saveState(await site.visit({ credential: "ann" })).getSnapshot().hasUnsent).toBe(true);
+    const ann = await site.signIn({ credential: "ann" });
+    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
+    expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x" });
+  });
+
   test("arrive from a store that has the random id of an earlier release, whose own writes are set aside", async () => {
     await using site = new Site();
     const server = await site.serve();

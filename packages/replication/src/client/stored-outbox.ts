@@ -9,9 +9,9 @@ export async function readOutbox(storage: BaseGroupStorage, starts: number): Pro
   const bytes = await storage.readSecret(FILE);
   if (bytes === undefined) return undefined;
   try {
-    const { start, ...record } = JSON.parse(new TextDecoder().decode(bytes)) as OutboxRecord & { start: number };
+    const record = JSON.parse(new TextDecoder().decode(bytes)) as OutboxRecord;
     // A released version has used the store since, and sends events without updating the record.
-    for (const notes of Object.values(record.groups)) if (start !== starts) delete notes.neverSentAfter;
+    for (const notes of Object.values(record.groups)) if (record.start !== starts) delete notes.neverSentAfter;
     return record;
   } catch {
     return undefined;

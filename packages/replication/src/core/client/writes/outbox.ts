@@ -21,6 +21,8 @@ export interface GroupNotes {
 
 /** Plain JSON. Without a field, the client assumes the safe case: for example, that an event may have been sent. */
 export interface OutboxRecord {
+  /** The number of the start that has stored it. */
+  readonly start?: number;
   /** The user of the last accepted login. */
   user?: string | undefined;
   /** The claim of that login, and a later one that no server has accepted yet. See `Authors`. */
