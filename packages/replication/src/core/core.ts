@@ -140,7 +140,6 @@ export class Core {
     this.#protocol = new PeerProtocol(context, this.peerTable, {
       role: this.role,
       ...this.#sync,
-      self: options.self,
       domains: this.selection.isPartial ? [] : options.domains,
       limits: options.limits,
       drop: (peer) => this.#effects.drop(peer),

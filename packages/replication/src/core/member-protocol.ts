@@ -27,7 +27,7 @@ import { Rechecks } from "./peers/rechecks.ts";
 import { encoderFor } from "./peers/relay.ts";
 import { Router } from "./peers/router.ts";
 import type { GroupRef, Heartbeat, Hello, Message } from "./wire/messages.ts";
-import { encodeEvents } from "./sync/acknowledgements.ts";
+import { encodeEvents, wantedFor } from "./sync/acknowledgements.ts";
 import { ActorWarnings } from "./sync/actor-warnings.ts";
 import type { CensusReport } from "./sync/census.ts";
 import { Collection } from "./sync/collection.ts";
@@ -170,7 +170,7 @@ export class MemberProtocol implements CoreRole {
       if (each.repaired) continue;
       const { peers, via } = core.route(group, each);
       if (peers.length === 0) continue;
-      const wants = acknowledgements.wanted(group, each.run);
+      const wants = wantedFor(acknowledgements, group, each.run);
       const encode = encoderFor(core, via, (named) => encodeEvents(group, each.run, false, wants, named));
       for (const peer of peers) {
         const message = encode(peer);
@@ -236,7 +236,9 @@ export class MemberProtocol implements CoreRole {
     return this.membership.admit(peer, message);
   }
 
-  left(): void {
+  left({ responses }: Peer): void {
+    responses.waiting.clear();
+    responses.isEncoding = false;
     this.neighbours.beat("link");
   }
 
@@ -251,6 +253,14 @@ export class MemberProtocol implements CoreRole {
     this.rechecks.greet(peer);
     this.#tellDeletions(peer);
     this.neighbours.beat("link");
+  }
+
+  begin(peer: Peer): void {
+    const { core, self, antiEntropy } = this.#environment;
+    // What is selected must be known first: see the message `access`.
+    if (core.selection.isPartial || peer.isPartial) return;
+    // One side is enough: the other answers with what differs.
+    if (self > peer.id) antiEntropy.begin(peer);
   }
 
   /** A member that selects compares no closed groups, so nothing else would bring a deletion made without a link. */

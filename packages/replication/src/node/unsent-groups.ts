@@ -5,7 +5,6 @@ import type { Driver } from "./driver.ts";
 
 /** A group that the server has confirmed gets a checkpoint when nobody has written to it for so long. */
 const QUIET_MS = 1000;
-const ASK_AGAIN_MS = 500;
 
 /** What save states are made of. Groups are named by their keys. */
 export interface SaveFacts {
@@ -24,7 +23,6 @@ export class UnsentGroups {
   readonly #candidates: Set<string>;
   /** When each group was last seen with unsent writes. */
   readonly #unsentAt = new Map<Group, number>();
-  #askedAt = 0;
 
   constructor(driver: Driver) {
     this.#driver = driver;
@@ -37,7 +35,7 @@ export class UnsentGroups {
     driver.subscriptions.watchGroups((ids) => {
       for (const id of ids) this.#candidates.add(encodeGroupId(id));
     });
-    driver.subscriptions.ticks.add(() => (driver.core.selection.isPartial ? this.#storeConfirmed() : this.#askPeers()));
+    if (driver.core.selection.isPartial) driver.subscriptions.ticks.add(() => this.#storeConfirmed());
   }
 
   facts(): SaveFacts {
@@ -70,17 +68,6 @@ export class UnsentGroups {
       this.#candidates.delete(key);
       return [];
     });
-  }
-
-  /** A node that replicates whole domains asks for no acknowledgements, and would learn it only at the next comparison. */
-  #askPeers(): void {
-    const { core } = this.#driver;
-    if (core.peers.size === 0 || performance.now() - this.#askedAt < ASK_AGAIN_MS) return;
-    this.#askedAt = performance.now();
-    for (const group of core.active) {
-      // Only the vectors in the answers matter, so nothing waits for them.
-      if (core.hasUnsent(group)) core.probe(group.key, group.typeName, () => {})();
-    }
   }
 
   /** After a reload every own write since the last checkpoint counts as unsent, and a page gets no time to close its node. */

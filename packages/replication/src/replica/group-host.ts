@@ -260,10 +260,9 @@ export class GroupHost {
     return write;
   }
 
-  /** The same without an event, also for a group that cannot be read or written. */
-  acknowledgeUnchanged(options: MutateOptions | undefined): Promise<unknown> | undefined {
-    const { engine } = this.#group;
-    return engine && this.acknowledge(engine, undefined, false, options);
+  /** Unlike `engine`, also of a group that cannot be read or written. */
+  get loaded(): GroupEngine | undefined {
+    return this.#group.engine;
   }
 
   /** Waits for all that the group holds to be stored; undefined if it is. */

@@ -10,6 +10,7 @@ import type { MutateOptions, Write } from "./write.ts";
 
 /** If each of very many parts listed all others, the notes of a transaction would be far larger than its writes. */
 const LISTED_MAX = 8;
+const LARGE_EVENT_BYTES = 256 * 1024;
 
 /**
  * Calls `fn` with the keys that change, as `subscribe` does; returns how to stop. It may not hear of an {@link OpenWrite}.
@@ -43,7 +44,7 @@ export function unchangedWrite(
 ): () => Promise<unknown> | undefined {
   const host = Replica.host(replica);
   if (options !== undefined) host.checkAck(options);
-  return () => host.acknowledgeUnchanged(options);
+  return () => host.loaded && host.acknowledge(host.loaded, undefined, false, options);
 }
 
 /** Whether a replica has writes that a server may still refuse; undefined on a member. */
@@ -82,7 +83,10 @@ export class OpenWrite<Mutator> {
 
   /** Whether a writer that can divide its work should end this event. Never on a member. */
   get isLarge(): boolean {
-    return this.#engine.isEventLarge;
+    // A link that breaks loses all of an event, and the next write may be large.
+    if (!this.#engine.isJudged) return false;
+    const [bytes, max] = this.#engine.eventBytes;
+    return bytes >= Math.min(max / 32, LARGE_EVENT_BYTES);
   }
 
   get isPrechecked(): boolean {

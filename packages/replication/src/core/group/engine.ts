@@ -40,8 +40,6 @@ export interface EngineEnvironment extends StateEnvironment, WriterEnvironment {
   tellWritten?(key: string): void;
 }
 
-const LARGE_EVENT_BYTES = 256 * 1024;
-
 /** Nothing; never added to. */
 const NO_FRESH: FreshRun[] = [];
 
@@ -372,19 +370,14 @@ export class GroupEngine extends GroupState {
     return from ?? ((this.#own?.count ?? 0) > 0 ? this.#latest + 1 : undefined);
   }
 
-  /** Whether the open event should end soon: a link that breaks loses all of an event, and the next write may be large. */
-  get isEventLarge(): boolean {
-    const max = this.#deltaBytesMax();
-    return Number.isFinite(max) && this.#openBytes >= Math.min(max / 32, LARGE_EVENT_BYTES);
-  }
-
-  get #openBytes(): number {
-    return this.type.encryption?.unsettledBytes(this.state) ?? this.#own?.openBytes ?? 0;
+  /** The bytes of the open event, and the most that it may have. */
+  get eventBytes(): readonly [number, number] {
+    return [this.type.encryption?.unsettledBytes(this.state) ?? this.#own?.openBytes ?? 0, this.#deltaBytesMax()];
   }
 
   /** Why the open event could never be sent; undefined if it can. */
   oversize(): ReplicationError | undefined {
-    const [bytes, max] = [this.#openBytes, this.#deltaBytesMax()];
+    const [bytes, max] = this.eventBytes;
     if (bytes <= max) return undefined;
     const message = `a write of ${bytes} bytes to group ${formatGroupId(this.id)} is over the ${max} that the server accepts at once; divide it, or raise limits.clientMessageBytesMax on the server and the client`;
     return new ReplicationError("LIMIT_EXCEEDED", message);

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { DEFAULT_LIMITS } from "../limits.ts";
-import { Peer } from "./peer.ts";
+import { Peer, takesList } from "./peer.ts";
 
 it("a peer that takes nothing makes a node hold a bounded queue, whatever is queued for it", () => {
   const peer = new Peer(
@@ -42,13 +42,13 @@ it("a group that is written to faster than a link carries leaves room for the ot
 
 it("a list that is asked for again and again is queued once, until it has left", () => {
   const peer = new Peer({ peer: "a", incarnation: "", addresses: [] }, DEFAULT_LIMITS);
-  expect([peer.takesList("d"), peer.takesList("d"), peer.takesList("e")]).toEqual([true, false, true]);
+  expect([takesList(peer, "d"), takesList(peer, "d"), takesList(peer, "e")]).toEqual([true, false, true]);
   peer.post(new Uint8Array(10));
   peer.flush(() => false);
-  expect(peer.takesList("d")).toBe(true);
+  expect(takesList(peer, "d")).toBe(true);
   peer.post(new Uint8Array(10));
   peer.flush(() => true);
-  expect(peer.takesList("d")).toBe(false);
+  expect(takesList(peer, "d")).toBe(false);
 });
 
 it("a large message goes to the transport only as fast as that takes it", () => {

@@ -61,7 +61,7 @@ export class Peer {
   #answersBytesMax: number;
   #isBlocked = false;
   /** Domains whose list is queued. */
-  readonly #lists = new Set<string>();
+  readonly lists: Set<string> = new Set();
   /** Bytes queued for each group since the transport is blocked. */
   readonly #blockedBytes = new Map<string, number>();
   #fragments = 0;
@@ -212,13 +212,6 @@ export class Peer {
     return true;
   }
 
-  /** Whether the list of a domain may be queued: only once until the queue is sent. */
-  takesList(domain: string): boolean {
-    if (this.#lists.has(domain)) return false;
-    this.#lists.add(domain);
-    return true;
-  }
-
   /** Whether an answer may be queued. */
   get hasRoom(): boolean {
     return this.#queueBytes < this.#answersBytesMax && this.#unsent === undefined && !this.responses.isEncoding;
@@ -242,7 +235,7 @@ export class Peer {
     this.#queueBytes = this.#answeredBytes = 0;
     // Clearing allocates a new table, even for an empty one.
     if (this.#blockedBytes.size > 0) this.#blockedBytes.clear();
-    if (this.#lists.size > 0) this.#lists.clear();
+    if (this.lists.size > 0) this.lists.clear();
     const hadAny = this.#queue.length > 0 || this.#unsent !== undefined;
     this.#queue = [];
     this.#unsent = undefined;
@@ -300,4 +293,11 @@ export class Peer {
     this.#dropped.clear();
     return dropped;
   }
+}
+
+/** Whether the list of a domain may be queued for a peer: only once until the queue is sent. */
+export function takesList({ lists }: Peer, domain: string): boolean {
+  if (lists.has(domain)) return false;
+  lists.add(domain);
+  return true;
 }

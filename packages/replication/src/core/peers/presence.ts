@@ -44,9 +44,9 @@ export class PresenceTable {
   readonly #core: CoreEnvironment;
   readonly #environment: PresenceTableEnvironment;
   /** By group key. */
-  readonly #entries = new Map<string, { readonly topic: Topic; readonly entries: Map<PeerId, Entry> }>();
+  readonly received: Map<string, { readonly topic: Topic; readonly entries: Map<PeerId, Entry> }> = new Map();
   /** By origin: this node, and its users. */
-  readonly #own = new Map<Group, Map<string, Own>>();
+  readonly own: Map<Group, Map<string, Own>> = new Map();
   #clock = 0;
   #nextRepeatAt = 0;
   #hasLeft = false;
@@ -60,10 +60,10 @@ export class PresenceTable {
   set(group: Group, state: Uint8Array | undefined, user?: string): void {
     const { self } = this.#environment;
     const origin = user === undefined ? self : `${self}${USER_MARK}${user}`;
-    const own = this.#own.get(group) ?? new Map<string, Own>();
+    const own = this.own.get(group) ?? new Map<string, Own>();
     if (state === undefined ? !own.delete(origin) : this.#hasLeft) return;
-    if (state !== undefined || own.size > 0) this.#own.set(group, own);
-    else this.#own.delete(group);
+    if (state !== undefined || own.size > 0) this.own.set(group, own);
+    else this.own.delete(group);
     this.#say(group, origin, state ?? GONE);
     this.#environment.changed(group);
     this.#environment.wake();
@@ -72,13 +72,13 @@ export class PresenceTable {
   /** The node stops: it leaves every group, and enters none any more. */
   leave(): void {
     this.#hasLeft = true;
-    for (const group of this.#own.keys()) this.leaveGroup(group);
+    for (const group of this.own.keys()) this.leaveGroup(group);
   }
 
   /** This node leaves a group with all its users. */
   leaveGroup(group: Group): void {
     const { self } = this.#environment;
-    for (const origin of this.#own.get(group)?.keys() ?? []) {
+    for (const origin of this.own.get(group)?.keys() ?? []) {
       this.set(group, undefined, origin === self ? undefined : origin.slice(self.length + USER_MARK.length));
     }
   }
@@ -86,21 +86,21 @@ export class PresenceTable {
   /** The states of all nodes in a group and of their users, this one's included. */
   states(group: Group): Map<PeerId, Uint8Array> {
     const states = new Map<PeerId, Uint8Array>();
-    for (const [origin, { state }] of this.#own.get(group) ?? []) states.set(origin, state);
-    for (const [origin, { state }] of this.#entries.get(group.key)?.entries ?? [])
+    for (const [origin, { state }] of this.own.get(group) ?? []) states.set(origin, state);
+    for (const [origin, { state }] of this.received.get(group.key)?.entries ?? [])
       if (state.length > 0) states.set(origin, state);
     return states;
   }
 
   /** A group was deleted: removes all states in it. */
   forget(group: Group): void {
-    const hadOwn = this.#own.delete(group);
-    if (this.#entries.delete(group.key) || hadOwn) this.#environment.changed(group);
+    const hadOwn = this.own.delete(group);
+    if (this.received.delete(group.key) || hadOwn) this.#environment.changed(group);
   }
 
   #say(group: Group, origin: string, state: Uint8Array): void {
     this.#clock = Math.max(this.#clock + 1, this.#core.now());
-    if (state.length > 0) this.#own.get(group)?.set(origin, { clock: this.#clock, state });
+    if (state.length > 0) this.own.get(group)?.set(origin, { clock: this.#clock, state });
     relay(this.#core, group, message(group, origin, this.#clock, state));
   }
 
@@ -117,15 +117,15 @@ export class PresenceTable {
   accept(from: Peer, said: PresenceMessage): void {
     const now = this.#core.now();
     const group = this.#core.groups.get(said.key);
-    const topic = this.#entries.get(said.key)?.topic ?? topicOf(this.#core, said.key);
+    const topic = this.received.get(said.key)?.topic ?? topicOf(this.#core, said.key);
     if (topic === undefined || group?.phase === "deleted") return;
     if (said.origin.split(USER_MARK, 1)[0] === this.#environment.self) return;
-    const entries = this.#entries.get(said.key)?.entries ?? new Map<PeerId, Entry>();
+    const entries = this.received.get(said.key)?.entries ?? new Map<PeerId, Entry>();
     const known = entries.get(said.origin);
     if (known === undefined ? isFull(entries) : known.clock >= said.clock) return;
     const state = said.state.slice();
     entries.set(said.origin, { clock: said.clock, state, expiresAt: now + EXPIRE_MS });
-    this.#entries.set(said.key, { topic, entries });
+    this.received.set(said.key, { topic, entries });
     relay(this.#core, topic, said, from);
     if (group !== undefined && (known === undefined || !equals(known.state, state))) this.#environment.changed(group);
   }
@@ -135,20 +135,14 @@ export class PresenceTable {
     const tell = (group: Topic, origin: PeerId, { clock, state }: Own): void => {
       if (peer.replicates(group)) peer.postIfRoom(encodeMessage(message(group, origin, clock, state)));
     };
-    for (const { topic, entries } of this.#entries.values())
+    for (const { topic, entries } of this.received.values())
       for (const [origin, entry] of entries) tell(topic, origin, entry);
-    for (const [group, all] of this.#own) for (const [origin, own] of all) tell(group, origin, own);
-  }
-
-  /** The entries of one group, by origin. */
-  entriesIn(key: string): (readonly [PeerId, { readonly clock: number; readonly state: Uint8Array }])[] {
-    const group = this.#own.size > 0 ? this.#core.groups.get(key) : undefined;
-    return [...(this.#entries.get(key)?.entries ?? []), ...((group && this.#own.get(group)) ?? [])];
+    for (const [group, all] of this.own) for (const [origin, own] of all) tell(group, origin, own);
   }
 
   tick(): void {
     const now = this.#core.now();
-    for (const [key, { entries }] of this.#entries) {
+    for (const [key, { entries }] of this.received) {
       for (const [origin, { clock, state, expiresAt }] of entries) {
         if (expiresAt > now) continue;
         entries.delete(origin);
@@ -157,11 +151,11 @@ export class PresenceTable {
         const group = this.#core.groups.get(key);
         if (group !== undefined) this.#environment.changed(group);
       }
-      if (entries.size === 0) this.#entries.delete(key);
+      if (entries.size === 0) this.received.delete(key);
     }
     if (now < this.#nextRepeatAt) return;
     this.#nextRepeatAt = now + REPEAT_MS;
-    for (const [group, all] of this.#own) for (const [origin, { state }] of all) this.#say(group, origin, state);
+    for (const [group, all] of this.own) for (const [origin, { state }] of all) this.#say(group, origin, state);
   }
 }
 
@@ -178,4 +172,10 @@ function isFull(entries: ReadonlyMap<PeerId, Entry>): boolean {
   if (entries.size < ORIGINS_MAX) return false;
   const living = [...entries.values()].filter(({ state }) => state.length > 0).length;
   return living >= ORIGINS_MAX || entries.size >= 2 * ORIGINS_MAX;
+}
+
+/** The entries of one group, by origin. Only a server needs them. */
+export function entriesIn(table: PresenceTable, core: CoreEnvironment, key: string): (readonly [PeerId, Own])[] {
+  const group = table.own.size > 0 ? core.groups.get(key) : undefined;
+  return [...(table.received.get(key)?.entries ?? []), ...((group && table.own.get(group)) ?? [])];
 }

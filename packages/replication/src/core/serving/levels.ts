@@ -1,7 +1,7 @@
 // Keeps what clients have selected, and what they were told, in step with their rights.
 import { decodeGroupKey, domainOf, hashText } from "@coppice/storage";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
-import type { PresenceTable } from "../peers/presence.ts";
+import { type PresenceTable, entriesIn } from "../peers/presence.ts";
 import type { Rosters } from "../sync/closed-membership.ts";
 import { SERVER_HELLO } from "../sync/peer-protocol.ts";
 import type { Responder } from "../sync/responder.ts";
@@ -195,7 +195,7 @@ export class ClientLevels {
     client.levels.set(key, level);
     if (!isHeld || !isTold)
       client.tell({ kind: "access", level: isHeld || level === "none" ? level : "unavailable", selection: key });
-    for (const [origin, { clock, state }] of level === "none" ? [] : presence.entriesIn(key))
+    for (const [origin, { clock, state }] of level === "none" ? [] : entriesIn(presence, this.#core, key))
       if (state.length > 0 && !client.isOriginOf(origin))
         client.postIfRoom(encodeAnyMessage({ kind: "presence", key, origin, clock, state }));
   }

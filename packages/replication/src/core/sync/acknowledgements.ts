@@ -171,11 +171,6 @@ export class Acknowledgements {
     }
   }
 
-  /** What to ask of the peers that get this run. */
-  wanted(group: Group, run: Run): Events["wants"] {
-    return this.awaited(group, run) ?? (group.engine?.unacknowledged.has(run) === true ? "applied" : "nothing");
-  }
-
   /** What the writes in this run wait for, if any does. */
   awaited(group: Group, run: Run): "applied" | "durable" | undefined {
     const { isOfClient } = this.#core.selection;
@@ -307,4 +302,11 @@ export function encodeEvents(
   via?: PeerId,
 ): Uint8Array {
   return encodeMessage({ kind: "events", group: refOf(group), repaired, wants, run: run.bytes, via });
+}
+
+/** What a member asks of the peers that get this run. */
+export function wantedFor(acknowledgements: Acknowledgements, group: Group, run: Run): Events["wants"] {
+  return (
+    acknowledgements.awaited(group, run) ?? (group.engine?.unacknowledged.has(run) === true ? "applied" : "nothing")
+  );
 }

@@ -1,6 +1,5 @@
 // Compares contents with peers, and repairs what differs.
 import { CrdtError, VersionVector } from "@coppice/crdt";
-import type { PeerId } from "../../transport.ts";
 import type { Admission } from "./admission.ts";
 import type { Responder } from "./responder.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
@@ -46,8 +45,6 @@ export class AntiEntropy {
   declare readonly missing: MissingGroups;
   readonly #large: LargeStates;
   declare readonly sections: Sections;
-  /** Groups that were repaired from a peer, with that peer, until the other neighbours are told. */
-  readonly #learnt = new Map<Group, PeerId>();
 
   constructor(core: CoreEnvironment, admission: Admission, responder: () => Responder | undefined) {
     this.#responder = responder;
@@ -209,8 +206,6 @@ export class AntiEntropy {
   left(peer: Peer): void {
     this.requests.left(peer);
     this.missing.left();
-    peer.responses.waiting.clear();
-    peer.responses.isEncoding = false;
   }
 
   /**
@@ -220,7 +215,7 @@ export class AntiEntropy {
   #answered(peer: Peer, group: Group, vector: VersionVector, isNewEpoch: boolean): void {
     const hasBrought = peer.brought.delete(group.key);
     this.requests.answered(peer, group, isNewEpoch || hasBrought || group.vector.includes(vector));
-    this.#spreadLearnt(group);
+    this.#responder()?.repairs.spread(group);
   }
 
   /** Whether a message is left aside, and the restored state is requested instead; see `emptiedBy`. */
@@ -347,19 +342,7 @@ export class AntiEntropy {
   learnt(group: Group, source: Peer): void {
     this.requests.progress(source);
     source.brought.add(group.key);
-    this.#learnt.set(group, source.id);
-  }
-
-  /**
-   * Tells the other neighbours of a repaired group, so that a repair does not take one comparison interval for each
-   * hop.
-   */
-  #spreadLearnt(group: Group): void {
-    const source = this.#learnt.get(group);
-    if (!this.#learnt.delete(group)) return;
-    for (const peer of this.#core.peers.audience(group)) {
-      if (peer.id !== source) this.tell(peer, group, "tell");
-    }
+    this.#responder()?.repairs.add(group, source);
   }
 
   /**
@@ -382,7 +365,7 @@ export class AntiEntropy {
   tick(): void {
     this.requests.tick();
     this.missing.tick();
-    for (const group of this.#learnt.keys()) this.#spreadLearnt(group);
+    this.#responder()?.repairs.tick();
   }
 }
 

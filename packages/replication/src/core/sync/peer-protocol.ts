@@ -18,7 +18,6 @@ import type { Responder } from "./responder.ts";
 
 /** What the protocol is made of. */
 export interface PeerProtocolEnvironment extends SyncParts {
-  readonly self: PeerId;
   readonly domains: readonly string[] | undefined;
   readonly limits: Limits;
   readonly role: PeerRole;
@@ -45,11 +44,13 @@ export interface PeerRole {
   linkUp?(peer: Peer): void;
   /** Both hellos are known. */
   greet?(peer: Peer): void;
+  /** The greetings are sent, so the first comparison can begin. */
+  begin?(peer: Peer): void;
   /** Sees each message first; returns what is left to handle. */
   admit?(peer: Peer, message: Message): Message | undefined;
   linkDown?(): void;
   /** The requests to a peer that has left have gone to others. */
-  left?(): void;
+  left?(peer: Peer): void;
 }
 
 /** Which domains a server has is not a client's business. */
@@ -120,7 +121,7 @@ export class PeerProtocol {
     this.#core.watch.forgetPeer(link.peer);
     this.#environment.antiEntropy.left(peer);
     for (const probe of this.#probesOf()) this.#probed(probe, link.peer);
-    this.#role.left?.();
+    this.#role.left?.(peer);
   }
 
   drained(link: Link): void {
@@ -158,10 +159,7 @@ export class PeerProtocol {
     this.#environment.catchUp.greet();
     this.#environment.reads.greet(peer);
     for (const { left, question } of this.#probesOf()) if (left.has(peer.id)) peer.post(question);
-    // What is selected must be known first: see the message `access`.
-    if (this.#core.selection.isPartial || peer.isPartial) return;
-    // One side is enough: the other answers with what differs.
-    if (this.#environment.self > peer.id) this.#environment.antiEntropy.begin(peer);
+    this.#role.begin?.(peer);
   }
 
   frame(link: Link, bytes: Uint8Array): void {

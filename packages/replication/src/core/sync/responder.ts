@@ -1,6 +1,7 @@
 // The answering side of anti-entropy: sends sketches, lists, and what a peer lacks.
 import { VersionVector } from "@coppice/crdt";
-import { type Acknowledgements, encodeEvents } from "./acknowledgements.ts";
+import { type Acknowledgements, encodeEvents, wantedFor } from "./acknowledgements.ts";
+import { Repairs } from "./repairs.ts";
 import { Responses } from "./responses.ts";
 import { type SentResponse, SentResponses } from "./sent-responses.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
@@ -12,7 +13,7 @@ import { listPages } from "../directory/list-pages.ts";
 import { type Group, refOf } from "../directory/group.ts";
 import { encodeAnyMessage, encodeStateHead } from "../wire/member-codec.ts";
 import type { DomainSum, Hello, Sums, Vector, Want, More } from "../wire/messages.ts";
-import type { Peer } from "../peers/peer.ts";
+import { type Peer, takesList } from "../peers/peer.ts";
 import type { WaitingRequest } from "../peers/peer-responses.ts";
 import { SKETCH_CELLS_MAX } from "../wire/sketch.ts";
 import type { Section } from "../directory/section.ts";
@@ -68,6 +69,7 @@ export class Responder {
   /** Of a member that serves clients. */
   readonly #downloads: () => ResumableResponses | undefined;
   declare readonly summaries: Summaries;
+  declare readonly repairs: Repairs;
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
   readonly #acknowledgements: Acknowledgements;
@@ -86,6 +88,7 @@ export class Responder {
     this.summaries = new Summaries(core.smallStateBytes);
     this.#core = core;
     this.#antiEntropy = antiEntropy;
+    this.repairs = new Repairs(core, antiEntropy);
     this.#acknowledgements = acknowledgements;
     this.#responses = new Responses(core, {
       send: (peer, group, request) => this.#bring(peer, group, request),
@@ -171,7 +174,7 @@ export class Responder {
   }
 
   #list(peer: Peer, name: string): void {
-    if (!peer.takesList(name)) return;
+    if (!takesList(peer, name)) return;
     const index = this.#antiEntropy.sections.get(peer, name)?.index;
     if (index === undefined) {
       return peer.post(encodeAnyMessage({ kind: "list", domain: name, from: 0, to: HASH_MAX, entries: [] }));
@@ -256,7 +259,7 @@ export class Responder {
     if (engine === undefined) return [];
     const runs = runsFor(engine, request);
     if (runs !== undefined) {
-      return runs.map((run) => encodeEvents(group, run, true, this.#acknowledgements.wanted(group, run)));
+      return runs.map((run) => encodeEvents(group, run, true, wantedFor(this.#acknowledgements, group, run)));
     }
     const state = differenceFor(engine, summary) ?? engine.stateFor(request.vector);
     if (state === undefined) return [];
@@ -264,7 +267,7 @@ export class Responder {
     const since = engine.runsSince(state.vector) ?? [];
     return [
       encodeAnyMessage({ kind: "state", group: refOf(group), ...state }),
-      ...since.map((run) => encodeEvents(group, run, true, this.#acknowledgements.wanted(group, run))),
+      ...since.map((run) => encodeEvents(group, run, true, wantedFor(this.#acknowledgements, group, run))),
     ];
   }
 
