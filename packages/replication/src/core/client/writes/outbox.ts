@@ -21,11 +21,15 @@ export interface GroupNotes {
 
 /** Plain JSON. Without a field, the client assumes the safe case: for example, that an event may have been sent. */
 export interface OutboxRecord {
+  /** The number of the start that has stored it. */
+  readonly start?: number;
   /** The user of the last accepted login. */
   user?: string | undefined;
   /** The claim of that login, and a later one that no server has accepted yet. See `Authors`. */
   claim?: string | undefined;
   pending?: string | undefined;
+  /** That login had an opaque credential with a lifetime, from a function. So the same user will bring another one. */
+  expires?: boolean;
   /** When the last review of closed groups ended, and the last key that the present one has finished. See `ClosedGroups`. */
   review?: readonly [number, string];
   /** See `ServerClock`. */
