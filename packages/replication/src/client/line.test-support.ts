@@ -7,7 +7,7 @@ function messagesOf(frame: Uint8Array): Message[] {
   return unpackFrame(frame).flatMap((bytes) => decodeAnyMessage(bytes) ?? []);
 }
 
-/** What a node sends on its links. It counts the bytes of fragments, and can delay frames or break the link. */
+/** What a node sends on its links. It counts the bytes of fragments, and can delay frames, or fill or break the link. */
 export class Line {
   bytes = 0;
   cuts = 0;
@@ -16,7 +16,11 @@ export class Line {
   cutAfter = Infinity;
   /** While this is set, frames wait here from the first fragment on. */
   delayed: (() => void)[] | undefined;
+  /** While this is set, the link is full after each fragment, until `drain` is called. */
+  isNarrow = false;
+  drain: () => void = () => {};
   readonly #passed = new WeakMap<Link, number>();
+  #drained: (link: Link) => void = () => {};
 
   release(): void {
     for (const send of this.delayed?.splice(0) ?? []) send();
@@ -29,6 +33,7 @@ export class Line {
         this.requests += messagesOf(bytes).filter((it) => it.kind === "vector" && it.intent === "ask").length;
         context.events.frame(link, bytes);
       };
+      this.#drained = (link) => context.events.drained(link);
       return inner.start({ ...context, events: { ...context.events, frame } }, options);
     };
     const own = { start, send: (link: Link, frame: Uint8Array) => this.#send(inner, link, frame) };
@@ -45,7 +50,8 @@ export class Line {
     this.#passed.set(link, passed + bytes);
     if (this.delayed !== undefined && bytes + this.delayed.length > 0) this.delayed.push(() => inner.send(link, frame));
     else inner.send(link, frame);
-    if (passed + bytes < this.cutAfter) return true;
+    this.drain = () => this.#drained(link);
+    if (passed + bytes < this.cutAfter) return !this.isNarrow || bytes === 0;
     // The receiver ends the link on this frame, so everything before it has arrived.
     inner.send(link, Uint8Array.of(0));
     this.cuts++;

@@ -9,6 +9,7 @@ import type { NodeOptions } from "../node/node-options.ts";
 import { notes } from "../node/nodes.test-support.ts";
 import { saveState } from "../node/save-state.ts";
 import { Application } from "./clients.test-support.ts";
+import { Line } from "./line.test-support.ts";
 
 const ID = ["notes", "n1"];
 const TAKEN = { ack: { replicas: 1 }, timeoutMs: 60_000 } as const;
@@ -297,6 +298,49 @@ describe("a server that was restored", () => {
     await site.server({ storage: former.backend() }, "returned", ["server"]);
     await expect.poll(() => there.value()).toBe(103);
   });
+
+  test.for([
+    ["its own group", false],
+    ["its own group", true],
+    ["another group", false],
+    ["another group", true],
+  ] as const)(
+    "gets an entry that has waited behind a large write to %s (restart: %s)",
+    { tags: "deep" },
+    async ([where, restarts]) => {
+      await using site = new Site();
+      const line = new Line();
+      await (await (await site.serve()).open(ID, log)).mutate((entries) => entries.append("lost"));
+      let device = await site.device({ transport: line.wrap(site.network.transport("device")) });
+      await device.connect(DOOR);
+      const small = await device.open(ID, log);
+      const large = await device.open(where === "its own group" ? ID : ["notes", "n2"], log);
+      await large.mutate((entries) => entries.append("first"), TAKEN);
+      await expect.poll(() => small.value()).toContain("lost");
+      // Writes of one group meet in the queue if they are a backlog.
+      if (where === "its own group") {
+        await site.stop("server");
+        await expect.poll(() => device.login).toBe("offline");
+      }
+      line.isNarrow = true;
+      await Promise.all([
+        large.mutate((entries) => entries.append("x".repeat(400_000))),
+        small.mutate((entries) => entries.append("small")),
+      ]);
+      if (where === "its own group") await site.serve().then(() => device.connect(DOOR));
+      for (let fragments = 1; fragments < 6; fragments++) {
+        await expect.poll(() => line.bytes, { interval: 5 }).toBeGreaterThan(fragments * 32_000);
+        line.drain();
+      }
+      await site.stop("server");
+      line.isNarrow = false;
+      if (restarts) device = await site.device();
+      site.serverDisk = new SimulatedDisk();
+      const there = await (await site.serve()).open(ID, log);
+      await device.connect(DOOR);
+      await expect.poll(() => there.value()).toContain("small");
+    },
+  );
 
   test("does not get a new copy of an increment that another member may hold", async () => {
     await using site = new Site();

@@ -44,7 +44,6 @@ export interface ClientRoleEnvironment
 
 export interface ServerLinkEnvironment extends OwnWritesEnvironment {
   readonly core: CoreEnvironment;
-  wake(): void;
   /** Ends the questions whether the server knows a group, or any group; see `PeerProtocol.probe`. */
   endProbes(key?: string): void;
 }

@@ -45,6 +45,7 @@ export interface OwnWritesEnvironment extends SyncParts {
   readonly heartbeatMs: number;
   readonly syncIntervalMs: number;
   random(): number;
+  wake(): void;
 }
 
 /** What the link to the server provides. */

@@ -31,8 +31,7 @@ export class SentEvents {
   /** A run is new. `mustWait`: it will not be sent right after its commit. */
   wrote(group: Group, run: Run, mustWait: boolean): void {
     const { actors } = this.#of(group);
-    const reach = actors.get(run.actor) ?? { sent: run.firstSeq - 1, elsewhere: run.firstSeq - 1 };
-    actors.set(run.actor, reach);
+    if (!actors.has(run.actor)) actors.set(run.actor, { sent: run.firstSeq - 1, elsewhere: run.firstSeq - 1 });
     if (mustWait) this.markIfUnsent(group, run);
   }
 
@@ -59,7 +58,7 @@ export class SentEvents {
     const sent = this.#of(group);
     const marks = this.#outbox.notesOf(group)?.neverSentAfter;
     const counts = (run: Run): boolean => mayCountTwice(group, run);
-    const marked = marks === undefined ? [] : runs.filter((run) => run.lastSeq > (marks[run.actor] ?? run.lastSeq));
+    const marked = runs.filter((run) => run.lastSeq > (marks?.[run.actor] ?? run.lastSeq));
     if (marks !== undefined && marked.some(counts)) {
       if (isAll) delete this.#outbox.edit(group).neverSentAfter;
       else for (const { actor, lastSeq } of marked) marks[actor] = lastSeq;
@@ -67,22 +66,19 @@ export class SentEvents {
     }
     const waiting = this.#outbox.isSaved(sent.version) ? -1 : runs.findIndex(counts);
     const released = waiting < 0 ? runs : runs.slice(0, waiting);
-    if (released.length > 0) this.#send(sent, released, server);
-    return released;
-  }
-
-  #send(sent: Sent, runs: readonly Run[], server: Peer): void {
+    if (released.length === 0) return released;
     const recipient = processOf(server);
     if (sent.recipient !== recipient)
       for (const reach of sent.actors.values()) reach.elsewhere = Math.max(reach.elsewhere, reach.sent);
     sent.recipient = recipient;
     // Every server of a fleet announces features, so one without any is in no fleet.
     const isUnfenced = server.features.size > 0 && !server.features.has("sole");
-    for (const { actor, lastSeq } of runs) {
+    for (const { actor, lastSeq } of released) {
       const reach = sent.actors.get(actor);
       if (reach !== undefined) reach.sent = Math.max(reach.sent, lastSeq);
       if (isUnfenced) sent.unfenced.set(actor, Math.max(lastSeq, sent.unfenced.get(actor) ?? 0));
     }
+    return released;
   }
 
   /** Whether no member holds an event. `dropper` has shown that it has handled all that it was sent, and lacks the event. */

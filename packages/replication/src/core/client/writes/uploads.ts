@@ -29,6 +29,7 @@ export interface UploadsEnvironment extends Pick<SyncParts, "acknowledgements" |
   readonly heartbeatMs: number;
   readonly syncIntervalMs: number;
   random(): number;
+  wake(): void;
   /** See `Retention.served`. */
   served(key: string): VersionVector | undefined;
   /** See `OwnEpochs.owes`. */
@@ -46,7 +47,7 @@ interface Upload {
   /** Whether it has everything but the unacknowledged runs. All that arrives later comes from it, so that stays true. */
   isComplete: boolean;
   /** The oldest run when the server was last asked for lack of progress. */
-  stalled: Run | undefined;
+  stalled?: Run | undefined;
   checksClock: boolean;
   /** The rest of the window, while its first run waits for the other parts of its transaction. */
   waiting?: readonly Run[] | undefined;
@@ -113,8 +114,7 @@ export class Uploads {
     const upload = this.#of(group) ?? this.#begin(group);
     // The request was sent after the runs, so the server has dropped those that it lacks.
     const isStalled = upload.stalled !== undefined && upload.stalled === group.engine?.unacknowledged.runs[0];
-    if (isStalled || (upload.isComplete && !isComplete)) upload.known = new VersionVector();
-    if (upload.known.size === 0) upload.known = theirs.clone();
+    if (isStalled || (upload.isComplete && !isComplete) || upload.known.size === 0) upload.known = theirs.clone();
     else upload.known.merge(theirs);
     upload.isComplete = isComplete;
     upload.stalled = upload.waiting = undefined;
@@ -126,12 +126,12 @@ export class Uploads {
     const upload = this.#of(group);
     if (upload?.isComplete !== false || message.group.epoch !== group.epoch) return;
     const { actor, lastSeq } = Run.decode(message.run);
-    upload.known.merge(new VersionVector([[actor, lastSeq]]));
+    if (!upload.known.covers(actor, lastSeq)) upload.known.set(actor, lastSeq);
     this.resume(group);
   }
 
   #begin({ engine }: Group): Upload {
-    const upload = { known: new VersionVector(), isComplete: true, stalled: undefined, checksClock: true };
+    const upload = { known: new VersionVector(), isComplete: true, checksClock: true };
     if (engine !== undefined) this.#uploads.set(engine, upload);
     return upload;
   }
@@ -156,19 +156,20 @@ export class Uploads {
   acknowledged(group: Group): void {
     this.resume(group);
     for (const held of this.bundles.held) this.resume(held);
-    if (this.bundles.held.size > 0) this.bundles.held.clear();
+    this.bundles.held.clear();
   }
 
   flush(server: Peer): void {
     for (const group of this.#due) {
-      if (!hasRoom(server)) return;
+      if (!hasRoom(server)) break;
       if (this.#send(group)) this.#due.delete(group);
     }
+    // The transport takes the queue at the end of this tick, and reports nothing unless that blocks it.
+    if (this.#due.size > 0 && !server.isBlocked && (server.queueBytes > 0 || !server.hasRoom)) this.#environment.wake();
   }
 
   /** Returns false if the group waits for room on the link, or for the outbox. */
   #send(group: Group): boolean {
-    const { antiEntropy, sent } = this.#environment;
     const [engine, server, begun] = [group.engine, this.#environment.recipient(group), this.#of(group)];
     if (begun !== undefined) begun.waiting = undefined;
     if (engine === undefined || server === undefined || engine.unacknowledged.isEmpty) return true;
@@ -177,26 +178,34 @@ export class Uploads {
     const isFirst = (): boolean =>
       group.epoch === 1 &&
       engine.unacknowledged.runs[0]?.actor === engine.issued?.actor &&
-      new VersionVector().includes(confirmedVector(engine));
+      confirmedVector(engine).total() === 0;
     const upload = begun ?? (isFirst() ? this.#begin(group) : undefined);
     if (upload === undefined) {
-      if (!server.requests.asked.has(group.key)) antiEntropy.ask(server, group);
+      if (!server.requests.asked.has(group.key)) this.#environment.antiEntropy.ask(server, group);
       return true;
     }
-    const runs = this.#next(server, group, engine, upload);
-    if (runs.length === 0) return true;
-    const released = sent.release(group, runs, runs.at(-1) === engine.unacknowledged.runs.at(-1), server);
+    const next = this.#next(server, group, engine, upload);
+    if (next.length === 0) return true;
+    const isPart = (run: Run): boolean => this.bundles.noteOf(group, run)?.parts !== undefined;
+    // A released run counts as sent, so it must not wait in the queue. A bundle may need any run of the window.
+    let room = next.some(isPart) ? Infinity : server.fragmentBytes - server.queueBytes;
+    const runs = next.filter((run, index) => (room -= run.bytes.length + engine.messageHeadBytes) >= 0 || index === 0);
+    const released = this.#environment.sent.release(
+      group,
+      runs,
+      runs.at(-1) === engine.unacknowledged.runs.at(-1),
+      server,
+    );
     for (const [index, run] of released.entries()) {
       // It has gone with an earlier part.
       if (upload.known.covers(run.actor, run.lastSeq)) continue;
-      const isPart = this.bundles.noteOf(group, run)?.parts !== undefined;
-      if (isPart && released.length < runs.length) return false;
-      if (isPart) upload.waiting = released.slice(index);
-      const bundle = isPart ? this.bundles.gather(server, group, run) : new Map([[run, group]]);
+      if (isPart(run) && released.length < runs.length) return false;
+      if (isPart(run)) upload.waiting = released.slice(index);
+      const bundle = isPart(run) ? this.bundles.gather(server, group, run) : new Map([[run, group]]);
       if (bundle === undefined) return true;
       this.#post(server, group, bundle);
     }
-    return released.length === runs.length;
+    return released.length === next.length;
   }
 
   #through(group: Group, run: Run): readonly Run[] | undefined {
@@ -213,8 +222,10 @@ export class Uploads {
       upload.known.set(run.actor, run.lastSeq);
       upload.waiting = undefined;
       // At the end of the set, where a flush that is under way finds it again.
-      if (group !== sender) this.#due.delete(group);
-      if (group !== sender) this.resume(group);
+      if (group !== sender) {
+        this.#due.delete(group);
+        this.resume(group);
+      }
       const wants = this.#environment.acknowledgements.awaited(group, run) ?? "applied";
       return { kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes };
     });
@@ -225,11 +236,14 @@ export class Uploads {
 
   /** The runs that fill the window. */
   #next(server: Peer, group: Group, engine: GroupEngine, upload: Upload): Run[] {
-    const { authors, clock } = this.#environment;
     const { unacknowledged } = engine;
     const newest = unacknowledged.runs.at(-1) as Run;
     // Otherwise the server would accept the older runs with their wrong times, and the newer ones would precede them.
-    if (upload.checksClock && upload.isComplete && clock.isAhead(newest, this.#core.limits.clockSkewMaxMs))
+    if (
+      upload.checksClock &&
+      upload.isComplete &&
+      this.#environment.clock.isAhead(newest, this.#core.limits.clockSkewMaxMs)
+    )
       return this.#block(server, group);
     upload.checksClock &&= !upload.isComplete;
     const known = upload.isComplete ? upload.known : upload.known.clone();
@@ -244,7 +258,7 @@ export class Uploads {
         if (this.bundles.noteOf(group, run)?.omit !== undefined)
           return upload.isComplete ? this.#block(server, group) : next;
         if (!upload.isComplete && !run.canFollow(known)) break;
-        const isForeign = (each: Run): boolean => authors.isForeignRun(group, each);
+        const isForeign = (each: Run): boolean => this.#environment.authors.isForeignRun(group, each);
         if (isForeign(run) || run.bytes.length > bytesMax)
           return index === 0 && upload.isComplete && !unacknowledged.runs.every(isForeign)
             ? this.#block(server, group)
@@ -272,6 +286,7 @@ function rewind(upload: Upload, runs: readonly Run[], part: Run): void {
   if (upload.stalled === part) upload.stalled = undefined;
 }
 
+/** Whether a message that is queued now leaves in this tick. A longer queue leaves only as fast as the transport takes it. */
 function hasRoom(server: Peer): boolean {
-  return !server.isBlocked && server.queueBytes < WINDOW_BYTES;
+  return !server.isBlocked && server.hasRoom && server.queueBytes < server.fragmentBytes;
 }
