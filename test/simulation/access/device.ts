@@ -108,14 +108,14 @@ export class Device {
     if (stage.fault("wrong clock", 0.4)) this.setClock();
   }
 
-  /** A write is in flight once it is queued on the link, also while it waits behind the fragments of another. */
+  /** A write in fragments counts as sent once it is queued: the client cannot know how much of it has arrived. */
   #fragmentUploads(link: WireEnd): void {
     const server = this.host.core.peers.get(link.peer);
     if (server === undefined) return;
     server.fragmentBytes = Math.max(UPLOAD_FRAGMENT_BYTES_MIN, this.#stage.fragmentBytes);
     const answer = server.answer.bind(server);
     server.answer = (bytes, key) => {
-      const message = decodeMessage(bytes);
+      const message = bytes.length > server.fragmentBytes ? decodeMessage(bytes) : undefined;
       if (message !== undefined) this.fates.sent(message);
       answer(bytes, key);
     };
