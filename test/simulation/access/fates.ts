@@ -22,6 +22,8 @@ interface Fate {
   isForgotten: boolean;
   /** The pairs of client process and server process between which it was sent. */
   readonly routes: Set<string>;
+  /** The outbox no longer records that it was never sent. */
+  isUnmarked?: true;
   /** A notice has named its group while the client held it, and the exception that applied then. */
   isTold: boolean;
   exception: string | undefined;
@@ -79,12 +81,9 @@ export class Fates {
     return `${this.#host.incarnation} ${this.#server?.incarnation}`;
   }
 
-  /**
-   * A client releases a window of runs at once, and after a crash cannot know which of them have left its queue. Only
-   * refusals rebase often enough for that to show.
-   */
+  /** The client removes the marks of a group before it sends. It knows what has left since, but its next process does not. */
   released(key: string): void {
-    if (this.#ledger.verdicts !== undefined) for (const { routes } of this.#of(key)) routes.add(this.#route());
+    if (this.#ledger.verdicts !== undefined) for (const fate of this.#of(key)) fate.isUnmarked = true;
   }
 
   /** Returns the unconfirmed writes in a message of the client, and notes the events that a rebase has made of them. */
@@ -92,7 +91,6 @@ export class Fates {
     if (message.kind !== "events") return [];
     const run = Run.decode(message.run);
     const writes: Write[] = [];
-    this.released(message.group.key);
     for (const walk = new RunWalk(run, 0, run.count); walk.next();) {
       const { actor, seq } = walk;
       for (const id of idsIn(walk.bytes.subarray(walk.start, walk.end))) {
@@ -158,7 +156,7 @@ export class Fates {
   /** `hasLostMarks`: the outbox could not be saved, so the next process cannot know which writes were never sent. */
   crashed(isCleared: boolean, hasLostMarks: boolean): void {
     for (const [id, fate] of this.#fates) {
-      if (hasLostMarks) fate.routes.add(this.#route());
+      if (hasLostMarks || fate.isUnmarked) fate.routes.add(this.#route());
       const { key, epoch, events } = fate.write;
       // A commit that has reported a failure may have taken effect.
       fate.isCommitted ||= events.some(({ actor, seq }) => this.#host.store.vectorOf(key, epoch).covers(actor, seq));
