@@ -318,16 +318,15 @@ describe("a server that was restored", () => {
       await large.mutate((entries) => entries.append("first"), TAKEN);
       await expect.poll(() => small.value()).toContain("lost");
       // Writes of one group meet in the queue if they are a backlog.
-      if (where === "its own group") {
-        await site.stop("server");
-        await expect.poll(() => device.login).toBe("offline");
-      }
+      const isBacklog = where === "its own group";
+      if (isBacklog) await site.stop("server");
+      await expect.poll(() => device.login).toBe(isBacklog ? "offline" : "accepted");
       line.isNarrow = true;
       await Promise.all([
         large.mutate((entries) => entries.append("x".repeat(400_000))),
         small.mutate((entries) => entries.append("small")),
       ]);
-      if (where === "its own group") await site.serve().then(() => device.connect(DOOR));
+      if (isBacklog) await site.serve().then(() => device.connect(DOOR));
       for (let fragments = 1; fragments < 6; fragments++) {
         await expect.poll(() => line.bytes, { interval: 5 }).toBeGreaterThan(fragments * 32_000);
         line.drain();
