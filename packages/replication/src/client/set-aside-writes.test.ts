@@ -93,3 +93,15 @@ test("a server announces that it is the only member only while it knows no other
   await expect.poll(() => coreOf(declared).peers.get("plain")?.hello).toBeDefined();
   expect(await isSole("cat", "declared")).toBe(false);
 });
+
+test("a client whose first frame is lost learns with its login that the server is sole", async () => {
+  await using app = new Application();
+  await app.server({ types, soleMember: true });
+  const transport = app.network.transport("ann");
+  const send = transport.send.bind(transport);
+  let frames = 0;
+  transport.send = (link, frame) => frames++ === 0 || send(link, frame);
+  const client = await app.client("ann", { types, transport, heartbeatMs: 10 });
+  await expect.poll(() => client.login).toBe("accepted");
+  expect([...coreOf(client).peers.values()][0]?.features.has("sole")).toBe(true);
+});

@@ -31,6 +31,7 @@ export interface ClientLevelsEnvironment {
   readonly clientPresence: ClientPresence;
   /** Whether this node replicates the group of a key. */
   holds(key: string): boolean;
+  tellFeatures(client: Client): void;
 }
 
 /** A message `access` takes about as many bytes as this many selections do in a message `levels`. */
@@ -145,7 +146,11 @@ export class ClientLevels {
         .map((word) => word.toString(36))
         .join("."),
     );
-    if (users.length > 0) client.post(encodeAnyMessage({ kind: "users", users }));
+    if (users.length > 0) {
+      // Nothing else repeats them if the client's announcement or the reply was lost. It would not know that this server is sole.
+      this.#environment.tellFeatures(client);
+      client.post(encodeAnyMessage({ kind: "users", users }));
+    }
     client.tell({
       kind: "credential",
       isReply: true,

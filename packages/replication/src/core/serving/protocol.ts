@@ -115,7 +115,14 @@ export class ClientProtocol {
     const clientPresence = (this.#presence = new ClientPresence(core, environment));
     const holds = (key: string): boolean =>
       core.selection.replicates(key) && (domains?.includes(domainOf(decodeGroupKey(key))) ?? true);
-    this.#levels = new ClientLevels(core, { ...environment, clientPresence, holds, lookups: effects.lookups });
+    const tellFeatures = (client: Client): void => this.#tellFeatures(client);
+    this.#levels = new ClientLevels(core, {
+      ...environment,
+      clientPresence,
+      holds,
+      tellFeatures,
+      lookups: effects.lookups,
+    });
     const writes = new ClientWrites(core, {
       ...environment,
       guard: effects.guard,
@@ -279,6 +286,10 @@ export class ClientProtocol {
     if (message !== undefined) this.#take(client, message, encoded.length);
   }
 
+  #tellFeatures(client: Client): void {
+    client.post(encodeAnyMessage({ kind: "features", bits: featureBits(this.#features) }));
+  }
+
   #take(client: Client, message: Message, bytes: number): void {
     switch (message.kind) {
       case "hello":
@@ -289,7 +300,7 @@ export class ClientProtocol {
       case "features":
         client.features = sharedFeatures(this.#core.features, message.bits);
         this.uploads.offer(client, this.#core.now());
-        return client.post(encodeAnyMessage({ kind: "features", bits: featureBits(this.#features) }));
+        return this.#tellFeatures(client);
       case "credential":
         if (message.isReply) return;
         if (message.serial === client.login.serial) return this.#levels.tellLogin(client);

@@ -35,7 +35,7 @@
  * | 27   | levels    | bytes: for each selection of that list 0 (not answered here), or 1 + its place in `LEVELS`   |
  * | 28   | users     | uint n, n * string id: of a client's accepted credentials; before each reply to `credential` |
  * | 29   | refusal   | string key, uint epoch, actor, uint seq, byte cause (`REFUSAL_CAUSES`), string reason, optional uint size limit; before `refused` |
- * | 30   | features  | uint bits (`features.ts`): before each hello; a server sends it in reply to a client's      |
+ * | 30   | features  | uint bits (`features.ts`): before each hello; a server's follows a client's, and each login |
  * | 31   | resume    | uint id, uint n: the sender has the first n fragments of this message from an earlier link  |
  * | 32   | short     | group, byte intent, uint actors, uint n, n * cell (`vector-sketch.ts`); n = 0: send the vector again, in `actors` cells |
  * | 33   | summary   | string key, uint epoch, byte reply, bytes: `CrdtType.summary`; empty in a question (`summaries.ts`) |
