@@ -77,6 +77,7 @@ export class AccessWorld {
         this.#relink(0.2);
       }
       this.#wait(this.#outages.remainingMs);
+      this.#close();
       healingMs = this.#heal();
       this.#judge();
     } catch (error) {
@@ -96,6 +97,14 @@ export class AccessWorld {
     if (second === undefined) {
       if (draw.chance(0.25)) this.#loseBase(first);
     } else if (draw.chance(0.05)) this.#strandWrites(first, second);
+  }
+
+  /** Some worlds end with a restore that the clients must notice in closed groups. An earlier one is followed by an opening. */
+  #close(): void {
+    if (!this.#ledger.isSole || !new Random(this.#stage.seed, "closed groups").chance(0.1)) return;
+    for (const device of this.#devices) for (const key of KEYS) device.close(key);
+    this.#wait(5 * HEARTBEAT_MS);
+    this.#members[0].crash(true);
   }
 
   #link(device: Device, { host, door }: Member): WireEnd {
