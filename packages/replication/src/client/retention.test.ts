@@ -81,7 +81,6 @@ class Site extends Application {
 }
 
 const EMPTY = new SimulatedDisk();
-const serverLinkOf = (node: Node) => roleOf(node).driver.serverLink!;
 const stateOf = (node: Node) => () => saveState(node).getSnapshot();
 
 async function add(node: Node, amount: number, id: GroupId = ID): Promise<void> {
@@ -117,7 +116,7 @@ describe("a restored server", () => {
     skewMs = jumpMs;
     await add(ann, 10);
     await expect.poll(stateOf(ann)).toEqual(SAVED);
-    serverLinkOf(ann).sweep();
+    roleOf(ann).driver.serverLink?.sweep();
     await site.stop("ann");
     const server = await site.serve(EMPTY);
     await site.device("ann");
