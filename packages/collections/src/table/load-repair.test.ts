@@ -113,6 +113,12 @@ it.for<[string, Load, Load, number]>([
     [`${HEAD}a,,1,2\n`, { ...column("west"), replace: true }],
     2,
   ],
+  [
+    "two columns in which a repeated key is 0 at first",
+    [`${HEAD.replace("home,1,1,1", "home,0,0,0")}home,,1,2\n`, column("east")],
+    [`${HEAD.replace("home,1,1,1", "home,0,0,0")}home,,1,2\n`, column("west")],
+    3,
+  ],
 ])("the count of %s", async ([, first, second, visits]) => {
   const { pair, a, b } = await apart();
   for (const [table, [file, options]] of [
@@ -122,6 +128,17 @@ it.for<[string, Load, Load, number]>([
     await importRows(table, typeof file === "string" ? new Blob([file]) : file, { format: "csv", ...options });
   await pair.heal();
   for (const table of [a, b]) expect(table.get("home")?.visits).toBe(visits);
+});
+
+it.for([false, true])("a key that a later batch repeats counts once after an abort; repeated: %s", async (repeats) => {
+  const { pair, a, b } = await apart();
+  const file = new File([`${HEAD}home,1,1,1\n`], "pages.csv");
+  const stop = new AbortController();
+  const stopped = importRows(a, file, { ...column("east"), signal: stop.signal, onProgress: () => stop.abort() });
+  await expect(stopped).rejects.toThrow("aborted");
+  for (const table of repeats ? [a, b] : [b]) await importRows(table, file, column("east"));
+  await pair.heal();
+  for (const table of [a, b]) expect(table.get("home")?.visits).toBe(1);
 });
 
 it("plain fields keep the later value, and subscribers never see the sum", async () => {

@@ -37,6 +37,12 @@ const ROWS_PER_TURN = 1000;
 
 type AnyRange = Range<AnyRow>;
 
+/** A row that a bulk write has created, and the source under which it first got initial values. */
+interface CreatedRow {
+  readonly row: AnyRow;
+  readonly sourceId: string | undefined;
+}
+
 /** A handle on the rows of a store: what `Table` says, without its types. */
 export class OpenTable {
   readonly name: string;
@@ -316,9 +322,9 @@ export class OpenTable {
         return writeBulk(this.#author, this.#store.groupOfRow(text, write.row), text, write);
       };
     }
-    const created = new Map<string, AnyRow>();
+    const created = new Map<string, CreatedRow>();
     // Moved into the map only when a row exists already, so that loading new rows does not pay for the map.
-    const recent: [string, AnyRow][] = [];
+    const recent: [string, CreatedRow][] = [];
     return (input, part) => {
       const store = this.#store;
       const write = plan(input, part);
@@ -330,14 +336,18 @@ export class OpenTable {
       const restarts =
         held !== undefined &&
         first !== undefined &&
-        isEqualValue(mergedOf(definition, first), mergedOf(definition, held));
+        isEqualValue(mergedOf(definition, first.row), mergedOf(definition, held));
+      // The id of a load changes from batch to batch, and another member may have stopped after the first write of this row.
+      const sourceId = (restarts ? first.sourceId : undefined) ?? load?.id;
       const { result } = writeBulk(
         this.#author,
         store.groupOfRow(text, write.row),
         text,
-        restarts || load !== undefined ? { ...write, restarts, sourceId: load?.id } : write,
+        restarts || load !== undefined ? { ...write, restarts, sourceId } : write,
       );
-      if (result !== undefined && (held === undefined || restarts)) recent.push([text, result]);
+      if (result === undefined || (held !== undefined && !restarts)) return;
+      const hasValues = Object.values(write.merged ?? {}).some(Boolean);
+      recent.push([text, { row: result, sourceId: hasValues ? sourceId : restarts ? first.sourceId : undefined }]);
     };
   }
 
