@@ -10,11 +10,16 @@ export type EpochUnit = "seconds" | "milliseconds";
 /** What is known about the dates of a file. */
 export interface DateStyle {
   readonly orders: Convention<DateOrder>;
+  /** Fields that have a date such as 31/01/2026, also where it decides nothing. Coercion then does not guess their order. */
+  readonly dayFirst: Set<string>;
   readonly timeZone: TimeZone | undefined;
   readonly epoch: EpochUnit | undefined;
   /** Whether the schema coerces the cell. What the file leaves open is then read as JavaScript does. */
   readonly isCoerced?: boolean;
 }
+
+/** Stands for all fields in `dayFirst`. */
+export const EVERY_FIELD = "\0";
 
 /** What `toISOString` writes, on the days that every month has. */
 const CANONICAL = /^\d{4}-\d\d-(?:[01]\d|2[0-8])T\d\d:\d\d:\d\d\.\d{3}Z$/;
@@ -44,17 +49,31 @@ export function orderShown(cell: string): DateOrder | undefined {
   return Number(first) > 12 ? "dmy" : "mdy";
 }
 
-/** Whether a cell has a date that may begin with the day or with the month. */
-export function isAmbiguousDate(cell: string): boolean {
-  const [, first, , second] = DAY_AND_MONTH.exec(cell) ?? [];
-  return Number(first) !== Number(second) && Math.max(Number(first), Number(second)) <= 12;
+/** The order of 01/02/2026 if nothing decides it and the schema coerces; undefined for what is not such a date. */
+export function orderPresumed(cell: string): DateOrder | undefined {
+  const [, first, mark = "", second] = DAY_AND_MONTH.exec(cell) ?? [];
+  if (Number(first) === Number(second) || !(Math.max(Number(first), Number(second)) <= 12)) return undefined;
+  return mark.includes(".") ? "dmy" : "mdy";
 }
 
 /** The order of an ambiguous date if no cell decides. */
-function presumedOrder(mark: string, field: string, { orders, isCoerced = false }: DateStyle): DateOrder | undefined {
+function presumedOrder(mark: string, field: string, { dayFirst, isCoerced = false }: DateStyle): DateOrder | undefined {
   // No country writes the month first with points.
   if (mark.includes(".")) return "dmy";
-  return isCoerced && !orders.isHinted(field, "dmy") ? "mdy" : undefined;
+  return isCoerced && !dayFirst.has(field) && !dayFirst.has(EVERY_FIELD) ? "mdy" : undefined;
+}
+
+/** Whether a text has a day and a month that differ, and is not known or presumed to begin with the month. */
+export function mayBeDayFirst(text: string, field: string, style: DateStyle): boolean {
+  const [, first, mark = "", second] = DAY_AND_MONTH.exec(text) ?? [];
+  if (Number(first ?? 0) === Number(second ?? 0)) return false;
+  const { orders } = style;
+  return (orders.given ?? orderShown(text) ?? orders.choose(field, presumedOrder(mark, field, style))) !== "mdy";
+}
+
+/** A text with its day and month exchanged. */
+export function swapDayAndMonth(text: string): string {
+  return text.replace(DAY_AND_MONTH, "$3$2$1$2$4");
 }
 
 /** The date in a cell; undefined if it has none. A day without a time is midnight UTC. */
@@ -93,13 +112,8 @@ export function checkCoercedDate(text: string, field: string, style: DateStyle):
   const [clock = "", offset = ""] = CLOCK.exec(text) ?? [];
   const day = text.replace(clock, " ");
   if (!isWholeDay(day)) return NO_DATE;
-  const [, first, mark = "", second] = DAY_AND_MONTH.exec(day) ?? [];
-  if (Number(first ?? 0) !== Number(second ?? 0)) {
-    const { orders } = style;
-    const order = orders.given ?? orderShown(day) ?? orders.choose(field, presumedOrder(mark, field, style));
-    if (order !== "mdy")
-      return unclear("would be read with the month first: save the file with dates such as 2026-01-31");
-  }
+  if (mayBeDayFirst(day, field, style))
+    return unclear("would be read with the month first: save the file with dates such as 2026-01-31");
   if (style.timeZone === undefined || clock === "" || offset !== "" || ZONE.test(text)) return undefined;
   return inZone(Date.parse(`${text} UTC`), style.timeZone);
 }

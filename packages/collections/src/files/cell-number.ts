@@ -24,11 +24,6 @@ export function isAmbiguousNumber(text: string): boolean {
   return /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/.test(text);
 }
 
-/** The same for a cell, whose sign may have any form. */
-export function isAmbiguousCell(cell: string): boolean {
-  return /[.,]\S{3}/.test(cell) && isAmbiguousNumber(normalize(cell));
-}
-
 function isPointDecimal(cell: string): boolean {
   return /^-?\d{1,15}\.(?:\d\d?|\d{4,})$/.test(cell);
 }

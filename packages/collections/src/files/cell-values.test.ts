@@ -25,6 +25,7 @@ const tokyo = '"{""2026-01-31 19:00:00""}"';
 const euros = z.preprocess((text) => (typeof text === "string" ? Number.parseFloat(text) * 100 : text), z.number());
 const rounded = z.coerce.number().transform(Math.round);
 const later = z.coerce.date().transform((date) => new Date(date.getTime() + 3_600_000));
+const isoText = z.coerce.date().transform((date) => date.toISOString());
 const piped = z.string().pipe(z.coerce.date());
 const ofText = (parse: (text: string) => unknown, type: z.ZodType): z.ZodType =>
   z.preprocess((cell) => (typeof cell === "string" ? parse(cell) : cell), type);
@@ -97,6 +98,15 @@ describe("cells", () => {
       [ten, ten, ten, ten, ten, ten],
       { timeZone: "Asia/Tokyo" },
     ],
+    ["dates as texts in an order", isoText, ["01/02/2026"], ["2026-02-01T00:00:00.000Z"], { dateOrder: "dmy" }],
+    [
+      "dates as numbers in the order of their column",
+      z.coerce.date().transform(Number),
+      ["01/02/2026", "13/02/2026"],
+      [Date.UTC(2026, 1, 1), Date.UTC(2026, 1, 13)],
+    ],
+    ["dates as texts with the month first", isoText, ["01/02/2026"], [new Date(2026, 0, 2).toISOString()]],
+    ["dates that only count as filled", z.coerce.boolean(), ["01/02/26"], [true], { dateOrder: "dmy" }],
     ["piped times in a zone", piped, ["2026-01-31 19:00", "1/31/26 19:00"], [ten, ten], { timeZone: "Asia/Tokyo" }],
     ["piped days in an order", piped, ["01/02/2026"], [new Date("2026-02-01")], { dateOrder: "dmy" }],
     [
@@ -232,8 +242,8 @@ describe("cells", () => {
   });
 
   it("that contradict how earlier batches were read are refused", async () => {
-    const lines = Array.from({ length: 999 }, (_, id) => `${id},1.200\n`).join("");
-    await expect(read(`id,v\na,0.5\n${lines}z,"2,5"\n`, z.number())).rejects.toThrow("another decimal mark");
+    const lines = Array.from({ length: 1000 }, (_, id) => `${id},1.200\n`).join("");
+    await expect(read(`id,v\n${lines}z,"2,5"\n`, z.number())).rejects.toThrow("another decimal mark");
   });
 
   it.each<[z.ZodType, unknown, unknown]>([

@@ -2,13 +2,13 @@
  * Converts the cells of a file to the values of a schema. Standard Schema does not reveal types, so the readings of a cell
  * are offered to the schema until it accepts one. A cell stays a string if the schema accepts that: `007` is not 7.
  */
-import { CrdtError, type StandardIssue } from "@coppice/crdt";
+import { CrdtError, type StandardIssue, isEqualValue } from "@coppice/crdt";
 import { copyOf, isRecord } from "../copy-of.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { pathOf, setAt, validateChange } from "../table/foreign-values.ts";
 import { without } from "../table/read-row.ts";
-import { isAmbiguousDate, orderShown } from "./cell-date.ts";
-import { decimalShown, isAmbiguousCell } from "./cell-number.ts";
+import { type DateOrder, orderShown } from "./cell-date.ts";
+import { decimalShown } from "./cell-number.ts";
 import {
   ABSENT,
   EMPTY,
@@ -20,17 +20,13 @@ import {
   OMITTED,
   QUOTED_EMPTY,
   type Reading,
-  textsOf,
 } from "./cell-readings.ts";
 import { type Correction, exampleOf, findCorrections, kindOf } from "./coerced-values.ts";
-import { type Convention, Unclear } from "./convention.ts";
+import { Convention, Unclear } from "./convention.ts";
 import { type FileLine, isShortened } from "./file-line.ts";
 import { RowProbe, type Validated } from "./row-probe.ts";
 
 type Row = Readonly<Record<string, unknown>>;
-
-/** The start of a number or a date, which may follow the name of a weekday. */
-const NUMERIC = /^\s*(?:[a-z]+[., ]+)?[+\u2212(-]?[\d.,\uff10-\uff19]/i;
 
 /** A line whose cells could be read. */
 export type ReadLine = FileLine & { readonly row: Row };
@@ -84,28 +80,26 @@ interface CellEnvironment {
 /** Reads the lines of one file. */
 export class CellValues {
   readonly #definition: TableDefinition;
+  readonly #environment: CellEnvironment;
   readonly #style: FileStyle;
   readonly #empty: readonly Reading[] | undefined;
   readonly #trustsSchema: boolean;
   readonly #findRow: FindRow;
   /** The reading that each field needed last, as most rows are alike. */
   readonly #last = new Map<readonly Reading[], Map<string, number>>();
-  /** Columns, and places within them, whose cells resemble numbers or dates, but are something else. */
+  /** Columns whose cells resemble numbers or dates, but are something else. */
   readonly #unrelated = new Set<string>();
   /** The stored row of the present line, if it has values that the schema refuses. The line may keep those. */
   #foreign: Row | undefined;
 
-  constructor(definition: TableDefinition, { style, empty, trustsSchema, findRow }: CellEnvironment) {
+  constructor(definition: TableDefinition, environment: CellEnvironment) {
+    const { style, empty, trustsSchema, findRow } = environment;
+    this.#environment = environment;
     this.#trustsSchema = trustsSchema;
     this.#findRow = findRow;
     this.#definition = definition;
     this.#style = style;
     this.#empty = { string: undefined, null: EMPTY, absent: EMPTY_NOT_NULL }[empty];
-  }
-
-  /** Whether later lines may still change how the lines so far are read. */
-  get isOpen(): boolean {
-    return this.#style.decimals.isOpen || this.#style.orders.isOpen;
   }
 
   /** Collects the decimal marks and date orders of some lines, from those columns only that hold numbers or dates. */
@@ -115,33 +109,52 @@ export class CellValues {
       let trial: { readonly values: LineValues | undefined } | undefined;
       const read = (): LineValues | undefined => (trial ??= { values: this.#tried(line) }).values;
       for (const field in line.row) {
-        for (const [text, place] of textsOf(line.row[field], field)) {
-          if (!NUMERIC.test(text) || this.#unrelated.has(place)) continue;
-          const [mark, order, cell] = [decimalShown(text), orderShown(text), { text, field, place }];
-          if (mark !== undefined || isAmbiguousCell(text)) this.#note(decimals, mark, read, cell);
-          if (order !== undefined || isAmbiguousDate(text)) this.#note(orders, order, read, cell);
-        }
+        const content = line.row[field];
+        if (
+          typeof content !== "string" ||
+          !/^\s*[+\u2212(-]?[\d.,\uff10-\uff19]/.test(content) ||
+          this.#unrelated.has(field)
+        )
+          continue;
+        if (decimals.given === undefined) this.#note(decimals, decimalShown(content), read, field);
+        if (orders.given === undefined) this.#note(orders, orderShown(content), read, field, line);
       }
     }
   }
 
-  /** @param choice undefined for an ambiguous cell */
+  /** The schema's output for a line by itself, under an option `dateOrder`, or why the line is bad. */
+  outputIn(order: DateOrder | undefined, line: ReadLine): Row | CellError {
+    const style = { ...this.#style, orders: new Convention(order) };
+    try {
+      return style.decimals.trial(() => new CellValues(this.#definition, { ...this.#environment, style }).read(line))
+        .output;
+    } catch (error) {
+      return error instanceof CellError ? error : new CellError(String(error));
+    }
+  }
+
+  /** Whether the option `dateOrder` changes a field of a line; undefined if the line is bad for another reason. */
+  dependsOnOrder(line: ReadLine, field: string): boolean | undefined {
+    const [dmy, mdy] = [this.outputIn("dmy", line), this.outputIn("mdy", line)];
+    if (dmy instanceof CellError) return mdy instanceof CellError || dmy.field !== field ? undefined : true;
+    if (mdy instanceof CellError) return mdy.field === field ? true : undefined;
+    return !isEqualValue(dmy[field], mdy[field]);
+  }
+
   #note<Choice extends string>(
     to: Convention<Choice>,
     choice: Choice | undefined,
     read: () => LineValues | undefined,
-    { text, field, place }: Readonly<Record<"text" | "field" | "place", string>>,
+    field: string,
+    dated?: ReadLine,
   ): void {
-    // Values of JSON may come from several programs. They only prevent a guess that they contradict.
-    const decides = choice !== undefined && place === field && this.#empty !== undefined;
-    if (to.given !== undefined || to.knows(field, choice, decides)) return;
-    const line = read();
-    if (line === undefined) return to.add(field, choice, false);
-    const isConverted = decides
-      ? [line.given[field], line.output[field]].some((value) => typeof value === "number" || value instanceof Date)
-      : !textsOf(line.output[field], field).some(([kept, at]) => at === place && kept.trim() === text.trim());
-    if (isConverted) to.add(field, choice, decides);
-    else this.#unrelated.add(place);
+    const line = choice === undefined || to.has(field, choice) ? undefined : read();
+    if (choice === undefined || line === undefined) return;
+    const values = [line.given[field], line.output[field]];
+    const isConverted = values.some((value) => typeof value === "number" || value instanceof Date);
+    // A schema may coerce a date and make a string of it.
+    if (isConverted || (dated !== undefined && this.dependsOnOrder(dated, field) === true)) to.add(field, choice);
+    else this.#unrelated.add(field);
   }
 
   /** Undefined for a bad line, which is reported when it is read in earnest. */

@@ -4,7 +4,7 @@
  */
 import { isEqualValue } from "@coppice/crdt";
 import { isRecord } from "../copy-of.ts";
-import { NO_DATE, checkCoercedDate } from "./cell-date.ts";
+import { NO_DATE, checkCoercedDate, mayBeDayFirst, readDate, swapDayAndMonth } from "./cell-date.ts";
 import { ABSENT, FILLED, type FileStyle, isReadingOf, readAs } from "./cell-readings.ts";
 import { Unclear } from "./convention.ts";
 import type { Path, RowProbe } from "./row-probe.ts";
@@ -46,7 +46,8 @@ export function findCorrections(given: unknown, output: unknown, context: LineCo
   const isOpen = (leaf: Leaf): boolean =>
     !trustsSchema || (typeof leaf.content === "string" && isPlainCoercion(leaf) && isStated(leaf, style));
   const leaves = found.filter((leaf) => isOpen(leaf) && !isAsWritten(leaf, style));
-  if (leaves.length === 0) return [];
+  const dates = ofTransformedDates(found, context);
+  if (leaves.length + dates.length === 0) return [];
   const isBlind = keepsResult(leaves, () => NONSENSE, context);
   const nulls = leaves.filter(({ content }) => content === null);
   const filled = leaves.filter(({ content }) => content !== null);
@@ -57,6 +58,7 @@ export function findCorrections(given: unknown, output: unknown, context: LineCo
     ...ofNulls(nulls, isBlind, context),
     ...ofFallbacks([...hidden], context),
     ...ofCoercions(parsed, context),
+    ...dates,
   ];
   return corrections.map(([leaf, value]) => ({ path: leaf.path, value: located(leaf, value) }));
 }
@@ -178,10 +180,39 @@ function ofDateTexts(offers: ReadonlyMap<Leaf, unknown>, context: LineContext): 
   });
 }
 
+/** A schema may coerce a date and make a string or a number of it. It gets the ISO text unless the month comes first. */
+function ofTransformedDates(found: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
+  const { style, trustsSchema } = context;
+  const textOf = ({ content }: Leaf): string => String(content);
+  const swapped = (leaf: Leaf): string => swapDayAndMonth(textOf(leaf));
+  const dates = found.filter((leaf) => !(leaf.result instanceof Date) && swapped(leaf) !== textOf(leaf));
+  if (dates.length === 0) return [];
+  const lenient = { ...style, isCoerced: true };
+  const open = style.orders.trial(() =>
+    dates.filter((leaf) => mayBeDayFirst(textOf(leaf), fieldOf(leaf), lenient) && Date.parse(textOf(leaf))),
+  );
+  const parsed = [...keepsResult(open, (leaf) => new Date(textOf(leaf)).toJSON(), context)];
+  const indifferent = keepsResult(parsed, swapped, context);
+  const coercing = keepsResult(trustsSchema ? [] : parsed, ({ content }) => Object(content), context);
+  return parsed
+    .filter((leaf) => !indifferent.has(leaf) && (coercing.has(leaf) || isOrderStated(leaf, style)))
+    .map((leaf) => {
+      const [text, field] = [textOf(leaf).trim(), fieldOf(leaf)];
+      const date = readDate(text, field, lenient) ?? checkCoercedDate(text, field, lenient) ?? NO_DATE;
+      return [leaf, date instanceof Unclear ? new Unclear(leaf.content, date.reason) : date.toJSON()];
+    });
+}
+
 /** Whether an option, or the other cells of its column, say how a value is written. */
-function isStated(leaf: Leaf, { decimals, orders, timeZone }: FileStyle): boolean {
+function isStated(leaf: Leaf, style: FileStyle): boolean {
+  const { decimals, timeZone } = style;
   if (typeof leaf.result === "number") return decimals.given !== undefined || decimals.has(fieldOf(leaf), ",");
-  return timeZone !== undefined || orders.given !== undefined || orders.has(fieldOf(leaf), "dmy");
+  return timeZone !== undefined || isOrderStated(leaf, style);
+}
+
+function isOrderStated(leaf: Leaf, { orders, dayFirst }: FileStyle): boolean {
+  const field = fieldOf(leaf);
+  return orders.given !== undefined || orders.has(field, "dmy") || (dayFirst.has(field) && !orders.has(field, "mdy"));
 }
 
 /** Undefined where the importer knows no better than JavaScript. */

@@ -19,10 +19,6 @@ export class Convention<Choice extends string> {
   readonly given: Choice | undefined;
   /** What the unambiguous cells of each column show. */
   readonly #shown = new Map<string, Set<Choice>>();
-  /** What values show that decide nothing: those of bad lines, of JSON Lines, and within lists and objects. */
-  readonly #hinted = new Map<string, Set<Choice>>();
-  /** The columns that have ambiguous cells. */
-  readonly #ambiguous = new Set<string>();
   /** What the ambiguous cells of each column were read as. */
   #applied = new Map<string, Choice>();
 
@@ -30,40 +26,24 @@ export class Convention<Choice extends string> {
     this.given = given;
   }
 
-  /** Whether a column shows a choice, or else hints at it. */
+  /** Whether an option or any column states a choice, so that none is presumed. */
+  get isKnown(): boolean {
+    return this.given !== undefined || this.#shown.size > 0;
+  }
+
   has(field: string, choice: Choice): boolean {
-    return (this.#shown.get(field) ?? this.#hinted.get(field))?.has(choice) === true;
+    return this.#shown.get(field)?.has(choice) === true;
   }
 
-  /** Whether a cell would add nothing to what is known. Its choice is undefined if it is ambiguous. */
-  knows(field: string, choice: Choice | undefined, decides: boolean): boolean {
-    if (choice === undefined) return this.#ambiguous.has(field) || this.#shown.has(field);
-    return (decides ? this.#shown : this.#hinted).get(field)?.has(choice) === true;
-  }
-
-  add(field: string, choice: Choice | undefined, decides: boolean): void {
-    const to = decides ? this.#shown : this.#hinted;
-    if (choice === undefined) this.#ambiguous.add(field);
-    else to.set(field, (to.get(field) ?? new Set<Choice>()).add(choice));
-  }
-
-  /** Whether a column has only ambiguous cells so far, so that a later line may change their meaning. */
-  get isOpen(): boolean {
-    return [...this.#ambiguous].some((field) => !this.#shown.has(field) && !this.#hinted.has(field));
-  }
-
-  /** Whether values that decide nothing point to a choice: those of a column, or else of all columns of its kind. */
-  isHinted(field: string, choice: Choice): boolean {
-    return choicesFor(field, this.#hinted).has(choice);
+  add(field: string, choice: Choice): void {
+    this.#shown.set(field, (this.#shown.get(field) ?? new Set<Choice>()).add(choice));
   }
 
   /** The choice for an ambiguous cell: that of its column, or else of all columns of its kind. Undefined if they disagree. */
   choose(field: string, presumed?: Choice): Choice | undefined {
-    const shown = choicesFor(field, this.#shown);
+    const shown = this.#shown.get(field) ?? new Set([...this.#shown.values()].flatMap((choices) => [...choices]));
     const [choice = presumed] = shown;
-    if (shown.size > 1 || choice === undefined || this.contradicts(field, choice)) return undefined;
-    if (!this.#shown.has(field) && [...(this.#hinted.get(field) ?? [])].some((hint) => hint !== choice))
-      return undefined;
+    if (shown.size > 1 || choice === undefined) return undefined;
     this.#applied.set(field, choice);
     return choice;
   }
@@ -83,8 +63,4 @@ export class Convention<Choice extends string> {
   contradicts(field: string, choice: Choice): boolean {
     return (this.#applied.get(field) ?? choice) !== choice;
   }
-}
-
-function choicesFor<Choice>(field: string, byField: ReadonlyMap<string, ReadonlySet<Choice>>): ReadonlySet<Choice> {
-  return byField.get(field) ?? new Set([...byField.values()].flatMap((choices) => [...choices]));
 }

@@ -25,6 +25,7 @@ export function styleOf(options: DateOptions & { readonly decimal?: Decimal }): 
     decimals: new Convention(decimal),
     presumedMarks: /\./,
     orders: new Convention(dateOrder),
+    dayFirst: new Set(),
     timeZone: timeZone === undefined ? undefined : timeZoneOf(timeZone),
     epoch,
   };

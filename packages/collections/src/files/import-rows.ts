@@ -12,21 +12,22 @@ import type { Table } from "../table/table.ts";
 import type { AnyRow } from "../table/table-index.ts";
 import { transactEach } from "../table/transaction.ts";
 import type { Decimal } from "./cell-number.ts";
-import type { FileStyle } from "./cell-readings.ts";
+import { type FileStyle, textsOf } from "./cell-readings.ts";
 import { CellError, CellValues, type LineValues, type ReadLine } from "./cell-values.ts";
 import { CsvTrouble } from "./csv-cells.ts";
+import { type DateCell, DateGuesses } from "./date-guesses.ts";
 import type { FileLine } from "./file-line.ts";
 import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, formatOf } from "./format.ts";
 import { type HashedFile, openHashed } from "./hashed-file.ts";
 import { mergedCells } from "./merged-cells.ts";
-import { invalidFile } from "./opened-file.ts";
+import { type OpenedFile, invalidFile } from "./opened-file.ts";
 import { OptionalColumns } from "./optional-columns.ts";
 import { readCsv } from "./read-csv.ts";
 import { readJsonl } from "./read-jsonl.ts";
 import { ShortLines } from "./short-lines.ts";
 import { SparedRows } from "./spared-rows.ts";
-import { type FileSource, readText } from "./text-source.ts";
+import { type FileSource, openSource, readText } from "./text-source.ts";
 
 const ROWS_PER_TURN = 1000;
 /** Lines of JSON may have any number of different names. */
@@ -153,7 +154,7 @@ export async function importRows<Row, Input, Key, Fields extends StructFields, I
   const style = styleOf(options);
   const open = table as unknown as OpenTable;
   const file = await openHashed(source, open.sourceOf(options), options);
-  const reading = new Import(open, file, style, options as ImportOptions<AnyRow>);
+  const reading = new Import(open, source, file, style, options as ImportOptions<AnyRow>);
   await (options.replace === true ? reading.replace() : reading.put());
   return reading.result();
 }
@@ -175,6 +176,7 @@ class Import {
   readonly #table: OpenTable;
   readonly #definition: TableDefinition;
   readonly #fields: readonly string[];
+  readonly #source: FileSource;
   readonly #file: HashedFile;
   readonly #style: FileStyle;
   readonly #options: ImportOptions<AnyRow>;
@@ -192,11 +194,18 @@ class Import {
   #skipped = 0;
   #bytes = 0;
 
-  constructor(table: OpenTable, file: HashedFile, style: FileStyle, options: ImportOptions<AnyRow>) {
+  constructor(
+    table: OpenTable,
+    source: FileSource,
+    file: HashedFile,
+    style: FileStyle,
+    options: ImportOptions<AnyRow>,
+  ) {
     this.#table = table;
     this.#definition = table.definition;
     this.#fields = fieldsOf(table.definition);
     this.#spared = new SparedRows(table.definition.keyFields);
+    this.#source = source;
     this.#file = file;
     this.#style = style;
     this.#options = options;
@@ -313,36 +322,46 @@ class Import {
       findRow: (given) => (wholeRows ? undefined : this.#held(knownPart(this.#definition.schema, given))),
     });
     const shortLines = new ShortLines({ areComplete: wholeRows, areMapped: this.#options.row !== undefined });
-    const endTurn = async (): Promise<void> => {
-      onProgress?.({ rows: this.#keys.size, bad: this.#bad, bytes: this.#bytes, size: this.#file.size });
-      await nextTurn();
-      checkAborted(signal);
-    };
-    const waiting: (readonly FileLine[])[] = [];
+    const guesses = new DateGuesses(this.#file.name, this.#style, values);
     for await (const found of inBatches(this.#lines(isCsv))) {
       const mapped = found.flatMap((line) => this.#mapped(line));
       const lines = isCsv ? shortLines.judge(mapped) : mapped;
-      values.learn(lines.filter(isRead));
-      waiting.push(lines);
-      // A stored guess could not be taken back, and a stream cannot be read twice. Only the last batch is not full.
-      if (values.isOpen && found.length === ROWS_PER_TURN) {
-        await endTurn();
-        continue;
-      }
-      for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-        yield next.flatMap((line) => this.#checked(line, values, isCsv) ?? []);
-        await endTurn();
-      }
+      const read = lines.filter(isRead);
+      if (isCsv) values.learn(read);
+      guesses.check(read);
+      const guessed = guesses.find(read);
+      // Only the last batch is not full.
+      if (found.length === ROWS_PER_TURN && guessed.some((guess) => isCoercedCell(guess, found)))
+        await this.#scan(guesses, isCsv);
+      if (guessed.length > 0) guesses.add(guesses.find(read));
+      yield lines.flatMap((line) => this.#checked(line, values, isCsv) ?? []);
+      onProgress?.({ rows: this.#keys.size, bad: this.#bad, bytes: this.#bytes, size: this.#file.size });
+      await nextTurn();
+      checkAborted(signal);
     }
     return undefined;
   }
 
-  async *#lines(isCsv: boolean): AsyncGenerator<readonly FileLine[], undefined> {
+  /** Looks for a date with the day first in the whole file, unless it is a stream. Coercion then does not guess. */
+  async #scan(guesses: DateGuesses, isCsv: boolean): Promise<void> {
+    if (this.#file.size === undefined) return;
+    const { row, name, signal } = this.#options;
+    for await (const found of inBatches(untilError(this.#lines(isCsv, await openSource(this.#source, name))))) {
+      if (row === undefined) guesses.check(found.filter(isRead));
+      else guesses.checkUnmapped(found.filter(isRead));
+      await nextTurn();
+      checkAborted(signal);
+    }
+  }
+
+  /** @param again the file for a second reading, which counts nothing */
+  async *#lines(isCsv: boolean, again?: OpenedFile): AsyncGenerator<readonly FileLine[], undefined> {
     const { encoding, delimiter, nullValue, row, signal } = this.#options;
     checkAborted(signal);
-    const text = readText(this.#file, encoding, (count) => (this.#bytes += count));
+    const text = readText(again ?? this.#file, encoding, (count) => (this.#bytes += again === undefined ? count : 0));
     if (!isCsv) return yield* readJsonl(text);
     const onHeader = (mark: string, skipped: number, guessedLine: number | undefined): void => {
+      if (again !== undefined) return;
       if (this.#options.wholeRows !== true) this.#guessedHeader = guessedLine;
       this.#style.presumedMarks = mark.startsWith(",") ? /[.,]/ : undefined;
       this.#skipped += skipped;
@@ -495,6 +514,22 @@ function contains(value: unknown, text: string): boolean {
 
 function isRead(line: FileLine): line is ReadLine {
   return line.row !== undefined;
+}
+
+/** Whether coercion guesses the order of a date as the file has it. The option `row` may have rewritten a date. */
+function isCoercedCell({ line, text, order }: DateCell, found: readonly FileLine[]): boolean {
+  const cells = found.find((other) => other.line === line)?.row;
+  return order === "mdy" && textsOf(cells, "").some(([cell]) => cell.includes(text.trim()));
+}
+
+/** The lines before a part that cannot be read. The import reports that part when it has written them. */
+async function* untilError(parts: AsyncIterable<readonly FileLine[]>): AsyncGenerator<readonly FileLine[], undefined> {
+  try {
+    yield* parts;
+  } catch (error) {
+    if ((error as { readonly code?: unknown }).code !== "INVALID_FILE") throw error;
+  }
+  return undefined;
 }
 
 /** Equal batches, so that the formats that are inferred do not depend on how a stream is divided. */
