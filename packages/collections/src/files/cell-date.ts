@@ -12,6 +12,8 @@ export interface DateStyle {
   readonly orders: Convention<DateOrder>;
   /** Fields that have a date such as 31/01/2026, also where it decides nothing. Coercion then does not guess their order. */
   readonly dayFirst: Set<string>;
+  /** Fields that have a text such as 01/31/2026. */
+  readonly monthFirst: Set<string>;
   readonly timeZone: TimeZone | undefined;
   readonly epoch: EpochUnit | undefined;
   /** Whether the schema coerces the cell. What the file leaves open is then read as JavaScript does. */

@@ -225,6 +225,16 @@ describe("cells", () => {
     },
   );
 
+  it("that become texts keep the month first unless their own column has only the day first", async () => {
+    const second = new Date(2026, 0, 2).toISOString();
+    expect(await read(column("01/02/2026", "01/13/2026", "13/01/2026"), isoText)).toContain(second);
+    await using node = await createNode({});
+    const schema = z.object({ id: z.string(), v: isoText, other: z.date() });
+    const table = await openTable(node, defineTable({ name: "items", key: "id", schema }));
+    await importRows(table, new File(["id,v,other\na,01/02/2026,25.03.2026\n"], "items.csv"));
+    expect(table.get("a")?.v).toBe(second);
+  });
+
   it("take their decimal mark from columns of numbers only", async () => {
     const text = "id;v;other\na;1.200;3.0\n";
     await expect(read(text, z.number())).rejects.toThrow("option decimal");

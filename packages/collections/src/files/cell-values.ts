@@ -117,7 +117,7 @@ export class CellValues {
         )
           continue;
         if (decimals.given === undefined) this.#note(decimals, decimalShown(content), read, field);
-        if (orders.given === undefined) this.#note(orders, orderShown(content), read, field, line);
+        if (orders.given === undefined) this.#note(orders, orderShown(content), read, field);
       }
     }
   }
@@ -146,14 +146,11 @@ export class CellValues {
     choice: Choice | undefined,
     read: () => LineValues | undefined,
     field: string,
-    dated?: ReadLine,
   ): void {
     const line = choice === undefined || to.has(field, choice) ? undefined : read();
     if (choice === undefined || line === undefined) return;
     const values = [line.given[field], line.output[field]];
-    const isConverted = values.some((value) => typeof value === "number" || value instanceof Date);
-    // A schema may coerce a date and make a string of it.
-    if (isConverted || (dated !== undefined && this.dependsOnOrder(dated, field) === true)) to.add(field, choice);
+    if (values.some((value) => typeof value === "number" || value instanceof Date)) to.add(field, choice);
     else this.#unrelated.add(field);
   }
 

@@ -4,7 +4,7 @@
  */
 import { isEqualValue } from "@coppice/crdt";
 import { isRecord } from "../copy-of.ts";
-import { NO_DATE, checkCoercedDate, mayBeDayFirst, readDate, swapDayAndMonth } from "./cell-date.ts";
+import { NO_DATE, checkCoercedDate, mayBeDayFirst, orderPresumed, readDate, swapDayAndMonth } from "./cell-date.ts";
 import { ABSENT, FILLED, type FileStyle, isReadingOf, readAs } from "./cell-readings.ts";
 import { Unclear } from "./convention.ts";
 import type { Path, RowProbe } from "./row-probe.ts";
@@ -180,7 +180,7 @@ function ofDateTexts(offers: ReadonlyMap<Leaf, unknown>, context: LineContext): 
   });
 }
 
-/** A schema may coerce a date and make a string or a number of it. It gets the ISO text unless the month comes first. */
+/** A schema may coerce a date and make a string or a number of it. It gets the ISO text if its own column has the day first. */
 function ofTransformedDates(found: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
   const { style, trustsSchema } = context;
   const textOf = ({ content }: Leaf): string => String(content);
@@ -193,7 +193,10 @@ function ofTransformedDates(found: readonly Leaf[], context: LineContext): [Leaf
   );
   const parsed = [...keepsResult(open, (leaf) => new Date(textOf(leaf)).toJSON(), context)];
   const indifferent = keepsResult(parsed, swapped, context);
-  const coercing = keepsResult(trustsSchema ? [] : parsed, ({ content }) => Object(content), context);
+  const withPoints = parsed.filter(
+    (leaf) => orderPresumed(textOf(leaf)) === "dmy" && !style.monthFirst.has(fieldOf(leaf)),
+  );
+  const coercing = keepsResult(trustsSchema ? [] : withPoints, ({ content }) => Object(content), context);
   return parsed
     .filter((leaf) => !indifferent.has(leaf) && (coercing.has(leaf) || isOrderStated(leaf, style)))
     .map((leaf) => {
@@ -205,14 +208,14 @@ function ofTransformedDates(found: readonly Leaf[], context: LineContext): [Leaf
 
 /** Whether an option, or the other cells of its column, say how a value is written. */
 function isStated(leaf: Leaf, style: FileStyle): boolean {
-  const { decimals, timeZone } = style;
+  const { decimals, orders, timeZone } = style;
   if (typeof leaf.result === "number") return decimals.given !== undefined || decimals.has(fieldOf(leaf), ",");
-  return timeZone !== undefined || isOrderStated(leaf, style);
+  return timeZone !== undefined || orders.has(fieldOf(leaf), "dmy") || isOrderStated(leaf, style);
 }
 
-function isOrderStated(leaf: Leaf, { orders, dayFirst }: FileStyle): boolean {
-  const field = fieldOf(leaf);
-  return orders.given !== undefined || orders.has(field, "dmy") || (dayFirst.has(field) && !orders.has(field, "mdy"));
+/** A column that has both orders states none: either may be a typing error. */
+function isOrderStated(leaf: Leaf, { orders, dayFirst, monthFirst }: FileStyle): boolean {
+  return orders.given !== undefined || (dayFirst.has(fieldOf(leaf)) && !monthFirst.has(fieldOf(leaf)));
 }
 
 /** Undefined where the importer knows no better than JavaScript. */

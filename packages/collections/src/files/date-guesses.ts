@@ -5,7 +5,7 @@ import { CellError, type CellValues, type ReadLine } from "./cell-values.ts";
 import { invalidFile } from "./opened-file.ts";
 
 /** A text that begins with a date, perhaps after the name of a weekday. */
-const DATE = /^\s*(?:[a-z]+[., ]+)?\d\d?[-/. ]+\d\d?[-/. ]+\d\d/i;
+const DATE = /^\s*(?:[a-z]+[., ]+)?(?:[0-2]?\d|3[01])([-/. ]+)(?:[0-2]?\d|3[01])\1\d\d/i;
 
 /** A date in a line, and the order that it shows or is presumed to have. */
 export interface DateCell {
@@ -33,11 +33,12 @@ export class DateGuesses {
 
   /** Notes the columns that show the day first. Throws `INVALID_FILE` if a line contradicts the guess for an earlier one. */
   check(lines: readonly ReadLine[]): void {
-    const { orders, dayFirst } = this.#style;
+    const { orders, dayFirst, monthFirst } = this.#style;
     if (orders.given !== undefined) return;
     const shown: DateCell[] = [];
     for (const { cell, place, line } of this.#dates(lines, orderShown)) {
       const { field, order } = cell;
+      if (order === "mdy") monthFirst.add(field);
       if (order === "mdy" && this.#guesses.get(field)?.order !== "dmy") continue;
       if (order === "dmy" && dayFirst.has(field) && dayFirst.has(EVERY_FIELD)) continue;
       const isDate = this.#isDate(line, field, place);
@@ -59,7 +60,9 @@ export class DateGuesses {
   /** Notes whether lines that the option `row` has not mapped show the day first. Any field may come from that column. */
   checkUnmapped(lines: readonly ReadLine[]): void {
     const texts = lines.flatMap(({ row }) => textsOf(row, ""));
-    if (texts.some(([text]) => DATE.test(text) && orderShown(text) === "dmy")) this.#style.dayFirst.add(EVERY_FIELD);
+    // With points or spaces, the text may be a version or a telephone number.
+    const isDayFirst = (text: string): boolean => /[-/]/.test(DATE.exec(text)?.[1] ?? "") && orderShown(text) === "dmy";
+    if (texts.some(([text]) => isDayFirst(text))) this.#style.dayFirst.add(EVERY_FIELD);
   }
 
   /** The first date of each column that would be stored in a presumed order, unless the column has a guess already. */

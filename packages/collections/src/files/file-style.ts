@@ -26,6 +26,7 @@ export function styleOf(options: DateOptions & { readonly decimal?: Decimal }): 
     presumedMarks: /\./,
     orders: new Convention(dateOrder),
     dayFirst: new Set(),
+    monthFirst: new Set(),
     timeZone: timeZone === undefined ? undefined : timeZoneOf(timeZone),
     epoch,
   };
