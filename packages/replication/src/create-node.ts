@@ -1,5 +1,6 @@
 // `createNode`: chooses the role of a node, and adds what members, servers and operators need.
 import { type GroupStorage, createGroupStore } from "@coppice/storage";
+import { startFleetNode } from "#fleet";
 import { validateWriteOptions } from "./access/checks.ts";
 import { prepareClient } from "./client/client-role.ts";
 import { MemberInquiries } from "./member/member-inquiries.ts";
@@ -25,10 +26,7 @@ export async function createNode(options: NodeOptions, starting: SignalOptions =
   checkNodeOptions(options);
   validateWriteOptions(options.access);
   const signal = checkSignal("createNode's second argument", starting);
-  if (options.fleet !== undefined) {
-    const { startFleetNode } = await import("#fleet");
-    return await startFleetNode(options, options.fleet, signal);
-  }
+  if (options.fleet !== undefined) return await startFleetNode(options, options.fleet, signal);
   return await startAnywhere(KIND, { ...options, storage: await resolveStorage(options.storage) }, signal);
 }
 

@@ -1,4 +1,4 @@
-// Replaces `start-fleet.ts` in browsers, so that pages do not download the code of a fleet server.
+// Replaces `load-fleet.ts` in browsers, so that pages do not download the code of a fleet server.
 import { invalid } from "../option-checks.ts";
 
 export function startFleetNode(): never {
