@@ -231,3 +231,10 @@ export class VersionVector implements Iterable<[Actor, number]> {
     return vector;
   }
 }
+
+/** Reads the sequence number of an event. Throws `MALFORMED`. */
+export function readSeq(reader: Reader): number {
+  const seq = reader.uintMax(SEQ_MAX, "a sequence number");
+  if (seq === 0) throw malformed("sequence numbers begin at 1");
+  return seq;
+}

@@ -1,7 +1,7 @@
 import { ACTOR_BYTES, type Actor, actorFromBytes } from "../actor.ts";
 import { type Reader, malformed } from "../codec.ts";
 import type { Stamp } from "../type.ts";
-import { SEQ_MAX } from "../vector.ts";
+import { SEQ_MAX, readSeq } from "../vector.ts";
 import { Increment, type IncrementDetails, readAmount } from "./counter.ts";
 import { LOG_APPEND, OP_CHILD, OP_CLEAR, OP_DELETE, OP_SAME } from "./delta.ts";
 import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, type Shape, shapeOf } from "./kinds.ts";
@@ -206,15 +206,9 @@ export class DeltaReader {
     const seqs: number[] = [];
     for (let index = 0; index < count; index++) {
       actors.push(this.#actor());
-      seqs.push(this.#seqOf());
+      seqs.push(readSeq(this.#reader));
     }
     return [actors, seqs];
-  }
-
-  #seqOf(): number {
-    const seq = this.#reader.uintMax(SEQ_MAX, "a sequence number");
-    if (seq === 0) throw malformed("sequence numbers begin at 1");
-    return seq;
   }
 
   #actor(): number {
@@ -248,7 +242,7 @@ export class DeltaReader {
 
   #cancelledRow(kind: number): CancelledRow {
     const actor = this.#actor();
-    const start = this.#seqOf();
+    const start = readSeq(this.#reader);
     const last = start + this.#reader.uintMax(SEQ_MAX - start, "the length of a run");
     return { actor, start, last, total: readAmount(this.#reader, kind) };
   }

@@ -91,12 +91,18 @@ export function observeRows(first: Store | undefined): readonly Cancels[] {
   return found;
 }
 
-export function writeVector(
-  { state, open }: Cursor,
+/** Writes a removal of one key, or of all, from the map at `cursor`, up to the rows that it cancels. */
+export function writeRemoval(
+  cursor: Cursor,
   delta: Writer,
+  key: string | undefined,
   vector: ReadonlyMap<number, number>,
   own: number,
 ): void {
+  const { state, open } = cursor;
+  cursor.writeMapPath(delta);
+  delta.byte(key === undefined ? OP_CLEAR : OP_DELETE);
+  if (key !== undefined) writeKey(delta, key);
   delta.uint(vector.size);
   for (const [actor, seq] of vector) {
     open.actors.write(delta, state.actors, actor, own);
@@ -138,10 +144,7 @@ export function removeKey(cursor: Cursor, key: string): boolean {
   const own = state.own(transaction);
   const vector = new Map<number, number>();
   const cancels = observe(first, vector) ? observeRows(first) : NOTHING;
-  cursor.writeMapPath(delta);
-  delta.byte(OP_DELETE);
-  writeKey(delta, key);
-  writeVector(cursor, delta, vector, own);
+  writeRemoval(cursor, delta, key, vector, own);
   writeCancels(cursor, delta, cancels, own);
   noteChange(transaction, map, key);
   cursor.recorder?.removed(cursor, key, first);
@@ -172,9 +175,7 @@ export function clearMap(cursor: Cursor): boolean {
     if (transaction.touched !== undefined && isChainAlive(first)) cursor.child(key, 0).touch(transaction);
   }
   if (vector.size === 0 && cancels.length === 0) return repeatRemoval(cursor, transaction);
-  cursor.writeMapPath(delta);
-  delta.byte(OP_CLEAR);
-  writeVector(cursor, delta, vector, own);
+  writeRemoval(cursor, delta, undefined, vector, own);
   delta.uint(cancels.length);
   for (const [key, inner] of cancels) {
     writeKey(delta, key);
@@ -208,10 +209,7 @@ function repeatRemoval(cursor: Cursor, transaction: Transaction, key?: string): 
     const { delta } = transaction;
     const start = delta.length;
     try {
-      cursor.writeMapPath(delta);
-      delta.byte(key === undefined ? OP_CLEAR : OP_DELETE);
-      if (key !== undefined) writeKey(delta, key);
-      delta.uint(0);
+      writeRemoval(cursor, delta, key, new Map(), NO_ACTOR);
       delta.uint(0);
       cursor.open.endOperation(delta, cursor.find() as MapStore | undefined);
     } catch {

@@ -20,7 +20,7 @@
 import { ACTOR_BYTES, type Actor } from "../actor.ts";
 import { Reader, Writer, malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
-import { SEQ_MAX, type VersionVector } from "../vector.ts";
+import { SEQ_MAX, type VersionVector, readSeq } from "../vector.ts";
 import { readAmount, writeAmount } from "./counter.ts";
 import { readNthKey } from "./delta-reader.ts";
 import { SHAPE_COUNTER, SHAPE_MAP, SHAPE_REGISTER, shapeOf } from "./kinds.ts";
@@ -255,7 +255,7 @@ export class StateReader {
     const reader = this.#reader;
     const head = reader.uint();
     const actor = this.#actor(Math.floor(head / 2));
-    const seq = this.#seq();
+    const seq = readSeq(this.#reader);
     const time = this.#baseTime + reader.uintMax(Number.MAX_SAFE_INTEGER - this.#baseTime, "a time");
     const index = inLog ? reader.uint() : 0;
     if (head % 2 === 1) {
@@ -282,7 +282,7 @@ export class StateReader {
     const reader = this.#reader;
     const head = reader.uint();
     const actor = this.#actor(Math.floor(head / 2));
-    const start = this.#seq();
+    const start = readSeq(this.#reader);
     const last = start + reader.uintMax(SEQ_MAX - start, "the length of a run");
     const total = readAmount(reader, kind);
     const row = { actor, start, last, total, baseline: 0, cancelled: 0, remover: NO_ACTOR, removerSeq: 0 };
@@ -300,11 +300,5 @@ export class StateReader {
   #actor(index: number): number {
     if (index >= this.state.actors.names.length) throw malformed(`no actor has the index ${index}`);
     return index;
-  }
-
-  #seq(): number {
-    const seq = this.#reader.uintMax(SEQ_MAX, "a sequence number");
-    if (seq === 0) throw malformed("sequence numbers begin at 1");
-    return seq;
   }
 }

@@ -1,10 +1,9 @@
 // Takes a load out of a row by an ordinary removal that observes nothing else. Every release applies it, and several
 // replicas may make the same one.
 import { amountMax } from "../kernel/counter.ts";
-import { type Cursor, noteChange, writeKey } from "../kernel/cursor.ts";
-import { OP_DELETE } from "../kernel/delta.ts";
+import { type Cursor, noteChange } from "../kernel/cursor.ts";
 import { KIND_MAP, SHAPE_COUNTER, isSigned } from "../kernel/kinds.ts";
-import { type CancelledRow, applyRemoval, reattach, writeCancels, writeVector } from "../kernel/removal.ts";
+import { type CancelledRow, applyRemoval, reattach, writeCancels, writeRemoval } from "../kernel/removal.ts";
 import { type CounterRow, type MapStore, type Store, prune } from "../kernel/store.ts";
 import { copyChain } from "../kernel/store-copy.ts";
 import { ownActor } from "../undo/changes.ts";
@@ -73,10 +72,7 @@ function removeUnder(at: Cursor, key: string, cancels: readonly Branch[], load: 
   const { delta, seq } = transaction;
   const actor = ownActor(at);
   const vector = new Map(load && [[load.actor, load.seq]]);
-  at.writeMapPath(delta);
-  delta.byte(OP_DELETE);
-  writeKey(delta, key);
-  writeVector(at, delta, vector, actor);
+  writeRemoval(at, delta, key, vector, actor);
   writeCancels(at, delta, cancels, actor);
   const map = at.find() as MapStore;
   const first = map.children.get(key) as Store;

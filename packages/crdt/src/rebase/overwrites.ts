@@ -10,7 +10,7 @@ import {
   applyRemoval,
   reattach,
   writeCancels,
-  writeVector,
+  writeRemoval,
 } from "../kernel/removal.ts";
 import {
   type CounterRow,
@@ -161,10 +161,7 @@ function remove(
   const { delta, seq } = transaction;
   const [own, map] = [cursor.state.own(transaction), cursor.find() as MapStore];
   const listed = found.filter(([, cancels]) => code === OP_DELETE || cancels.length > 0);
-  cursor.writeMapPath(delta);
-  delta.byte(code);
-  if (code === OP_DELETE) writeKey(delta, found[0]?.[0] as string);
-  writeVector(cursor, delta, vector, own);
+  writeRemoval(cursor, delta, code === OP_DELETE ? found[0]?.[0] : undefined, vector, own);
   if (code !== OP_DELETE) delta.uint(listed.length);
   for (const [key, cancels] of listed) {
     if (code !== OP_DELETE) writeKey(delta, key);

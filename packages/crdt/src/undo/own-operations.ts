@@ -1,9 +1,8 @@
 // Operations that change this actor's part of a register or counter alone. They are in the format of `kernel/delta.ts`,
 // so every node applies them; only undo makes them.
-import { type Cursor, noteChange, writeKey } from "../kernel/cursor.ts";
-import { OP_DELETE } from "../kernel/delta.ts";
+import { type Cursor, noteChange } from "../kernel/cursor.ts";
 import { keepForRollback, setDots, writeGiven, writeRegister } from "../kernel/register.ts";
-import { removeKey, writeVector } from "../kernel/removal.ts";
+import { removeKey, writeRemoval } from "../kernel/removal.ts";
 import { type MapStore, type RegisterDot, type RegisterStore, isAlive } from "../kernel/store.ts";
 import { dotsAt, ownActor } from "./changes.ts";
 
@@ -44,10 +43,7 @@ export function removeOwn(at: Cursor): void {
   const others = dotsOfOthers(at);
   if (others.length === 0) return remove(at);
   const { delta, seq } = at.begin();
-  at.parent?.writeMapPath(delta);
-  delta.byte(OP_DELETE);
-  writeKey(delta, at.key);
-  writeVector(at, delta, new Map([[ownActor(at), seq]]), ownActor(at));
+  writeRemoval(at.parent ?? at, delta, at.key, new Map([[ownActor(at), seq]]), ownActor(at));
   // It cancels no counters.
   delta.uint(0);
   replaceDots(at, others);
