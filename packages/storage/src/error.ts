@@ -54,3 +54,8 @@ export function orDamaged<Result>(decode: () => Result): Result | undefined {
     throw error;
   }
 }
+
+/** The error for a whole record whose version this build does not know. `what` has its article, as in "a note". */
+export function newerFormat(what: string, version: number | undefined): StorageError {
+  return new StorageError("UNSUPPORTED_FORMAT", `${what} of format ${version}, written by a newer version`);
+}

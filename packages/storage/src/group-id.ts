@@ -244,12 +244,11 @@ function decodeText(key: string, start: number, end: number): string {
   try {
     return textDecoder.decode(Uint8Array.from(bytes));
   } catch (cause) {
-    throw badKey(key, cause);
+    throw badKey(key, { cause });
   }
 }
 
-function badKey(key: string, cause?: unknown): StorageError {
-  const options = cause === undefined ? undefined : { cause };
+function badKey(key: string, options?: ErrorOptions): StorageError {
   return new StorageError("CORRUPT", `not the key of a group: ${JSON.stringify(key)}`, options);
 }
 
@@ -265,7 +264,7 @@ function parseText(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch (cause) {
-    throw invalid(`${JSON.stringify(text)} has a "%" that is no percent-encoding; write % itself as %25`, cause);
+    throw invalid(`${JSON.stringify(text)} has a "%" that is no percent-encoding; write % itself as %25`, { cause });
   }
 }
 
@@ -276,7 +275,6 @@ function parseInteger(part: string): number {
   return value;
 }
 
-function invalid(reason: string, cause?: unknown): StorageError {
-  const options = cause === undefined ? undefined : { cause };
+function invalid(reason: string, options?: ErrorOptions): StorageError {
   return new StorageError("INVALID_GROUP_ID", `not a group id: ${reason}`, options);
 }

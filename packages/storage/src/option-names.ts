@@ -12,7 +12,7 @@ export function checkNames(owner: string, given: unknown, known: Names, error: E
   if (typeof given !== "object" || given === null) throw error(`the options of ${owner} must be an object`);
   for (const name in given) {
     if (has(known, name) || !Object.hasOwn(given, name)) continue;
-    throw error(`${owner} has no option ${name}; there are ${listed(known).join(", ") || "none"}`);
+    throw error(unknownName(owner, name, listed(known)));
   }
   warnOfSignal(owner, given, known);
 }
@@ -65,8 +65,8 @@ export function warnOfFewNames(owner: string, given: object, names: readonly str
   }
 }
 
-function unknownName(owner: string, name: string, names: readonly string[], meant: string | undefined): string {
-  const hint = meant === undefined ? `there are ${names.join(", ")}` : `did you mean ${meant}?`;
+function unknownName(owner: string, name: string, names: readonly string[], meant?: string): string {
+  const hint = meant === undefined ? `there are ${names.join(", ") || "none"}` : `did you mean ${meant}?`;
   return `${owner} has no option ${name}; ${hint}`;
 }
 

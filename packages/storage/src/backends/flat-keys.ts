@@ -15,7 +15,7 @@ import { decodeUint, encodeUint } from "../group-id.ts";
 
 export const LOG_SPACE = " l";
 export const MARKER_KEY = " m";
-export const MARKER_VALUE: Uint8Array = new Uint8Array([1]);
+export const MARKER_VALUE: Uint8Array = /* @__PURE__ */ new Uint8Array([1]);
 /** In IndexedDB: random bytes of the page that opened the database last. */
 export const OPENER_KEY = " o";
 export const SECRET_SPACE = " x";

@@ -1,7 +1,7 @@
 // Keeps groups in one backend: loads, lists and commits them.
 import "../dispose-symbols.ts";
 import { checkCommitNames, checkOptions } from "../check-options.ts";
-import { isKey, type Op, type StorageBackend } from "../backend.ts";
+import { isKey, type StorageBackend } from "../backend.ts";
 import { claim, type Claimant, hasClaim, unclaim } from "./backend-claims.ts";
 import { CommitPlanner } from "./commit-planner.ts";
 import { CommitQueue } from "../backends/commit-queue.ts";
@@ -33,7 +33,7 @@ import { codecOf } from "./formats/packed-body.ts";
 import { tellRotten } from "./corrupt-files.ts";
 import { removeLooseParts, writeParts } from "./parts/loose-parts.ts";
 import { StoreEngine } from "./store-engine.ts";
-import { quarantineOther, recordKey, SLOTS, SUPERSEDED_SPACE, SWEEP_SPACE } from "./formats/store-keys.ts";
+import { moveAside, recordKey, SLOTS, SUPERSEDED_SPACE, SWEEP_SPACE } from "./formats/store-keys.ts";
 import { recordHasJournalTail, storedGroup } from "./load-group.ts";
 import { decodeNote, noteKey } from "./formats/group-note.ts";
 import { decodeSuperseded, supersededKey } from "./formats/superseded.ts";
@@ -458,11 +458,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   async #moveStray(key: string, value: Uint8Array, reason: string): Promise<void> {
     // Rot can make a key of what no caller can name.
     if (!isKey(key)) return;
-    const ops: Op[] = [
-      { op: "put", key: quarantineOther(key, value), value },
-      { op: "del", key },
-    ];
-    await this.queue.alone(() => this.engine.write(ops, { sync: true }));
+    await this.queue.alone(() => this.engine.write(moveAside(key, value), { sync: true }));
     this.onDamage({ id: undefined, record: "catalogue", action: "quarantined", reason });
   }
 }

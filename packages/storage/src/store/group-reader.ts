@@ -23,6 +23,7 @@ import {
   APART_SPACE,
   apartKey,
   journalLog,
+  moveAside,
   quarantineKey,
   quarantineOther,
   recordKey,
@@ -115,7 +116,7 @@ async function moveRest({ backend }: StoreEngine, key: string): Promise<Op[]> {
   const ops: Op[] = [];
   for await (const page of backend.scan({ prefix: APART_SPACE + key })) {
     for (const { key: place, value } of page.filter((entry) => isKey(entry.key))) {
-      ops.push({ op: "put", key: quarantineOther(place, value), value }, { op: "del", key: place });
+      ops.push(...moveAside(place, value));
     }
   }
   for await (const page of backend.listLogs({ prefix: key })) {
@@ -172,7 +173,7 @@ async function readRecords(
     findings.damage.push({ id: findings.id, record: "catalogue", action: again ? "rebuilt" : "quarantined", reason });
     if (value !== undefined) {
       const aside = quarantineKey(key, "c", Number.isFinite(epoch) ? epoch : 0, slot, value);
-      findings.repairs.push({ op: "put", key: aside, value }, { op: "del", key: recordKey(key, slot) });
+      findings.repairs.push(...moveAside(recordKey(key, slot), value, aside));
     }
     if (again !== undefined) records.push(again);
   }
@@ -207,7 +208,7 @@ async function choose(
         reason = corruption(error);
       }
       const aside = quarantineKey(key, "s", record.epoch, slot, bytes);
-      findings.repairs.push({ op: "put", key: aside, value: bytes }, { op: "del", key: at });
+      findings.repairs.push(...moveAside(at, bytes, aside));
     }
     findings.repairs.push(...(await moveParts(engine, record)));
     findings.damage.push({ id: findings.id, record: "snapshot", action: "quarantined", reason });
@@ -235,10 +236,7 @@ async function moveParts({ backend }: StoreEngine, record: GroupRecord): Promise
   for await (const batch of storedParts(backend, record, record.parts)) {
     for (const { key, index, value } of batch) {
       if (value === undefined) continue;
-      ops.push(
-        { op: "put", key: quarantineKey(record.key, "p", record.epoch, index, value), value },
-        { op: "del", key },
-      );
+      ops.push(...moveAside(key, value, quarantineKey(record.key, "p", record.epoch, index, value)));
     }
   }
   return ops;

@@ -10,7 +10,7 @@
  */
 import { Writer } from "@coppice/crdt";
 import { type Entry, isKey, type Op, PAGE_ENTRIES_MAX } from "../backend.ts";
-import { StorageError } from "../error.ts";
+import { newerFormat } from "../error.ts";
 import { encodeUint } from "../group-id.ts";
 import { checkSeal, seal, SEAL_BYTES } from "../sealed.ts";
 import { RECEIPT_SPACE } from "./formats/store-keys.ts";
@@ -60,7 +60,7 @@ export class ReceiptStore {
       if (value === undefined) continue;
       const end = checkSeal(value, key);
       if (value[0] === VERSION) return value.subarray(1, end);
-      throw new StorageError("UNSUPPORTED_FORMAT", `a receipt of format ${value[0]}, written by a newer version`);
+      throw newerFormat("a receipt", value[0]);
     }
     return undefined;
   }

@@ -24,7 +24,7 @@
  */
 import { Reader, Writer } from "@coppice/crdt";
 import { crc32 } from "#platform";
-import { StorageError } from "../error.ts";
+import { StorageError, newerFormat } from "../error.ts";
 import { type Meta, readFacts, readHistory, writeFacts, writeHistory } from "../store/formats/group-meta.ts";
 import { withArrival } from "../store/formats/journal-entry.ts";
 import { type PackedBody, packedBytes, readPackedBody, writePackedBody } from "../store/formats/packed-body.ts";
@@ -85,7 +85,7 @@ export function checkHeader(bytes: Uint8Array): void {
   }
   const version = bytes[HEADER_BYTES - 1];
   if (version === VERSION) return;
-  throw new StorageError("UNSUPPORTED_FORMAT", `an export of format ${version}, written by a newer version`);
+  throw newerFormat("an export", version);
 }
 
 /** Bytes that are copied in one turn of the event loop. */

@@ -4,7 +4,7 @@
  */
 import { Writer } from "@coppice/crdt";
 import type { Op } from "../../backend.ts";
-import { StorageError } from "../../error.ts";
+import { newerFormat } from "../../error.ts";
 import { type GroupId, decodeGroupKey, encodeGroupId } from "../../group-id.ts";
 import { checkSeal, seal } from "../../sealed.ts";
 import type { GroupNote } from "../storage-types.ts";
@@ -30,8 +30,7 @@ export function encodeNote({ id, name, bytes }: GroupNote): Op {
 /** Throws `CORRUPT`, or `UNSUPPORTED_FORMAT` for a record of a newer version. */
 export function decodeNote(value: Uint8Array, key: string): GroupNote {
   const [end, nameAt] = [checkSeal(value, key), key.lastIndexOf("!") + 1];
-  if (value[0] !== VERSION)
-    throw new StorageError("UNSUPPORTED_FORMAT", `a note of format ${value[0]}, written by a newer version`);
+  if (value[0] !== VERSION) throw newerFormat("a note", value[0]);
   const id = decodeGroupKey(key.slice(2, nameAt));
   return { id, name: key.charAt(1) + key.slice(nameAt), bytes: value.subarray(1, end) };
 }

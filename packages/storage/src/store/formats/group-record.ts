@@ -25,7 +25,7 @@
  * record has no bytes, and serves to rebuild the other. Later versions keep version and seal where they are.
  */
 import { type Actor, type HybridTime, Reader, VersionVector } from "@coppice/crdt";
-import { StorageError } from "../../error.ts";
+import { StorageError, newerFormat } from "../../error.ts";
 import { decodeGroupKey, type GroupId } from "../../group-id.ts";
 import { getInt32, putUint32 } from "../../little-endian.ts";
 import { type History, type Meta, readFacts, readHistory, writeFacts, writeHistory } from "./group-meta.ts";
@@ -197,7 +197,7 @@ export function recordFault(bytes: Uint8Array, slot: Slot, seed: number): string
   if (bytes.length < RECORD_BYTES_MIN) return `only ${bytes.length} bytes`;
   if (!isSealed(bytes, seed)) return "the checksum does not match";
   if (bytes[0] !== VERSION && bytes[0] !== VERSION_PARTS) {
-    throw new StorageError("UNSUPPORTED_FORMAT", `a group's record of format ${bytes[0]}, written by a newer version`);
+    throw newerFormat("a group's record", bytes[0]);
   }
   const generation = generationOf(bytes);
   return generation > 0 && slotOf(generation) !== slot ? "it belongs into the other slot" : undefined;

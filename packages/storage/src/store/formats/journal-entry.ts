@@ -11,7 +11,7 @@
  * | seal     | 4: CRC-32 over log, space, sequence number, then these bytes   |
  */
 import { Reader } from "@coppice/crdt";
-import { StorageError } from "../../error.ts";
+import { newerFormat } from "../../error.ts";
 import { type PackedBody, readPackedBody, writePackedBody } from "./packed-body.ts";
 import { checkSeal, decodeSealed, recordWriter, seal } from "../../sealed.ts";
 
@@ -53,7 +53,7 @@ export function endOfEntry(bytes: Uint8Array): number {
 export function decodeEntry(bytes: Uint8Array, log: string, seq: number): JournalEntry {
   const end = checkSeal(bytes, `${log} ${seq}`);
   if (bytes[0] !== VERSION && bytes[0] !== VERSION_WITH_ARRIVAL) {
-    throw new StorageError("UNSUPPORTED_FORMAT", `a journal record of format ${bytes[0]}, written by a newer version`);
+    throw newerFormat("a journal record", bytes[0]);
   }
   return decodeSealed(() => {
     const reader = new Reader(bytes, 1, end);

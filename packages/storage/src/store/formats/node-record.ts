@@ -11,7 +11,7 @@
  * | seal    | 4: CRC-32, see sealed.ts       |
  */
 import { Reader, Writer } from "@coppice/crdt";
-import { StorageError } from "../../error.ts";
+import { newerFormat } from "../../error.ts";
 import type { NodeRecord } from "../storage-types.ts";
 import { checkSeal, decodeSealed, seal } from "../../sealed.ts";
 
@@ -32,7 +32,7 @@ export function encodeNode(record: NodeRecord, key: string): Uint8Array {
 export function decodeNode(bytes: Uint8Array, key: string): NodeRecord {
   const end = checkSeal(bytes, key);
   if (bytes[0] !== VERSION) {
-    throw new StorageError("UNSUPPORTED_FORMAT", `a node record of format ${bytes[0]}, written by a newer version`);
+    throw newerFormat("a node record", bytes[0]);
   }
   return decodeSealed(() => {
     const reader = new Reader(bytes, 1, end);

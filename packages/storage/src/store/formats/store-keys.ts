@@ -22,6 +22,7 @@
  * Log G E: the journal of an epoch.
  */
 import { crc32 } from "#platform";
+import type { Op } from "../../backend.ts";
 import { StorageError } from "../../error.ts";
 import { decodeGroupKey, decodeUint, encodeUint } from "../../group-id.ts";
 
@@ -97,6 +98,14 @@ export function quarantineKey(
 
 export function quarantineOther(key: string, bytes: Uint8Array): string {
   return `${QUARANTINE_SPACE}n${key}!${crc32(bytes).toString(16)}`;
+}
+
+/** The operations that move a damaged value to a key of the quarantine. */
+export function moveAside(key: string, value: Uint8Array, aside: string = quarantineOther(key, value)): Op[] {
+  return [
+    { op: "put", key: aside, value },
+    { op: "del", key },
+  ];
 }
 
 /** The group and the epoch of a journal, from the name of its log. Throws `CORRUPT`. */

@@ -14,7 +14,7 @@
  * | seal    | 4: CRC-32, see sealed.ts      |
  */
 import { Reader, VersionVector, Writer } from "@coppice/crdt";
-import { StorageError } from "../../error.ts";
+import { StorageError, newerFormat } from "../../error.ts";
 import { decodeGroupKey, decodeUint, encodeGroupId, encodeUint } from "../../group-id.ts";
 import type { GroupSnapshot, SupersededState } from "../storage-types.ts";
 import { checkSeal, decodeSealed, seal } from "../../sealed.ts";
@@ -50,10 +50,7 @@ export function decodeSuperseded(bytes: Uint8Array, key: string): SupersededStat
     throw new StorageError("CORRUPT", "no superseded state");
   }
   if (bytes[4] !== VERSION) {
-    throw new StorageError(
-      "UNSUPPORTED_FORMAT",
-      `a superseded state of format ${bytes[4]}, written by a newer version`,
-    );
+    throw newerFormat("a superseded state", bytes[4]);
   }
   return decodeSealed(() => {
     // Numbers have no "!", group keys end with one.
