@@ -11,6 +11,23 @@ export function utf8ToBytes(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
+export function bytesToUtf8(bytes: Uint8Array | undefined): string {
+  return new TextDecoder().decode(bytes);
+}
+
+export function encodeJson(value: unknown): Uint8Array {
+  return utf8ToBytes(JSON.stringify(value));
+}
+
+export function decodeJson(bytes: Uint8Array): unknown {
+  return JSON.parse(bytesToUtf8(bytes));
+}
+
+/** Replaces the two digits in which Base64url differs from Base64. */
+export function urlToBase64(text: string): string {
+  return text.replaceAll("-", "+").replaceAll("_", "/");
+}
+
 export function bytesToHex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

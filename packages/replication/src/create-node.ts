@@ -3,12 +3,14 @@ import { type GroupStorage, createGroupStore } from "@coppice/storage";
 import { startFleetNode } from "#fleet";
 import { validateWriteOptions } from "./access/checks.ts";
 import { prepareClient } from "./client/client-role.ts";
+import type { Core } from "./core/core.ts";
 import { MemberInquiries } from "./member/member-inquiries.ts";
 import { MemberRole } from "./member/member-role.ts";
 import { mergeGroup } from "./member/merge-group.ts";
 import { NodeServices } from "./member/node-services.ts";
 import { Node } from "./member/node.ts";
 import { tabInquiries } from "./member/tab-inquiries.ts";
+import { withScans } from "./member/tab-scans.ts";
 import type { LocalRole } from "./node/local-role.ts";
 import { type NodeKind, type NodeOptions, checkNodeOptions } from "./node/node-options.ts";
 import { resolveStorage } from "./node/node-storage.ts";
@@ -35,7 +37,8 @@ const KIND: NodeKind<Node> = {
     startNode(options, createGroupStore, (parts) => assemble({ ...parts, findKeys }), signal),
   mergeGroup,
   ofTab(storage, createRole) {
-    const services = new NodeServices(storage, createRole);
+    const scanning = withScans(storage, (): Core => services.role.driver.core);
+    const services = new NodeServices(scanning, createRole);
     return new Node(services, tabInquiries(services.role));
   },
 };

@@ -1,7 +1,7 @@
 // A node's Ed25519 key and peer id, stored and written as libp2p does it: a node keeps its id when it changes its
 // transport. Web Crypto signs, so a page loads no code for that.
 import { fromBase64 } from "@coppice/crdt";
-import { bytesToHex, concatBytes, hexToBytes } from "./bytes.ts";
+import { bytesToHex, concatBytes, hexToBytes, urlToBase64 } from "./bytes.ts";
 import { ReplicationError } from "./error.ts";
 import { invalid } from "./option-checks.ts";
 import type { PeerId, TransportContext } from "./transport.ts";
@@ -55,7 +55,7 @@ async function identityOf(seed: Uint8Array): Promise<Identity> {
   const { subtle } = crypto;
   const key = await subtle.importKey("pkcs8", concatBytes(hexToBytes(PKCS8_PREFIX), seed), "Ed25519", true, ["sign"]);
   const { x = "" } = await subtle.exportKey("jwk", key);
-  const publicKey = fromBase64(x.replaceAll("-", "+").replaceAll("_", "/"));
+  const publicKey = fromBase64(urlToBase64(x));
   return {
     id: peerIdOf(publicKey),
     publicKey,

@@ -40,7 +40,7 @@ class Internals {
     given: CrdtType<any, Value, Mutator, View>,
   ): Replica<Value, Mutator, View> | undefined {
     const { core } = this.#open.driver;
-    this.#role.checkDomain?.(id);
+    this.#role.checkDomain(id);
     if (core.groups.has(encodeGroupId(id))) return undefined;
     const type = given.forGroup?.(encodeGroupId(id)) ?? given;
     const group = core.open(id, type, false);

@@ -1,6 +1,6 @@
 import { abortable, onAbort } from "@coppice/storage/basics";
-import { ReplicationError, closed } from "./error.ts";
-import { type OptionNames, checkNames } from "./option-checks.ts";
+import { closed } from "./error.ts";
+import { type OptionNames, checkNames, invalid } from "./option-checks.ts";
 
 /** A timeout and an abort signal. */
 export interface WaitOptions {
@@ -17,8 +17,7 @@ export const WAIT_MS = 10_000;
 /** The timeout of a wait. Throws `INVALID_OPTIONS`. */
 export function checkTimeout(timeoutMs: number = WAIT_MS): number {
   if (Number.isFinite(timeoutMs) && timeoutMs >= 0 && timeoutMs < 2 ** 31) return timeoutMs;
-  const message = `timeoutMs must be a number of milliseconds from 0 to 2147483647, not ${String(timeoutMs)}`;
-  throw new ReplicationError("INVALID_OPTIONS", message);
+  throw invalid(`timeoutMs must be a number of milliseconds from 0 to 2147483647, not ${String(timeoutMs)}`);
 }
 
 /** Options of a wait, with the defaults filled in. Throws `INVALID_OPTIONS`. */

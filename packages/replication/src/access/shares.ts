@@ -1,6 +1,6 @@
 // What a node has shared by links. Each secret stands for one rule; only its hash is stored.
 import { type GroupId, type BaseGroupStorage, StorageError, checkGroupId } from "@coppice/storage";
-import { bytesToHex, randomBytes, sha256, utf8ToBytes } from "../bytes.ts";
+import { bytesToHex, randomBytes, sha256, utf8ToBytes, decodeJson, encodeJson } from "../bytes.ts";
 import type { Rules, User } from "../core/permissions/rules.ts";
 import { checkNames, checkStrings, invalid } from "../option-checks.ts";
 import { SHARE_SECRET, formatShareLink, isShareLevel } from "./share-link.ts";
@@ -76,7 +76,7 @@ export class Shares {
     }
     const bytes = await environment.storage.readSecret(FILE);
     try {
-      return new Shares(environment, bytes === undefined ? [] : JSON.parse(new TextDecoder().decode(bytes)));
+      return new Shares(environment, bytes === undefined ? [] : (decodeJson(bytes) as StoredShare[]));
     } catch (cause) {
       const message = `the list of share links cannot be read: remove the file ${FILE}, and share again`;
       throw new StorageError("CORRUPT", message, { cause });
@@ -84,7 +84,7 @@ export class Shares {
   }
 
   async #reload(rows: ShareRows): Promise<void> {
-    const stored = (await rows.list()).map((body) => JSON.parse(new TextDecoder().decode(body)) as StoredShare);
+    const stored = (await rows.list()).map((body) => decodeJson(body) as StoredShare);
     const former = [...this.#shares.keys()];
     this.#shares.clear();
     for (const share of stored) this.#shares.set(share.id, share);
@@ -132,7 +132,7 @@ export class Shares {
   async #store(share: StoredShare): Promise<void> {
     const { rows } = this.#environment;
     const lifetimeMs = share.expiresAt && Math.ceil(share.expiresAt - this.#environment.now());
-    if (rows !== undefined) return await rows.add(share.id, utf8ToBytes(JSON.stringify(share)), lifetimeMs);
+    if (rows !== undefined) return await rows.add(share.id, encodeJson(share), lifetimeMs);
     this.#shares.set(share.id, share);
     await this.#write().catch((error: unknown) => {
       this.#shares.delete(share.id);

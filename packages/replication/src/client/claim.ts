@@ -1,4 +1,5 @@
 // Derives a name for a client's user before a server has identified that user; see `Authors`.
+import { urlToBase64 } from "../bytes.ts";
 import { CHANGING, CONSTANT } from "../core/client/writes/authors.ts";
 import { nodeDigits } from "../core/node-name.ts";
 import type { ResolvedNodeOptions } from "../node/settings.ts";
@@ -15,7 +16,7 @@ export function claimOf({ user, credential }: ResolvedNodeOptions, fetched?: rea
 /** The issuer and subject of a JSON Web Token, which stay the same when it is renewed. The server verifies the token. */
 function subjectOf(token = ""): string | undefined {
   try {
-    const payload = atob((token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/"));
+    const payload = atob(urlToBase64(token.split(".")[1] ?? ""));
     const { iss, sub } = JSON.parse(payload) as { iss?: string; sub?: string };
     return sub && `${iss} ${sub}`;
   } catch {

@@ -1,5 +1,6 @@
 // The levels that a client last heard, kept beside its other small files: JSON, a list of `[key, level, since, isAltered]`.
 import { type BaseGroupStorage, decodeGroupKey } from "@coppice/storage";
+import { decodeJson, encodeJson } from "../bytes.ts";
 import type { OwnLevel } from "../core/client/own-levels.ts";
 import { LEVELS, type Level } from "../core/wire/messages.ts";
 
@@ -10,12 +11,7 @@ export async function readLevels(storage: BaseGroupStorage): Promise<ReadonlyMap
   const bytes = await storage.readSecret(FILE);
   if (bytes === undefined) return levels;
   try {
-    for (const [key, level, since, isAltered] of JSON.parse(new TextDecoder().decode(bytes)) as [
-      string,
-      Level,
-      number,
-      unknown,
-    ][]) {
+    for (const [key, level, since, isAltered] of decodeJson(bytes) as [string, Level, number, unknown][]) {
       decodeGroupKey(key);
       if (LEVELS.includes(level) && Number.isFinite(since))
         levels.set(key, { level, since, isAltered: isAltered === true });
@@ -28,5 +24,5 @@ export async function readLevels(storage: BaseGroupStorage): Promise<ReadonlyMap
 
 export async function writeLevels(storage: BaseGroupStorage, levels: ReadonlyMap<string, OwnLevel>): Promise<void> {
   const rows = [...levels].map(([key, { level, since, isAltered }]) => [key, level, since, isAltered]);
-  await storage.writeSecret(FILE, new TextEncoder().encode(JSON.stringify(rows)));
+  await storage.writeSecret(FILE, encodeJson(rows));
 }

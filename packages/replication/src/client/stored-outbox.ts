@@ -1,5 +1,6 @@
 // A client's outbox record, kept beside its other small files: JSON, the record with the number of the start that wrote it.
 import type { BaseGroupStorage } from "@coppice/storage";
+import { decodeJson, encodeJson } from "../bytes.ts";
 import type { OutboxRecord } from "../core/client/writes/outbox.ts";
 
 const FILE = "outbox";
@@ -9,7 +10,7 @@ export async function readOutbox(storage: BaseGroupStorage, starts: number): Pro
   const bytes = await storage.readSecret(FILE);
   if (bytes === undefined) return undefined;
   try {
-    const record = JSON.parse(new TextDecoder().decode(bytes)) as OutboxRecord;
+    const record = decodeJson(bytes) as OutboxRecord;
     // A released version has used the store since, and sends events without updating the record.
     for (const notes of Object.values(record.groups)) if (record.start !== starts) delete notes.neverSentAfter;
     return record;
@@ -19,5 +20,5 @@ export async function readOutbox(storage: BaseGroupStorage, starts: number): Pro
 }
 
 export function writeOutbox(storage: BaseGroupStorage, record: OutboxRecord, start: number): Promise<void> {
-  return storage.writeSecret(FILE, new TextEncoder().encode(JSON.stringify({ ...record, start })));
+  return storage.writeSecret(FILE, encodeJson({ ...record, start }));
 }

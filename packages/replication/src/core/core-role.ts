@@ -37,6 +37,10 @@ export interface CoreRole extends PeerRole, TableRole {
   moved?(group: Group): void;
   /** A group was loaded, or has changed in this tick. */
   changed?(group: Group): void;
+  /** This node's deletion of a group is stored. */
+  deleted?(group: Group): void;
+  /** Whether a client of this node hears of a group. */
+  hasClients?(group: Group): boolean;
   /** Throws while own writes are refused. */
   checkWritable?(): void;
   /** An own run is complete. `isNew`: it cannot have left this node before. */

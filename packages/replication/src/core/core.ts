@@ -162,7 +162,7 @@ export class Core {
       arrivalOf: (engine) => this.role.arrivalOf?.(engine),
       unstoredRuns: options.unstoredRuns,
       publishesAtOnce: (group) => options.publishesAtOnce?.(group.domain, group.key) === true,
-      hasClients: (group) => this.peerTable.audience(group).some(({ id }) => !this.peerTable.members.has(id)),
+      hasClients: (group) => this.role.hasClients?.(group) === true,
       committing: (commit) => this.role.committing?.(commit),
       commit: (commit, sync) => {
         const write = (failure?: Error): void =>
@@ -406,8 +406,7 @@ export class Core {
     for (const [number, { parts, omit }] of this.notes.in(group))
       if (parts !== undefined && omit === undefined) this.notes.add(group, number, { isNeedless: true });
     this.table.delete(group, () => {
-      const clients = this.peerTable.audience(group).filter(({ id }) => !this.peers.has(id));
-      for (const client of clients) this.#sync.antiEntropy.tell(client, group, "tell");
+      this.role.deleted?.(group);
       then();
     });
   }

@@ -147,6 +147,19 @@ export class MemberProtocol implements CoreRole {
     this.collection.check(group);
   }
 
+  deleted(group: Group): void {
+    for (const client of this.#clientsOf(group)) this.#environment.antiEntropy.tell(client, group, "tell");
+  }
+
+  hasClients(group: Group): boolean {
+    return this.#clientsOf(group).length > 0;
+  }
+
+  #clientsOf(group: Group): Peer[] {
+    const { peers } = this.#environment.core;
+    return peers.audience(group).filter(({ id }) => !peers.members.has(id));
+  }
+
   /**
    * Whether a restore drops events of a group. They may have arrived after it, which no clock can rule out, and every other
    * node that has them drops them too.

@@ -1,12 +1,11 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
-import { type GroupId, type NodeRecord } from "@coppice/storage";
+import { type NodeRecord } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
 import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
-import { checkDomain } from "../node/settings.ts";
 import type { NodeParts } from "../node/start-node.ts";
 import type { SaveFacts } from "../node/unsent-groups.ts";
 import type { PeerId } from "../transport.ts";
@@ -77,10 +76,6 @@ export class MemberRole extends LocalRole {
 
   protected override knownAddresses(former: readonly string[]): readonly string[] {
     return this.#known.toStore(former);
-  }
-
-  checkDomain(id: GroupId): void {
-    checkDomain(this.driver.options, id);
   }
 
   protected override needsProbe(key: string): boolean {

@@ -12,6 +12,7 @@ import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol } from "../core/member-protocol.ts";
 import type { WriteGuard } from "../core/serving/write-guard.ts";
 import type { Driver } from "../node/driver.ts";
+import { lagsOf, withLags } from "../node/node-reports.ts";
 import type { NodeHooks, Role } from "../node/role.ts";
 import { ContentChecksums } from "./content-checksums.ts";
 import type { Fleet } from "./fleet.ts";
@@ -20,7 +21,7 @@ import { createGuard } from "./node-guard.ts";
 import { type Recorder, exportMetrics } from "./node-metrics.ts";
 import type { UserRate } from "../core/serving/user-rates.ts";
 import type { Receipts } from "./receipts.ts";
-import { checkMember } from "./rosters.ts";
+import { checkDomain, checkMember } from "./rosters.ts";
 import type { UserWrites } from "./user-writes.ts";
 
 /** Unused groups are unloaded after at least this many were activated by a scan. */
@@ -80,6 +81,8 @@ export class NodeServices<OwnRole extends Role = Role> {
         },
       },
       checkMember: ({ domain }) => checkMember(this.#driver.options, domain, this.#driver.id),
+      checkDomain: (id) => checkDomain(this.#driver.options, id),
+      withLags: (peers) => withLags(peers, lagsOf(this.#driver.core)),
       created: (id) => this.#noteLookalike(id),
     };
   }

@@ -1,9 +1,17 @@
-import { formatGroupId } from "@coppice/storage";
+import { formatGroupId, type GroupId, domainOf } from "@coppice/storage";
+import { invalid } from "../option-checks.ts";
 import type { GroupView } from "../core/directory/group.ts";
 import { outsidersIn } from "../core/sync/closed-membership.ts";
 import { ReplicationError } from "../error.ts";
 import type { PeerId } from "../transport.ts";
 import type { ResolvedNodeOptions } from "../node/settings.ts";
+
+/** See `Role.checkDomain`. */
+export function checkDomain({ domains }: ResolvedNodeOptions, id: GroupId): void {
+  if (domains?.includes(domainOf(id)) ?? true) return;
+  const known = domains?.map((domain) => JSON.stringify(domain)).join(", ");
+  throw invalid(`group ${formatGroupId(id)}: this node replicates the domains ${known} only; add that of the group`);
+}
 
 /** Throws `NO_MEMBERSHIP` where a domain has a roster that does not name a node. */
 export function checkMember({ rosters }: ResolvedNodeOptions, domain: string, self: PeerId): void {

@@ -1,5 +1,6 @@
 // What collection must remember across restarts, in two of a node's small files. Both are JSON.
 import type { NodeRecord } from "@coppice/storage";
+import { decodeJson, encodeJson } from "../bytes.ts";
 import type { Collection } from "../core/sync/collection.ts";
 import type { FormerLineage } from "../core/sync/lineage.ts";
 import type { Driver } from "../node/driver.ts";
@@ -64,7 +65,7 @@ class JsonFile {
   async read<Value>(parse: (stored: unknown) => Value): Promise<Value | undefined> {
     try {
       const bytes = await this.#driver.storage.readSecret(this.#name);
-      return parse(bytes && JSON.parse(new TextDecoder().decode(bytes)));
+      return parse(bytes && decodeJson(bytes));
     } catch (error) {
       this.#failed(error);
       return undefined;
@@ -85,7 +86,7 @@ class JsonFile {
     if (value === undefined) return;
     this.#unsaved = undefined;
     try {
-      await this.#driver.storage.writeSecret(this.#name, new TextEncoder().encode(JSON.stringify(value)));
+      await this.#driver.storage.writeSecret(this.#name, encodeJson(value));
     } catch (error) {
       this.#unsaved ??= value;
       this.#failed(error);

@@ -96,7 +96,7 @@ export class BaseNode implements AsyncDisposable {
       if (options !== NO_OPTIONS) checkNames("open", options, OPEN_OPTIONS);
       checkType(type);
       const key = encodeGroupId(id);
-      this.#role.checkDomain?.(id);
+      this.#role.checkDomain(id);
       checkAborted(options.signal);
       return this.#role.open(id, key, type, options);
     } catch (error) {

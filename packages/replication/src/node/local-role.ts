@@ -14,7 +14,7 @@ import { Watchers } from "../watchers.ts";
 import type { Driver } from "./driver.ts";
 import { statusOf } from "./group-status.ts";
 import { activate, known, nextMove, tryToLoad } from "./groups.ts";
-import { type PeerStatus, lagsOf, peerStatus } from "./node-reports.ts";
+import { type PeerStatus, peerStatus } from "./node-reports.ts";
 import { type LinkConditions, PeerWaits } from "./peer-waits.ts";
 import { Pins } from "./pins.ts";
 import type { NodeHooks, OpenOptions, Role } from "./role.ts";
@@ -65,6 +65,10 @@ export class LocalRole implements Role, LinkConditions {
   }
 
   // Groups
+
+  checkDomain(id: GroupId): void {
+    this.#hooks.checkDomain?.(id);
+  }
 
   async open<Value, Mutator extends View, View>(
     id: GroupId,
@@ -214,8 +218,8 @@ export class LocalRole implements Role, LinkConditions {
   }
 
   peers(): readonly PeerStatus[] {
-    const lags = lagsOf(this.driver.core);
-    return [...this.driver.core.peers.values()].map((peer) => peerStatus(peer, lags));
+    const peers = [...this.driver.core.peers.values()].map(peerStatus);
+    return this.#hooks.withLags?.(peers) ?? peers;
   }
 
   async connect(address: string, options: SignalOptions): Promise<PeerId> {

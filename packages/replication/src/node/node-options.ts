@@ -1,10 +1,17 @@
 // The options of `createNode`: their types, defaults and checks.
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, type GroupStorage, type StorageBackend, domainOf, encodeGroupId } from "@coppice/storage";
+import {
+  type BaseGroupStorage,
+  type GroupId,
+  type GroupStorage,
+  type StorageBackend,
+  domainOf,
+  encodeGroupId,
+} from "@coppice/storage";
 import type { SharedJournal } from "@coppice/storage/fleet";
 import type { Durability, Publish } from "../core/lifecycle/commit-pipeline.ts";
 import { DEFAULT_LIMITS, type Limits } from "../core/limits.ts";
-import { type Logger, silentLogger, unfailing } from "../logger.ts";
+import { type Logger, silentLogger, checkLogger } from "../logger.ts";
 import { type OptionNames, checkInterval, checkNames, checkStrings, invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
@@ -49,7 +56,7 @@ export interface NodeKind<Made extends BaseNode = BaseNode> {
   /** Of a kind that makes members. */
   readonly mergeGroup?: MergeGroup;
   /** Makes the node of a tab. */
-  ofTab(storage: GroupStorage, createRole: (hooks: NodeHooks) => Role & TabCalls): Made;
+  ofTab(storage: BaseGroupStorage, createRole: (hooks: NodeHooks) => Role & TabCalls): Made;
 }
 
 /** The options of a node, after a storage URI was resolved. */
@@ -240,6 +247,8 @@ export function checkNodeOptions(options: NodeOptions): void {
   checkTransport("clients", options.clients);
   checkRole(options);
   checkAccess(options.access);
+  if (options.tabs !== undefined && (options.clients ?? options.access) !== undefined)
+    throw invalid("a browser node cannot serve clients: omit clients and access");
   if (options.domains !== undefined) {
     checkStrings("domains", options.domains);
     if (options.replicate !== undefined)
@@ -282,7 +291,7 @@ export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
     idleGraceMs: checkInterval("idleGraceMs", options.idleGraceMs ?? 60_000),
     heartbeatMs: checkInterval("heartbeatMs", options.heartbeatMs ?? 1000),
     limits: checkLimits(options.limits ?? {}),
-    logger: unfailing(checkLogger(options.logger ?? silentLogger)),
+    logger: checkLogger(options.logger ?? silentLogger),
     onNotice: checkCallable("onNotice", options.onNotice ?? (() => {})),
     now: checkCallable("now", options.now ?? Date.now),
   };
@@ -350,14 +359,6 @@ function checkPolicy(place: string, own: DomainPolicy, fallback: ResolvedPolicy)
   const isOff = snapshotIntervalMs === false || snapshotIntervalMs === undefined;
   const intervalMs = isOff ? undefined : checkInterval(`${place}snapshotIntervalMs`, snapshotIntervalMs);
   return { durability, publish, snapshotIntervalMs: intervalMs };
-}
-
-function checkLogger(logger: Logger): Logger {
-  for (const level of ["debug", "info", "warn", "error"] as const) {
-    if (typeof logger[level] !== "function")
-      throw invalid(`logger has no method ${level}; pass a pino-compatible logger`);
-  }
-  return logger;
 }
 
 function checkLimits(own: Partial<Limits>): Limits {

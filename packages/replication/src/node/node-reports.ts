@@ -36,8 +36,8 @@ export interface PeerStatus {
   readonly clockOffsetMs?: number | undefined;
 }
 
-export function peerStatus(peer: Peer, all: readonly Lag[]): PeerStatus {
-  const lags = all.filter((lag) => lag.peer === peer.id);
+/** A node of `createClient` keeps no track of lags; {@link withLags} adds those of other nodes. */
+export function peerStatus(peer: Peer): PeerStatus {
   return {
     id: peer.id,
     addresses: peer.link.addresses,
@@ -48,12 +48,25 @@ export function peerStatus(peer: Peer, all: readonly Lag[]): PeerStatus {
     bytesOut: peer.counts.bytesOut,
     queueBytes: peer.queueBytes,
     lastSyncAt: peer.lastSyncAt,
-    differingGroups: lags.length,
-    lagEvents: lags.reduce((sum, { missingHere }) => sum + missingHere, 0),
-    lagMs: lags.reduce((most, { ms }) => Math.max(most, ms), 0),
-    stuckGroups: lags.filter(({ isStuck }) => isStuck).length,
+    differingGroups: 0,
+    lagEvents: 0,
+    lagMs: 0,
+    stuckGroups: 0,
     clockOffsetMs: peer.clockAheadMs,
   };
+}
+
+export function withLags(peers: readonly PeerStatus[], all: readonly Lag[]): PeerStatus[] {
+  return peers.map((peer) => {
+    const lags = all.filter((lag) => lag.peer === peer.id);
+    return {
+      ...peer,
+      differingGroups: lags.length,
+      lagEvents: lags.reduce((sum, { missingHere }) => sum + missingHere, 0),
+      lagMs: lags.reduce((most, { ms }) => Math.max(most, ms), 0),
+      stuckGroups: lags.filter(({ isStuck }) => isStuck).length,
+    };
+  });
 }
 
 /** The known difference between this node and a peer in one group. */

@@ -7,7 +7,7 @@ import {
 } from "@coppice/storage";
 import { storageOf } from "@coppice/storage";
 import type { StorageTarget } from "@coppice/storage/registry";
-import { ReplicationError } from "../error.ts";
+import { invalid } from "../option-checks.ts";
 
 /** What a node can store in; a URI or options only where `@coppice/storage/registry` is imported. */
 export type NodeStorage = StorageBackend | GroupStorage | StorageTarget | string;
@@ -30,10 +30,15 @@ export function groupStorage<Store>(
   if (typeof storage === "object" && storage !== null && typeof storage.listGroups === "function") return storage;
   const message =
     'storage must be a backend, such as memoryStorage() or levelStorage("./data"); createNode also takes a URI such as "level:./data"';
-  throw new ReplicationError("INVALID_OPTIONS", message);
+  throw invalid(message);
 }
 
 function isText(storage: NodeStorage): storage is StorageTarget | string {
   if (typeof storage === "string") return true;
   return typeof storage === "object" && storage !== null && "scheme" in storage && !("listGroups" in storage);
+}
+
+/** Stands for what a tab's storage lacks: what a node needs only to start on a store, or to run a transport. */
+export function holderOnly(): never {
+  throw new TypeError("only the tab that holds the store reads this");
 }

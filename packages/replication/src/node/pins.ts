@@ -1,5 +1,5 @@
 import { type GroupId, type BaseGroupStorage, StorageError, formatGroupId } from "@coppice/storage";
-import { utf8ToBytes } from "../bytes.ts";
+import { decodeJson, encodeJson } from "../bytes.ts";
 import { isPrefix, selectionOf } from "../core/directory/selections.ts";
 import type { Group } from "../core/directory/group.ts";
 import { ReplicationError } from "../error.ts";
@@ -15,7 +15,7 @@ export async function readPins(storage: BaseGroupStorage): Promise<readonly stri
   const bytes = await storage.readSecret(FILE);
   if (bytes === undefined) return [];
   try {
-    const pins: unknown = JSON.parse(new TextDecoder().decode(bytes));
+    const pins: unknown = decodeJson(bytes);
     if (Array.isArray(pins) && pins.every((pin) => typeof pin === "string")) {
       for (const pin of pins) isPrefix(pin);
       return pins;
@@ -66,8 +66,7 @@ export class Pins {
   }
 
   #write(): Promise<void> {
-    const write = (): Promise<void> =>
-      this.#driver.storage.writeSecret(FILE, utf8ToBytes(JSON.stringify([...this.#pins])));
+    const write = (): Promise<void> => this.#driver.storage.writeSecret(FILE, encodeJson([...this.#pins]));
     return (this.#written = this.#written.then(write, write));
   }
 

@@ -31,6 +31,10 @@ export interface NodeHooks extends DriverHooks {
   created?(id: GroupId): void;
   /** See `HostEnvironment.checkMember`. */
   checkMember?(group: Group): void;
+  /** See `Role.checkDomain`. */
+  checkDomain?(id: GroupId): void;
+  /** Fills in how far each peer differs from this node. */
+  withLags?(peers: readonly PeerStatus[]): readonly PeerStatus[];
 }
 
 /** The methods of `BaseNode` check their arguments and then call the methods of the same names here. */
@@ -45,7 +49,7 @@ export interface Role extends HostEnvironment {
     options: OpenOptions,
   ): Promise<Replica<Value, Mutator, View>>;
   /** Throws `INVALID_OPTIONS` for a group of a domain that the node does not replicate: it would be cut off from all others. */
-  checkDomain?(id: GroupId): void;
+  checkDomain(id: GroupId): void;
   /** A new handle of a group. */
   host(group: Group, type: AnyCrdtType): GroupHost;
   delete(id: GroupId, signal: AbortSignal | undefined): Promise<void>;

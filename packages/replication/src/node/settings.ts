@@ -1,12 +1,11 @@
 // The options of a running node, checked and with their defaults.
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, domainOf, formatGroupId, groupKeyPrefixes } from "@coppice/storage";
+import { type GroupId, groupKeyPrefixes } from "@coppice/storage";
 import type { Access, CredentialSource } from "../access/access-options.ts";
 import type { Durability, Publish } from "../core/lifecycle/commit-pipeline.ts";
 import type { Limits } from "../core/limits.ts";
 import { ReplicationError } from "../error.ts";
 import type { Logger } from "../logger.ts";
-import { invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
 
 /** A report of a background event, for operators. */
@@ -71,13 +70,6 @@ export function checkType(type: unknown): void {
 export function isType(type: unknown): boolean {
   const { name, create, mutator } = (type ?? {}) as Partial<AnyCrdtType>;
   return typeof name === "string" && typeof create === "function" && typeof mutator === "function";
-}
-
-/** See `Role.checkDomain`. */
-export function checkDomain({ domains }: ResolvedNodeOptions, id: GroupId): void {
-  if (domains?.includes(domainOf(id)) ?? true) return;
-  const known = domains?.map((domain) => JSON.stringify(domain)).join(", ");
-  throw invalid(`group ${formatGroupId(id)}: this node replicates the domains ${known} only; add that of the group`);
 }
 
 export type Policies = Pick<ResolvedNodeOptions, "policy" | "policies" | "groupPolicies">;

@@ -14,7 +14,7 @@ import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError, groupDeleted } from "../error.ts";
-import { type OptionNames, type SignalOptions, checkNames, checkSignal } from "../option-checks.ts";
+import { type OptionNames, type SignalOptions, checkNames, checkSignal, invalid } from "../option-checks.ts";
 import type { GroupStatus } from "./group-status.ts";
 import type { PresenceEnvironment } from "./presence.ts";
 import { decodeSessionToken, replicaToken } from "./session-token.ts";
@@ -29,6 +29,7 @@ import {
   PeerAcknowledgement,
   Write,
   timedOut,
+  whoAnswered,
 } from "./write.ts";
 
 const MUTATE_OPTIONS: OptionNames<MutateOptions> = { ack: true, timeoutMs: true, signal: true };
@@ -353,9 +354,7 @@ export class GroupHost {
     const limitMs = checkTimeout(timeoutMs);
     this.engine();
     const level = this.#quorum(from);
-    if (level === undefined) {
-      throw new ReplicationError("INVALID_OPTIONS", 'from must be a positive integer, "majority" or "all"');
-    }
+    if (level === undefined) throw invalid('from must be a positive integer, "majority" or "all"');
     let handle: ReadHandle | undefined;
     await this.#wait(
       limitMs,
@@ -366,8 +365,7 @@ export class GroupHost {
         return () => asked.cancel();
       },
       () => {
-        const answered = handle?.answered() ?? [];
-        const who = answered.length === 0 ? "none answered" : `${answered.length} answered: ${answered.join(", ")}`;
+        const who = whoAnswered(handle);
         const message = `a read from ${level.replicas === 1 ? "1 peer" : `${level.replicas} peers`} of group ${formatGroupId(this.#group.id)} was not done within ${limitMs} ms; ${who}`;
         return new ReplicationError("TIMEOUT", message);
       },

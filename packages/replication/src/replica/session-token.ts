@@ -9,6 +9,7 @@
  */
 import { type Dot, Reader, SEQ_MAX, VersionVector, Writer, fromBase64, toBase64 } from "@coppice/crdt";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
+import { urlToBase64 } from "../bytes.ts";
 import { ALL_ACTORS, type Point } from "../core/sync/catch-up.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { ReplicationError } from "../error.ts";
@@ -68,7 +69,7 @@ export function replicaToken(engine: GroupEngine, latest: readonly Dot[] = engin
 export function decodeSessionToken(token: string): SessionPoints {
   if (typeof token !== "string" || token.length > SESSION_TOKEN_BYTES_MAX) throw invalid();
   try {
-    const reader = new Reader(fromBase64(token.replaceAll("-", "+").replaceAll("_", "/")));
+    const reader = new Reader(fromBase64(urlToBase64(token)));
     if (reader.byte() !== FORMAT) throw invalid();
     const points = new Map<string, Point>();
     for (let left = reader.count(GROUP_BYTES_MIN); left > 0; left--) {

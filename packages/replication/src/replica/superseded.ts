@@ -1,8 +1,8 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, type BaseGroupStorage, type SupersededState } from "@coppice/storage";
+import { decodeJson } from "../bytes.ts";
 import { keptBody, keptType } from "../core/group/kept-state.ts";
 import { type SetAsideWrite, roundPrefix } from "../core/group/set-aside-writes.ts";
-import { decodeJson } from "../core/group/write-notes.ts";
 import { ReplicationError } from "../error.ts";
 
 /**

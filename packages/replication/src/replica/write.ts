@@ -116,6 +116,12 @@ export class PeerAcknowledgement implements Acknowledgement {
   }
 }
 
+/** Names the peers that answered before a wait timed out. */
+export function whoAnswered(handle: Pick<AckHandle, "answered"> | undefined): string {
+  const answered = handle?.answered() ?? [];
+  return answered.length === 0 ? "none answered" : `${answered.length} answered: ${answered.join(", ")}`;
+}
+
 /** Why a write was not acknowledged by peers. */
 export function timedOut(
   level: { readonly replicas: number; readonly durable: boolean },
@@ -124,9 +130,8 @@ export function timedOut(
 ): ReplicationError {
   const noun = level.replicas === 1 ? "replica" : "replicas";
   const wanted = `${level.replicas} ${level.durable ? "durable " : ""}${noun}`;
-  const [answered, undurable] = [handle?.answered() ?? [], handle?.undurable() ?? []];
-  const who = answered.length === 0 ? "none answered" : `${answered.length} answered: ${answered.join(", ")}`;
+  const undurable = handle?.undurable() ?? [];
   const others = undurable.length === 0 ? "" : `; applied, but not on stable storage, at ${undurable.join(", ")}`;
-  const message = `${wanted} wanted within ${timeoutMs} ms, ${who}${others}; the write stays applied`;
+  const message = `${wanted} wanted within ${timeoutMs} ms, ${whoAnswered(handle)}${others}; the write stays applied`;
   return new ReplicationError("TIMEOUT", message);
 }

@@ -1,5 +1,6 @@
 // Takes in the stores that tabs once had for themselves.
 import { type StorageBackend, formatGroupId } from "@coppice/storage";
+import { bytesToUtf8, utf8ToBytes } from "../bytes.ts";
 import type { Group } from "../core/directory/group.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
 import { createClient } from "../create-client.ts";
@@ -61,7 +62,7 @@ async function eachGroup(
 /** Rejects when the node closes or its storage fails, which the save state shows. */
 async function compareAll(node: BaseNode, stores: readonly StorageBackend[]): Promise<void> {
   const { driver } = openRole(node);
-  const done = new Set(new TextDecoder().decode(await driver.storage.readSecret(FILE)).split("\n"));
+  const done = new Set(bytesToUtf8(await driver.storage.readSecret(FILE)).split("\n"));
   const before = done.size;
   for (const store of stores) {
     await eachGroup(node, store, async (source, group) => {
@@ -73,7 +74,7 @@ async function compareAll(node: BaseNode, stores: readonly StorageBackend[]): Pr
       done.add(line);
     });
   }
-  if (done.size > before) await driver.storage.writeSecret(FILE, new TextEncoder().encode([...done].join("\n")));
+  if (done.size > before) await driver.storage.writeSecret(FILE, utf8ToBytes([...done].join("\n")));
 }
 
 /**

@@ -19,9 +19,9 @@ import { renamed } from "./released-renames.ts";
 const CAUSE = "it depends on a write that does not count";
 
 export class GroupCopy {
-  readonly group: Group;
+  declare readonly group: Group;
   /** This tab among the origins of presence and broadcasts: `NODE/TAB`. */
-  readonly origin: string;
+  declare readonly origin: string;
   readonly presenceWatchers: Watchers<() => void> = new Watchers();
   readonly broadcastWatchers: Watchers<(message: Uint8Array, origin: PeerId) => void> = new Watchers();
   readonly accessWatchers: Watchers<(level: Level) => void> = new Watchers();

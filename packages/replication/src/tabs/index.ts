@@ -60,8 +60,6 @@ function sharedBackend(options: NodeOptions): StorageBackend {
   }
   if (options.transport !== undefined)
     throw invalid("with tabs, the transport is given as sharedTabs({ transport: () => … })");
-  if ((options.clients ?? options.access) !== undefined)
-    throw invalid("a browser node cannot serve clients: omit clients and access");
   if ([options, ...Object.values(policies)].some(({ durability }) => durability === "snapshot")) {
     throw invalid('tabs needs a journal: use durability "log"');
   }

@@ -18,8 +18,8 @@ export function rowOf(core: Core, group: GroupView): Row {
 }
 
 export class Subscription {
-  readonly group: Group;
-  readonly host: GroupHost;
+  declare readonly group: Group;
+  declare readonly host: GroupHost;
   /** Still to be passed on to the tab. */
   readonly broadcasts: (readonly [Uint8Array, PeerId])[] = [];
   readonly #core: Core;

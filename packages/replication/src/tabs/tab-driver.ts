@@ -14,8 +14,8 @@ import { type HolderStatus, type News, type Row, type Update, pack } from "./mes
 import { TabHost } from "./tab-host.ts";
 
 export class TabDriver extends Driver {
-  readonly link: HolderLink;
-  holder: HolderStatus;
+  declare readonly link: HolderLink;
+  declare holder: HolderStatus;
   /** By group key. */
   readonly #copies = new Map<string, GroupCopy>();
 

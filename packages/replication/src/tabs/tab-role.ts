@@ -7,7 +7,6 @@ import type { Group } from "../core/directory/group.ts";
 import { LocalRole } from "../node/local-role.ts";
 import type { Lag, PeerStatus } from "../node/node-reports.ts";
 import type { NodeHooks, OpenOptions, TabCalls } from "../node/role.ts";
-import { checkDomain } from "../node/settings.ts";
 import type { SaveFacts } from "../node/unsent-groups.ts";
 import type { SignalOptions } from "../option-checks.ts";
 import type { GroupHost } from "../replica/group-host.ts";
@@ -47,10 +46,6 @@ export class TabRole extends LocalRole implements TabCalls {
   ): Promise<Result> {
     await abortable(this.driver.committed(), signal);
     return (await this.driver.link.call("node", [method, cloneable(argument), options], signal)) as Result;
-  }
-
-  checkDomain(id: GroupId): void {
-    checkDomain(this.driver.options, id);
   }
 
   /** Opens a group at the holder, and then here. */

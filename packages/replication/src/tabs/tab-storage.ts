@@ -1,16 +1,15 @@
 // The storage of a tab's node: the holder.
 import "@coppice/storage/dispose-symbols";
 import {
+  type BaseGroupStorage,
   type GroupCommit,
   type GroupId,
-  type GroupStorage,
   type StoredGroup,
-  decodeGroupKey,
   encodeGroupId,
 } from "@coppice/storage";
-import { checkAborted } from "@coppice/storage/basics";
 import type { Core } from "../core/core.ts";
 import { emptyMeta } from "../core/directory/group.ts";
+import { holderOnly } from "../node/node-storage.ts";
 import type { HolderLink } from "./holder-link.ts";
 import { unpack } from "./messages.ts";
 
@@ -23,7 +22,7 @@ export interface TabStorageEnvironment {
   close(): Promise<void>;
 }
 
-export function tabStorage({ link, canSync, core, commit, close }: TabStorageEnvironment): GroupStorage {
+export function tabStorage({ link, canSync, core, commit, close }: TabStorageEnvironment): BaseGroupStorage {
   const sync = async (): Promise<void> => void (await link.call("node", ["sync", undefined, {}]));
   const load = async (id: GroupId): Promise<StoredGroup | undefined> => {
     const stored = await link.call("load", [id]);
@@ -51,13 +50,6 @@ export function tabStorage({ link, canSync, core, commit, close }: TabStorageEnv
       if (canSync && options?.sync === true) await sync();
     },
     load,
-    async *loadGroups(options) {
-      for (const key of [...core().groups.keys()].sort()) {
-        checkAborted(options?.signal);
-        const stored = await load(decodeGroupKey(key));
-        if (stored !== undefined) yield [stored];
-      }
-    },
     async *listSuperseded(options) {
       yield (await link.call("superseded", [options?.id], options?.signal)).map(unpack);
     },
@@ -69,16 +61,8 @@ export function tabStorage({ link, canSync, core, commit, close }: TabStorageEnv
     readNode: async () => undefined,
     writeNode: async () => {},
     open: holderOnly,
-    history: holderOnly,
-    row: holderOnly,
     listGroups: holderOnly,
-    listJournalled: holderOnly,
     readSecret: holderOnly,
     writeSecret: holderOnly,
   };
-}
-
-/** What a node needs only to start on a store, or to run a transport. */
-function holderOnly(): never {
-  throw new TypeError("only the tab that holds the store reads this");
 }

@@ -41,7 +41,7 @@ export function checkHeartbeat(ms: number): number {
 }
 
 export class Channel {
-  readonly link: Link;
+  declare readonly link: Link;
   /** Of a node whose client accepts compressed frames. Returns undefined for a frame that is sent as it is. */
   compress: ((frame: Uint8Array) => Uint8Array | undefined) | undefined;
   readonly #socket: Socket;

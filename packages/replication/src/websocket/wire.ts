@@ -18,7 +18,7 @@
  * the proof. So a proof is good for one socket, and a server cannot pass on to another what a client has shown it.
  * Frames follow the proof without an answer; a node that refuses it closes the socket with 4403 and the reason.
  */
-import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "../bytes.ts";
+import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes, bytesToUtf8 } from "../bytes.ts";
 import type { Link, PeerId } from "../transport.ts";
 import { type Identity, KEY_BYTES } from "../identity.ts";
 
@@ -102,5 +102,5 @@ function signedBytes(challenge: Uint8Array, claim: Uint8Array): Uint8Array {
 function readRest(bytes: Uint8Array): { readonly incarnation: string; readonly name: string } | undefined {
   const name = bytes.subarray(INCARNATION_BYTES);
   if (name.length === 0 || name.length > NAME_BYTES_MAX) return undefined;
-  return { incarnation: bytesToHex(bytes.subarray(0, INCARNATION_BYTES)), name: new TextDecoder().decode(name) };
+  return { incarnation: bytesToHex(bytes.subarray(0, INCARNATION_BYTES)), name: bytesToUtf8(name) };
 }

@@ -4,9 +4,9 @@
  */
 import { type AnyCrdtType, actorNode, rebaserOf, unixMs } from "@coppice/crdt";
 import type { GroupNote, SupersededState } from "@coppice/storage";
+import { encodeJson } from "../../bytes.ts";
 import type { RunEvent } from "../events/run-parts.ts";
 import { writeNumber } from "./write-ids.ts";
-import { encodeJson } from "./write-notes.ts";
 
 /** A write of a client that will not be sent. */
 export interface SetAsideWrite {

@@ -1,6 +1,7 @@
 // What a client knows about its writes beside their events. Each note is stored with the commit of its write.
 import type { Dot, HybridTime, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { decodeJson, encodeJson } from "../../bytes.ts";
 import { HeldWrites, writeNumber } from "./write-ids.ts";
 
 /** How the names of the stored records begin. The number of the write follows. */
@@ -146,10 +147,4 @@ export class WriteNotes {
   }
 }
 
-export function encodeJson(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
-}
-
-export function decodeJson(bytes: Uint8Array): unknown {
-  return JSON.parse(new TextDecoder().decode(bytes));
-}
+export { decodeJson, encodeJson };

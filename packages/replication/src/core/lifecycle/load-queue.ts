@@ -1,3 +1,4 @@
+import { roundRobin } from "../round-robin.ts";
 import type { Group } from "../directory/group.ts";
 
 /** Bounds how many groups are read from storage at the same time. Those that someone waits for go first. */
@@ -5,8 +6,11 @@ export class LoadQueue {
   readonly #read: (group: Group) => void;
   readonly #max: number;
   readonly #reading = new Set<Group>();
-  readonly #awaited = new Line();
-  readonly #others = new Line();
+  /** Groups that wait, in the order of their arrival. */
+  readonly #awaited = new Set<Group>();
+  readonly #others = new Set<Group>();
+  readonly #nextAwaited = roundRobin(this.#awaited);
+  readonly #nextOther = roundRobin(this.#others);
 
   constructor(read: (group: Group) => void, max: number) {
     this.#read = read;
@@ -28,42 +32,13 @@ export class LoadQueue {
 
   #next(): void {
     while (this.#reading.size < this.#max) {
-      const group = this.#awaited.take() ?? this.#others.take();
+      const group = this.#nextAwaited() ?? this.#nextOther();
       if (group === undefined) return;
+      if (!this.#awaited.delete(group)) this.#others.delete(group);
       // It was deleted or created anew while it waited.
       if (group.phase !== "loading") continue;
       this.#reading.add(group);
       this.#read(group);
     }
-  }
-}
-
-/** Groups that wait: first come, first served. */
-class Line {
-  readonly #groups = new Set<Group>();
-  /** Goes on where it stood: a new one would pass all that were taken before. */
-  #cursor = this.#groups.values();
-
-  has(group: Group): boolean {
-    return this.#groups.has(group);
-  }
-
-  add(group: Group): void {
-    this.#groups.add(group);
-  }
-
-  delete(group: Group): void {
-    this.#groups.delete(group);
-  }
-
-  take(): Group | undefined {
-    let next = this.#cursor.next();
-    if (next.done === true) {
-      this.#cursor = this.#groups.values();
-      next = this.#cursor.next();
-    }
-    if (next.done === true) return undefined;
-    this.#groups.delete(next.value);
-    return next.value;
   }
 }

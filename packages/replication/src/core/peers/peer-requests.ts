@@ -1,4 +1,5 @@
 import type { VersionVector } from "@coppice/crdt";
+import { roundRobin } from "../round-robin.ts";
 import type { Section } from "../directory/section.ts";
 import type { Events, State, Vector } from "../wire/messages.ts";
 
@@ -26,21 +27,13 @@ export class PeerRequests {
   readonly forgotten: Set<string> = new Set();
   /** Groups that it has in the epoch of a restore, whose state is still to come, with the message that said so. */
   readonly restored: Map<string, Events | State | Vector> = new Map();
-  #round = this.listed.entries();
+  /** One of `listed` after the other, again and again. */
+  readonly nextListed: () => readonly [hash: number, covers: Section["covers"]] | undefined = roundRobin(this.listed);
   /** Whether some listed groups were skipped: then the domain is compared again once the others have arrived. */
   hasSkipped = false;
 
   /** How many requests have no complete response yet. */
   get open(): number {
     return this.asked.size + this.wanted.size;
-  }
-
-  /** One of `listed` after the other, again and again: from the first on, each look would pass by all that are gone. */
-  nextListed(): readonly [hash: number, covers: Section["covers"]] | undefined {
-    const next = this.#round.next();
-    if (next.done !== true) return next.value;
-    this.#round = this.listed.entries();
-    const again = this.#round.next();
-    return again.done === true ? undefined : again.value;
   }
 }

@@ -11,6 +11,7 @@ import { encodeMessage } from "../wire/message-codec.ts";
 import type { Ack, Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { Run } from "../events/run.ts";
+import type { Responder } from "./responder.ts";
 
 /** Which peers a write waits for. */
 export interface PeerAckLevel {
@@ -55,12 +56,14 @@ interface Former extends Pick<Group, "epoch" | "vector"> {
 /** Acknowledgements by direct peers: the writer asks for one in the events message, the receiver answers once (`Confirmations`). */
 export class Acknowledgements {
   readonly #core: CoreEnvironment;
+  readonly #responder: () => Responder | undefined;
   readonly #waiting = new Map<string, Set<Waiting>>();
   /** Of each loaded group: the last answer of each peer about each actor, so that nobody is asked twice. */
   readonly #answers = new WeakMap<GroupEngine, Map<string, readonly [PeerId, Ack]>>();
 
-  constructor(core: CoreEnvironment) {
+  constructor(core: CoreEnvironment, responder: () => Responder | undefined) {
     this.#core = core;
+    this.#responder = responder;
   }
 
   /** Waits until `replicas` distinct peers have event `seq` of `actor`. Call it before the event is published. */
@@ -204,33 +207,19 @@ export class Acknowledgements {
         const open = [...writes].filter((write) => write.epoch === group.epoch && isOpen(write, peer.id));
         for (const last of lastOfEachActor(open)) {
           const durable = open.some((write) => write.actor === last.actor && write.durable);
-          // A client repeats its runs itself. On a slow link, a large run would be repeated before it has arrived.
-          this.#askAgain(peer, group, last, durable, this.#core.selection.isOfClient || peer.isBlocked);
+          // On a slow link, a large run would be repeated before it has arrived.
+          this.#askAgain(peer, group, last, durable, peer.isBlocked);
         }
       }
     }
   }
 
-  #askAgain(peer: Peer, group: Group, { actor, seq }: Dot, durable: boolean, omitsRun: boolean): void {
-    const before = group.vector.clone();
-    if (seq > 0) before.set(actor, seq - 1);
-    // No event takes the peer into the epoch. A client sends its deletions itself.
-    else if (!this.#core.selection.isOfClient)
-      this.#core.respond(
-        group,
-        () => () =>
-          peer.post(
-            encodeMessage({ kind: "vector", group: refOf(group), intent: "tell", vector: new VersionVector() }),
-          ),
-      );
-    const [run] = omitsRun ? [] : (group.engine?.runsSince(before) ?? []);
+  #askAgain(peer: Peer, group: Group, write: Dot, durable: boolean, omitsRun: boolean): void {
     const { key, epoch } = group;
-    // A run that is no longer among the recent ones can have reached the peer only in a state, which asks for no
-    // acknowledgement.
+    // A client repeats its runs and its deletions itself, and has no responder.
     const message =
-      run === undefined
-        ? encodeMessage({ kind: "remind", key, epoch, actor, seq, durable })
-        : encodeEvents(group, run, true, durable ? "durable" : "applied");
+      this.#responder()?.repeat(peer, group, write, durable, omitsRun) ??
+      encodeMessage({ kind: "remind", key, epoch, actor: write.actor, seq: write.seq, durable });
     this.#core.respond(group, () => () => peer.post(message, key));
   }
 

@@ -1,4 +1,5 @@
 import { type Actor, VersionVector } from "@coppice/crdt";
+import { NO_POINT } from "./member-reads.ts";
 import type { PeerId } from "../../transport.ts";
 import type { AntiEntropy } from "./anti-entropy.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
@@ -91,8 +92,7 @@ export class CatchUp {
     chase.asked = peer?.id;
     chase.askedAt = this.#core.now();
     chase.fence = this.nextQuestion();
-    const vector = new VersionVector();
-    peer?.post(encodeMessage({ kind: "point", key: group.key, epoch: 0, id: chase.fence, isReply: false, vector }));
+    peer?.post(encodeMessage({ ...NO_POINT, key: group.key, id: chase.fence }));
   }
 
   /** A number for a `point` question, of a fence or of a read. */

@@ -66,7 +66,7 @@ export class MissingGroups {
     }
     this.#fillAll();
     for (const peer of this.#core.peers.members.values()) {
-      if (peer.requests.open === 0 && peer.requests.listed.size > 0) this.onIdle?.(peer, now - RETRY_TIMEOUT_MS);
+      if (peer.requests.open === 0) this.onIdle?.(peer, now - RETRY_TIMEOUT_MS);
     }
   }
 

@@ -129,7 +129,7 @@ export class Requests {
         this.#ended(peer, key);
       }
       this.#fill(peer);
-      if (peer.requests.open === 0 && peer.requests.offers.size > 0) this.onIdle?.(peer, since);
+      if (peer.requests.open === 0) this.onIdle?.(peer, since);
     }
     for (const group of this.#awaited) {
       if (group.isCompared || group.handles === 0) this.#awaited.delete(group);

@@ -1,5 +1,5 @@
 // The answering side of anti-entropy: sends sketches, lists, and what a peer lacks.
-import { VersionVector } from "@coppice/crdt";
+import { type Dot, VersionVector } from "@coppice/crdt";
 import { type Acknowledgements, encodeEvents, wantedFor } from "./acknowledgements.ts";
 import { Repairs } from "./repairs.ts";
 import { Responses } from "./responses.ts";
@@ -138,6 +138,24 @@ export class Responder {
     // are two.
     if (ours >= theirs || ++this.#comparisons % TURNED_ROUND === 0) return this.#list(peer, domain);
     peer.post(encodeAnyMessage({ kind: "more", domain, version: 0, from: 0, upto: 0 }));
+  }
+
+  /**
+   * Repeats an own write that a peer has not acknowledged. Returns the message with its run, or undefined if a reminder must do.
+   * A run that is no longer among the recent ones can have reached the peer only in a state, which asks for no acknowledgement.
+   */
+  repeat(peer: Peer, group: Group, { actor, seq }: Dot, durable: boolean, omitsRun: boolean): Uint8Array | undefined {
+    const before = group.vector.clone();
+    if (seq > 0) before.set(actor, seq - 1);
+    // No event takes the peer into the epoch.
+    else
+      this.#core.respond(group, () => () => {
+        peer.post(
+          encodeAnyMessage({ kind: "vector", group: refOf(group), intent: "tell", vector: new VersionVector() }),
+        );
+      });
+    const [run] = omitsRun ? [] : (group.engine?.runsSince(before) ?? []);
+    return run && encodeEvents(group, run, true, durable ? "durable" : "applied");
   }
 
   #sketch(peer: Peer, name: string, from: number, to: number): void {

@@ -45,7 +45,7 @@ export interface SyncEnvironment {
 export function createSyncParts(core: CoreEnvironment, options: SyncOptions, environment: SyncEnvironment): SyncParts {
   const { self, effects } = options;
   const wake = (): void => environment.wake();
-  const acknowledgements = new Acknowledgements(core);
+  const acknowledgements = new Acknowledgements(core, environment.responder);
   const admission: Admission = new Admission(core, (peer, group) => antiEntropy.tell(peer, group, "tell"));
   const antiEntropy = new AntiEntropy(core, admission, environment.responder);
   const catchUp = new CatchUp(core, antiEntropy);

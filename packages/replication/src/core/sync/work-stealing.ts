@@ -5,6 +5,7 @@ import type { MissingGroups } from "./missing-groups.ts";
 import { REQUESTS_MAX, type Requests, requestsMax } from "./requests.ts";
 
 export function stealRequests(core: CoreEnvironment, requests: Requests, idle: Peer, since: number): void {
+  if (idle.requests.offers.size === 0) return;
   const keys = lastHalf(core, (other) =>
     [...other.requests.asked]
       .filter(([key, at]) => at <= since && requests.sourceOf(key) === other && idle.requests.offers.has(key))
@@ -17,6 +18,7 @@ export function stealRequests(core: CoreEnvironment, requests: Requests, idle: P
 }
 
 export function stealWanted(core: CoreEnvironment, missing: MissingGroups, idle: Peer, since: number): void {
+  if (idle.requests.listed.size === 0) return;
   const hashes = lastHalf(core, ({ requests }) =>
     [...requests.wanted].filter(([hash, at]) => at <= since && idle.requests.listed.has(hash)).map(([hash]) => hash),
   );

@@ -1,6 +1,7 @@
 /** The bytes of messages about who replicates what, and may: see `messages.ts`. */
 import { type Reader, type Writer, malformed } from "@coppice/crdt";
 import { GROUP_KEY_BYTES_MAX } from "@coppice/storage";
+import { utf8ToBytes } from "../../bytes.ts";
 import {
   ACCESS_ANSWERS,
   type Access,
@@ -148,7 +149,7 @@ function readCredential(reader: Reader): Credential {
 
 /** Whether a text is short enough for a credential. */
 export function fitsCredential(text: string): boolean {
-  return new TextEncoder().encode(text).length <= CREDENTIAL_BYTES_MAX;
+  return utf8ToBytes(text).length <= CREDENTIAL_BYTES_MAX;
 }
 
 function readName(reader: Reader): string {

@@ -9,7 +9,7 @@
  * | `code` | what the newcomer presents: 6 bytes that name the invite, then 32 that are its secret   |
  * | `ends` | when it ends, in seconds since 1970                                                    |
  */
-import { bytesToHex, utf8ToBytes } from "../../bytes.ts";
+import { bytesToHex, utf8ToBytes, urlToBase64 } from "../../bytes.ts";
 import { ReplicationError } from "../../error.ts";
 
 const CODE_ID_BYTES = 6;
@@ -107,10 +107,7 @@ function toBase64Url(bytes: Uint8Array): string {
 
 /** Never throws: other words may follow an invite directly, so any number of digits is accepted. */
 function fromBase64Url(text: string): Uint8Array {
-  const digits = text
-    .replaceAll("-", "+")
-    .replaceAll("_", "/")
-    .replaceAll(/[^A-Za-z\d+/]/g, "");
+  const digits = urlToBase64(text).replaceAll(/[^A-Za-z\d+/]/g, "");
   return Uint8Array.from(atob(digits.length % 4 === 1 ? digits.slice(0, -1) : digits), (char) => char.charCodeAt(0));
 }
 
