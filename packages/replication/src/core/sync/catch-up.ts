@@ -1,4 +1,4 @@
-import { type Actor, VersionVector } from "@coppice/crdt";
+import type { Actor, VersionVector } from "@coppice/crdt";
 import { NO_POINT } from "./member-reads.ts";
 import type { PeerId } from "../../transport.ts";
 import type { AntiEntropy } from "./anti-entropy.ts";

@@ -18,7 +18,7 @@ export const LISTED_MAX: number = 2 ** 18;
  * from all peers in parallel.
  */
 export class MissingGroups {
-  /** A peer has listed groups and nothing to answer; see `work-stealing.ts`. */
+  /** A peer has nothing to answer; see `work-stealing.ts`. */
   onIdle: ((peer: Peer, since: number) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #compare: (peer: Peer) => void;

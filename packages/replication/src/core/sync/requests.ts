@@ -38,7 +38,7 @@ export function hasTimedOut({ progressAt }: PeerRequests, askedAt: number, now: 
  * cancels its own response.
  */
 export class Requests {
-  /** A peer has offers and nothing to answer; see `work-stealing.ts`. */
+  /** A peer has nothing to answer; see `work-stealing.ts`. */
   onIdle: ((peer: Peer, since: number) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #send: (peer: Peer, group: Group) => void;
