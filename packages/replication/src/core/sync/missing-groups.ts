@@ -18,7 +18,7 @@ export const LISTED_MAX: number = 2 ** 18;
  * from all peers in parallel.
  */
 export class MissingGroups {
-  /** A peer has listed groups and nothing to answer; see `work-stealing.ts`. */
+  /** A peer has nothing to answer; see `work-stealing.ts`. */
   onIdle: ((peer: Peer, since: number) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #compare: (peer: Peer) => void;
@@ -66,7 +66,7 @@ export class MissingGroups {
     }
     this.#fillAll();
     for (const peer of this.#core.peers.members.values()) {
-      if (peer.requests.open === 0 && peer.requests.listed.size > 0) this.onIdle?.(peer, now - RETRY_TIMEOUT_MS);
+      if (peer.requests.open === 0) this.onIdle?.(peer, now - RETRY_TIMEOUT_MS);
     }
   }
 

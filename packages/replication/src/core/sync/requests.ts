@@ -38,7 +38,7 @@ export function hasTimedOut({ progressAt }: PeerRequests, askedAt: number, now: 
  * cancels its own response.
  */
 export class Requests {
-  /** A peer has offers and nothing to answer; see `work-stealing.ts`. */
+  /** A peer has nothing to answer; see `work-stealing.ts`. */
   onIdle: ((peer: Peer, since: number) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #send: (peer: Peer, group: Group) => void;
@@ -129,7 +129,7 @@ export class Requests {
         this.#ended(peer, key);
       }
       this.#fill(peer);
-      if (peer.requests.open === 0 && peer.requests.offers.size > 0) this.onIdle?.(peer, since);
+      if (peer.requests.open === 0) this.onIdle?.(peer, since);
     }
     for (const group of this.#awaited) {
       if (group.isCompared || group.handles === 0) this.#awaited.delete(group);
