@@ -209,12 +209,9 @@ export class Fates {
     const stored = ledger.stores.get(this.#server?.peer ?? "")?.vectorOf(key, epoch);
     const isOnServer = ({ events }: Write): boolean =>
       events.some(({ actor, seq }) => (stored?.get(actor) ?? 0) >= seq);
-    const isOfNextUser = (other: Write): boolean =>
-      other.author === write.author &&
-      other.key === key &&
-      other.user !== user &&
-      (other.trueMs >= write.trueMs || (other.user === this.#login.user && !isOnServer(other)));
-    if (ledger.writes.some(isOfNextUser)) return "user";
+    const isOfPresentUser = (other: Write): boolean =>
+      other.author === write.author && other.key === key && other.user === this.#login.user && !isOnServer(other);
+    if (user !== this.#login.user && ledger.writes.some(isOfPresentUser)) return "user";
     if (fate.isForgotten && !isOnServer(write)) return "forgotten";
     const row = write.kind === "tally" ? ledger.writes.find(({ id }) => id === write.target) : undefined;
     if (row !== undefined && !isOnServer(row)) return "row";
