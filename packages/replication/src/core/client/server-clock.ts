@@ -35,9 +35,9 @@ export class ServerClock {
     const { record } = this.#outbox;
     if (Math.abs(this.offsetMs - (record.clockOffsetMs ?? 0)) <= TOLERANCE_MS) return;
     record.clockOffsetMs = this.offsetMs;
-    // A heartbeat that was delayed must not replace the step that unsent writes still need.
+    // Neither a delayed heartbeat nor a step back may replace the step that unsent writes still need.
     const stepMs = former - this.offsetMs;
-    if (Math.abs(stepMs) > 12 * TOLERANCE_MS) record.clockStepMs = Math.max(0, stepMs);
+    if (stepMs > 12 * TOLERANCE_MS) record.clockStepMs = stepMs;
     this.#outbox.changed();
   }
 
@@ -51,7 +51,7 @@ export class ServerClock {
 
   /**
    * How to correct runs that are more than `toleranceMs` ahead; undefined if they are not, or only follow the group's own
-   * clock. The error is the last step of the offset. If the device's clock was set before it could be
+   * clock. The error is the device clock's last step forward. If the device's clock was set before it could be
    * measured, the newest event gets the present time. Each corrected time stays above all that its event had seen.
    *
    * @param base the server's state
