@@ -146,5 +146,3 @@ export class WriteNotes {
     this.#store({ id, name: WRITE_NOTE + number, bytes: undefined });
   }
 }
-
-export { decodeJson, encodeJson };

@@ -9,9 +9,9 @@
  * | `rAT.PIECE` | the runs that one commit has added to a batch, as in a journal record        |
  */
 import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { decodeJson, encodeJson } from "../../../bytes.ts";
 import type { Group } from "../../directory/group.ts";
 import { type Run, decodeRuns, encodeRuns } from "../../events/run.ts";
-import { decodeJson, encodeJson } from "../../group/write-notes.ts";
 import type { Commit } from "../../lifecycle/commit-contents.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 
