@@ -134,7 +134,8 @@ function byHand() {
   return { key: keys[0] as string, rights, identifies, calls, recheck };
 }
 
-test("of two overlapping calls, the second answer does not count, and its question is repeated", () => {
+/** A retry, and a recheck that began later, are under way. */
+function overlapping() {
   const { key, rights, identifies, calls, recheck } = byHand();
   recheck();
   identifies.pop()?.({ id: "ann" });
@@ -145,12 +146,23 @@ test("of two overlapping calls, the second answer does not count, and its questi
   rights.renew("token", { id: "ann" });
   rights.ask();
   expect(calls).toHaveLength(1);
-  const batch = calls.pop();
+  return { key, rights, recheck, retry, batch: calls.pop() };
+}
+
+test("a call that began later does not take back a change that a pending recheck concerns", () => {
+  const { key, rights, recheck, retry, batch } = overlapping();
+  recheck();
   retry?.(["none"]);
   batch?.(["read", "read"]);
   expect(rights.levelOf(key)).toBe("none");
-  for (const done of calls.splice(0)) done(["write"]);
-  expect(rights.levelOf(key)).toBe("write");
+});
+
+test("an earlier call that confirms a level does not cancel a revocation", () => {
+  const { key, rights, recheck, retry, batch } = overlapping();
+  recheck();
+  retry?.(["read"]);
+  batch?.(["none", "none"]);
+  expect(rights.levelOf(key)).toBe("none");
 });
 
 test("a slow identify does not override a renewal with the same credential", () => {

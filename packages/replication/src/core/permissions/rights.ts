@@ -214,9 +214,11 @@ export class Rights {
     for (const [index, level] of levels.entries()) {
       const key = keys[index] ?? "";
       if (!open.has(key) || !this.#environment.selected.has(key)) continue;
-      // A call that began later may still have read the permission earlier, so its question is repeated.
+      // A call that began later may have read the permission before this change, unless no recheck has followed it.
+      const isNews = level !== this.#decided.get(key) && (this.isRechecking || this.#wanted.has(key));
       for (const other of this.#calls)
-        if (other.open.delete(key) && other.serial > serial && other.purpose === "batch") this.#wanted.add(key);
+        if (other.serial < serial) other.open.delete(key);
+        else if (isNews && other.open.delete(key)) this.#wanted.add(key);
       // A call that began before the failed batch may have missed its recheck.
       if (serial > (this.#failed.get(key)?.serial ?? 0)) this.#failed.delete(key);
       if (!defers || level !== "none" || this.#decided.has(key)) this.#decided.set(key, level);

@@ -3,6 +3,9 @@ import type { Credential, Level } from "../wire/messages.ts";
 import { type Identity, Rights, type RightsEnvironment } from "../permissions/rights.ts";
 import { higher } from "../permissions/rules.ts";
 
+/** Rechecks that come faster than `identify` answers must not hold a login back for ever. */
+const REPEATS_MAX = 3;
+
 /** A client presents all its credentials together. They replace the former ones once each is identified. */
 export class Login {
   readonly #environment: RightsEnvironment;
@@ -16,12 +19,17 @@ export class Login {
   #presented: Credential | undefined;
   /** Whether a recheck came while that was being identified. */
   #isOutdated = false;
+  /** Whether a recheck has also been answered meanwhile. */
+  #isOvertaken = false;
 
   constructor(environment: RightsEnvironment) {
     this.#environment = {
       ...environment,
       answered: (keys) => {
-        if (keys === undefined) this.#setRights(this.#rights.filter(({ isRevoked }) => !isRevoked));
+        if (keys === undefined) {
+          this.#isOvertaken = this.#isOutdated;
+          this.#setRights(this.#rights.filter(({ isRevoked }) => !isRevoked));
+        }
         environment.answered(keys);
       },
     };
@@ -74,15 +82,18 @@ export class Login {
     if (former === undefined) this.#identify(presented);
   }
 
-  #identify(presented: Credential): void {
+  #identify(presented: Credential, repeats: number = REPEATS_MAX): void {
     const identities: Identity[] = [];
     let left = presented.credentials.length;
-    this.#isOutdated = false;
+    this.#isOutdated = this.#isOvertaken = false;
     if (left === 0) return this.#identified(presented, identities);
     for (const [index, credential] of presented.credentials.entries()) {
       this.#environment.identify(credential, (identity) => {
         identities[index] = identity;
-        if (--left === 0) this.#identified(presented, identities);
+        if (--left > 0) return;
+        // The answer could bring back what that recheck has revoked.
+        if (this.#isOvertaken && repeats > 0) this.#identify(this.#presented ?? presented, repeats - 1);
+        else this.#identified(presented, identities);
       });
     }
   }
