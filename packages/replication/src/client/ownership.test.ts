@@ -304,6 +304,28 @@ describe("an opaque credential that changes between an offline write and the con
     expect(await change(site, first, "ann@2")).toEqual(["pending", "accepted"]);
     await expect.poll(() => authors).toEqual(["ann"]);
   });
+
+  test.each([
+    ["ann@1", "ann"],
+    ["ann@revoked", "ann"],
+    ["ann@throws", "ann"],
+    ["bob@1", "bob"],
+  ])("gives a write between two renewals under %s to %s", async (between, author) => {
+    await using site = new Site();
+    const authors = await serve(site);
+    await site.signIn({ credential: () => "ann@0" });
+    let [token, fetched] = ["ann@0", ""];
+    const device = await site.visit({ credential: () => (fetched = token) });
+    for (token of [between, "ann@2"]) {
+      device.renewCredential();
+      await expect.poll(() => fetched).toBe(token);
+      if (token === between) await write(device);
+    }
+    await device.connect("memory:/server-clients");
+    await confirm(device);
+    if (author === "bob") await site.signIn({ credential: "bob" });
+    await expect.poll(() => authors).toEqual([author]);
+  });
 });
 
 test.each(["typo", () => "typo"])("writes with a refused credential wait for a login (%s)", async (credential) => {

@@ -96,6 +96,8 @@ export class ServerLink implements CoreRole {
   #reselect: Backoff | undefined;
   /** Credentials with a lower serial are from before the application's last `renewCredential`. */
   #renewedSerial = 0;
+  /** Whether a replaced credential was accepted since the last login. */
+  #hadOtherLogin = false;
   /** Those of the reply that comes next. */
   #users: readonly string[] | undefined;
 
@@ -227,7 +229,12 @@ export class ServerLink implements CoreRole {
 
   /** The application has another credential, which may be another user's. */
   renewCredential(): void {
-    this.writes.authors.expectLogin();
+    const name = this.writes.authors.expectLogin();
+    if (name !== undefined)
+      this.credentials.keepUntilAnswered((isAccepted) => {
+        this.#hadOtherLogin ||= isAccepted;
+        name(isAccepted ? this.#users?.[0] : undefined);
+      });
     this.claim();
     this.#renewedSerial = this.credentials.renew();
   }
@@ -409,7 +416,8 @@ export class ServerLink implements CoreRole {
 
   #onAccepted(server: Peer, { validMs }: CredentialReply): void {
     // The levels of the former user say nothing about the writes of this one.
-    if (this.writes.loggedIn(this.#users, validMs < Number.MAX_SAFE_INTEGER)) {
+    if (this.writes.loggedIn(this.#users, validMs < Number.MAX_SAFE_INTEGER) || this.#hadOtherLogin) {
+      this.#hadOtherLogin = false;
       this.#forgetAnswers(server);
       this.#core.selection.tick();
     }

@@ -20,10 +20,20 @@ export interface OwnCredentialsEnvironment {
   wake(): void;
 }
 
+interface Replaced {
+  readonly serial: number;
+  readonly credentials: readonly string[];
+  /** How often they were presented. */
+  tries: number;
+  done(isAccepted: boolean): void;
+}
+
 /** The part of a credential's time after which the next one is fetched. */
 const RENEW_AFTER = 4 / 5;
 /** A trial ends after so many heartbeats: a server whose `identify` throws for an old credential never answers. */
 const TRIAL_HEARTBEATS = 5;
+/** The same for replaced credentials, whose presentations have growing pauses. */
+const REPLACED_TRIES = 3;
 
 export class OwnCredentials {
   readonly #core: CoreEnvironment;
@@ -37,6 +47,8 @@ export class OwnCredentials {
   #answered = 0;
   /** The serial of credentials that were fetched offline, and are presented only to learn their user. */
   #trial = 0;
+  /** Credentials that the application has replaced before a server named their user. They are presented first. */
+  readonly #replaced: Replaced[] = [];
   #isFetching = false;
   #renewAt = Number.NEGATIVE_INFINITY;
   /** While fetching brings nothing that is accepted, and while a presentation has no answer. */
@@ -82,6 +94,8 @@ export class OwnCredentials {
   linkUp(server: Peer, isUnknown: boolean): void {
     this.#server = server;
     this.#setStatus("pending");
+    // A link that broke has not answered for another reason.
+    for (const each of this.#replaced) each.tries = 0;
     if (isUnknown && Math.max(this.#answered, this.#trial) < this.#serial) {
       this.#trial = this.#serial;
       this.#renewAt = this.#core.now() + TRIAL_HEARTBEATS * this.#environment.heartbeatMs;
@@ -117,6 +131,11 @@ export class OwnCredentials {
     return serial;
   }
 
+  /** The newest credentials are about to be replaced. Calls back once the server has answered them, or has failed to. */
+  keepUntilAnswered(done: Replaced["done"]): void {
+    this.#replaced.push({ serial: this.#serial, credentials: this.#credentials, tries: 0, done });
+  }
+
   /** Asks the application, unless that was done before. */
   fetchOnce(): void {
     if (this.#fetches === 0) this.renew();
@@ -130,23 +149,27 @@ export class OwnCredentials {
   }
 
   #post(): void {
-    this.#server?.postNow(
-      encodeMessage({ kind: "credential", isReply: false, serial: this.#serial, credentials: this.#credentials }),
-    );
+    if (this.#server === undefined) return;
+    if (this.#replaced[0] && this.#replaced[0].tries++ === REPLACED_TRIES) this.#replaced.shift()?.done(false);
+    const { serial = this.#serial, credentials = this.#credentials } = this.#replaced[0] ?? {};
+    this.#server.postNow(encodeMessage({ kind: "credential", isReply: false, serial, credentials }));
   }
 
   onReply({ serial, accepted, validMs }: CredentialReply): void {
     // The application may have replaced the credentials of a trial long ago, so it is not told of their refusal.
-    const failure = serial === this.#trial ? "pending" : validMs === 0 ? "expired" : "refused";
+    const isReplaced = serial === this.#replaced[0]?.serial;
+    const failure = isReplaced || serial === this.#trial ? "pending" : validMs === 0 ? "expired" : "refused";
     const status = accepted > 0 ? "accepted" : failure;
     if (status === "expired" && this.#status !== "expired") {
       this.#core.notice("CREDENTIAL_EXPIRED", "the credential has expired; writes wait until there is a new one");
     }
     this.#setStatus(status);
     this.#answered = serial;
+    if (isReplaced) this.#replaced.shift()?.done(accepted > 0);
+    if (isReplaced && serial !== this.#serial) this.present();
     if (serial !== this.#serial) return;
     this.#repeat = undefined;
-    if (serial === this.#trial) return void (serial === this.#fetches && this.renew());
+    if (isReplaced || serial === this.#trial) return void (serial === this.#fetches && this.renew());
     const refused = status === "expired" ? this.#refused : this.#credentials.length - accepted;
     if (refused > this.#refused) {
       const which =

@@ -43,11 +43,18 @@ export class Authors {
     return this.expectsLogin && this.#claim?.[0] === CHANGING && !isSame(this.#claim, this.#outbox.record.claim);
   }
 
-  expectLogin(): void {
+  /**
+   * If writes were made under an unknown credential, returns a function that takes its user. Without a user, they pass to the
+   * last one.
+   */
+  expectLogin(): ((user?: string) => void) | undefined {
     // This ends the open runs, which are the former user's.
     for (const { engine } of this.#groups()) engine?.ownRuns();
+    const claim = this.hasUnknownClaim && this.#ofNextLogin?.size !== 0 ? this.#claim : undefined;
     this.#ofNextLogin = new Set();
     this.#claim = undefined;
+    if (claim === undefined) return undefined;
+    return (user = this.#outbox.record.user ?? this.#claim ?? claim) => this.#rename(claim, user);
   }
 
   /** Takes a new run, or the key of a group that was just deleted. */
