@@ -72,6 +72,45 @@ it("keeps the other table's part of a transaction that is undone in one table", 
   await site.endsWith("p.x=5", "renamed");
 });
 
+/** Has a board rebased, by a refusal that no undo manager records. */
+async function rebase(site: Awaited<ReturnType<typeof start>>, board: string, row: string): Promise<void> {
+  void (await openTable(site.ann, cards)).put({ ...REFUSED, board });
+  await site.endsWith(row);
+}
+
+it.each(["p", "q"])("undoes no half of a move after a rebase of the board %s", async (board) => {
+  await using site = await start();
+  const manager = createUndoManager(site.table);
+  site.move("p", "q");
+  await site.endsWith("q.x=5");
+  await rebase(site, board, "q.x=5");
+  expect(await manager.undo()).toBeUndefined();
+  await site.endsWith("q.x=5");
+});
+
+it("undoes no earlier move of a row whose last move is forgotten", async () => {
+  await using site = await start();
+  const manager = createUndoManager(site.table);
+  site.move("p", "q");
+  site.move("q", "r");
+  await site.endsWith("r.x=5");
+  await rebase(site, "r", "r.x=5");
+  expect(await manager.undo()).toBeUndefined();
+  await site.endsWith("r.x=5");
+});
+
+it("undoes all of a move into a board that was rebased before", async () => {
+  await using site = await start();
+  const manager = createUndoManager(site.table);
+  site.move("p", "q");
+  site.move("q", "p");
+  await site.endsWith("p.x=5");
+  await rebase(site, "q", "p.x=5");
+  site.move("p", "q");
+  await manager.undo();
+  await site.endsWith("p.x=5");
+});
+
 it("undoes two moves of one step", async () => {
   await using site = await start();
   void site.table.put(REFUSED);

@@ -34,6 +34,8 @@ interface Step {
   readonly label: string | undefined;
   readonly unixMs: number;
   readonly changes: Change[];
+  /** Whether it has a batch that changed several parts, such as the move of a row. */
+  isIndivisible?: boolean;
 }
 
 /** What the next write has to know to find its step. */
@@ -110,17 +112,28 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     return { ...this.#given, mutator: this.#given.encryption?.through(mutator) ?? mutator };
   }
 
-  /** Forgets the changes of one part. */
+  /**
+   * Forgets the changes of one part. An indivisible step is dropped whole, and so are those beneath it: reverting an earlier
+   * move of the same row would leave the row in two parts.
+   */
   forget(part: Part | undefined): void {
     const state = this.#bound.get(part)?.state;
     if (state === undefined) return;
-    const rest = (steps: Step[]): Step[] =>
-      steps
-        .map((step) => ({ ...step, changes: step.changes.filter(({ at }) => at.state !== state) }))
+    const { last, label } = this.#writing;
+    // The part may be the second one of a batch, whose step then continues.
+    if (last !== undefined && last.within === this.#batchOf?.()) last.step.isIndivisible = true;
+    else this.startStep(label);
+    const isStale = ({ at }: Change): boolean => at.state === state;
+    const isKept = (change: Change): boolean => !isStale(change);
+    const rest = (steps: Step[]): Step[] => {
+      const torn = steps.findLastIndex((step) => step.isIndivisible && step.changes.some(isStale));
+      return steps
+        .filter((step, index) => index > torn || !step.isIndivisible)
+        .map((step) => (step.changes.some(isStale) ? { ...step, changes: step.changes.filter(isKept) } : step))
         .filter(({ changes }) => changes.length > 0);
+    };
     this.#undoable = rest(this.#undoable);
     this.#redoable = rest(this.#redoable);
-    this.startStep(this.#writing.label);
   }
 
   get canUndo(): boolean {
@@ -221,7 +234,9 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     const batch = this.#batchOf?.();
     const within = batch ?? change.at.state;
     const isSame = last?.within === within && (batch !== undefined || last.seq === transaction.seq);
-    (isSame ? last.step : this.#startEvent(transaction, within)).changes.push(change);
+    const step = isSame ? last.step : this.#startEvent(transaction, within);
+    if (isSame && step.changes.at(-1)?.at.state !== change.at.state) step.isIndivisible = true;
+    step.changes.push(change);
   }
 
   /** Finds the step of an event at its first change; a rollback leaves the stacks as they were. */
@@ -237,8 +252,9 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     this.#writing = { last: { step, seq: transaction.seq, unixMs: now, within } };
     transaction.onRollback(() => {
       step.changes.length = length;
-      if (!isMerged) undoable.pop();
-      if (forgotten !== undefined) undoable.unshift(forgotten);
+      // `forget` may have replaced the stack meanwhile.
+      if (!isMerged && this.#undoable.at(-1) === step) this.#undoable.pop();
+      if (forgotten !== undefined && this.#undoable === undoable) undoable.unshift(forgotten);
       this.#redoable = redoable;
       this.#writing = writing;
     });
