@@ -54,7 +54,9 @@ export class Retention {
   }
 
   confirmed(group: Group, run: Run): void {
-    this.runs.add(group, run, this.#userOf(group, run), Math.floor(this.#link.clock.heardAt));
+    // The first heartbeat may have been lost.
+    const now = Math.floor(this.#link.clock.heardAt || this.#core.wallNow());
+    this.runs.add(group, run, this.#userOf(group, run), now);
     this.#served.get(group.key)?.merge(new VersionVector([[run.actor, run.lastSeq]]));
   }
 
