@@ -228,6 +228,7 @@ describe("cells", () => {
   it("that become texts keep the month first unless their own column has only the day first", async () => {
     const second = new Date(2026, 0, 2).toISOString();
     expect(await read(column("01/02/2026", "01/13/2026", "13/01/2026"), isoText)).toContain(second);
+    expect(await read(column("01.02.2026"), isoText)).toEqual([second]);
     await using node = await createNode({});
     const schema = z.object({ id: z.string(), v: isoText, other: z.date() });
     const table = await openTable(node, defineTable({ name: "items", key: "id", schema }));

@@ -4,7 +4,7 @@
  */
 import { isEqualValue } from "@coppice/crdt";
 import { isRecord } from "../copy-of.ts";
-import { NO_DATE, checkCoercedDate, mayBeDayFirst, orderPresumed, readDate, swapDayAndMonth } from "./cell-date.ts";
+import { NO_DATE, checkCoercedDate, mayBeDayFirst, readDate, swapDayAndMonth } from "./cell-date.ts";
 import { ABSENT, FILLED, type FileStyle, isReadingOf, readAs } from "./cell-readings.ts";
 import { Unclear } from "./convention.ts";
 import type { Path, RowProbe } from "./row-probe.ts";
@@ -182,7 +182,7 @@ function ofDateTexts(offers: ReadonlyMap<Leaf, unknown>, context: LineContext): 
 
 /** A schema may coerce a date and make a string or a number of it. It gets the ISO text if its own column has the day first. */
 function ofTransformedDates(found: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
-  const { style, trustsSchema } = context;
+  const { style } = context;
   const textOf = ({ content }: Leaf): string => String(content);
   const swapped = (leaf: Leaf): string => swapDayAndMonth(textOf(leaf));
   const dates = found.filter((leaf) => !(leaf.result instanceof Date) && swapped(leaf) !== textOf(leaf));
@@ -193,12 +193,8 @@ function ofTransformedDates(found: readonly Leaf[], context: LineContext): [Leaf
   );
   const parsed = [...keepsResult(open, (leaf) => new Date(textOf(leaf)).toJSON(), context)];
   const indifferent = keepsResult(parsed, swapped, context);
-  const withPoints = parsed.filter(
-    (leaf) => orderPresumed(textOf(leaf)) === "dmy" && !style.monthFirst.has(fieldOf(leaf)),
-  );
-  const coercing = keepsResult(trustsSchema ? [] : withPoints, ({ content }) => Object(content), context);
   return parsed
-    .filter((leaf) => !indifferent.has(leaf) && (coercing.has(leaf) || isOrderStated(leaf, style)))
+    .filter((leaf) => !indifferent.has(leaf) && isOrderStated(leaf, style))
     .map((leaf) => {
       const [text, field] = [textOf(leaf).trim(), fieldOf(leaf)];
       const date = readDate(text, field, lenient) ?? checkCoercedDate(text, field, lenient) ?? NO_DATE;
