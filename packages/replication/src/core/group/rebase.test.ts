@@ -293,10 +293,13 @@ describe("a Yjs change above the limit", () => {
 });
 
 test.each([
-  ["a table", rowMap({}), (rows: any) => rows],
-  ["a nested map of rows", struct({ rows: rowMap({}) }), (all: any) => all.rows],
+  ["a table", rowMap({}), (rows: unknown) => rows],
+  ["a nested map of rows", struct({ rows: rowMap({}) }), (all: unknown) => (all as { rows: unknown }).rows],
 ])("an update in %s keeps an older concurrent field that only an omitted write had seen", (_, type, rowsOf) => {
-  const set = (fields: object) => (root: unknown) => rowsOf(root).set("a", { ...rowsOf(root).get("a"), ...fields });
+  const set = (fields: object) => (root: unknown) => {
+    const rows = rowsOf(root) as Map<string, object>;
+    rows.set("a", { ...rows.get("a"), ...fields });
+  };
   const { engine, client, write, value } = restored(type as AnyCrdtType, set({ title: "first" }));
   write(set({ bob: 1 }), engine);
   write(set({ ann: 1 }));
