@@ -32,8 +32,8 @@ interface Replaced {
 const RENEW_AFTER = 4 / 5;
 /** A trial ends after so many heartbeats: a server whose `identify` throws for an old credential never answers. */
 const TRIAL_HEARTBEATS = 5;
-/** The same for replaced credentials, whose presentations have growing pauses. */
-const REPLACED_TRIES = 3;
+/** Replaced credentials are presented so often, with growing pauses that outlast a slow `identify`. */
+const REPLACED_TRIES = 5;
 
 export class OwnCredentials {
   readonly #core: CoreEnvironment;
