@@ -11,6 +11,7 @@ import { createNode } from "../create-node.ts";
 import type { Node } from "../member/node.ts";
 import { roleOf } from "../node/base-node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
+import { gate } from "../node/nodes.test-support.ts";
 import { saveState } from "../node/save-state.ts";
 import { Application } from "./clients.test-support.ts";
 
@@ -107,6 +108,29 @@ async function alternate(ann: Node, bob: Node, rounds: number): Promise<number> 
 }
 
 describe("a restored server", () => {
+  test("that revokes a group while its retained runs are being read lets the client settle", async () => {
+    await using site = new Site();
+    await site.serve();
+    await add(await site.device("ann"), 1);
+    await site.stop("ann");
+    const server = await site.serve(EMPTY);
+    const storage = createGroupStore(site.diskOf("ann").backend());
+    const listNotes = storage.listNotes?.bind(storage);
+    const [reading, over] = [gate(), gate()];
+    storage.listNotes = async function* (query) {
+      if (query?.prefix === "r") await (reading.open(), over.opened);
+      yield* listNotes?.(query) ?? [];
+    };
+    const ann = await site.device("ann", { storage });
+    const counter = await ann.open(ID, gCounter);
+    await reading.opened;
+    site.users.set("ann", { id: "ann" });
+    server.recheckAccess();
+    await expect.poll(() => counter.access).toBe("none");
+    over.open();
+    await expect.poll(stateOf(ann)).toMatchObject({ status: SAVED.status });
+  });
+
   test.each([400 * DAY, -400 * DAY])("gets the writes of a device whose clock has jumped by %d ms", async (jumpMs) => {
     await using site = new Site();
     await site.serve();

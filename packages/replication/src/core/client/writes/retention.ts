@@ -5,6 +5,7 @@ import type { Run } from "../../events/run.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { SyncParts } from "../../sync/sync-parts.ts";
+import type { OwnLevels } from "../own-levels.ts";
 import type { ServerClock } from "../server-clock.ts";
 import { confirmedVector, lostRuns } from "./confirmed-runs.ts";
 import type { Outbox } from "./outbox.ts";
@@ -14,6 +15,7 @@ import { type Batch, RetainedRuns, type RetainedRunsEnvironment } from "./retain
 const COMPARED_MAX = 32;
 
 export interface RetentionEnvironment extends Pick<SyncParts, "antiEntropy"> {
+  readonly levels: OwnLevels;
   wake(): void;
 }
 
@@ -74,7 +76,8 @@ export class Retention {
   }
 
   isWaiting({ key }: Group): boolean {
-    return this.#waiting.has(key) && this.runs.groups.has(key);
+    // At the level `none` no answer comes that could end the wait.
+    return this.#waiting.has(key) && this.runs.groups.has(key) && this.#environment.levels.get(key) !== "none";
   }
 
   /**
