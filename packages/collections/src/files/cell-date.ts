@@ -37,7 +37,7 @@ const MONTH_NAME = /(?<![a-z])(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec
 /** A time anywhere in a text, and the names of zones that JavaScript knows. */
 const CLOCK = /\d\d?:\d\d?[\d:.]*\s*(?:[AP]M)?\s*(?:UTC?|GMT)?([+-]\d[\d:]*)?/i;
 const ZONE = /(?<![a-z])(?:Z|UTC?|GMT|[ECMP][SD]T)\b/i;
-const ORDER_REMEDY = 'set the option dateOrder to "dmy" or "mdy"';
+export const ORDER_REMEDY = 'set the option dateOrder to "dmy" or "mdy"';
 
 const unclear = (reason: string): Unclear => new Unclear(new Date(0), reason);
 

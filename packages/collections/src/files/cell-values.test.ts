@@ -100,10 +100,11 @@ describe("cells", () => {
     ],
     ["dates as texts in an order", isoText, ["01/02/2026"], ["2026-02-01T00:00:00.000Z"], { dateOrder: "dmy" }],
     [
-      "dates as numbers in the order of their column",
+      "dates as numbers in an order",
       z.coerce.date().transform(Number),
       ["01/02/2026", "13/02/2026"],
       [Date.UTC(2026, 1, 1), Date.UTC(2026, 1, 13)],
+      { dateOrder: "dmy" },
     ],
     ["dates as texts with the month first", isoText, ["01/02/2026"], [new Date(2026, 0, 2).toISOString()]],
     ["dates that only count as filled", z.coerce.boolean(), ["01/02/26"], [true], { dateOrder: "dmy" }],
@@ -225,10 +226,11 @@ describe("cells", () => {
     },
   );
 
-  it("that become texts keep the month first unless their own column has only the day first", async () => {
+  it("that become texts keep the month first, or are bad if their own column has only the day first", async () => {
     const second = new Date(2026, 0, 2).toISOString();
     expect(await read(column("01/02/2026", "01/13/2026", "13/01/2026"), isoText)).toContain(second);
     expect(await read(column("01.02.2026"), isoText)).toEqual([second]);
+    await expect(read(column("01/02/2026", "13/01/2026"), isoText)).rejects.toThrow("set the option dateOrder");
     await using node = await createNode({});
     const schema = z.object({ id: z.string(), v: isoText, other: z.date() });
     const table = await openTable(node, defineTable({ name: "items", key: "id", schema }));

@@ -4,7 +4,7 @@
  */
 import { isEqualValue } from "@coppice/crdt";
 import { isRecord } from "../copy-of.ts";
-import { NO_DATE, checkCoercedDate, mayBeDayFirst, readDate, swapDayAndMonth } from "./cell-date.ts";
+import { NO_DATE, ORDER_REMEDY, checkCoercedDate, mayBeDayFirst, readDate, swapDayAndMonth } from "./cell-date.ts";
 import { ABSENT, FILLED, type FileStyle, isReadingOf, readAs } from "./cell-readings.ts";
 import { Unclear } from "./convention.ts";
 import type { Path, RowProbe } from "./row-probe.ts";
@@ -180,7 +180,7 @@ function ofDateTexts(offers: ReadonlyMap<Leaf, unknown>, context: LineContext): 
   });
 }
 
-/** A schema may coerce a date and make a string or a number of it. It gets the ISO text if its own column has the day first. */
+/** A schema may coerce a date and make a string or a number of it. It gets the ISO text if `dateOrder` has the day first. */
 function ofTransformedDates(found: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
   const { style } = context;
   const textOf = ({ content }: Leaf): string => String(content);
@@ -196,6 +196,9 @@ function ofTransformedDates(found: readonly Leaf[], context: LineContext): [Leaf
   return parsed
     .filter((leaf) => !indifferent.has(leaf) && isOrderStated(leaf, style))
     .map((leaf) => {
+      // Either reading may be right: the date that shows the day first may be a typing error.
+      if (style.orders.given === undefined)
+        return [leaf, new Unclear(leaf.content, `may have the day first: ${ORDER_REMEDY}`)];
       const [text, field] = [textOf(leaf).trim(), fieldOf(leaf)];
       const date = readDate(text, field, lenient) ?? checkCoercedDate(text, field, lenient) ?? NO_DATE;
       return [leaf, date instanceof Unclear ? new Unclear(leaf.content, date.reason) : date.toJSON()];
