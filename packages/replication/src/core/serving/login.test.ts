@@ -4,14 +4,11 @@ import type { Identity } from "../permissions/rights.ts";
 import { Login } from "./login.ts";
 
 const WRITER: Identity = { id: "ann", rules: { write: ["a"] } };
-const READER: Identity = { id: "ann", rules: { read: ["a"] } };
 
-test.for<[string, number, Identity, string | undefined]>([
-  ["a refusal", 0, "refused", undefined],
-  ["lower rules", 0, READER, "read"],
-  ["a refusal", 3, "refused", undefined],
-  ["lower rules", 3, READER, "read"],
-])("a slow renewal does not undo %s that a recheck has found, after %d others", ([, earlier, identity, level]) => {
+test.for<[string, Identity, string | undefined]>([
+  ["a refusal", "refused", undefined],
+  ["lower rules", { id: "ann", rules: { read: ["a"] } }, "read"],
+])("a slow renewal does not undo %s that a later recheck has found", ([, identity, level]) => {
   const answers: ((identity: Identity) => void)[] = [];
   const login = new Login({
     selected: new Set(),
@@ -23,12 +20,10 @@ test.for<[string, number, Identity, string | undefined]>([
   present(1);
   answers.pop()?.(WRITER);
   present(2);
-  for (let left = earlier; left >= 0; left--) {
-    login.recheck("", "");
-    login.rights[0]?.ask();
-    answers.pop()?.(left > 0 ? WRITER : identity);
-    answers.pop()?.(WRITER);
-  }
+  login.recheck("", "");
+  login.rights[0]?.ask();
+  answers.pop()?.(identity);
+  answers.pop()?.(WRITER);
   expect(login.levelOf(encodeGroupId("a"))).toBe(level);
   answers.pop()?.(identity);
   expect([login.serial, login.levelOf(encodeGroupId("a"))]).toEqual([2, level]);

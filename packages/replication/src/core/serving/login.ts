@@ -92,8 +92,7 @@ export class Login {
         identities[index] = identity;
         if (--left > 0) return;
         // The answer could bring back what that recheck has revoked.
-        const mayRepeat = repeats > 0 || this.#rights.length === 0;
-        if (this.#isOvertaken && mayRepeat) this.#identify(this.#presented ?? presented, repeats - 1);
+        if (this.#isOvertaken && repeats > 0) this.#identify(this.#presented ?? presented, repeats - 1);
         else this.#identified(presented, identities);
       });
     }
@@ -110,8 +109,7 @@ export class Login {
       const credential = presented.credentials[index] ?? "";
       const kept = former.get(user.id);
       former.delete(user.id);
-      // The recheck's answer may be the newer one, so it counts until the next.
-      kept?.renew(credential, this.#isOvertaken ? { ...kept.user, expiresAt: user.expiresAt } : user);
+      kept?.renew(credential, user);
       return kept ?? new Rights(this.#environment, credential, user);
     });
     this.serial = presented.serial;
