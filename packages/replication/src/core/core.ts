@@ -29,6 +29,7 @@ import { RunBuilders } from "./events/run-builder.ts";
 import { SyncWatch } from "./peers/sync-watch.ts";
 import { type SyncParts, createSyncParts } from "./sync/sync-parts.ts";
 import { WHOLE_VECTOR_ACTORS_MAX } from "./sync/short-vectors.ts";
+import { nodeDigits } from "./node-name.ts";
 import { steadyClock } from "./steady-clock.ts";
 import { StepQueue } from "./steps.ts";
 import { TickClock } from "./tick-clock.ts";
@@ -107,7 +108,7 @@ export class Core {
         if (group !== undefined) this.#effects.levelChanged?.(group);
       },
     );
-    this.unseen = new UnseenWrites(actorNode(options.actor(false)));
+    this.unseen = new UnseenWrites(actorNode(options.actor(false)), nodeDigits(options.self));
     this.selection = new OwnSelection(this.peerTable, options.selections, this.#wake);
     this.pipeline = this.#newPipeline();
     this.table = this.#newTable();

@@ -16,15 +16,15 @@ import type { GroupRef } from "../wire/messages.ts";
 export class UnseenWrites {
   /** A client sets it; see `Authors.isGuest`. */
   isGuest: ((group: Group) => boolean) | undefined;
-  readonly #node: string;
+  readonly #nodes: readonly string[];
   /** Domains of which a peer had everything once in this process. */
   readonly #seenDomains = new Set<string>();
   /** What the node that deleted a group knew of it, for groups deleted in this process. */
   readonly #deleted = new Map<string, VersionVector>();
 
-  /** @param node the part of this node's actors that names it */
-  constructor(node: string) {
-    this.#node = node;
+  /** @param nodes the parts of this node's actors that name it. A guest in a store of an earlier release has two. */
+  constructor(...nodes: readonly string[]) {
+    this.#nodes = nodes;
   }
 
   /** Own events of a group have left this node. */
@@ -94,7 +94,7 @@ export class UnseenWrites {
     if (theirs?.includes(ours) === true) return 0;
     let events = 0;
     for (const actor of ours.aheadOf(theirs ?? new VersionVector())) {
-      if (actorNode(actor) === this.#node) events += ours.get(actor) - (theirs?.get(actor) ?? 0);
+      if (this.#nodes.includes(actorNode(actor))) events += ours.get(actor) - (theirs?.get(actor) ?? 0);
     }
     return events;
   }
