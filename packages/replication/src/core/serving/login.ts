@@ -6,6 +6,17 @@ import { higher } from "../permissions/rules.ts";
 /** Rechecks that come faster than `identify` answers must not hold a login back for ever. */
 const REPEATS_MAX = 3;
 
+/** Whether two values are certainly equal. Claims can be anything, so class instances and cycles count as different. */
+function isSame(a: unknown, b: unknown, depth: number = 8): boolean {
+  if (a === b) return true;
+  if (depth === 0 || !isPlain(a) || !isPlain(b)) return false;
+  return Object.keys({ ...a, ...b }).every((key) => isSame(a[key], b[key], depth - 1));
+}
+
+function isPlain(value: unknown): value is Record<string, unknown> {
+  return Array.isArray(value) || value?.constructor === Object;
+}
+
 /** A client presents all its credentials together. They replace the former ones once each is identified. */
 export class Login {
   readonly #environment: RightsEnvironment;
@@ -84,6 +95,8 @@ export class Login {
 
   #identify(presented: Credential, repeats: number = REPEATS_MAX): void {
     const identities: Identity[] = [];
+    const granted = (): unknown => this.#rights.map(({ user }) => [user.id, user.rules, user.claims]);
+    const before = granted();
     let left = presented.credentials.length;
     this.#isOutdated = this.#isOvertaken = false;
     if (left === 0) return this.#identified(presented, identities);
@@ -91,9 +104,14 @@ export class Login {
       this.#environment.identify(credential, (identity) => {
         identities[index] = identity;
         if (--left > 0) return;
-        // The answer could bring back what that recheck has revoked.
-        if (this.#isOvertaken && repeats > 0) this.#identify(this.#presented ?? presented, repeats - 1);
-        else this.#identified(presented, identities);
+        if (!this.#isOvertaken || (repeats <= 0 && isSame(before, granted())))
+          return this.#identified(presented, identities);
+        // The answer could bring back what that recheck has revoked. Once the former credentials end, nothing overtakes.
+        if (repeats <= 0 && this.#rights.length > 0) {
+          this.expire();
+          this.#environment.answered();
+        }
+        this.#identify(this.#presented ?? presented, repeats - 1);
       });
     }
   }
