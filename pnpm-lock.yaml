@@ -135,6 +135,9 @@ importers:
         specifier: ^13.6.0
         version: 13.6.33
     devDependencies:
+      '@jridgewell/sourcemap-codec':
+        specifier: 1.6.0
+        version: 1.6.0
       '@types/node':
         specifier: 20.19.43
         version: 20.19.43

@@ -12,7 +12,7 @@ export async function writeBundle(root) {
   const { build } = await import("rolldown");
   const entries = [...bundledFiles(), ...filesWithEffects()];
   rmSync(join(root, BUNDLE), { recursive: true, force: true });
-  await build({
+  const { output } = await build({
     cwd: root,
     input: Object.fromEntries(entries.map(({ source, name }) => [name, join(root, source)])),
     platform: "node",
@@ -38,7 +38,20 @@ export async function writeBundle(root) {
       sourcemapExcludeSources: true,
     },
   });
+  for (const { fileName } of output) if (fileName.endsWith(".map")) await keepLines(join(root, BUNDLE, fileName));
   makeCommandsExecutable(root);
+}
+
+/** Drops the columns of a source map, which are four fifths of it. A stack trace still names the module and its line. */
+async function keepLines(file) {
+  const { decode, encode } = await import("@jridgewell/sourcemap-codec");
+  const map = JSON.parse(readFileSync(file, "utf8"));
+  const lines = decode(map.mappings).map((segments) =>
+    segments
+      .filter(([, source, line], at) => source !== segments[at - 1]?.[1] || line !== segments[at - 1]?.[2])
+      .map((segment) => segment.slice(0, 4)),
+  );
+  writeFileSync(file, JSON.stringify({ ...map, names: [], mappings: encode(lines) }));
 }
 
 /** Writes files that only lead to `dist`, so that a checkout is a working package with the code of its latest build. */
