@@ -20,7 +20,8 @@ export function userRate<Meter, What>(
       if (now - usedAt < MINUTE_MS) break;
       meters.delete(user);
     }
-    return credentials.every(({ user }) => {
+    return credentials.every(({ user }, index) => {
+      if (credentials.findIndex((each) => each.user.id === user.id) < index) return true;
       const meter = meters.get(user.id)?.meter ?? create();
       meters.delete(user.id);
       meters.set(user.id, { meter, usedAt: now });
