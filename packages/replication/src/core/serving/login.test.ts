@@ -1,4 +1,5 @@
 import { encodeGroupId } from "@coppice/storage";
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Identity } from "../permissions/rights.ts";
 import { Login } from "./login.ts";
@@ -6,59 +7,84 @@ import { Login } from "./login.ts";
 const WRITER: Identity = { id: "ann", rules: { write: ["a"] } };
 const READER: Identity = { id: "ann", rules: { read: ["a"] } };
 
-/** A writer's renewal, with functions that answer the latest call of `identify`. */
-function renewing(first = WRITER) {
-  const answers: ((identity: Identity) => void)[] = [];
+/** A link whose first credential is being identified. `answer` ends the latest call. */
+function connect() {
+  const calls: { done: (identity: Identity) => void; read?: Identity }[] = [];
   const login = new Login({
     selected: new Set(),
-    identify: (_credential, done) => void answers.push(done),
+    identify: (_credential, done) => void calls.push({ done }),
     decide: () => {},
     answered: () => {},
   });
-  const answer = (identity: Identity) => answers.pop()?.(structuredClone(identity));
-  const present = (serial: number) => login.present({ kind: "credential", isReply: false, serial, credentials: ["t"] });
-  present(1);
-  answer(first);
-  present(2);
-  const overtake = (recheck: Identity, renewal: Identity) => {
-    login.recheck("", "");
-    login.rights[0]?.ask();
-    answer(recheck);
-    answer(renewal);
+  let serial = 0;
+  const present = () => login.present({ kind: "credential", isReply: false, serial: ++serial, credentials: ["t"] });
+  const ask = () => login.rights[0]?.ask();
+  present();
+  return {
+    calls,
+    present,
+    ask,
+    answer: (identity: Identity) => calls.pop()?.done(identity),
+    recheck: (user = "") => login.recheck(user, "") && ask(),
+    level: () => login.levelOf(encodeGroupId("a")),
   };
-  return { answer, overtake, state: () => [login.serial, login.levelOf(encodeGroupId("a"))] };
 }
 
-test.for<[string, number, Identity, string | undefined, string | undefined]>([
-  ["a refusal", 0, "refused", undefined, undefined],
-  ["lower rules", 0, READER, "read", "read"],
-  ["a refusal", 3, "refused", undefined, undefined],
-  ["lower rules", 3, READER, undefined, "read"],
-])(
-  "a slow renewal does not undo %s that a recheck has found after %d others",
-  ([, others, found, meanwhile, level]) => {
-    const { answer, overtake, state } = renewing();
-    for (let count = 0; count < others; count++) overtake(WRITER, WRITER);
-    overtake(found, WRITER);
-    expect(state()).toEqual([1, meanwhile]);
-    answer(found);
-    expect(state()).toEqual([2, level]);
-  },
-);
-
-test("a slow renewal does not bring back claims that are no plain data", () => {
-  const admin = { ...WRITER, claims: { roles: new Set(["admin"]) } };
-  const { overtake, state } = renewing(admin);
-  for (let count = 0; count < 3; count++) overtake(admin, admin);
-  overtake({ ...WRITER, claims: { roles: new Set() } }, admin);
-  expect(state()).toEqual([1, undefined]);
+test.for([
+  { user: "ann", expected: undefined },
+  { user: "", expected: undefined },
+  { user: "bob", expected: "write" },
+])("after a recheck of $user, the first answer for ann gives the level $expected", ({ user, expected }) => {
+  const { answer, recheck, level } = connect();
+  recheck(user);
+  answer(WRITER);
+  expect(level()).toBe(expected);
 });
 
-test("a narrower credential counts without a pause, although rechecks that find no change keep overtaking it", () => {
-  const { overtake, state } = renewing();
+test("a narrower credential counts without a pause, although rechecks keep overtaking it", () => {
+  const { answer, present, recheck, level } = connect();
+  answer(WRITER);
+  present();
   for (let count = 0; count < 4; count++) {
-    expect(state()).toEqual([1, "write"]);
-    overtake(WRITER, READER);
+    recheck();
+    answer(WRITER);
+    expect(level()).toBe("write");
+    answer(READER);
   }
-  expect(state()).toEqual([2, "read"]);
+  expect(level()).toBe("read");
+});
+
+test("no order of renewals, rechecks and answers undoes a revocation or loses it", () => {
+  const actions = fc.constantFrom("present", "recheck", "revoke", "read", "answer", "answer", "fail");
+  const steps = fc.array(fc.tuple(actions, fc.nat()), { maxLength: 30, size: "max" });
+  const property = fc.property(fc.nat(3), steps, fc.boolean(), (overtaken, schedule, isRefusal) => {
+    const { calls, answer, ask, present, recheck, level } = connect();
+    const revoked = isRefusal ? "refused" : READER;
+    answer(WRITER);
+    for (let count = 0; count < overtaken; count++) {
+      present();
+      recheck();
+      answer(WRITER);
+      answer(WRITER);
+    }
+    let stored = WRITER as Identity;
+    const levels = schedule.map(([action, pick]) => {
+      const call = calls[pick % calls.length];
+      if (action === "present") present();
+      else if (action === "recheck") recheck();
+      else if (action === "revoke") stored = revoked;
+      else if (call !== undefined) {
+        call.read ??= stored;
+        if (action !== "read") calls.splice(calls.indexOf(call), 1);
+        if (action !== "read") call.done(action === "fail" ? "unavailable" : call.read);
+      }
+      ask();
+      return level() === "write" ? "w" : "-";
+    });
+    expect(levels.join("")).toMatch(/^w*-*$/);
+    recheck();
+    for (let left = 20; left > 0; left--, ask()) answer(calls.at(-1)?.read ?? revoked);
+    expect([calls.length, level()]).toEqual([0, isRefusal ? undefined : "read"]);
+  });
+  fc.assert(property, { numRuns: 1000 });
 });

@@ -6,19 +6,10 @@ import { higher } from "../permissions/rules.ts";
 /** Rechecks that come faster than `identify` answers must not hold a login back for ever. */
 const REPEATS_MAX = 3;
 
-/** Whether two values are certainly equal. Claims can be anything, so class instances and cycles count as different. */
-function isSame(a: unknown, b: unknown, depth: number = 8): boolean {
-  if (a === b) return true;
-  if (depth === 0 || !isPlain(a) || !isPlain(b)) return false;
-  return Object.keys({ ...a, ...b }).every((key) => isSame(a[key], b[key], depth - 1));
-}
-
-function isPlain(value: unknown): value is Record<string, unknown> {
-  return Array.isArray(value) || value?.constructor === Object;
-}
-
 /** A client presents all its credentials together. They replace the former ones once each is identified. */
 export class Login {
+  readonly #application: RightsEnvironment;
+  /** What the `Rights` get. */
   readonly #environment: RightsEnvironment;
   #rights: readonly Rights[] = [];
   /** The number of the presentation that counts; 0 before the first. */
@@ -28,17 +19,25 @@ export class Login {
   isExpired = false;
   /** The latest presentation, until it counts or has failed. */
   #presented: Credential | undefined;
-  /** Whether a recheck came while that was being identified. */
-  #isOutdated = false;
-  /** Whether a recheck has also been answered meanwhile. */
+  /** The users of the rechecks that came while that was being identified; "" stands for all. */
+  readonly #rechecked = new Set<string>();
+  /** Whether a recheck has been answered meanwhile. */
   #isOvertaken = false;
+  /** During the last repetition: the answers to rechecks, which wait so that nothing overtakes it. */
+  #held: (() => void)[] | undefined;
 
   constructor(environment: RightsEnvironment) {
+    this.#application = environment;
     this.#environment = {
       ...environment,
+      identify: (credential, done) =>
+        environment.identify(credential, (identity) => {
+          if (this.#held === undefined) done(identity);
+          else this.#held.push(() => done(identity));
+        }),
       answered: (keys) => {
         if (keys === undefined) {
-          this.#isOvertaken = this.#isOutdated;
+          this.#isOvertaken = true;
           this.#setRights(this.#rights.filter(({ isRevoked }) => !isRevoked));
         }
         environment.answered(keys);
@@ -80,7 +79,7 @@ export class Login {
 
   /** See `Node.recheckAccess`; returns whether that concerns an accepted credential. */
   recheck(user: string, prefix: string): boolean {
-    if (this.#presented !== undefined) this.#isOutdated = true;
+    if (this.#presented !== undefined) this.#rechecked.add(user);
     const concerned = this.#rights.filter((rights) => user === "" || rights.user.id === user);
     for (const rights of concerned) rights.recheck(prefix);
     return concerned.length > 0;
@@ -95,29 +94,35 @@ export class Login {
 
   #identify(presented: Credential, repeats: number = REPEATS_MAX): void {
     const identities: Identity[] = [];
-    const granted = (): unknown => this.#rights.map(({ user }) => [user.id, user.rules, user.claims]);
-    const before = granted();
     let left = presented.credentials.length;
-    this.#isOutdated = this.#isOvertaken = false;
-    if (left === 0) return this.#identified(presented, identities);
+    this.#rechecked.clear();
+    this.#isOvertaken = false;
+    if (left === 0) return this.#accept(presented, identities);
+    if (repeats === 0) this.#held = [];
     for (const [index, credential] of presented.credentials.entries()) {
-      this.#environment.identify(credential, (identity) => {
+      this.#application.identify(credential, (identity) => {
         identities[index] = identity;
-        if (--left > 0) return;
-        if (!this.#isOvertaken || (repeats <= 0 && isSame(before, granted())))
-          return this.#identified(presented, identities);
-        // The answer could bring back what that recheck has revoked. Once the former credentials end, nothing overtakes.
-        if (repeats <= 0 && this.#rights.length > 0) {
-          this.expire();
-          this.#environment.answered();
-        }
-        this.#identify(this.#presented ?? presented, repeats - 1);
+        if (--left === 0) this.#identified(presented, identities, repeats);
       });
     }
   }
 
-  #identified(presented: Credential, identities: readonly Identity[]): void {
-    if (this.#presented !== undefined && this.#presented !== presented) return this.#identify(this.#presented);
+  #identified(presented: Credential, identities: readonly Identity[], repeats: number): void {
+    const latest = this.#presented ?? presented;
+    // The answer may predate a revocation.
+    const isStale = identities.some(
+      (user) =>
+        typeof user !== "string" && (this.#isOvertaken || this.#rechecked.has("") || this.#rechecked.has(user.id)),
+    );
+    if (isStale && repeats > 0) return this.#identify(latest, repeats - 1);
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    if (latest === presented) this.#accept(presented, identities);
+    for (const release of held) release();
+    if (latest !== presented) this.#identify(latest);
+  }
+
+  #accept(presented: Credential, identities: readonly Identity[]): void {
     this.#presented = undefined;
     // Without an answer the client presents them again.
     if (identities.includes("unavailable")) return;
@@ -132,7 +137,7 @@ export class Login {
     });
     this.serial = presented.serial;
     this.isExpired = false;
-    if (this.#isOutdated) this.recheck("", "");
+    for (const user of this.#rechecked) this.recheck(user, "");
     this.#environment.answered();
   }
 }

@@ -12,7 +12,6 @@ export class Users {
   readonly #access: AccessControl;
   readonly #countNewGroup: (user: User) => void;
   readonly #open = new Set<UserGrant>();
-  #rechecks = 0;
   readonly close: () => void;
 
   constructor(node: Node) {
@@ -23,17 +22,25 @@ export class Users {
       if (!take([{ user }])) throw rateLimited("too many new groups of this user", waitMs);
     };
     this.close = this.#access.onRecheck((user, prefix) => {
-      this.#rechecks++;
       for (const grant of this.#open) if (user === "" || grant.user.id === user) grant.recheck(prefix);
     });
   }
 
   /** A grant that lasts as long as the response; undefined for a refused credential. Rejects with `ACCESS_UNAVAILABLE`. */
-  async identify(credential: string, { raw, request }: FastifyReply): Promise<Grant | undefined> {
-    const rechecks = this.#rechecks;
-    const { socket } = request.raw;
-    const user = await this.#access.identify(credential);
+  async identify(credential: string, reply: FastifyReply, mayRepeat: boolean = true): Promise<Grant | undefined> {
+    const { socket } = reply.request.raw;
+    const rechecked = new Set<string>();
+    const stop = this.#access.onRecheck((id) => void rechecked.add(id));
+    let user: User | undefined;
+    try {
+      user = await this.#access.identify(credential);
+    } finally {
+      stop();
+    }
     if (user === undefined) return undefined;
+    // The answer may predate a revocation, and a list of groups relies on its rules alone.
+    const isStale = rechecked.has("") || rechecked.has(user.id);
+    if (isStale && mayRepeat) return await this.identify(credential, reply, false);
     const grant: UserGrant = new UserGrant(credential, user, {
       access: this.#access,
       isConnected: () => !socket.destroyed,
@@ -41,9 +48,9 @@ export class Users {
       countNewGroup: () => this.#countNewGroup(user),
     });
     this.#open.add(grant);
-    raw.once("close", () => grant.close());
-    // The answer may be older than a recheck that came meanwhile.
-    if (rechecks !== this.#rechecks || socket.destroyed) grant.recheck("");
+    reply.raw.once("close", () => grant.close());
+    // Further rechecks are handled as for any open request, so that they cannot hold this one back.
+    if (isStale || socket.destroyed) grant.recheck("");
     return grant;
   }
 }
