@@ -1,4 +1,5 @@
 import type { collect, gcInfo } from "./collect.ts";
+import type { addToCounter } from "./counter.ts";
 import type { Operation } from "./rebased-operation.ts";
 import type { recountRows } from "./recount.ts";
 
@@ -9,6 +10,8 @@ export interface KernelRules {
    * only registers, each of which stands for itself.
    */
   readonly rewriter?: () => (operation: Operation) => boolean;
+  /** For types whose root is a counter. */
+  readonly add?: typeof addToCounter;
   readonly gcInfo?: typeof gcInfo;
   /** These two are for types in which a counter can be removed. */
   readonly collect?: typeof collect;
