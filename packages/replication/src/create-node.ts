@@ -1,5 +1,5 @@
 // `createNode`: chooses the role of a node, and adds what members, servers and operators need.
-import { type GroupStorage, createGroupStore } from "@coppice/storage";
+import { type GroupStorage, createMemberStore } from "@coppice/storage";
 import { startFleetNode } from "#fleet";
 import { validateWriteOptions } from "./access/checks.ts";
 import { prepareClient } from "./client/client-role.ts";
@@ -34,7 +34,7 @@ export async function createNode(options: NodeOptions, starting: SignalOptions =
 
 const KIND: NodeKind<Node> = {
   start: (options, signal, findKeys) =>
-    startNode(options, createGroupStore, (parts) => assemble({ ...parts, findKeys }), signal),
+    startNode(options, createMemberStore, (parts) => assemble({ ...parts, findKeys }), signal),
   mergeGroup,
   ofTab(storage, createRole) {
     const scanning = withScans(storage, (): Core => services.role.driver.core);

@@ -1,6 +1,6 @@
 // What the server needs of a node to report on it, and to count repeated requests once.
 import { type AnyCrdtType, unixMs } from "@coppice/crdt";
-import { type GroupId, encodeGroupId } from "@coppice/storage";
+import { type GroupId, encodeGroupId, withLookups } from "@coppice/storage";
 import { abortable, nextTurn } from "@coppice/storage/basics";
 import type { AccessControl } from "../access/access-control.ts";
 import { type UserRate, perMinute } from "../core/serving/user-rates.ts";
@@ -47,6 +47,7 @@ export class NodeInternals {
     this.#services = servicesOf(node);
     this.#driver = this.#services.role.driver;
     const { core, options, storage } = this.#driver;
+    withLookups(this.#services.storage);
     this.access = this.#services.access;
     this.userWrites = this.#services.userWrites ??= new UserWrites(this.#driver, this.#services.guard);
     this.receipts = this.#services.receipts ??= new Receipts(core, storage, (name) => this.fleet?.releaseReceipt(name));
