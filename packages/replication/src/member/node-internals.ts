@@ -14,7 +14,7 @@ import type { PeerId } from "../transport.ts";
 import type { Limits } from "../core/limits.ts";
 import type { Driver } from "../node/driver.ts";
 import { known } from "../node/groups.ts";
-import type { CompareOptions, ComparedContents } from "./content-checksums.ts";
+import { type CompareOptions, type ComparedContents, compareContents } from "./compare-contents.ts";
 import type { Fleet } from "./fleet.ts";
 import type { NodeServices } from "./node-services.ts";
 import { MANY_ACTORS } from "../core/sync/actor-warnings.ts";
@@ -89,7 +89,7 @@ export class NodeInternals {
 
   /** Counts the groups whose content all linked peers share, and names the rest, which `Node.verify` decides. */
   compareContents(options: CompareOptions): Promise<ComparedContents> {
-    return this.#services.checksums.compare(options);
+    return compareContents(this.#driver, this.#services.checksums, options);
   }
 
   /** The node's one limit on each user's new groups. */
