@@ -1,5 +1,7 @@
 // The role of a node with the option `credential`: it links to one server, which decides its permissions.
 import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@coppice/storage";
+// For the order, see `index.ts`.
+import { ClientSession } from "./client-session.ts";
 import type { CredentialSource } from "../access/access-options.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { ServerLink } from "../core/client/link.ts";
@@ -18,7 +20,6 @@ import type { SignalOptions } from "../option-checks.ts";
 import type { PeerId } from "../transport.ts";
 import { waitFor } from "../waiting.ts";
 import type { Watchers } from "../watchers.ts";
-import { ClientSession } from "./client-session.ts";
 import { readLevels } from "./stored-levels.ts";
 import { readOutbox } from "./stored-outbox.ts";
 
