@@ -20,7 +20,7 @@ export class FleetServer {
   readonly journal: SharedJournal;
   readonly tokens: SharedTokens;
   readonly sessions: SharedSessions;
-  readonly close: () => void;
+  readonly #stops: (() => void)[];
   readonly #fleet: Fleet;
   readonly #closed: AbortSignal;
   #counted: { readonly counts: ReadonlyMap<string, number>; readonly untilMs: number } | undefined;
@@ -30,7 +30,7 @@ export class FleetServer {
     this.journal = fleet.journal;
     this.tokens = new SharedTokens(fleet.journal, given);
     this.sessions = new SharedSessions(fleet.journal, this.tokens);
-    this.close = fleet.onKept(TOKEN_KIND, () => this.tokens.load());
+    this.#stops = [fleet.onKept(TOKEN_KIND, () => this.tokens.load())];
     this.#fleet = fleet;
     this.#closed = closed;
   }
@@ -80,6 +80,20 @@ export class FleetServer {
       // If this fails, the lock expires.
       await this.#within(BRIEF_WAIT_MS, (signal) => abortable(release(), signal)).catch(() => undefined);
     }
+  }
+
+  /** Calls `fn` when users must connect again, until the gateway has closed. */
+  onInterrupted(fn: () => void): void {
+    this.#stops.push(this.#fleet.onInterrupted(fn));
+  }
+
+  /** Whether the node has stopped for good. */
+  get isLost(): boolean {
+    return this.#fleet.lost.aborted;
+  }
+
+  close(): void {
+    for (const stop of this.#stops) stop();
   }
 
   stats(): FleetStats {
