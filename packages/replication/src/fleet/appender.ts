@@ -12,6 +12,9 @@ const APPEND_BYTES = 2 * 1024 * 1024;
 const PART_BYTES = 256;
 /** A locked group would otherwise hold up all others. */
 const LOCK_MS = 2000;
+const LOCK_AGAIN_MS = 100;
+/** The search for a failing group counts as progress, but not for ever: all groups may be failing. */
+const PROBES_MAX = 6;
 /** A group counts as contended for this long after another server has written it. */
 const CONTENDED_MS = 5000;
 
@@ -48,6 +51,7 @@ export class Appender {
   async drain(backlog: Backlog): Promise<void> {
     const { journal, health, eras } = this.#environment;
     const { parts, receipts, heads } = backlog;
+    let probes = 0;
     let confirmedIn: number | undefined;
     for (;;) {
       for (const part of parts.values()) if (this.#rollback.hasLostClient(part)) this.#follower.doubt(part.followed);
@@ -56,7 +60,8 @@ export class Appender {
       else if (parts.size + receipts.size > 0) {
         await splitting(this.#nextUnits(backlog), {
           attempt: (units) => this.#append(units.flat(), backlog),
-          probe: () => journal.append({ lockMs: LOCK_MS }).then(() => health.progress("commits")),
+          probe: () =>
+            journal.append({ lockMs: LOCK_MS }).then(() => ++probes > PROBES_MAX || health.progress("commits")),
           giveUp: (keys, cause, tookMs) => {
             for (const key of keys) receipts.delete(key);
             for (const key of keys) this.#rollback.discard(this.#follower.follow(key), parts, cause, tookMs);
@@ -91,11 +96,12 @@ export class Appender {
     const known = new Map(parts.map(({ key, followed }) => [key, followed.head]));
     for (const part of parts) part.sentIn ??= eras.count;
     const isContended = parts.some(({ followed }) => performance.now() - followed.sharedAt < CONTENDED_MS);
+    const lockMs = parts.some(({ followed }) => followed.failures > 0) ? LOCK_AGAIN_MS : LOCK_MS;
     counts.appends++;
     let heads: ReadonlyMap<string, number>;
     try {
       heads = await this.#claims.during(receipts, known, (own) =>
-        journal.append({ parts, claims: [...own, ...inLockOrder(clients)], lockMs: LOCK_MS, isContended }),
+        journal.append({ parts, claims: [...own, ...inLockOrder(clients)], lockMs, isContended }),
       );
     } catch (error) {
       if (!isLocked(error)) throw error;

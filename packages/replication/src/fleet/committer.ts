@@ -28,7 +28,7 @@ import { splitting } from "./splitting.ts";
 export const SUPERSEDED = "superseded";
 /** A commit costs the database as much as thirty writes in it, so a busy server starts one at most this often. */
 const APPEND_INTERVAL_MS = 5;
-const RETRY_MS_MAX = 1000;
+const RETRY_MS_MAX = 500;
 
 export class Committer {
   readonly compactor: Compactor;

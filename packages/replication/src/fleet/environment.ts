@@ -1,5 +1,6 @@
 // What the parts of a fleet's server share.
 import { StorageError } from "@coppice/storage";
+import { onAbort } from "@coppice/storage/basics";
 import { EraEnded, type SharedJournal } from "@coppice/storage/fleet";
 import type { Core } from "../core/core.ts";
 import type { Limits } from "../core/limits.ts";
@@ -57,10 +58,10 @@ export function pause(delayMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       clearTimeout(timer);
-      signal.removeEventListener("abort", end);
+      stop?.();
       resolve();
     };
     const timer = setTimeout(end, signal.aborted ? 0 : delayMs);
-    signal.addEventListener("abort", end);
+    const stop = signal.aborted ? undefined : onAbort(signal, end);
   });
 }

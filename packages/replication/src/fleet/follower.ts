@@ -118,13 +118,11 @@ export class Follower {
 
   /** Another era begins. Groups that are not loaded leave the directory, because listing them again costs less than a read. */
   doubtAll(): void {
-    const { table } = this.#environment.core;
     this.intake.retireActors();
     for (const prefix of this.#prefixes.values()) prefix.after = "";
     for (const followed of this.#groups.values()) {
       followed.revision++;
-      if (this.#evict(followed)) table.tellChanged(followed.key);
-      else this.doubt(followed);
+      if (!this.#evict(followed)) this.doubt(followed);
     }
   }
 
@@ -294,6 +292,7 @@ export class Follower {
             return void again.push(followed);
           left.delete(followed);
           this.#behind.delete(followed);
+          if (followed.failure !== undefined) followed.failures = 0;
           this.#recovered(followed);
           if (this.#isLoading(followed)) this.#restoring.add(followed);
         },

@@ -5,6 +5,9 @@ type Work = "rounds" | "commits";
 /** Ticks are counted instead of time, so that a process that was itself frozen or busy does not blame the database. */
 const TICK_MS = 1000;
 const TICKS_MAX = 5;
+/** A late tick counts less. If an overloaded server disconnected its users, they would overload the next one. */
+const LATE_MS = 200;
+const LATE_WEIGHT = 0.2;
 
 export class Health {
   /** Why this server should have no users; undefined while it works. */
@@ -36,12 +39,14 @@ export class Health {
   }
 
   #schedule(): void {
-    if (this.#ticks.size > 0 && !this.#ended.aborted) this.#timer ??= setTimeout(() => this.#tick(), TICK_MS);
+    if (this.#ticks.size === 0 || this.#ended.aborted || this.#timer !== undefined) return;
+    const lateAt = performance.now() + TICK_MS + LATE_MS;
+    this.#timer = setTimeout(() => this.#tick(performance.now() < lateAt ? 1 : LATE_WEIGHT), TICK_MS);
   }
 
-  #tick(): void {
+  #tick(weight: number): void {
     this.#timer = undefined;
-    for (const [work, ticks] of this.#ticks) this.#ticks.set(work, ticks + 1);
+    for (const [work, ticks] of this.#ticks) this.#ticks.set(work, ticks + weight);
     this.#judge();
     this.#schedule();
   }

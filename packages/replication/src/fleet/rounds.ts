@@ -10,7 +10,7 @@ const CURSOR_MS = 10_000;
 const SWEEP_MS = 1000;
 /** Sweeps become rarer with more groups. */
 const SWEPT_PER_MS = 20;
-const RETRY_MS_MAX = 1000;
+const RETRY_MS_MAX = 500;
 
 export interface Waiter {
   /** The key of a group, or a prefix; undefined to wait for the round alone. */

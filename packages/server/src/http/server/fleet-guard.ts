@@ -21,7 +21,7 @@ export function addFleetGuard(app: FastifyInstance, fleet: FleetServer): void {
   // A balancer leaves open connections alone, also those of a server that is not ready.
   fleet.onInterrupted(() => app.websocketServer.clients.forEach((socket) => socket.close(RECONNECT, "STORAGE_FAILED")));
   app.addHook("preValidation", async (request) => {
-    if (request.ws && fleet.stats().isStalled)
+    if (request.ws && (await fleet.staysStalled()))
       throw new ServerError("NOT_READY", "this server cannot use its database; connect to another");
     if ((request.grant as Grant | undefined) === undefined) return;
     const group = groupOf(request);

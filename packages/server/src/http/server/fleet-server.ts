@@ -1,5 +1,6 @@
 // What the routes need of a fleet. A server knows only the groups that it follows, and a request must see all that any server
 // has acknowledged, so the routes find a group in the database before they look at it.
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, ReplicationError } from "@coppice/replication";
 import { type Fleet, type FleetStats, NodeInternals } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
@@ -12,6 +13,9 @@ import type { TokenStore } from "../../auth/token-store.ts";
 const WAIT_MS = 10_000;
 /** How long a request that needs no group waits for news of tokens. */
 const BRIEF_WAIT_MS = 2000;
+/** A new socket waits for a stalled server, because each refusal doubles the pause before its client tries again. */
+const STALL_WAIT_MS = 4000;
+const STALL_LOOK_MS = 200;
 /** A count that took longer than this is used again for a hundred times as long as it took. */
 const SLOW_COUNT_MS = 250;
 
@@ -85,6 +89,15 @@ export class FleetServer {
   /** Calls `fn` when users must connect again, until the gateway has closed. */
   onInterrupted(fn: () => void): void {
     this.#stops.push(this.#fleet.onInterrupted(fn));
+  }
+
+  /** Whether this server is stalled, and does not recover within a few seconds. */
+  async staysStalled(): Promise<boolean> {
+    for (let waitedMs = 0; this.stats().isStalled; waitedMs += STALL_LOOK_MS) {
+      if (waitedMs >= STALL_WAIT_MS || this.#closed.aborted) return true;
+      await sleep(STALL_LOOK_MS);
+    }
+    return false;
   }
 
   /** Whether the node has stopped for good. */
