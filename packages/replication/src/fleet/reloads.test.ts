@@ -147,7 +147,7 @@ test("a deletion whose lock was taken over is rolled back", async () => {
 
 test("what a server has only read reaches no client, and counts for no write, until it is confirmed", async () => {
   await using lab = new StallLab();
-  let confirmed: Promise<void> | undefined;
+  let confirmed = Promise.resolve();
   const a = await lab.fleetServer("a");
   const b = await lab.fleetServer("b", {}, () => ({ confirm: async () => await confirmed }));
   lab.users.set("ann", { id: "ann", rules: { read: [[]] } });

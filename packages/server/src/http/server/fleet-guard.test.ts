@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { memoryFleet } from "@coppice/storage/fleet";
 import { expect, test, vi } from "vitest";
 import { WebSocket } from "ws";
-import { ADMIN, serve } from "../gateway.test-support.ts";
+import { TOKEN, serve } from "../gateway.test-support.ts";
 
 test("a fleet says that it has no member list, and logs one warning for WebSockets with another host", async () => {
   const logger = {
@@ -23,7 +23,7 @@ test("a server closes its sockets after a crash of the database, and fails liven
   const database = memoryFleet();
   const fleet = database.journal();
   const { gateway, call } = await serve({}, { fleet, onNotice() {} });
-  const socket = new WebSocket(`${gateway.url}/v1/watch`, ["coppice", `bearer.${ADMIN}`]);
+  const socket = new WebSocket(`${gateway.url}/v1/watch`, ["coppice", `bearer.${TOKEN}`]);
   await once(socket, "open");
   const closed = once(socket, "close");
   const probes = async (): Promise<number[]> => [

@@ -197,7 +197,7 @@ describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () =
         .then(() => cluster.stop())
         .then(() => cluster.start());
     await standbys("absent");
-    onTestFinished(async () => void (await standbys("")));
+    onTestFinished(() => standbys(""));
     await Promise.all([a.rejoin?.(), b.rejoin?.()]);
     const calls = [
       ...[a, b].map((each) => each.append({ parts: [part("x")], isContended: true })),
