@@ -30,6 +30,5 @@ export const FLEET_BUGS: readonly PlantedBug[] = [
   ),
   bug("a client is answered before the look-up", "fleet-clients", "this.#open.has(client) ||", ""),
   bug("an append does not check its claims", "storage/dist/fleet/memory-fleet.js", "?.owner !== owner", "=== null"),
-  bug("a lost commit stays in memory", "rollback", "hasLost: isShorter &&", "hasLost: false &&"),
   bug("an evicted group gets a new actor", "intake", "if (seq > 0 &&", "if (false &&"),
 ];

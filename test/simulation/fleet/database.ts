@@ -25,6 +25,8 @@ export class Database {
   readonly #feed: FeedRow[] = [];
   readonly #running = new Set<number>();
   #nextId = 1;
+  /** Nothing is confirmed while a crash is near. */
+  #crashing = 0;
   /** Returns to what is durable. Later commits are visible, but a crash loses them. */
   #restore = this.contents.backUp();
   /** How often a call fails, in one of three ways. */
@@ -43,12 +45,19 @@ export class Database {
     this.#restore();
   }
 
-  async confirm(journal: SharedJournal): Promise<void> {
+  /** `writer` has just appended. */
+  async confirm(journal: SharedJournal, writer?: Connection): Promise<void> {
     await sleep(this.random.between(1, this.random.chance(0.1) ? 300 : 10));
     if (this.random.chance(this.crashChance)) {
       this.count("crash before a confirmation");
+      // Others read the append meanwhile, and nobody repeats it.
+      this.#crashing++;
+      await sleep(this.random.between(1, 600));
+      this.#crashing--;
+      if (this.random.chance(0.5)) writer?.kill();
       this.crash();
     }
+    while (this.#crashing > 0) await sleep(50);
     // Fails in another era.
     await journal.poll(undefined);
     this.#restore = this.contents.backUp();
@@ -94,6 +103,7 @@ export class Connection {
   frozenUntil = 0;
   /** Until then calls take no time, and do not fail. */
   isStarted = false;
+  kill: () => void = () => {};
 
   constructor(database: Database) {
     this.#database = database;
@@ -102,7 +112,7 @@ export class Connection {
       append: async (append) => {
         if (append.claims?.length && database.random.chance(database.stallChance)) await this.#stall();
         const heads = await database.append(this, inner, append);
-        if (append.notes === undefined) await database.confirm(inner);
+        if (append.notes === undefined) await database.confirm(inner, this);
         return heads;
       },
       read: async (reads) => (await inner.read(reads)).map((group) => ({ ...group, isUnconfirmed: true })),

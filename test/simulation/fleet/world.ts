@@ -10,7 +10,7 @@ import {
   createMemoryNetwork,
   createNode,
 } from "@coppice/replication";
-import { NodeInternals } from "@coppice/replication/internal";
+import { type Fleet, NodeInternals } from "@coppice/replication/internal";
 import { memoryStorage } from "@coppice/storage";
 import { Random } from "../random.ts";
 import { ACTIONS, DELETED, GROUPS, KEYED, LASTING, LOCKED, idOf, read, seenIn } from "./actions.ts";
@@ -50,7 +50,7 @@ export class FleetWorld {
   readonly #counts = new Map<string, number>();
   readonly #trace: ((line: string) => void) | undefined;
   /** All that were started. */
-  readonly #nodes: Node[] = [];
+  readonly #fleets: (Fleet | undefined)[] = [];
   #visitors = 0;
   isOver = false;
 
@@ -103,8 +103,11 @@ export class FleetWorld {
     };
     const node = await withClockStopped(() => createNode(options));
     connection.isStarted = true;
-    this.#nodes.push(node);
+    this.#fleets.push(new NodeInternals(node).fleet);
     this.#servers[index] = { node, connection };
+    connection.kill = () => void sleep(1).then(() => this.#replace(index, node));
+    // That is a violation, and the world must still reach its end.
+    new NodeInternals(node).fleet?.lost.addEventListener("abort", connection.kill);
   }
 
   async #replace(index: number, node: Node): Promise<void> {
@@ -216,7 +219,7 @@ export class FleetWorld {
       ledger.violate("once", `${group} has ${events} events for the writes ${stored.value.toString(2)}`);
     const isOfServers = group === KEYED || group === LOCKED;
     // A process takes another actor after each reload and rollback, as it would after a restart.
-    const stats = this.#nodes.flatMap((node) => new NodeInternals(node).fleet?.stats() ?? []);
+    const stats = this.#fleets.flatMap((fleet) => fleet?.stats() ?? []);
     const starts = stats.reduce((sum, { reloads, rollbacks }) => sum + 1 + reloads + rollbacks, 0);
     if (isOfServers && Object.keys(vector).length > starts)
       ledger.violate("actors", `${group} has ${Object.keys(vector).length} actors after ${starts} starts`);

@@ -62,6 +62,11 @@ export class Claims {
     if (answer === "busy")
       throw new ReplicationError("TIMEOUT", "another request with this idempotency key is in progress; try again");
     if (answer !== "claimed") return answer;
+    if (performance.now() >= expiresAt) {
+      // Another server may have made the write by now, and this one may have read it.
+      void this.#release(claim);
+      throw unreachable(this.#environment.journal, "a claim has expired before its answer arrived");
+    }
     this.#receipts.set(name, this.#hold(claim, key, expiresAt));
     return undefined;
   }

@@ -98,7 +98,7 @@ export class FleetServer implements Fleet {
     this.committer = new Committer(environment, this.follower, this.#rounds, this.#claims, this.#clientClaims);
     store.writer = {
       commit: (commit) => this.committer.commit(commit),
-      receipt: (key, name) => this.#claims.receipt(key, name),
+      receipt: (key, name) => this.#receipt(key, name),
       // Commits are durable by themselves; this shows that the database answers.
       sync: async () => {
         if (this.isStalled) this.committer.check();
@@ -189,6 +189,19 @@ export class FleetServer implements Fleet {
   async claimClient(peer: PeerId): Promise<void> {
     if (this.isStalled) membersOf(this.#driver.core)?.clients?.drop(peer);
     await this.#clientClaims.take(peer);
+  }
+
+  /** A suspect group may still hold a write whose receipt the database has lost with it. */
+  async #receipt(key: string, name: string): Promise<Uint8Array | undefined> {
+    const receipt = await this.#claims.receipt(key, name);
+    if (receipt !== undefined || this.follower.get(key)?.isSuspect !== true) return receipt;
+    try {
+      await this.lookUp(key, false, undefined);
+      return undefined;
+    } catch (error) {
+      this.releaseReceipt(name);
+      throw error;
+    }
   }
 
   releaseReceipt(name: string): void {

@@ -22,6 +22,8 @@ export class Followed {
   stored: VersionVector = new VersionVector();
   /** Whether the core waits for the whole group. */
   needsLoad = false;
+  /** Whether a load has failed, so that requests of clients were dropped. */
+  owesAnswers = false;
   /** Whether memory may hold what the journal will never have. Rounds leave the group alone until a commit has compared it. */
   isSuspect = false;
   /** Whether this server's uncommitted writes must not count, because one depends on a claim that is lost. */

@@ -194,8 +194,9 @@ export class Follower {
   /** The core asks again when it next needs these groups. */
   failLoads(cause: unknown, all: Iterable<Followed> = this.#stale): void {
     const { core } = this.#environment;
-    for (const { key, needsLoad } of all) {
-      const group = needsLoad ? core.groups.get(key) : undefined;
+    for (const followed of all) {
+      const group = followed.needsLoad ? core.groups.get(followed.key) : undefined;
+      followed.owesAnswers ||= group !== undefined;
       if (group !== undefined) core.loadFailed(group, new StorageError("IO", String(cause), { cause }));
     }
   }

@@ -216,7 +216,8 @@ export class Intake {
     // A large group is still being decoded.
     core.load(group, ({ engine }) => {
       if (engine !== undefined) this.#resume(engine);
-      if (hasNews) this.#tell(group);
+      if (hasNews || followed.owesAnswers) this.#tell(group);
+      followed.owesAnswers = false;
     });
   }
 

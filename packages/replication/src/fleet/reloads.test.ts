@@ -1,6 +1,7 @@
 // A server continues after the database has lost commits, or another server has taken over its claims.
 import { yjsDoc } from "@coppice/crdt/yjs";
 import { encodeGroupId } from "@coppice/storage";
+import { nextTurn } from "@coppice/storage/basics";
 import { afterEach, expect, test, vi } from "vitest";
 import { NodeInternals } from "../member/node-internals.ts";
 import type { Node } from "../member/node.ts";
@@ -128,6 +129,17 @@ test("watchers of a stalled server never see a keyed write twice", async () => {
   expect([await write, await synced]).toEqual(Array(2).fill(expect.stringContaining("does not count")));
   await lab.expectAll([ofA, ofB], { keyed: 1 });
   expect([[...seen], await putOnce(a, ofA)]).toEqual([[1], "repeated"]);
+});
+
+test("a keyed write that a restore has lost is not repeated on top of itself", async () => {
+  await using lab = new StallLab();
+  const a = await lab.fleetServer("a", { fleetPollMs: 5000 }, (journal) => ({
+    read: (reads) => nextTurn().then(() => journal.read(reads)),
+  }));
+  const [ofA, restore] = [await openStock(a), lab.database.backUp()];
+  await putOnce(a, ofA);
+  restore();
+  expect([await new NodeInternals(a).receipts.find(STOCK, "once"), ofA.value()]).toEqual([undefined, {}]);
 });
 
 test("a deletion whose lock was taken over is rolled back", async () => {
