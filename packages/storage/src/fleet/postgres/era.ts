@@ -15,6 +15,8 @@ const WITHOUT_WAIT = ", set_config('synchronous_commit', 'off', true)";
 const CONFIRMING = ", pg_current_snapshot(), set_config('client_min_messages', 'warning', true)";
 /** With slower commits, a lock that is held through them could make its group look damaged to another server. */
 const SLOW_COMMIT_MS = 500;
+/** With faster commits, waiting for a lock costs less than a second statement. */
+const FAST_COMMIT_MS = 20;
 /** Strings that need no escaping between quotes, whatever the settings of the session are. */
 const PLAIN = /^[\w:,{}-]+$/;
 const SWEEP_MS = 60_000;
@@ -32,7 +34,7 @@ export class Era {
   /** How often this handle has met something that may not be durable, and how many of those times are confirmed. */
   #met = 0;
   #confirmed = 0;
-  #appendMs = 0;
+  #appendMs = FAST_COMMIT_MS;
   #confirming: { readonly met: number; readonly done: Promise<void> } | undefined;
 
   constructor(database: Database, { era, startedAt }: Joined) {
@@ -78,7 +80,7 @@ export class Era {
   /** Returns the heads once the append is durable. That takes one statement, unless others would wait for its locks. */
   async append(values: readonly unknown[], { lockMs, isContended }: SharedAppend): Promise<unknown> {
     const [met, startedAt] = [this.#met, performance.now()];
-    const confirms = isContended !== true && this.#appendMs < SLOW_COMMIT_MS;
+    const confirms = this.#appendMs < (isContended === true ? FAST_COMMIT_MS : SLOW_COMMIT_MS);
     try {
       const [[heads, snapshot] = []] = await this.run("append", values, { lockMs, confirms });
       if (confirms && heads !== null) this.#note(met, snapshot as string);
