@@ -68,7 +68,7 @@ export class GroupReader {
       await Promise.all([
         ...waits,
         mustConfirm && journal.confirm?.(),
-        this.#claims.checkExpired((key) => found.has(key)),
+        this.#claims.checkExpired((key) => reads.some((read) => read.key === key)),
       ]);
     } catch (cause) {
       throw new Error(`what was read is not confirmed: ${String(cause)}`, { cause });

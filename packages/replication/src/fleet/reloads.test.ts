@@ -108,9 +108,9 @@ test("a live document continues, and its lost edits are stored again", async () 
   await lab.expectAll([ofA, await b.open(["text"], type)], { text: "lost and found" });
 });
 
-test("watchers of a stalled server never see a keyed write twice", async () => {
+test.each(["entry", "snapshot"])("watchers of a stalled server never see a keyed write twice: %s", async (from) => {
   await using lab = new StallLab();
-  const { a, b } = await lab.servers();
+  const { a, b } = await lab.servers({ fleetPollMs: 5000 });
   const [ofA, ofB, seen] = [await openStock(a), await openStock(b), new Set<unknown>()];
   ofA.subscribe(() => seen.add(ofA.value()["keyed"]));
   const stalled = lab.stall();
@@ -124,10 +124,13 @@ test("watchers of a stalled server never see a keyed write twice", async () => {
   const repeat = put(ofB, "keyed");
   new NodeInternals(b).receipts.keep(STOCK, "once", "done");
   await repeat;
+  if (from === "snapshot") await b.snapshot();
+  await put(ofB, "lamp");
+  if (from === "snapshot") await b.snapshot();
   await a.find("other");
   lab.resume();
   expect([await write, await synced]).toEqual(Array(2).fill(expect.stringContaining("does not count")));
-  await lab.expectAll([ofA, ofB], { keyed: 1 });
+  await lab.expectAll([ofA, ofB], { keyed: 1, lamp: 1 });
   expect([[...seen], await putOnce(a, ofA)]).toEqual([[1], "repeated"]);
 });
 
