@@ -29,7 +29,7 @@ const users = (keys: Parameters<typeof sealed>[1]) =>
 it("derives keys as HKDF-SHA-256 does, and decrypts into buffers of their own", () => {
   for (let length = 0; length < 200; length++) {
     const [key, purpose] = [new Uint8Array(32).map((_, at) => at * length), new Uint8Array(length).fill(length)];
-    expect(cipher.derive(key, purpose)).toEqual(new Uint8Array(hkdfSync("sha256", key, "", purpose, 32)));
+    expect(new Uint8Array(cipher.derive(key, purpose))).toEqual(new Uint8Array(hkdfSync("sha256", key, "", purpose, 32)));
     expect(cipher.decrypt(key, cipher.encrypt(key, purpose, K1), K1)?.buffer.byteLength).toBe(length);
   }
 });
