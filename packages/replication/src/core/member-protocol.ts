@@ -17,6 +17,7 @@ import { arrivalOf } from "./group/arrival.ts";
 import type { GroupEngine } from "./group/engine.ts";
 import { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
 import { ClockGuard } from "./peers/clock-guard.ts";
+import { UnknownTopics } from "./peers/unknown-topics.ts";
 import { Neighbours } from "./peers/neighbours.ts";
 import { PeerDifferences } from "./peers/peer-differences.ts";
 import { PeerExchange } from "./peers/peer-exchange.ts";
@@ -108,6 +109,8 @@ export class MemberProtocol implements CoreRole {
     );
     environment.catchUp.writerOf = writerOf;
     core.peers.selectors = new Selectors();
+    const topics = new UnknownTopics(core);
+    core.peers.passesOn = (key) => topics.takes(key);
     core.peers.encoderFor = encoderFor;
     const conflicts = new DotConflicts(core);
     environment.gossip.onKnown = (...known) => conflicts.check(...known);
@@ -124,7 +127,7 @@ export class MemberProtocol implements CoreRole {
       ...this.#environment,
       responder: this.responder,
       confirmations: this.confirmations,
-      mayWrite: () => !this.clock.isAhead,
+      mayWrite: () => !this.clock.isWrong,
       isKnownType: (name) => this.#environment.table.type(name) !== undefined,
     }));
   }
@@ -257,7 +260,7 @@ export class MemberProtocol implements CoreRole {
 
   #onHeartbeat(peer: Peer, message: Heartbeat): void {
     this.neighbours.onHeartbeat(peer, message);
-    peer.clockAheadMs = message.now - this.#environment.core.wallNow();
+    this.clock.heard(peer, message.now);
   }
 
   greet(peer: Peer): void {

@@ -59,7 +59,7 @@ export class NodeInternals {
 
   /** Whether own writes are refused with `CLOCK_SKEW`. */
   get isClockAhead(): boolean {
-    return this.#services.members.clock.isAhead;
+    return this.#services.members.clock.isWrong;
   }
 
   /** Deleted ones included. */
