@@ -35,7 +35,7 @@ export interface RelayOptions {
   readonly reservationsMax?: number;
   /** How long a reservation lasts unless the device renews it, in milliseconds. Default one hour. */
   readonly reservationMs?: number;
-  /** The maximum number of devices that can be dialled. Default 1000. */
+  /** The maximum number of circuits. Default 1000. */
   readonly circuitsMax?: number;
   /** Circuits from and to one device. Default 30. */
   readonly circuitsPerPeerMax?: number;
@@ -86,8 +86,9 @@ const OPTIONS: OptionNames<RelayOptions> = {
 export async function startRelay(options: RelayOptions): Promise<Relay> {
   const { listen, announce, networkKey, allows, limits } = checkOptions(options);
   const streamsMax = limits.circuitsPerPeerMax + SPARE_STREAMS;
+  const privateKey = await loadIdentity(secretsIn(options.data));
   const node = await createNode({
-    privateKey: await loadIdentity(secretsIn(options.data)),
+    privateKey,
     listen,
     announce,
     networkKey,
@@ -105,6 +106,7 @@ export async function startRelay(options: RelayOptions): Promise<Relay> {
   const addresses = (): readonly string[] => node.services.ownAddresses.list();
   const service: HopService = new HopService({
     ...limits,
+    privateKey,
     allows,
     addresses: () => addressesForOthers(addresses()),
     onRefusal: (reason, peer) => options.onRefusal?.(reason, peer),

@@ -32,6 +32,8 @@ const HUNG_UP = "the relay closed the connection; it may not allow this node, as
 /** The library reports the relay's answer to a dial only in the message of its error. */
 const DIAL_PROBLEMS = [
   ["NO_RESERVATION", "the peer is not connected to that relay: it is offline, or the relay does not allow it"],
+  ["CONNECTION_FAILED", "the peer is connected to that relay, but did not accept the connection"],
+  ["PERMISSION_DENIED", "the relay does not allow this connection"],
   ["RESOURCE_LIMIT_EXCEEDED", "the relay has reached its limit of circuits"],
 ] as const;
 
