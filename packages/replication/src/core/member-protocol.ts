@@ -18,6 +18,7 @@ import type { GroupEngine } from "./group/engine.ts";
 import { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
 import { ClockGuard } from "./peers/clock-guard.ts";
 import { UnknownTopics } from "./peers/unknown-topics.ts";
+import { QuietComparisons } from "./peers/quiet-links.ts";
 import { Neighbours } from "./peers/neighbours.ts";
 import { PeerDifferences } from "./peers/peer-differences.ts";
 import { PeerExchange } from "./peers/peer-exchange.ts";
@@ -66,6 +67,7 @@ export class MemberProtocol implements CoreRole {
   clients: ClientProtocol | undefined;
   #compareAt: number;
   readonly #meters = new Map<PeerId, PeerMeter>();
+  readonly #quiet: QuietComparisons;
   readonly #warnings: ActorWarnings;
   readonly #environment: RoleEnvironment;
   readonly #verification: Verification;
@@ -117,6 +119,8 @@ export class MemberProtocol implements CoreRole {
     environment.table.changeListeners.add((key) => this.changes.note(key));
     antiEntropy.requests.onIdle = (peer, since) => stealRequests(core, antiEntropy.requests, peer, since);
     antiEntropy.missing.onIdle = (peer, since) => stealWanted(core, antiEntropy.missing, peer, since);
+    this.#quiet = new QuietComparisons(environment.syncIntervalMs);
+    environment.table.changeListeners.add(() => this.#quiet.changed());
     this.#warnings = new ActorWarnings(core);
     this.#compareAt = core.now() + environment.syncIntervalMs;
   }
@@ -221,7 +225,7 @@ export class MemberProtocol implements CoreRole {
     core.selection.tick();
     const greeted = [...core.peers.members.values()].filter(({ hello }) => hello !== undefined);
     const peer = greeted[Math.floor(random() * greeted.length)];
-    if (peer === undefined) return;
+    if (peer === undefined || !this.#quiet.take(peer, now)) return;
     antiEntropy.begin(peer);
     this.exchange.tell(peer);
   }
@@ -249,6 +253,7 @@ export class MemberProtocol implements CoreRole {
   }
 
   admit(peer: Peer, message: Message): Message | undefined {
+    this.#quiet.heard(peer, message);
     return this.membership.admit(peer, message);
   }
 

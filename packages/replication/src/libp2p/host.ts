@@ -23,8 +23,8 @@ export interface Host {
   start(): Promise<void>;
   /** Reports the addresses of peers in the local network until `stop`. */
   discover?(found: (addresses: readonly string[]) => void): Promise<void>;
-  /** Called at each heartbeat. */
-  beat?(): void;
+  /** Called at each heartbeat. `isOverdue`: a relayed link lacks an answer. */
+  beat?(isOverdue: boolean): void;
   /** Also called after a failed `start`. */
   stop(): Promise<void>;
 }

@@ -92,6 +92,8 @@ async function openHost(options: CheckedOptions, context: TransportContext, gate
     ...options,
     privateKey,
     relays,
+    // With rarer heartbeats, only the pings of the multiplexer keep a connection open.
+    isQuiet: client !== undefined && options.heartbeatMs <= 10_000,
     // Each circuit is a stream on the connection to its relay.
     ...(client && { streams: { countMax: 256, windowBytes: 1024 * 1024 } }),
     connectionGater: gaterOf(gate, client),
@@ -118,8 +120,8 @@ async function openHost(options: CheckedOptions, context: TransportContext, gate
     async discover(found) {
       if (options.mdnsMs !== undefined) local = await discoverLocally(node, options.mdnsMs, found).catch(fail);
     },
-    beat() {
-      client?.beat();
+    beat(isOverdue) {
+      client?.beat(isOverdue);
       closeUnused(node, client);
     },
     async stop() {

@@ -12,6 +12,7 @@ import {
   encodeDecision,
   encodeHello,
   FrameType,
+  QUIET,
   RejectReason,
   WireError,
 } from "./wire.ts";
@@ -91,8 +92,10 @@ export class LinkTable {
     return session?.link === link ? session : undefined;
   }
 
-  beat(): void {
+  /** Returns whether an answer on a relayed link is overdue. */
+  beat(): boolean {
     for (const session of this.#up.values()) session.channel.beat();
+    return [...this.#up.values()].some(({ channel, isRelayed }) => isRelayed && channel.keepAlive.isOverdue);
   }
 
   /** Ends whatever there is with a peer. */
@@ -128,7 +131,7 @@ export class LinkTable {
     const told = isOnThisMachine(session.remoteAddress, own) ? own : own.filter((address) => !isLoopback(address));
     this.#sessions.add(session);
     session.after(HANDSHAKE_MS_MAX, () => session.channel.abort(new Error("the other side did not finish its hello")));
-    session.channel.send(FrameType.hello, encodeHello(incarnation, told));
+    session.channel.send(FrameType.hello, encodeHello(incarnation, session.isRelayed ? [QUIET, ...told] : told));
   }
 
   #onControl(session: Session, type: FrameType, body: Uint8Array): void {
@@ -162,6 +165,7 @@ export class LinkTable {
     if (session.state !== "greeting") throw new WireError("a second hello");
     const hello = decodeHello(body);
     session.hello = hello;
+    session.channel.keepAlive.isQuiet = session.isRelayed && hello.addresses.includes(QUIET);
     session.state = "waiting";
     if (hello.incarnation === undefined) return this.#reject(session, RejectReason.version);
     const standing = this.#up.get(session.peer);

@@ -335,9 +335,9 @@ export class LinkTransport implements Transport {
       },
     });
     const beat = (): void => {
-      table.beat();
+      const isOverdue = table.beat();
       introducer?.tell();
-      host.beat?.();
+      host.beat?.(isOverdue);
       this.#followRoll(dialler);
     };
     const heartbeat = unref(setInterval(beat, this.#options.heartbeatMs));

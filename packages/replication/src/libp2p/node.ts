@@ -21,6 +21,8 @@ export interface NodeOptions {
   /** Only nodes with the same key can talk to each other. */
   readonly networkKey?: Uint8Array | undefined;
   readonly relays?: { readonly addresses: readonly string[]; readonly transport: RelayClient["transport"] } | undefined;
+  /** Whether the multiplexer pings only every ten minutes instead of every 30 s. It needs a round-trip time for its windows. */
+  readonly isQuiet?: boolean;
   /** The streams of one connection in each direction, and the largest window of each. */
   readonly streams?: { readonly countMax: number; readonly windowBytes: number };
 }
@@ -40,6 +42,7 @@ export async function createNode(options: NodeOptions): Promise<AddressedNode> {
     connectionEncrypters: encrypters,
     streamMuxers: [
       muxer({
+        ...(options.isQuiet === true && { keepAliveInterval: 600_000 }),
         maxInboundStreams: countMax,
         maxOutboundStreams: countMax,
         streamOptions: {

@@ -59,6 +59,8 @@ export interface Relay {
 /** The smallest window of yamux. It bounds what a circuit holds, and its throughput to this much for each round trip. */
 const WINDOW_BYTES = 256 * 1024;
 const HEARTBEAT_MS = 10_000;
+/** Silent heartbeats before a ping. A device pings sooner. */
+const IDLE_BEATS_MAX = 4;
 /** Heartbeats after which a connection without a reservation or a circuit is closed. */
 const UNUSED_BEATS_MAX = 3;
 /** Streams for requests, beyond those of the circuits. */
@@ -93,6 +95,7 @@ export async function startRelay(options: RelayOptions): Promise<Relay> {
     announce,
     networkKey,
     connectionsMax: limits.reservationsMax + limits.circuitsMax + 100,
+    isQuiet: true,
     inboundConnectionsPerSecond: 100,
     streams: { countMax: streamsMax, windowBytes: WINDOW_BYTES },
     connectionGater: {
@@ -141,7 +144,7 @@ function watchConnections(node: AddressedNode, service: HopService, queueBytesMa
   node.addEventListener("connection:open", ({ detail: connection }) => {
     // A device that keeps granting windows and never reads its socket gets past the back-pressure of the streams.
     carrierOf(connection).maxWriteBufferLength = queueBytesMax;
-    watched.set(connection, { liveness: new Liveness(connection), unusedBeats: 0 });
+    watched.set(connection, { liveness: new Liveness(connection, IDLE_BEATS_MAX), unusedBeats: 0 });
   });
   node.addEventListener("connection:close", ({ detail: connection }) => {
     watched.delete(connection);
