@@ -71,9 +71,6 @@ importers:
       '@noble/ciphers':
         specifier: ^2.5.0
         version: 2.5.0
-      '@noble/hashes':
-        specifier: ^2.4.0
-        version: 2.4.0
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
@@ -535,9 +532,6 @@ importers:
       '@noble/ciphers':
         specifier: ^2.5.0
         version: 2.5.0
-      '@noble/hashes':
-        specifier: ^2.4.0
-        version: 2.4.0
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
@@ -581,6 +575,9 @@ importers:
       '@automerge/automerge-repo-network-websocket':
         specifier: 2.5.6
         version: 2.5.6(supports-color@10.2.2)
+      '@noble/hashes':
+        specifier: 2.4.0
+        version: 2.4.0
       '@types/cli-progress':
         specifier: 3.11.6
         version: 3.11.6

@@ -12,6 +12,7 @@ export { type Identity, Rights } from "./core/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";
+export { checkFunction } from "./error.ts";
 export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";
 export { KeyStore } from "./keys/key-store.ts";
 export { resealGroups } from "./keys/reseal.ts";

@@ -3,7 +3,7 @@ import { equals } from "uint8arrays/equals";
 import { Writer } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import { rebaserOf } from "../rebase/kernel-rebaser.ts";
-import { registerRebaser } from "../rebase/documents.ts";
+import { type Rebaser, documentRebasers } from "../rebase/rebaser.ts";
 import type { AnyCrdtType, CrdtType, Encryption, MessageCipher, Transaction } from "../type.ts";
 import { boxesOf } from "./box-set.ts";
 import { TAIL_BYTES_MIN } from "./box-writer.ts";
@@ -91,11 +91,11 @@ function messageCipher(first: BoxKeys): MessageCipher {
   const associated = { presence: Uint8Array.of(1), broadcast: Uint8Array.of(2) };
   return {
     seal: (message, kind) => cipher.encrypt(own()[0], message, associated[kind]),
-    open: (message, kind) =>
-      own().reduce<Uint8Array | undefined>(
-        (plain, key) => plain ?? cipher.decrypt(key, message, associated[kind]),
-        undefined,
-      ),
+    open(message, kind) {
+      let plain: Uint8Array | undefined;
+      for (const key of own()) plain ??= cipher.decrypt(key, message, associated[kind]);
+      return plain;
+    },
   };
 }
 
@@ -111,8 +111,7 @@ function withoutKeys(inner: AnyCrdtType, open: (state: SealedState) => SealedSta
     (state, transaction) => {
       const opened = openedOf(state);
       if (!opened.canFollow(transaction.actor, transaction.seq)) {
-        const message =
-          "this node's last write to the group cannot be decrypted; open the group with the newest key in the list";
+        const message = "this node's last write to the group cannot be decrypted; add the newest key";
         throw new CrdtError("NO_KEY", message);
       }
       return mutator(opened.state as Inner, opened.writer.within(transaction));
@@ -178,7 +177,8 @@ function withKeys(binding: Binding, keys: BoxKeys): Sealed {
   };
   engineTypes.set(keys, type);
   const rebaser = rebaserOf(binding.inner);
-  if (rebaser !== undefined) registerRebaser(Reflect.get(type, "apply"), sealedRebaser(rebaser, keys, openedOf));
+  if (rebaser !== undefined)
+    documentRebasers.set(Reflect.get(type, "apply"), sealedRebaser(rebaser, keys, openedOf) as Rebaser<never>);
   return type;
 }
 

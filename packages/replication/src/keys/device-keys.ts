@@ -22,6 +22,8 @@ interface Use {
 const devices = new WeakMap<object, DeviceKeys>();
 
 export class DeviceKeys {
+  /** Those of the attached rings, by name. */
+  readonly stores: Map<string, { readonly isClosed: boolean }> = new Map();
   readonly #driver: Driver;
   readonly #copies: ReadableCopies;
   readonly #rings = new Set<ChangingKeys>();
@@ -82,7 +84,7 @@ export class DeviceKeys {
   }
 
   #tryRefresh(key: string): void {
-    this.#driver.subscriptions.guard("the key function of sealed", () => this.refresh(key));
+    this.#driver.subscriptions.guard("a key function", () => this.refresh(key));
   }
 
   #unlocked(group: Group): void {

@@ -2,12 +2,9 @@
 import { bytesToUtf8, utf8ToBytes } from "../bytes.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { Driver } from "../node/driver.ts";
-import { invalid } from "../option-checks.ts";
+import { checkNames, invalid } from "../option-checks.ts";
 import { onPageCache, openChannel, takeLock } from "../tabs/browser.ts";
 import { type ChangingKeys, DeviceKeys } from "./device-keys.ts";
-
-/** The names in use on each node. Two rings under one name would overwrite each other's keys. */
-const names = new WeakMap<Driver, Set<string>>();
 
 export class KeyStore {
   readonly #driver: Driver;
@@ -17,27 +14,30 @@ export class KeyStore {
   readonly #shared: string | undefined;
   readonly #life = new AbortController();
   /** Sends texts to the other tabs. */
-  post: (texts: readonly string[]) => void = () => {};
-
-  constructor(node: BaseNode, name: string, isStored: boolean) {
-    const { driver } = openRole(node);
-    const used = names.get(driver) ?? new Set();
-    if (used.has(name)) throw invalid("this node has a key ring of that name already: use it, or give another name");
-    names.set(driver, used.add(name));
-    this.#driver = driver;
-    this.#name = name;
-    this.#isStored = isStored;
-    this.#shared = "holder" in driver ? `coppice-${name} ${node.id}` : undefined;
-    driver.onStop(() => this.close());
-  }
-
-  get isClosed(): boolean {
-    return this.#life.signal.aborted;
-  }
+  declare readonly post?: (texts: readonly string[]) => void;
 
   /** `receive` gets the texts of other tabs, or none if this tab may have missed some. */
-  start(ring: ChangingKeys, receive: (texts: readonly string[]) => Promise<unknown>): void {
-    DeviceKeys.of(this.#driver).follow(ring);
+  constructor(
+    node: BaseNode,
+    options: { readonly store?: boolean; readonly name?: string },
+    ring: ChangingKeys,
+    receive: (texts: readonly string[]) => Promise<unknown>,
+  ) {
+    checkNames("attach", options, { store: true, name: true });
+    const { store = false, name = "keys" } = options;
+    const { driver } = openRole(node);
+    const device = DeviceKeys.of(driver);
+    if (typeof store !== "boolean") throw invalid("store must be a boolean");
+    // Two rings under one name would overwrite each other's keys.
+    if (device.stores.get(name)?.isClosed === false)
+      throw invalid("this node has a key ring already: give another name");
+    device.stores.set(name, this);
+    device.follow(ring);
+    this.#driver = driver;
+    this.#name = `ring-${name}`;
+    this.#isStored = store;
+    this.#shared = "holder" in driver ? `coppice-${this.#name} ${node.id}` : undefined;
+    driver.onStop(() => this.close());
     if (this.#shared === undefined) return;
     const take = (texts: readonly string[]): void =>
       void receive(texts).catch((error: unknown) => {
@@ -45,6 +45,10 @@ export class KeyStore {
       });
     this.post = openChannel(this.#shared, this.#life.signal, take);
     onPageCache("pageshow", this.#life.signal, () => take([]));
+  }
+
+  get isClosed(): boolean {
+    return this.#life.signal.aborted;
   }
 
   /** Replaces the stored texts, atomically among tabs. */
@@ -55,7 +59,10 @@ export class KeyStore {
     const release = this.#shared === undefined ? undefined : await takeLock(this.#shared, this.#life.signal);
     try {
       const bytes = await storage.readSecret(this.#name).catch((error: unknown) => {
-        throw release && error instanceof TypeError ? invalid("the leader tab cannot store keys: reload it") : error;
+        // A leader of release 0.2.0 lacks the call.
+        throw error instanceof TypeError
+          ? invalid(`${error.message}; check the name, or reload the other tabs`)
+          : error;
       });
       const stored = bytesToUtf8(bytes).split("\n").filter(Boolean);
       const texts = change(stored);
@@ -67,7 +74,6 @@ export class KeyStore {
   }
 
   close(): void {
-    names.get(this.#driver)?.delete(this.#name);
     this.#life.abort();
   }
 }

@@ -1,6 +1,6 @@
 // Fetches what the peers have of encrypted groups, writes it under the newest key, and checks the result.
 import { CrdtError, type SealedState, sealedState } from "@coppice/crdt";
-import { formatGroupId } from "@coppice/storage";
+import { domainOf, formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../error.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { LocalRole } from "../node/local-role.ts";
@@ -12,7 +12,7 @@ import { checkTimeout, waitFor } from "../waiting.ts";
 import { DeviceKeys } from "./device-keys.ts";
 
 type AnyReplica = Replica<unknown, unknown>;
-type Table = Required<Layered> & { synced?(options: SignalOptions): Promise<void> };
+type Table = Required<Layered> & { synced?(options?: SignalOptions): Promise<void> };
 
 /** `replicas` returns those that `source` has open. */
 export async function resealGroups(
@@ -32,29 +32,16 @@ export async function resealGroups(
 async function findPartitions(table: Table, { ack, timeoutMs, signal }: MutateOptions): Promise<void> {
   const role = openRole(table["~layer"].node as BaseNode);
   const isLinked = (): boolean => role.peers().length > 0;
-  // A roster may consist of this node alone.
-  if (!isLinked() && (typeof ack !== "object" || (typeof ack.replicas === "string" && !role.driver.options.transport)))
-    return;
-  const late = (): Error =>
-    new ReplicationError("TIMEOUT", "reseal did not get the table from a peer in time; connect, or raise timeoutMs");
-  const begin = (done: (failure?: Error) => void): (() => void) => {
-    const life = new AbortController();
-    let syncing: Promise<unknown> | undefined;
-    const advance = (): void => {
-      if (!isLinked()) return;
-      syncing ??= Promise.resolve(table.synced?.({ signal: life.signal })).then(
-        () => (isLinked() ? done() : (syncing = undefined)),
-        done,
-      );
-    };
-    const stop = role.driver.subscriptions.ticks.add(advance);
-    advance();
-    return () => {
-      stop();
-      life.abort();
-    };
-  };
-  await waitFor({ environment: role.driver, timeoutMs: checkTimeout(timeoutMs), signal, begin, late });
+  const roster = role.driver.options.rosters.get(domainOf(table["~layer"].id));
+  const needsPeer = typeof ack === "object" && (typeof ack.replicas === "number" || roster?.length !== 1);
+  if (!needsPeer && !isLinked()) return;
+  const late = (): Error => new ReplicationError("TIMEOUT", "the table was not resealed: no peer is linked");
+  const begin = (done: () => void): (() => void) => role.driver.subscriptions.ticks.add(() => isLinked() && done());
+  do {
+    if (!isLinked())
+      await waitFor({ environment: role.driver, timeoutMs: checkTimeout(timeoutMs), signal, begin, late });
+    await table.synced?.(signal && { signal });
+  } while (!isLinked());
 }
 
 async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLocked?: boolean): Promise<void> {
@@ -74,7 +61,7 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   const locked = isExcused ? 0 : sealedState.locked(state);
   const failure = `group ${formatGroupId(replica.id)} was not resealed`;
   if (locked > 0) {
-    const remedy = "add their key, or pass allowLocked to leave them out";
+    const remedy = "add their key, or pass allowLocked";
     throw new CrdtError("NO_KEY", `${failure}: ${locked} of its writes cannot be decrypted; ${remedy}`);
   }
   const write = replica.mutate(() => sealedState.reseal(state), options);

@@ -7,6 +7,11 @@ export const KEY_BYTES = 32;
 const NONCE_BYTES = 24;
 const TAG_BYTES = 16;
 
+/** Returns a new key: 32 random bytes. The program stores it and passes it to other devices. A lost key is lost data. */
+export function createKey(): Uint8Array {
+  return crypto.getRandomValues(new Uint8Array(KEY_BYTES));
+}
+
 /** Drawn in batches, because each call of the generator costs as much as encrypting a small write. */
 const nonces = new Uint8Array(64 * NONCE_BYTES);
 let used = nonces.length;

@@ -21,6 +21,7 @@ import { KEY_BYTES, cipher } from "./cipher.ts";
 import { type KeyRing, rings } from "./key-ring.ts";
 
 export { type SealedState, type SealedSummary, sealedLog } from "@coppice/crdt";
+export { createKey } from "./cipher.ts";
 export { type KeyInfo, type KeyRing, type KeyRingOptions, createKeyRing } from "./key-ring.ts";
 
 /**
@@ -44,11 +45,6 @@ export interface SealStatus {
   readonly locked: number;
   /** How many readable writes and checkpoints on this node need an older key. The property is not enumerable. */
   readonly underOldKeys: number;
-}
-
-/** Returns a new key: 32 random bytes. The program stores it and passes it to other devices. A lost key is lost data. */
-export function createKey(): Uint8Array {
-  return crypto.getRandomValues(new Uint8Array(KEY_BYTES));
 }
 
 /**
@@ -132,7 +128,7 @@ export function sealStatus<Value, Mutator extends View, View>(
  *
  * With `ack: { replicas }`, it first fetches what that many peers have, and resolves once the newest key alone reads all of it
  * there. Otherwise it fetches from one peer if any is linked, and resolves as an awaited `mutate` does. `timeoutMs` applies to
- * each step.
+ * each step, except the download of a table.
  *
  * Rejects as `readBarrier` and `mutate` do; with `NO_KEY` if writes cannot be decrypted; with `WRITE_REFUSED` if the server has
  * not kept the result; and with `LIMIT_EXCEEDED` if a group's state is over 4 MiB, or over what the server accepts at once.

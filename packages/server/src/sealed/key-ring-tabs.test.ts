@@ -1,6 +1,6 @@
 import { abortable } from "@coppice/storage/basics";
 import { afterEach, expect, it, vi } from "vitest";
-import { createClient, lwwMap } from "../index.ts";
+import { createNode, lwwMap } from "../index.ts";
 import { sharedTabs } from "../tabs/index.ts";
 import { createKeyRing, reseal, sealed } from "./index.ts";
 import { ID, Keeper, until } from "./keeper.test-support.ts";
@@ -22,7 +22,7 @@ it.for([true, false])("tabs share a key ring, with store: %s", async (store) => 
     const ring = createKeyRing();
     const type = sealed(lwwMap<string>(), ring);
     const tabs = sharedTabs({ transport: () => keeper.transport("a") });
-    const node = await createClient({ ...keeper.disk("a"), tabs, types: [type], credential: "a", onNotice() {} });
+    const node = await createNode({ ...keeper.disk("a"), tabs, types: [type], credential: "a", onNotice() {} });
     await ring.attach(node, { store });
     return { ring, type, node, [Symbol.asyncDispose]: () => node.close() };
   };
@@ -33,7 +33,7 @@ it.for([true, false])("tabs share a key ring, with store: %s", async (store) => 
   await until(() => second.ring.keys()).toHaveLength(1);
   const [here, there] = [await leader.node.open(ID, leader.type), await second.node.open(ID, second.type)];
   await here.mutate((m) => m.set("a", "1"), SENT);
-  const changed = vi.fn();
+  const changed = vi.fn<() => void>();
   leader.ring.subscribe(changed);
   await Promise.all([leader.ring.rotate(), second.ring.rotate()]);
   await until(() => [leader.ring.keys().length, second.ring.keys().length]).toEqual([3, 3]);

@@ -29,7 +29,9 @@ const users = (keys: Parameters<typeof sealed>[1]) =>
 it("derives keys as HKDF-SHA-256 does, and decrypts into buffers of their own", () => {
   for (let length = 0; length < 200; length++) {
     const [key, purpose] = [new Uint8Array(32).map((_, at) => at * length), new Uint8Array(length).fill(length)];
-    expect(new Uint8Array(cipher.derive(key, purpose))).toEqual(new Uint8Array(hkdfSync("sha256", key, "", purpose, 32)));
+    expect(new Uint8Array(cipher.derive(key, purpose))).toEqual(
+      new Uint8Array(hkdfSync("sha256", key, "", purpose, 32)),
+    );
     expect(cipher.decrypt(key, cipher.encrypt(key, purpose, K1), K1)?.buffer.byteLength).toBe(length);
   }
 });
@@ -51,7 +53,7 @@ describe("a key ring", () => {
     for (let at = 0; at < text.length; at++) {
       for (const other of ["", text[at] === "1" ? "2" : "1"])
         await expect(ring.add(K1, text.slice(0, at) + other + text.slice(at + 1))).rejects.toThrow(
-          /^key 1 of add is mistyped\D*$/,
+          /^key 1 is mistyped\D*32 bytes$/,
         );
     }
     await ring.add(` ${text.toUpperCase()}\n`);

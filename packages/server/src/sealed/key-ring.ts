@@ -1,8 +1,7 @@
 // The keys of a device, in the order of their generations.
 import type { BaseNode } from "@coppice/replication";
-import { type ChangingKeys, KeyStore } from "@coppice/replication/internal";
-import { checkNames } from "@coppice/storage/basics";
-import { KEY_BYTES } from "./cipher.ts";
+import { type ChangingKeys, KeyStore, checkFunction } from "@coppice/replication/internal";
+import { createKey } from "./cipher.ts";
 import { type RingKey, inOrder, parseKey, ringKey } from "./key-text.ts";
 
 /** What identifies a key. It is not secret. */
@@ -17,7 +16,7 @@ export interface KeyInfo {
 export interface KeyRingOptions {
   /** Whether to keep the keys among the node's secrets, where anyone who reads its storage finds them. Default false. */
   readonly store?: boolean;
-  /** Distinguishes several rings of one node: 1 to 32 lower-case letters, digits and hyphens. Default: none. */
+  /** Distinguishes several rings of one node: up to 59 lower-case letters, digits and hyphens. Default `keys`. */
   readonly name?: string;
 }
 
@@ -48,90 +47,66 @@ export const rings: WeakMap<object, ChangingKeys> = new WeakMap();
 
 /** Returns an empty key ring, for `sealed(type, ring)`. It needs no node yet, so its types can be in the option `types`. */
 export function createKeyRing(): KeyRing {
-  return new Ring();
-}
-
-class Ring implements KeyRing {
-  readonly #shared: ChangingKeys = { list: [], types: new Map(), devices: new Set() };
-  readonly #subscribers = new Set<() => void>();
-  #keys: RingKey[] = [];
-  #store: KeyStore | undefined;
-  #queue: Promise<unknown> = Promise.resolve();
-
-  constructor() {
-    rings.set(this, this.#shared);
-    // The tag keeps Vue from wrapping this object in a proxy. A getter would keep bundlers from dropping the class.
-    Object.defineProperty(this, Symbol.toStringTag, { value: "KeyRing" });
-  }
-
-  async attach(node: BaseNode, options: KeyRingOptions = {}): Promise<void> {
-    checkNames("attach", options, { store: true, name: true });
-    const { store: isStored = false, name } = options;
-    if (typeof isStored !== "boolean" || (name !== undefined && !/^[a-z\d-]{1,32}$/.test(name)))
-      throw new TypeError("store is a boolean, and name has 1 to 32 lower-case letters, digits and hyphens");
-    if (this.#store?.isClosed === false)
-      throw new TypeError("this key ring is attached already: create one for each node");
-    const store = (this.#store = new KeyStore(node, name === undefined ? "keys" : `keys-${name}`, isStored));
-    store.start(this.#shared, (texts) => this.#extend(() => texts.map((text) => parseKey(text)), texts.length));
-    try {
-      await this.#extend(() => []);
-    } catch (error) {
-      store.close();
-      throw error;
-    }
-  }
-
-  async rotate(): Promise<string> {
-    const bytes = crypto.getRandomValues(new Uint8Array(KEY_BYTES));
-    const [text] = await this.#extend(([newest]) => [ringKey((newest?.generation ?? 0) + 1, bytes)]);
-    return text as string;
-  }
-
-  async add(...keys: readonly (string | Uint8Array)[]): Promise<void> {
-    const added = keys.map((key, index) => parseKey(key, `key ${index} of add`));
-    await this.#extend((known) => {
-      const [newest, second] = inOrder([...known, ...added]);
-      if (newest?.generation !== 0 || second === undefined) return added;
-      throw new TypeError("keys of generation 0 have no order: first call rotate(), or add a rotated key");
-    });
-  }
-
-  keys(): KeyInfo[] {
-    return this.#keys.map(({ id, generation }) => ({ id, generation }));
-  }
-
-  export(): string[] {
-    return this.#keys.map(({ text }) => text);
-  }
-
-  subscribe(fn: () => void): () => void {
-    if (typeof fn !== "function") throw new TypeError("subscribe takes a function");
-    const call = (): void => void (this.#subscribers.has(call) && fn());
-    this.#subscribers.add(call);
-    return () => void this.#subscribers.delete(call);
-  }
+  const shared: ChangingKeys = { list: [], types: new Map(), devices: new Set() };
+  const subscribers = new Set<() => void>();
+  let keys: RingKey[] = [];
+  let store: KeyStore | undefined;
+  let queue: Promise<unknown> = Promise.resolve();
 
   /** Stores keys and then uses them, one change at a time. `told`: how many keys the tab has that has sent them. */
-  #extend(more: (known: RingKey[]) => RingKey[], told: number = -1): Promise<string[]> {
+  const extend = (more: (known: RingKey[]) => RingKey[], told = -1): Promise<string[]> => {
     const change = (stored: string[]): string[] => {
-      const known = inOrder([...this.#keys, ...stored.map((text) => parseKey(text))]);
+      const known = inOrder([...keys, ...stored.map(parseKey)]);
       return inOrder([...known, ...more(known)]).map(({ text }) => text);
     };
-    const done = this.#queue.then(async () => {
-      const texts = (await this.#store?.update(change)) ?? change([]);
-      if (texts.length > this.#keys.length) this.#use(texts.map((text) => parseKey(text)));
-      if (texts.length > told) this.#store?.post(texts);
+    const done = queue.then(async () => {
+      const texts = (await store?.update(change)) ?? change([]);
+      if (texts.length > keys.length) {
+        keys = texts.map(parseKey);
+        rings.set((shared.list = keys.map(({ bytes }) => bytes)), shared);
+        for (const device of shared.devices) device.changed(shared);
+        for (const subscriber of subscribers) queueMicrotask(subscriber);
+      }
+      if (texts.length > told) store?.post?.(texts);
       return texts;
     });
-    this.#queue = done.catch(() => {});
+    queue = done.catch(() => {});
     return done;
-  }
+  };
 
-  #use(keys: RingKey[]): void {
-    const shared = this.#shared;
-    this.#keys = keys;
-    rings.set((shared.list = keys.map(({ bytes }) => bytes)), shared);
-    for (const device of shared.devices) device.changed(shared);
-    for (const subscriber of this.#subscribers) queueMicrotask(subscriber);
-  }
+  const ring: KeyRing = {
+    async attach(node, options = {}) {
+      if (store?.isClosed === false) throw new TypeError("this key ring is attached already");
+      store = new KeyStore(node, options, shared, (texts) => extend(() => texts.map(parseKey), texts.length));
+      try {
+        await extend(() => []);
+      } catch (error) {
+        store.close();
+        throw error;
+      }
+    },
+    async rotate() {
+      const [text] = await extend(([newest]) => [ringKey((newest?.generation ?? 0) + 1, createKey())]);
+      return text as string;
+    },
+    async add(...given) {
+      const added = given.map(parseKey);
+      await extend((known) => {
+        const [newest, second] = inOrder([...known, ...added]);
+        if (newest?.generation !== 0 || second === undefined) return added;
+        throw new TypeError("keys given as bytes have no order: add a key of rotate() first");
+      });
+    },
+    keys: () => keys.map(({ id, generation }) => ({ id, generation })),
+    export: () => keys.map(({ text }) => text),
+    subscribe(fn) {
+      checkFunction(fn, "subscribe");
+      const call = (): unknown => subscribers.has(call) && fn();
+      subscribers.add(call);
+      return () => void subscribers.delete(call);
+    },
+  };
+  rings.set(ring, shared);
+  // Vue makes no proxy of a frozen object, and `sealed` would not recognize one.
+  return Object.freeze(ring);
 }

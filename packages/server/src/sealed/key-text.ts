@@ -17,20 +17,21 @@ export function ringKey(generation: number, bytes: Uint8Array): RingKey {
   return { id, generation, bytes, text: start + id };
 }
 
-/** Ignores case and white space. Throws a `TypeError` that starts with `subject`, and never contains the key. */
-export function parseKey(given: unknown, subject: string = "a stored key"): RingKey {
+/** Ignores case and white space. Throws a `TypeError` that never contains the key. */
+export function parseKey(given: unknown, index: number): RingKey {
   if (isBytes(given) && given.length === KEY_BYTES) return ringKey(0, new Uint8Array(given));
-  if (typeof given !== "string") throw new TypeError(`${subject} is neither the text of a key nor ${KEY_BYTES} bytes`);
-  const text = given.replace(/\s/g, "").toLowerCase();
+  const text = String(given).replace(/\s/g, "").toLowerCase();
   const [, generation, digits] = /^key-(\d{1,15})-([\da-f]{64})/.exec(text) ?? [];
   const key = digits === undefined ? undefined : ringKey(Number(generation), hexToBytes(digits));
   if (key?.text === text) return key;
-  throw new TypeError(`${subject} is mistyped or incomplete; copy it again from export() on a device that has it`);
+  throw new TypeError(
+    `key ${index} is mistyped or damaged; a key ring takes the text of export(), or ${KEY_BYTES} bytes`,
+  );
 }
 
 /** Without duplicates, the newest first. Keys of one generation have the same order on every device. */
 export function inOrder(keys: readonly RingKey[]): RingKey[] {
   return [...new Map(keys.map((key) => [key.text, key])).values()].sort(
-    (one, other) => other.generation - one.generation || (one.id + one.text < other.id + other.text ? -1 : 1),
+    (one, other) => other.generation - one.generation || (one.text < other.text ? -1 : 1),
   );
 }
