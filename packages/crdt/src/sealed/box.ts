@@ -102,8 +102,8 @@ function associatedData(writer: Writer, at: Stamp, head: Uint8Array): Uint8Array
 
 /** The keys of one group and inner type, the newest first. */
 export class BoxKeys {
-  readonly cipher: Cipher;
-  readonly list: readonly [Uint8Array, ...Uint8Array[]];
+  declare readonly cipher: Cipher;
+  declare readonly list: readonly [Uint8Array, ...Uint8Array[]];
   /** The keys that the group has continued with. Its earlier handles follow this chain. */
   successor: BoxKeys | undefined;
   readonly #associated = new Writer();

@@ -11,12 +11,12 @@ import { BoxWriter } from "./box-writer.ts";
  * dependencies are not authenticated, so they decide nothing here.
  */
 export class Opened {
-  readonly boxes: BoxSet;
-  readonly type: AnyCrdtType;
+  declare readonly boxes: BoxSet;
+  declare readonly type: AnyCrdtType;
   readonly writer: BoxWriter = new BoxWriter(this);
   readonly vector: VersionVector = new VersionVector();
-  keys: BoxKeys;
-  state: unknown;
+  declare keys: BoxKeys;
+  declare state: unknown;
   /** The open boxes that no other open box follows. */
   frontier: Map<Actor, number> = new Map();
   /** The size of the open changes that no checkpoint replaces. */

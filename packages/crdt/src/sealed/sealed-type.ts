@@ -146,7 +146,7 @@ function withoutKeys(inner: AnyCrdtType, open: (state: SealedState) => SealedSta
       through,
       checkReadable,
       unlock() {
-        throw new TypeError("an encrypted type must be bound to a group with forGroup");
+        throw new TypeError("call forGroup first");
       },
       unsettledBytes(state) {
         const { writer } = openedOf(state);

@@ -69,7 +69,7 @@ export function sealed<Value, Mutator extends View, View>(
     const source = typeof fixed === "function" ? (fixed(idOf(group)) ?? []) : fixed;
     const list = rings.get(source)?.list ?? copyKeys(source);
     if (list.length > 0) return list as [Uint8Array];
-    const remedy = "pass its key to sealed(), or add it to the key ring";
+    const remedy = "add its key";
     throw new CrdtError("NO_KEY", `group ${nameOf(group)} is encrypted, and no key was given for it; ${remedy}`);
   };
   const attend: Sealing["attend"] = (driver, use) => {
@@ -116,9 +116,8 @@ export function sealStatus<Value, Mutator extends View, View>(
 ): SealStatus {
   const states = sealedReplicas(source, "sealStatus").map((replica) => stateOf(replica) as SealedState);
   const sum = (count: keyof SealStatus): number => states.reduce((all, state) => all + sealedState[count](state), 0);
-  const value = sum("underOldKeys");
   // Programs of release 0.2.0 compare the result with `{ locked: 0 }`.
-  const status = Object.defineProperty({ locked: sum("locked") }, "underOldKeys", { value });
+  const status = Object.defineProperty({ locked: sum("locked") }, "underOldKeys", { value: sum("underOldKeys") });
   return Object.freeze(status as SealStatus);
 }
 
