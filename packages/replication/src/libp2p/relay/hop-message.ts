@@ -96,8 +96,13 @@ export function sendMessage(stream: Stream, ...fields: readonly Field[]): void {
 
 /** Reads one message and leaves the bytes behind it in the stream. */
 export async function readMessage(stream: Stream, signal: AbortSignal): Promise<Message> {
+  return decodeMessage(await readBytes(stream, signal));
+}
+
+/** The same, without decoding it. Rejects if it is too long. */
+export async function readBytes(stream: Stream, signal: AbortSignal): Promise<Uint8Array> {
   const messages = lpStream(stream, { maxDataLength: MESSAGE_BYTES_MAX });
   const bytes = await messages.read({ signal });
   messages.unwrap();
-  return decodeMessage(bytes.subarray());
+  return bytes.subarray();
 }

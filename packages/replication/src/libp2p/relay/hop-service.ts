@@ -17,8 +17,10 @@ import {
   Status,
   Stop,
   StopType,
+  decodeMessage,
   encodeMessage,
   innerField,
+  readBytes,
   readMessage,
   sendMessage,
 } from "./hop-message.ts";
@@ -96,7 +98,7 @@ export class HopService {
   /** Handles one request. libp2p aborts the stream if this rejects. */
   async serve(stream: Stream, connection: Connection): Promise<void> {
     const signal = AbortSignal.timeout(REQUEST_MS_MAX);
-    const { type, id } = await readRequest(stream, signal);
+    const { type, id } = parseRequest(await readBytes(stream, signal));
     let failure: Failure | undefined = "malformedMessage";
     if (type === HopType.reserve) failure = await this.#reserve(stream, connection);
     else if (typeof type === "number" && type !== HopType.connect) failure = "unexpectedMessage";
@@ -209,13 +211,12 @@ export class HopService {
   }
 }
 
-/** Resolves to an empty request for bytes that do not parse. */
-async function readRequest(stream: Stream, signal: AbortSignal): Promise<{ type?: unknown; id?: unknown }> {
+/** Returns an empty request for bytes that do not parse. */
+function parseRequest(bytes: Uint8Array): { type?: unknown; id?: unknown } {
   try {
-    const request = await readMessage(stream, signal);
+    const request = decodeMessage(bytes);
     return { type: request.get(Hop.type), id: innerField(request, Hop.peer, Peer.id) };
-  } catch (error) {
-    if (signal.aborted || stream.status !== "open") throw error;
+  } catch {
     return {};
   }
 }
