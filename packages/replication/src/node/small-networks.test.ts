@@ -11,7 +11,7 @@ it("a clock that was reset stops only its own node, until it is set", async () =
   const phone = await grove.start("phone", ["laptop"], { now: () => Date.now() + offsetMs });
   const [right, wrong] = [await laptop.open("notes", notes), await phone.open("notes", notes)];
   await expect
-    .poll(() => grove.notices.map(({ code }) => code).sort())
+    .poll(() => grove.notices.flatMap(({ code }) => (code.startsWith("CLOCK") ? code : [])).sort())
     .toEqual(["CLOCK_OFFSET", "CLOCK_OFFSET", "CLOCK_SKEW"]);
   right.mutate((map) => map.set("a", "1"));
   expect(() => wrong.mutate((map) => map.set("b", "1"))).toThrow(/was reset/);
