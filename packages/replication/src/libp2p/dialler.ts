@@ -49,6 +49,8 @@ export interface DiallerOptions {
   admits(peer: PeerId): boolean;
   /** Such a peer is not dialled; its addresses are kept for when it is admitted again. */
   isBanned(peer: PeerId): boolean;
+  /** A peer has hung up after learning who dialled it. */
+  refused?(peer: PeerId, address: string): void;
   notice(code: string, message: string, peer: PeerId | undefined): void;
 }
 
@@ -379,6 +381,9 @@ export class Dialler {
       return this.#drop(target);
     }
     const failure = this.#explain(target, error, peerWasReached && !timedOut);
+    if (failure.code === "NOT_ADMITTED" && target.peer !== undefined) {
+      this.#options.refused?.(target.peer, `${withoutPeer(target.address)}/p2p/${target.peer}`);
+    }
     // All nodes of a cluster may have the same list of addresses.
     const isWorthNotice = (target.origin === "wanted" || target.hasLed) && !/dial self/i.test(failure.message);
     if (isWorthNotice && target.noticed !== failure.code) {

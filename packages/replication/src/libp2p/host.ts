@@ -15,6 +15,8 @@ export interface Host {
   readonly networkKey?: string | undefined;
   /** The addresses of the relays at which the node reserves a place. */
   readonly relays?: readonly string[] | undefined;
+  /** Stores a new private key for the next start. */
+  readonly renewIdentity?: () => Promise<unknown>;
   /** Where the node can be dialled, each address with its peer id. */
   addresses(): readonly string[];
   /** The caller may abort the connection without affecting other callers. */

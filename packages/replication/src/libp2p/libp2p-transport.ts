@@ -15,7 +15,7 @@ import { type LinkOptions, atLeast, checkPeerOptions } from "./link-options.ts";
 import { LinkTransport } from "./link-transport.ts";
 import type { LocalDiscovery } from "./local-discovery.ts";
 import { parseNetworkKey, swarmKey } from "./network-key.ts";
-import { cannotListen, createNode, dialAlone, loadIdentity } from "./node.ts";
+import { cannotListen, createIdentity, createNode, dialAlone, loadIdentity } from "./node.ts";
 import { isRelayed } from "./reach.ts";
 import type { RelayClient, RelayClientFactory } from "./relay-client.ts";
 import type { Relays } from "./relays-option.ts";
@@ -104,6 +104,7 @@ async function openHost(options: CheckedOptions, context: TransportContext, gate
     node,
     networkKey: options.networkKey === undefined ? undefined : swarmKey(options.networkKey),
     relays: relays?.addresses,
+    renewIdentity: () => createIdentity(context),
     addresses: () => node.services.ownAddresses.list(),
     async dial(address, signal) {
       // A peer with a lent node may report addresses of other transports.

@@ -24,6 +24,8 @@ const PROBE_MS_MAX = 2_000;
 const RETIRED_MS = 1_000;
 /** Replaced incarnations remembered for each peer. */
 const RETIRED_MAX = 8;
+/** The one MEMBERS frame that is about links; see member-frames.ts. */
+const COPIED = 4;
 
 export interface LinkTableOptions {
   readonly self: PeerId;
@@ -152,6 +154,7 @@ export class LinkTable {
         return this.#onBye(session, body[0]);
       case FrameType.members:
         if (!session.carriesMembers || session.link === undefined) throw new WireError("an unexpected MEMBERS frame");
+        if (body[0] === COPIED) return void this.#noticeDuplicateIdentity(this.#options.self);
         return this.#options.onMembers(session.link, body);
       case FrameType.data:
         return;
@@ -269,7 +272,7 @@ export class LinkTable {
   #reject(session: Session, reason: number): void {
     session.channel.send(FrameType.reject, Uint8Array.of(reason));
     this.#forget(session);
-    this.#explain(session, reason);
+    this.#explain(session, reason, session.peer);
     void session.channel.close();
   }
 
@@ -277,16 +280,19 @@ export class LinkTable {
     this.#forget(session);
     session.channel.drop();
     this.#lower(session, "rejected");
-    this.#explain(session, reason ?? 0);
+    this.#explain(session, reason ?? 0, this.#options.self);
   }
 
   /** Settles the dial and raises the notice that belong to a rejection, whichever side spoke it. */
-  #explain({ peer, outcome }: Session, reason: number): void {
+  #explain({ peer, outcome }: Session, reason: number, rejected: PeerId): void {
     if (reason === RejectReason.duplicateLink) {
       outcome?.reject(new DuplicateLinkError(peer));
       return;
     }
-    if (reason === RejectReason.duplicateIdentity) this.#noticeDuplicateIdentity(peer);
+    if (reason === RejectReason.duplicateIdentity) {
+      const message = this.#noticeDuplicateIdentity(rejected);
+      return outcome?.reject(new ReplicationError("DIAL_FAILED", message));
+    }
     if (reason === RejectReason.version) {
       this.#options.events.notice("VERSION_MISMATCH", `${peer} speaks another protocol version: upgrade one`, peer);
     }
@@ -342,10 +348,15 @@ export class LinkTable {
     await session.channel.close();
   }
 
-  #noticeDuplicateIdentity(peer: PeerId): void {
+  /** Also tells the copy that has the link, which cannot see the other one. Returns the message. */
+  #noticeDuplicateIdentity(peer: PeerId): string {
     const who = peer === this.#options.self ? "this node" : peer;
-    const advice = "stop one of them, or give it a data directory (and with it an identity) of its own";
-    this.#options.events.notice("DUPLICATE_IDENTITY", `two live processes use the identity of ${who}: ${advice}`, peer);
+    const advice = "its data directory was copied; stop one of them, or give it an identity of its own";
+    const message = `two live processes use the identity of ${who}: ${advice}`;
+    this.#options.events.notice("DUPLICATE_IDENTITY", message, peer);
+    const standing = this.#up.get(peer);
+    if (standing?.carriesMembers === true) standing.channel.send(FrameType.members, Uint8Array.of(COPIED));
+    return message;
   }
 }
 

@@ -102,15 +102,18 @@ export async function dialAlone(node: Libp2p, address: Multiaddr, signal: AbortS
 /** The node's private key, made on the first start. Fails with `STORAGE_FAILED` if the stored one is unreadable. */
 export async function loadIdentity(context: Secrets): Promise<PrivateKey> {
   const stored = await context.readSecret("identity");
-  if (stored === undefined) {
-    const fresh = await generateKeyPair("Ed25519");
-    await context.writeSecret("identity", privateKeyToProtobuf(fresh));
-    return fresh;
-  }
+  if (stored === undefined) return createIdentity(context);
   try {
     return privateKeyFromProtobuf(stored);
   } catch (cause) {
     const message = "the stored identity is unreadable: restore it from a backup, or remove it to become a new peer";
     throw new ReplicationError("STORAGE_FAILED", message, { cause });
   }
+}
+
+/** Stores a new private key in place of any former one. */
+export async function createIdentity(context: Secrets): Promise<PrivateKey> {
+  const fresh = await generateKeyPair("Ed25519");
+  await context.writeSecret("identity", privateKeyToProtobuf(fresh));
+  return fresh;
 }
