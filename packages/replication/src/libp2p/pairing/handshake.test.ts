@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { encodeJson } from "../../bytes.ts";
 import { takeVouched } from "./vouchers.ts";
 import { World } from "./world.test-support.ts";
@@ -113,3 +113,21 @@ test("a record of release 0.2.0 keeps its dates, and gives the first device an e
   ]);
   expect(world.at(phone).list()).toMatchObject([{ label: "laptop" }, { label: "tablet" }]);
 });
+
+test.for([false, true])(
+  "a guest cannot overrule its inviter's removal with a later one (pairing again: %s)",
+  async (pairsAgain) => {
+    const { world, laptop, phone, tablet } = await three();
+    const guest = await world.add();
+    await world.remove(laptop, phone);
+    await world.pair(phone, guest);
+    vi.setSystemTime(Date.now() + 60_000);
+    onTestFinished(() => void vi.useRealTimers());
+    await world.remove(guest, phone);
+    if (pairsAgain) await world.pair(guest, phone);
+    await world.meet(pairsAgain ? phone : guest, tablet);
+    expect(world.view(tablet)).toContain(guest);
+    await world.settle();
+    for (const peer of [laptop, tablet]) expect(world.view(peer)).toEqual([laptop, tablet]);
+  },
+);

@@ -23,11 +23,11 @@ export class Handshake {
   }
 
   /** Replaces the signing key, which invalidates this device's vouchers. */
-  useKey(key: SigningKey | undefined, removal?: Entry): void {
+  useKey(key: SigningKey | undefined, removal?: Entry, inviter?: PeerId): void {
     const { roll } = this.#store;
     this.signingKey = key;
     // `keeps` is for the devices that hear of the return without having heard of the removal.
-    const details = { key: publicKeyOf(key), keeps: removal?.keeps };
+    const details = { key: publicKeyOf(key), keeps: removal?.keeps, inviter };
     roll.own = { peer: roll.self, at: after(removal), isRemoved: false, label: "", ...details };
   }
 
@@ -85,7 +85,7 @@ export class Handshake {
     const { roll } = this.#store;
     const removed = roll.entries().flatMap(({ peer, isRemoved }) => (isRemoved && peer !== other ? peer : []));
     this.#store.reset(code);
-    this.useKey(key, this.#removalIn(told));
+    this.useKey(key, this.#removalIn(told), other);
     roll.decide(other, false, "");
     roll.takeEntries(other, told.roll);
     roll.decided();

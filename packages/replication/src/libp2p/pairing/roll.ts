@@ -188,7 +188,7 @@ export class AdmissionRoll implements Roll {
       const at = own.isRemoved ? after(known) : Math.max(own.at, known.at);
       const isSame = own.isRemoved || at === known.at;
       const keeps = at === own.at ? own.keeps : undefined;
-      others.push({ ...own, at, label: known.label, inviter: isSame ? known.inviter : undefined, keeps });
+      others.push({ ...own, at, label: known.label, inviter: isSame ? known.inviter : own.inviter, keeps });
     }
     this.takeDecisions(by, others);
   }
@@ -218,12 +218,7 @@ export class AdmissionRoll implements Roll {
       break;
     }
     for (const told of news) this.#merge(by, told);
-    // An admission by a removed device may arrive long after the removal, even with a later removal that keeps it.
-    for (const entry of new Set([...before, ...this.entries()])) {
-      const now = this.get(entry.peer);
-      // With another key, the device has been a member again in between.
-      if (entry.isRemoved && now?.isRemoved === true && now.key === entry.key) this.#expel(entry, false);
-    }
+    for (const entry of new Set([...before, ...this.entries()])) if (entry.isRemoved) this.#uphold(entry);
     // It counts at once: should it not be stored, members tell it again after a restart.
     this.decided();
     void this.#save().catch(() => undefined);
@@ -238,6 +233,22 @@ export class AdmissionRoll implements Roll {
     const entry = merge(known, { ...told, label: labelOf(label), ...local });
     this.#entries.set(peer, entry);
     if (known === undefined || compare(told, known) > 0) this.#trust.onTold?.(entry);
+  }
+
+  /** What a removed device and its guests have decided may arrive long after the removal, and overrule its entry. */
+  #uphold(removal: Entry): void {
+    const { peer, keeps } = removal;
+    const now = this.get(peer);
+    if (now === undefined || keeps === undefined) return;
+    // With another key, the device has been admitted again.
+    if (!now.isRemoved || now.key !== removal.key) {
+      const inviters = new Set([now.inviter]);
+      for (const one of inviters) if (one !== undefined && !keeps.includes(one)) inviters.add(this.get(one)?.inviter);
+      // That does not count if its own guest did it, without knowing this removal.
+      if (now.at === after(removal) || !inviters.has(peer)) return;
+      this.#entries.set(peer, { ...removal, at: after(now) });
+    }
+    this.#expel(removal, false);
   }
 
   /**
