@@ -9,6 +9,7 @@ import { RelayLab } from "../relay/relay-lab.test-support.ts";
 import { relays } from "../relay/relays.ts";
 import { EMPTY_ADMISSION } from "./admission-record.ts";
 import { AdmissionStore } from "./admission-store.ts";
+import { DaemonAdmission } from "./daemon-admission.ts";
 import { formatInvite, parseInvite } from "./invite-text.ts";
 import { type Pairing, pairing } from "./pairing.ts";
 
@@ -208,4 +209,23 @@ test("a connection that breaks at any point of a join is not reported as a refus
     );
   }
   expect([...results]).toEqual(["DIAL_FAILED", "paired"]);
+});
+
+test("a device that returns through a daemon brings no decisions, and the daemon dates its admission", async () => {
+  const admission = new DaemonAdmission(EMPTY_ADMISSION, async () => undefined);
+  const [daemon, phone, tablet] = await Promise.all([lab.start({ allow: [], admission }), start(), start()]);
+  const join = async ({ devices }: Device): Promise<unknown> => {
+    const { code, info } = await admission.invite("", Date.now() + 3_600_000);
+    return devices.join(
+      formatInvite({ ...info, code, addresses: [daemon.address], domains: undefined, networkKey: undefined }),
+    );
+  };
+  for (const device of [tablet, phone]) await join(device);
+  await tablet.peer.transport.stop();
+  await admission.ban(phone.peer.id, "");
+  expect(await phone.devices.remove(tablet.peer.id)).toBe(true);
+  await join(phone);
+  await linked(daemon, phone.peer);
+  expect(phone.devices.list()).toHaveLength(2);
+  expect(admission.admitted().map(({ admittedAt }) => admittedAt > 1e12)).toEqual([true, true]);
 });
