@@ -21,6 +21,7 @@ import { KEY_BYTES, cipher } from "./cipher.ts";
 import { type KeyRing, rings } from "./key-ring.ts";
 
 export { type SealedState, type SealedSummary, sealedLog } from "@coppice/crdt";
+export { createKey } from "./cipher.ts";
 export { type KeyInfo, type KeyRing, type KeyRingOptions, createKeyRing } from "./key-ring.ts";
 
 /**
@@ -46,11 +47,6 @@ export interface SealStatus {
   readonly underOldKeys: number;
 }
 
-/** Returns a new key: 32 random bytes. The program stores it and passes it to other devices. A lost key is lost data. */
-export function createKey(): Uint8Array {
-  return crypto.getRandomValues(new Uint8Array(KEY_BYTES));
-}
-
 /**
  * Wraps a type so that the contents, presence and broadcasts of its groups are encrypted on the network and in every store.
  * Values and mutators are those of `type`. The result is named `sealed`, whatever it wraps.
@@ -73,7 +69,7 @@ export function sealed<Value, Mutator extends View, View>(
     const source = typeof fixed === "function" ? (fixed(idOf(group)) ?? []) : fixed;
     const list = rings.get(source)?.list ?? copyKeys(source);
     if (list.length > 0) return list as [Uint8Array];
-    const remedy = "pass its key to sealed(), or add it to the key ring";
+    const remedy = "add its key";
     throw new CrdtError("NO_KEY", `group ${nameOf(group)} is encrypted, and no key was given for it; ${remedy}`);
   };
   const attend: Sealing["attend"] = (driver, use) => {
@@ -120,9 +116,8 @@ export function sealStatus<Value, Mutator extends View, View>(
 ): SealStatus {
   const states = sealedReplicas(source, "sealStatus").map((replica) => stateOf(replica) as SealedState);
   const sum = (count: keyof SealStatus): number => states.reduce((all, state) => all + sealedState[count](state), 0);
-  const value = sum("underOldKeys");
   // Programs of release 0.2.0 compare the result with `{ locked: 0 }`.
-  const status = Object.defineProperty({ locked: sum("locked") }, "underOldKeys", { value });
+  const status = Object.defineProperty({ locked: sum("locked") }, "underOldKeys", { value: sum("underOldKeys") });
   return Object.freeze(status as SealStatus);
 }
 
@@ -132,7 +127,7 @@ export function sealStatus<Value, Mutator extends View, View>(
  *
  * With `ack: { replicas }`, it first fetches what that many peers have, and resolves once the newest key alone reads all of it
  * there. Otherwise it fetches from one peer if any is linked, and resolves as an awaited `mutate` does. `timeoutMs` applies to
- * each step.
+ * each step, except the download of a table.
  *
  * Rejects as `readBarrier` and `mutate` do; with `NO_KEY` if writes cannot be decrypted; with `WRITE_REFUSED` if the server has
  * not kept the result; and with `LIMIT_EXCEEDED` if a group's state is over 4 MiB, or over what the server accepts at once.
