@@ -308,3 +308,20 @@ test.each([
   rebase(client, engine, { shift: RENAME_ALL, isExcluded: ({ seq }) => seq === 2 });
   expect(rowsOf(value())).toEqual({ a: { title: "first", bob: 1, ann: 1 } });
 });
+
+test.each(["delete", "clear"] as const)("a rebased %s counts after the server has lost a concurrent one", (call) => {
+  const remove = ({ values, counters, logs, rows }: MutatorOf<typeof everything>): void => {
+    for (const map of [values, counters, logs, rows]) map[call]("a");
+  };
+  const { copies, engine, client, write, value } = restored(everything, ({ values, counters, logs, rows }) => {
+    values.set("a", 1);
+    counters.at("a").increment();
+    logs.at("a").append(1);
+    rows.set("a", { visits: 1 });
+  });
+  const lost = copies.copy(4, engine);
+  for (const copy of [client, lost]) write(remove, copy);
+  const { runs } = rebase(client, lost, { shift: RENAME_ALL });
+  rebase(copies.copy(2, lost), engine, { runs });
+  expect(value()).toEqual(client.value(everything));
+});
