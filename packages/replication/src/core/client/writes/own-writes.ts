@@ -440,6 +440,10 @@ export class OwnWrites {
       this.uploads.checkClock(group, false);
     }
     if (step !== "rebase" && step !== "replace" && step !== "set-aside") return false;
+    // Another member may hold the originals, which would later take the place of their copies without an acknowledgement.
+    for (const run of step === "rebase" ? (group.engine?.ownRuns() ?? []) : [])
+      if (!this.#sent.isUnsent(group, { actor: run.actor, seq: run.firstSeq }, server))
+        this.#link.retention.retain(group, run);
     this.#replace(group, ref, state, rebase);
     this.#environment.antiEntropy.ask(server, group);
     return true;
