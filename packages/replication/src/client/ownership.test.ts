@@ -266,7 +266,8 @@ describe("an opaque credential that changes between an offline write and the con
   async function serve(site: Site, isRevoked = () => false, fails = (_: string) => false): Promise<string[]> {
     const authors: string[] = [];
     const access: Access = {
-      identify: (credential) => (credential.startsWith("ann") && isRevoked() ? undefined : identify(fails(credential) ? "throws" : credential)),
+      identify: (credential) =>
+        credential.startsWith("ann") && isRevoked() ? undefined : identify(fails(credential) ? "throws" : credential),
       onWrite: ({ user, group }) => void (group[1] === ID[1] && authors.push(user.id)),
     };
     await site.server({ types, access });
