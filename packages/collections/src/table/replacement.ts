@@ -31,6 +31,9 @@ interface Planned {
   readonly write: RowWrite;
 }
 
+/** The rows that the last replacement has deleted on a client. The next one deletes them again if it may yet be refused. */
+const removed = new WeakMap<TableGroup, readonly [string, AnyRow][]>();
+
 export class Replacement {
   readonly #store: TableStore;
   readonly #leniency: Leniency | undefined;
@@ -56,7 +59,9 @@ export class Replacement {
     const planned = this.#plan();
     if (this.#leniency !== undefined && definition.unique.size > 0) this.#refuseDuplicates(planned);
     // Opening a write needs the permission and leaves a version stamp, even if no row of the group differs.
-    for (const [key, { group, write }] of planned) if (isNeedless(group, key, write)) planned.delete(key);
+    for (const [key, { group, write }] of planned)
+      if (!group.hasUnconfirmed && isNeedless(group, key, write)) planned.delete(key);
+    for (const group of store.groups) if (!group.hasUnconfirmed) removed.delete(group);
     return transactByGroup(() => {
       // It also relies on the absence of all other rows.
       void nothingWritten(store.groups, undefined);
@@ -72,7 +77,11 @@ export class Replacement {
       }
       // Deletions come last, because what an import spares depends on its bad lines.
       const unwanted = [...table.rows].filter(([key, row]) => this.#isUnwanted(key, row));
+      for (const group of store.groups)
+        for (const [key, row] of removed.get(group) ?? [])
+          if (!table.rows.has(key) && this.#isUnwanted(key, row)) unwanted.push([key, row]);
       for (const [group, rows] of byGroup(unwanted, ([key, row]) => store.groupOfRow(key, row))) {
+        if (group.isJudged) removed.set(group, rows);
         writeRows(author, group, (mutator, wrote) => {
           for (const [key] of rows) if (mutator.delete(key)) wrote(key);
         });

@@ -20,6 +20,7 @@ import { readOrStored, without } from "./read-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { TableRows } from "./table-rows.ts";
+import { noteMergedValues } from "./transaction.ts";
 
 /**
  * Writes a row, or throws without writing any of it; returns whether it differed.
@@ -42,11 +43,14 @@ export function storeRow(
     const held = table.intact(table.rows.get(key));
     checkUnique(table, key, rowAfter(definition, write, restarts ? undefined : held), held);
   }
-  // An existing row ignores the initial values, so this write cannot take the place of a refused insertion.
+  // An existing row ignores the initial values, so this write can replace a refused insertion only if that had the same ones.
   const needsRow =
     group.isJudged &&
     Object.entries(merged ?? {}).some(([field, value]) => !isEqualValue(value, emptyValue(typeOf(field))));
-  let differs = mutator.set(key, row as StoredRow, filled, named, needsRow);
+  if (needsRow) noteMergedValues();
+  const shown = needsRow ? mutator.get(key) : undefined;
+  const isRepeated = shown && Object.entries(merged ?? {}).every(([field, value]) => isEqualValue(value, shown[field]));
+  let differs = mutator.set(key, row as StoredRow, filled, named, isRepeated ? "values" : needsRow);
   if (restarts) {
     // Only a deletion resets every type of field. The write above has shown that the row can be stored.
     mutator.delete(key);

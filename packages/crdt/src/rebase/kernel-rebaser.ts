@@ -4,7 +4,7 @@ import { Reader } from "../codec.ts";
 import { applyDelta } from "../kernel/apply.ts";
 import { Cursor } from "../kernel/cursor.ts";
 import { DeltaReader, Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
-import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import { KIND_MVREGISTER, KIND_PNCOUNTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
 import { kernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
@@ -13,7 +13,7 @@ import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
-import { type RebaseContext, type Rebaser, documentRebasers } from "./rebaser.ts";
+import { type RebaseContext, type Rebaser, type RowEffect, documentRebasers } from "./rebaser.ts";
 
 const kernelRebasers = new WeakMap<AnyCrdtType, Rebaser<unknown>>();
 
@@ -51,10 +51,21 @@ class KernelRebaser implements Rebaser<KernelState> {
     return true;
   }
 
-  keysOf(delta: Uint8Array, at: Stamp): string[] {
+  onlyAdds(delta: Uint8Array, at: Stamp): boolean {
+    const { length, kinds } = this.#read(delta, at).operations;
+    return kinds.slice(0, length).every((kind) => (kind < 0 ? this.#root.kind : kind) === KIND_PNCOUNTER);
+  }
+
+  keysOf(delta: Uint8Array, at: Stamp, effect?: RowEffect): string[] {
     if (this.#root.shape !== SHAPE_MAP) return [];
-    const { length, keys, paths } = this.#read(delta, at).operations;
-    const named = Array.from({ length }, (_, index) => paths[index]?.keys[0] ?? (keys[index] as string));
+    const { length, keys, paths, values } = this.#read(delta, at).operations;
+    const effectOf = kernelRules.get(this.#name)?.effectOf;
+    const named = Array.from({ length }, (_, index) => {
+      const above = paths[index]?.keys[0];
+      const fits =
+        !effect || effect === (effectOf && (above === undefined ? effectOf(values[index], at.time) : "merge"));
+      return fits ? (above ?? (keys[index] as string)) : "";
+    });
     return [...new Set(named)].filter((key) => key !== "" && key !== STAMP);
   }
 
@@ -74,6 +85,7 @@ class KernelRebaser implements Rebaser<KernelState> {
     for (let index = 0; index < operations.length; index++) {
       const [key, kind] = [operations.keys[index] as string, operations.kinds[index] as number];
       const path = operations.paths[index] as Path;
+      if (context.only?.has(path.keys[0]) === false) continue;
       const [cursor, former] = roots.map((root) => cursorAt(root, path, key, kind));
       const operation: Operation = {
         cursor: cursor as Cursor,

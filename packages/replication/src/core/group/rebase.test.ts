@@ -325,3 +325,11 @@ test.each(["delete", "clear"] as const)("a rebased %s counts after the server ha
   rebase(copies.copy(2, lost), engine, { runs });
   expect(value()).toEqual(client.value(everything));
 });
+
+test("an update does not insert the row of another user", () => {
+  const { engine, client, write, value } = restored(rowMap({}));
+  write((rows) => rows.set("a", { text: "draft" }));
+  write((rows) => rows.set("a", { text: "draft", seen: 1 }, undefined, ["seen"]));
+  const isForeign = ({ seq }: { seq: number }): boolean => seq === 1;
+  expect([rebase(client, engine, { isForeign, isExcluded: isForeign }).dropped, value()]).toEqual([2, {}]);
+});

@@ -193,7 +193,7 @@ export class OwnWrites {
       this.records.of(group).plan = undefined;
       this.uploads.retry(group);
       if (step === "wait-for-author")
-        this.#reportWaiting(group, "another user wrote them; use a storage for each user");
+        this.#reportWaiting(group, "another user wrote them; use a storage for each user, and the option user");
       if (facts.mayRead) this.#environment.antiEntropy.ask(server, group);
     } else if (step === "plan") this.plan(server, group);
     else if (step === "set-aside") this.#replace(group, ref);
@@ -474,6 +474,7 @@ export class OwnWrites {
       refusalOf: ({ actor, seq }) => invalid?.get(actor + seq),
       notes: this.#core.notes.in(group),
       mirrors: (undo, step) => this.#core.notes.mirrors(undo, step),
+      isForeign: (event) => this.authors.isForeign(group, event),
       isExcluded: (event) =>
         rebasedBefore.has(event.actor) ||
         this.authors.isForeign(group, event) ||
