@@ -23,3 +23,11 @@ async function run(program: string): Promise<unknown> {
 test("an increment counts once although a restored device runs 0.2.0 again", async () => {
   expect(await run("restored-device.mjs")).toEqual([10, 10, 10]);
 });
+
+test("what a guest has written under 0.2.0 arrives after the sign-up, and is checked", async () => {
+  const rows = [
+    { id: "desk", n: 0, log: [] },
+    { id: "lamp", visit: 2, n: 10, log: [1, 2] },
+  ];
+  expect(await run("guest.mjs")).toEqual({ rows, reasons: ["bad id"] });
+});

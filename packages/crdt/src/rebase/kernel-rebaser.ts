@@ -10,10 +10,14 @@ import { kernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { Store } from "../kernel/store.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
+import { CAPPED } from "../types/capped-format.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
-import { type RebaseContext, type Rebaser, type RowEffect, documentRebasers } from "./rebaser.ts";
+import { type RebaseContext, type Rebaser, type RecoveredEvent, type RowEffect, documentRebasers } from "./rebaser.ts";
+import { remainsOf } from "./remains.ts";
+
+type Decoded = { readonly operations: Operations; readonly actors: readonly Actor[] };
 
 const kernelRebasers = new WeakMap<AnyCrdtType, Rebaser<unknown>>();
 
@@ -76,7 +80,27 @@ class KernelRebaser implements Rebaser<KernelState> {
     transaction: Transaction,
     context: RebaseContext<KernelState>,
   ): boolean {
-    const { operations, actors } = this.#read(delta, at);
+    return this.#rewrite(state, this.#read(delta, at), at, transaction, context);
+  }
+
+  remains(former: KernelState, node: string, now: number): RecoveredEvent<KernelState>[] | undefined {
+    const events = remainsOf(former, node, now, this.#name === "rowmap");
+    // Rights belong to actors, and their sums do not say in which order they were spent.
+    const hasRights = events.some(({ operations }) => operations.paths.some(({ keys }) => keys.includes(CAPPED)));
+    if (hasRights || this.#name === "boundedcounter") return undefined;
+    return events.map((at) => ({
+      ...at,
+      rewrite: (state, ...rest) => this.#rewrite(state, { ...at, actors: [] }, at, ...rest),
+    }));
+  }
+
+  #rewrite(
+    state: KernelState,
+    { operations, actors }: Decoded,
+    at: Stamp,
+    transaction: Transaction,
+    context: RebaseContext<KernelState>,
+  ): boolean {
     const roots = [
       new Cursor(state, transaction, this.#root.kind),
       new Cursor(context.former, undefined, this.#root.kind),
@@ -103,7 +127,7 @@ class KernelRebaser implements Rebaser<KernelState> {
     return true;
   }
 
-  #read(delta: Uint8Array, at: Stamp): { readonly operations: Operations; readonly actors: readonly Actor[] } {
+  #read(delta: Uint8Array, at: Stamp): Decoded {
     const [reader, operations] = [new DeltaReader(new Reader(delta), at, this.#root), new Operations()];
     reader.read(operations);
     return { operations, actors: reader.actors };

@@ -26,7 +26,7 @@ import {
 import { copyChain } from "../kernel/store-copy.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 
-function dotsOf(store: Store | undefined): readonly RegisterDot[] {
+export function dotsOf(store: Store | undefined): readonly RegisterDot[] {
   if (store?.shape === SHAPE_REGISTER) return liveDots(store);
   return store?.shape === SHAPE_LOG ? store.entries : [];
 }

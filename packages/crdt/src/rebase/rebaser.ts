@@ -43,6 +43,11 @@ export interface RebaseContext<State> {
   readonly only?: ReadonlySet<string | undefined>;
 }
 
+export interface RecoveredEvent<State> extends Stamp {
+  /** See `Rebaser.rewrite`. */
+  rewrite(state: State, transaction: Transaction, context: RebaseContext<State>): boolean;
+}
+
 /** What an operation does to a row. `put` writes all plain fields of an existing one, and `merge` changes a merged field. */
 export type RowEffect = "insert" | "put" | "update" | "merge" | "delete";
 
@@ -57,6 +62,8 @@ export interface Rebaser<State> {
   rewrite(state: State, delta: Uint8Array, at: Stamp, transaction: Transaction, context: RebaseContext<State>): boolean;
   /** The top-level keys that an event names; with `effect`, the rows on which it has that effect. */
   keysOf?(delta: Uint8Array, at: Stamp, effect?: RowEffect): string[];
+  /** What `former` still shows of a node's events, the oldest first; undefined if they cannot be rewritten. */
+  remains?(former: State, node: string, now: HybridTime): RecoveredEvent<State>[] | undefined;
   /** Whether an event only adds to counters that any actor can also lower. */
   onlyAdds?(delta: Uint8Array, at: Stamp): boolean;
   /** For documents: the delta of an event that changes nothing; see `writeNoOp`. */

@@ -6,7 +6,7 @@ import type { ServerLink } from "../core/client/link.ts";
 import type { Group } from "../core/directory/group.ts";
 import { isRecounting } from "../core/group/actor-layout.ts";
 import { actorsWith } from "../core/group/write-ids.ts";
-import { nodeDigits } from "../core/node-name.ts";
+import { isRandomId, nodeDigits } from "../core/node-name.ts";
 import { RETAINED_INDEX } from "../core/client/writes/retained-runs.ts";
 import { ReplicationError } from "../error.ts";
 import { known } from "../node/groups.ts";
@@ -66,14 +66,19 @@ class ClientRole extends LocalRole {
     this.#link.claim();
     const isRenamed = former?.nodeId !== driver.id;
     const isFirst = former !== undefined && (isRenamed || this.#link.isBeforeFirstLogin);
+    const wasGuest = former !== undefined && isRenamed && this.#link.isBeforeFirstLogin;
     // A guest may also have come between two logins. It does not update the outbox, and does not mark its actors.
     const node = stored && stored.start !== former?.starts && nodeDigits(driver.id);
     const mayBeUnsent = (group: Group): boolean =>
       isFirst || (!!node && !this.#lacks(group.key, "read") && !actorsWith(group.vector, node).every(isRecounting));
     // A server takes no events of another node, and no snapshot, in which release 0.2.0 leaves a guest's writes. As lacking events
-    // they count as unsent, until it has them or they are set aside.
+    // they count as unsent, until it has them, or they are rebased or set aside.
     for (const group of isFirst || node ? driver.core.groups.values() : [])
-      if (group.hasJournalTail ? isRenamed : !group.isEmpty && mayBeUnsent(group)) outbox.edit(group).lackedMs ??= 0;
+      if (group.hasJournalTail ? isRenamed : !group.isEmpty && mayBeUnsent(group)) {
+        outbox.edit(group).lackedMs ??= 0;
+        if (wasGuest) outbox.edit(group).isGuest = true;
+      }
+    if (wasGuest && isRandomId(former.nodeId)) outbox.record.guest = nodeDigits(former.nodeId);
     // The record must name this start, or the next one would not trust it.
     outbox.changed();
     if (!isFirst) return this.saveFiles();

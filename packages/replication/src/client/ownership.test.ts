@@ -134,7 +134,7 @@ describe("writes before the sign-up", () => {
     expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x" });
   });
 
-  test("arrive from a store that has the random id of an earlier release, whose own writes are set aside", async () => {
+  test("arrive from a store that has the random id of an earlier release, with the writes in its snapshot", async () => {
     await using site = new Site();
     const server = await site.serve();
     // A member without a transport gets such an id, and takes a snapshot, as those clients did.
@@ -149,9 +149,20 @@ describe("writes before the sign-up", () => {
       await (await guest.open(id, notes)).mutate((map) => map.set("later", "y"));
     }
     const ann = await site.signIn({ credential: "ann" }, await site.transportId());
+    await expect.poll(() => saveState(ann).getSnapshot()).toEqual(SAVED);
+    for (const id of ids)
+      expect((await server.open(id, notes)).value()).toEqual({ later: "y", ...(id === ID && { offline: "x" }) });
+  });
+
+  test("under another id are set aside if the account's group is in a later epoch", async () => {
+    await using site = new Site();
+    const server = await site.serve();
+    await write(server);
+    await server.delete(ID);
+    await write(server, true);
+    await write(await site.visit());
+    const ann = await site.signIn({ credential: "ann" });
     await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
-    for (const id of ids) expect((await server.open(id, notes)).value()).toEqual({ later: "y" });
-    expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x", later: "y" });
   });
 
   // An even epoch is a deletion, and the account has no group in epoch 0.

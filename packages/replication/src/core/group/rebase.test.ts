@@ -55,6 +55,26 @@ describe("with random edits of every built-in type", () => {
     }
   });
 
+  test("the state of a guest is written again with the value of a join, and only once", () => {
+    for (const seed of SEEDS) {
+      const [random, copies] = [new Random(seed), new Copies(everything)];
+      const [engine, guest] = [copies.copy(1), copies.copy(7)];
+      const seats = { raiseLimit() {}, increment() {} };
+      const write = (copy: GroupEngine): unknown =>
+        copy.mutate(everything, (all: object) =>
+          edit(Object.create(all, { seats: { value: seats } }) as never, random),
+        );
+      for (let left = 40; left > 0; left--) write(random.pick([engine, guest]));
+      const [client, merged] = [copies.copy(2, guest), copies.copy(3, engine)];
+      for (let left = seed % 8; left > 0; left--) write(client);
+      join(merged, client);
+      for (const isFirst of [true, false]) {
+        const { isComplete } = rebase(client, engine, { guest: "07".repeat(8) });
+        expect([isComplete, engine.value(everything)], `seed ${seed}`).toEqual([isFirst, merged.value(everything)]);
+      }
+    }
+  });
+
   test("a corrected clock gives the value that a right one would have", () => {
     for (const seed of SEEDS) {
       const [right, wrong] = [diverged(seed, 0), diverged(seed, HOUR)];

@@ -15,13 +15,13 @@ import { GroupTransaction } from "../events/group-transaction.ts";
 import { RunBuilder } from "../events/run-builder.ts";
 import { RunCollector, type RunEvent, eventsOf } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
-import { copyActor } from "./actor-layout.ts";
+import { copyActor, heirActor } from "./actor-layout.ts";
 import { CausalPast } from "./causal-past.ts";
 import type { StateTransfer } from "./changes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
 import { type KeysOf, OmittedRows } from "./omitted-rows.ts";
 import { undonePairs } from "./undone-pairs.ts";
-import { HeldWrites, seqUnder, writeNumber } from "./write-ids.ts";
+import { HeldWrites, actorsWith, seqUnder, writeNumber } from "./write-ids.ts";
 import type { NotesOfGroup, WriteNote } from "./write-notes.ts";
 
 const RUN_BYTES_MAX = 128 * 1024;
@@ -44,6 +44,8 @@ export interface RebaseRequest {
   isUnsent(event: Dot): boolean;
   /** Whether the node may make further events. */
   readonly mayWrite: boolean;
+  /** The digits of a former id of this node, which never had a link. What remains of its writes is written again. */
+  readonly guest?: string | undefined;
   readonly shift?: TimeShift | undefined;
   /** For copies without ids, which a released leader tab has put into the base: the copy of an event, or its original. */
   readonly renamed?: ((event: Dot, isCopy: boolean) => Dot | undefined) | undefined;
@@ -122,6 +124,8 @@ export class Rebase {
     this.lacksKey = this.#rebaser?.lacksKey?.(this.#state, this.#past.vector, source.state, lastEvents) === true;
     const earlier = vector.clone();
     for (const { actor, firstSeq } of runs.toReversed()) earlier.set(actor, firstSeq - 1);
+    if (request.guest && this.#inherit(request.guest))
+      for (const actor of actorsWith(vector, request.guest)) earlier.set(actor, 0);
     this.lacksEarlier = earlier.aheadOf(baseVector).some((actor) => {
       for (let seq = earlier.get(actor); seq > baseVector.get(actor); seq--)
         if (!this.#find({ actor, seq }) && this.#noteOf({ actor, seq })?.time === undefined) return true;
@@ -172,6 +176,24 @@ export class Rebase {
         ...(this.#writers.get(actor)?.former ?? []),
       ],
     };
+  }
+
+  /** Returns whether all that the guest has left is written. */
+  #inherit(guest: string): boolean {
+    const { state, vector, now } = this.#source;
+    const actor = heirActor(this.#source.newActor(), guest);
+    // A sum cannot be divided into the part that the server has, from an import or a copy of this storage, and the rest.
+    if (actorsWith(this.#past.vector, guest).length > 0 || this.#inBase.findLater(actor, 1, vector)) return false;
+    const context = { ...this.#context(), shift: undefined, isLost: () => false };
+    return (
+      this.#rebaser
+        ?.remains?.(state, guest, now)
+        ?.every((at, index) =>
+          this.#write(at, this.#begin({ actor, seq: index + 1 }, at.time), (transaction) =>
+            at.rewrite(this.#state, transaction, context),
+          ),
+        ) === true
+    );
   }
 
   /** Returns whether an event was excluded. */
@@ -260,9 +282,7 @@ export class Rebase {
     const rebaser = this.#rebaser;
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
-    this.#current = event;
     const transaction = this.#begin(event, retime(this.#timeOf(event), context.shift));
-    let isRewritten = false;
     const carried = new Map<RunEvent, Set<string>>();
     const carries = (key: string): boolean => {
       const insertion = this.#rows.insertions.get(key);
@@ -272,9 +292,19 @@ export class Rebase {
     };
     const rewrite = (source: RunEvent, more: Partial<typeof context>): boolean =>
       rebaser.rewrite(this.#state, source.delta, source, transaction, { ...context, ...more });
+    return this.#write(
+      event,
+      transaction,
+      () => rewrite(event, { carries }) && [...carried].every(([insertion, only]) => rewrite(insertion, { only })),
+    );
+  }
+
+  /** Ends the copy of an event, which is kept if `write` returns true. */
+  #write(event: Dot, transaction: GroupTransaction, write: (transaction: GroupTransaction) => boolean): boolean {
+    this.#current = event;
+    let isRewritten = false;
     try {
-      isRewritten =
-        rewrite(event, { carries }) && [...carried].every(([insertion, only]) => rewrite(insertion, { only }));
+      isRewritten = write(transaction);
     } catch (error) {
       // A counter may have no room left on the new state.
       if (!(error instanceof RangeError)) throw error;

@@ -185,11 +185,12 @@ export class Authors {
 
   /** Drops the labels of a group of which no event is left that could be sent. */
   sweep(group: Group, owesEpoch: boolean): void {
-    const { author, deleter, authors, isGuest } = this.#outbox.notesOf(group) ?? {};
+    const { author, deleter, authors, isGuest, lackedMs } = this.#outbox.notesOf(group) ?? {};
     if (group.hasJournalTail) return;
     if (author !== undefined && !owesEpoch) delete this.#outbox.edit(group).author;
     if (deleter !== undefined && !owesEpoch) delete this.#outbox.edit(group).deleter;
-    if (isGuest && !owesEpoch && !group.engine?.ownRuns().length) delete this.#outbox.edit(group).isGuest;
+    if (isGuest && !owesEpoch && lackedMs === undefined && !group.engine?.ownRuns().length)
+      delete this.#outbox.edit(group).isGuest;
     if (authors !== undefined && group.engine === undefined) delete this.#outbox.edit(group).authors;
   }
 }

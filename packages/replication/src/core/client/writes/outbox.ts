@@ -32,6 +32,8 @@ export interface OutboxRecord {
   expires?: boolean;
   /** Claims that pass to a user at the next start, because their credentials can then no longer be presented. */
   assumed?: [claim: string, user: string][];
+  /** See `RebaseRequest.guest`. */
+  guest?: string;
   /** When the last review of closed groups ended, and the last key that the present one has finished. See `ClosedGroups`. */
   review?: readonly [number, string];
   /** See `ServerClock`. */

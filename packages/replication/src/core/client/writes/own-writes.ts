@@ -401,10 +401,15 @@ export class OwnWrites {
       const message = `group ${formatGroupId(group.id)}: the server lacks earlier writes that this client holds; it was restored, or is behind another member`;
       this.#core.notice("NOT_REPLICATED", message, { group: group.id });
     }
-    // A document loses nothing by a rebase, so it need not wait for a server that is only behind.
-    const isHarmless = answers === DOCUMENT_ANSWERS && theirs !== undefined && group.engine?.isDocument === true;
+    // A document and a guest lose nothing by a rebase, so they need not wait for a server that is only behind.
+    const isHarmless =
+      answers === DOCUMENT_ANSWERS && theirs !== undefined && (group.engine?.isDocument || this.#guestOf(group));
     if (this.#isOverdue(group) || (isHarmless && this.#mayWrite(group))) this.plan(server, group);
     return false;
+  }
+
+  #guestOf(group: Group): string | undefined {
+    return this.authors.isGuest(group) && this.#mayWrite(group) ? this.#link.outbox.record.guest : undefined;
   }
 
   #isOverdue(group: Group): boolean {
@@ -464,6 +469,7 @@ export class OwnWrites {
       base,
       runs,
       mayWrite: this.#mayWrite(group),
+      guest: this.#guestOf(group),
       shift: this.#link.clock.shiftFor(
         runs,
         toleranceMs,
