@@ -274,11 +274,15 @@ describe("an opaque credential that changes between an offline write and the con
     return told;
   }
 
-  async function serve(site: Site, isRevoked = () => false, fails = (_: string) => false): Promise<string[]> {
+  async function serve(
+    site: Site,
+    isRevoked = () => false,
+    fails?: (credential: string) => boolean,
+  ): Promise<string[]> {
     const authors: string[] = [];
     const access: Access = {
       identify: (credential) =>
-        credential.startsWith("ann") && isRevoked() ? undefined : identify(fails(credential) ? "throws" : credential),
+        credential.startsWith("ann") && isRevoked() ? undefined : identify(fails?.(credential) ? "throws" : credential),
       onWrite: ({ user, group }) => void (group[1] === ID[1] && authors.push(user.id)),
     };
     await site.server({ types, access });

@@ -213,7 +213,8 @@ export class Rebase {
       mayPair: (event) => {
         const note = this.#noteOf(event) as WriteNote;
         // Such an undo is exact anyway. A void one leaves no trace, so a backup that has only the step would count that.
-        if (note.undoes?.length === 1 && this.#rebaser?.onlyAdds?.(event.delta, event)) return false;
+        const isRedo = note.undoes?.some((undone) => this.#noteOf(undone)?.undoes);
+        if (!isRedo && note.undoes?.length === 1 && this.#rebaser?.onlyAdds?.(event.delta, event)) return false;
         const step = note.parts && note.undoes?.find((undone) => this.#noteOf(undone)?.parts);
         if (step === undefined) return true;
         if (request.mirrors?.(note, this.#noteOf(step) as WriteNote) !== true) return false;
