@@ -3,6 +3,7 @@ import { isEqualValue } from "@coppice/crdt";
 import { copyOf } from "../copy-of.ts";
 import { rowKeyText } from "../order/row-key.ts";
 import { type FindStored, type RowPart, type RowWrite, planPart } from "./checked-row.ts";
+import type { LoadMark } from "./load-source.ts";
 import type { TableStore } from "./store.ts";
 import { checkUnique, isNeedless, rowAfter, storeRow } from "./store-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
@@ -13,6 +14,7 @@ import { uniqueRefusals } from "./unique-refusals.ts";
 interface WantedRow {
   readonly input: AnyRow;
   readonly part: RowPart | undefined;
+  readonly load: LoadMark | undefined;
   readonly write: RowWrite;
   /** The stored row that the write was planned against, if it depends on one. */
   readonly basis: { readonly stored: AnyRow | undefined } | undefined;
@@ -42,15 +44,16 @@ export class Replacement {
   }
 
   /** Validates a row. It is copied, because a source may change one object again and again. */
-  add(row: AnyRow, part?: RowPart): void {
+  add(row: AnyRow, part?: RowPart, load?: LoadMark): void {
     const { definition, findStored } = this.#store;
     const input = copyOf(row);
     let basis: WantedRow["basis"];
     const write = this.#planRow(input, part, (checked) => (basis = { stored: findStored(checked) }).stored);
-    this.#wanted.set(rowKeyText(definition, write.row), { input, part, write, basis });
+    this.#wanted.set(rowKeyText(definition, write.row), { input, part, load, write, basis });
   }
 
-  commit(author: Author, sourceId: string | undefined): TableWrite<void> {
+  /** @param load of the rows that were added without one */
+  commit(author: Author, load: LoadMark | undefined): TableWrite<void> {
     const store = this.#store;
     const { rows: table, definition } = store;
     const planned = this.#plan();
@@ -64,7 +67,7 @@ export class Replacement {
       for (const [group, rows] of byGroup(planned, ([, row]) => row.group)) {
         writeRows(author, group, (mutator, wrote) => {
           for (const [key, row] of rows) {
-            if (!this.#write(mutator, key, row, sourceId)) continue;
+            if (!this.#write(mutator, key, row, this.#wanted.get(key)?.load ?? load)) continue;
             if (definition.unique.size > 0) former.set(key, table.intact(table.rows.get(key)));
             wrote(key);
           }
@@ -121,9 +124,9 @@ export class Replacement {
   }
 
   /** Returns whether the row differed. */
-  #write(mutator: GroupMutator, key: string, { group, write }: Planned, sourceId: string | undefined): boolean {
+  #write(mutator: GroupMutator, key: string, { group, write }: Planned, load: LoadMark | undefined): boolean {
     try {
-      return storeRow(group, mutator, key, sourceId === undefined ? write : { ...write, sourceId }, false);
+      return storeRow(group, mutator, key, load === undefined ? write : { ...write, load }, false);
     } catch (error) {
       this.#refuse(key, error);
       return false;

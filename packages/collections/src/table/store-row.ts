@@ -35,7 +35,7 @@ export function storeRow(
 ): boolean {
   const { table } = group;
   const { definition } = table;
-  const { row, filled, named, merged, sourceId, restarts = false } = write;
+  const { row, filled, named, merged, load, restarts = false } = write;
   const typeOf = (field: string): AnyNestableType => definition.fields[field] as AnyNestableType;
   const initial = merged && initialValues(group, restarts ? undefined : mutator.get(key), merged);
   if (checksUnique && definition.unique.size > 0) {
@@ -55,8 +55,8 @@ export function storeRow(
   if (initial === undefined) return differs;
   const fields = mutator.at(key);
   for (const [field, value] of initial) fromJSON(typeOf(field), fields[field], value);
-  if (sourceId !== undefined && !Array.from(initial.keys(), typeOf).some(enclosesEdits))
-    noteLoad(mutator, key, sourceId, group.events);
+  if (load !== undefined && !Array.from(initial.keys(), typeOf).some(enclosesEdits))
+    noteLoad(mutator, key, load.source, group.events, load.repeats);
   return differs;
 }
 
