@@ -56,9 +56,11 @@ test("generated imports store what 0.2.0 stores, except for lines that it refuse
   for (const [seed, { rows, bad, length }] of Object.entries(released)) {
     const now = current[seed] as Imported;
     expect(bad, `seed ${seed}`).toEqual(expect.arrayContaining([...now.bad]));
-    if (now.bad.length === bad.length) expect(now.rows, `seed ${seed}`).toEqual(rows);
-    // With `replace`, a bad line may have spared a row that the file lacks.
-    const lines = Object.entries(rows).filter(([key]) => !bad.includes(key) && Number(key) < length);
-    for (const [key, row] of lines) expect(now.rows[key], `seed ${seed}, key ${key}`).toEqual(row);
+    // With `replace`, a line that is no longer bad may have spared a row that the file lacks.
+    const isCompared = ([key]: [string, unknown]): boolean =>
+      now.bad.length === bad.length || (!bad.includes(key) && Number(key) < length);
+    expect(Object.entries(now.rows).filter(isCompared), `seed ${seed}`).toEqual(
+      Object.entries(rows).filter(isCompared),
+    );
   }
 });

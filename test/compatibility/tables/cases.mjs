@@ -89,9 +89,14 @@ const LINES = {
   "row clones its line": {
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: (line) => structuredClone(line), replace: true }),
   },
-  "row drops a column whose cell is empty": {
+  // The table, the line and the result of `row` are the same as in "row omits a field of all lines".
+  "row ignores a column whose cell is empty": {
     ...whole,
-    run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: ({ note: _note, ...rest }) => rest, replace: true }),
+    run: async ({ open, load }) => {
+      const table = await open({ schema: item });
+      await load(table, NOTED);
+      await load(table, "id,name,note\n1,Nut,\n", { row: ({ note: _note, ...rest }) => rest, replace: true });
+    },
   },
   "row gets a short line": { ...whole, run: imports(item, [NOTED, "id,name,note\n1,Nut\n2,Bolt,\n"], numbered) },
   "a feed loses a note": {
