@@ -4,6 +4,8 @@ export interface FileLine {
   readonly line: number;
   /** Its fields; undefined where it could not be read. */
   readonly row: Readonly<Record<string, unknown>> | undefined;
+  /** The cells that the option `row` was given, if an empty one may remove a field. */
+  readonly cells?: Readonly<Record<string, unknown>> | undefined;
   /** Why it could not be read. */
   readonly trouble?: string;
   /** Why it is probably no row, although it has cells. The option `row` may still skip it. */
