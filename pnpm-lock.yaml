@@ -71,9 +71,6 @@ importers:
       '@noble/ciphers':
         specifier: ^2.5.0
         version: 2.5.0
-      '@noble/hashes':
-        specifier: ^2.4.0
-        version: 2.4.0
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
@@ -98,9 +95,6 @@ importers:
       level:
         specifier: ^10.0.0
         version: 10.0.0
-      lib0:
-        specifier: ^0.2.120
-        version: 0.2.120
       libp2p:
         specifier: 3.2.0
         version: 3.2.0
@@ -495,9 +489,6 @@ importers:
       '@multiformats/multiaddr':
         specifier: ^13.0.3
         version: 13.0.3
-      lib0:
-        specifier: ^0.2.120
-        version: 0.2.120
       libp2p:
         specifier: 3.2.0
         version: 3.2.0
@@ -538,9 +529,6 @@ importers:
       '@noble/ciphers':
         specifier: ^2.5.0
         version: 2.5.0
-      '@noble/hashes':
-        specifier: ^2.4.0
-        version: 2.4.0
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
@@ -584,6 +572,9 @@ importers:
       '@automerge/automerge-repo-network-websocket':
         specifier: 2.5.6
         version: 2.5.6(supports-color@10.2.2)
+      '@noble/hashes':
+        specifier: 2.4.0
+        version: 2.4.0
       '@types/cli-progress':
         specifier: 3.11.6
         version: 3.11.6

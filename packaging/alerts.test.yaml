@@ -121,3 +121,27 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="CoppiceRequestsFail", alertstate="firing"})
         eval_time: 1h
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'coppice_fleet_stalled{instance="bad"}', values: 0x9 1x60 }
+      - { series: 'coppice_fleet_stalled{instance="good"}', values: 0x59 1 0x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="CoppiceFleetStalled", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'coppice_fleet_unavailable_groups{instance="bad"}', values: 0x9 1x60 }
+      - { series: 'coppice_fleet_unavailable_groups{instance="good"}', values: 0x58 1 0x10 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="CoppiceFleetGroupUnavailable", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'coppice_fleet_reloads_total{instance="bad"}', values: 0+1x70 }
+      - { series: 'coppice_fleet_reloads_total{instance="good"}', values: 0x50 1x19 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="CoppiceFleetReloading", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]

@@ -99,3 +99,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} fails more than 5 % of its requests"
           runbook: docs/operations/runbook.md#first-look
+      - alert: CoppiceFleetStalled
+        expr: coppice_fleet_stalled == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the fleet's database"
+          runbook: docs/operations/runbook.md#a-fleet-cannot-use-its-database
+      - alert: CoppiceFleetGroupUnavailable
+        expr: max_over_time(coppice_fleet_unavailable_groups[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has groups that the database cannot read or write"
+          runbook: docs/operations/runbook.md#a-fleet-cannot-use-its-database
+      - alert: CoppiceFleetReloading
+        expr: increase(coppice_fleet_reloads_total[30m]) > 2.5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has a database that keeps restarting or failing over"
+          runbook: docs/operations/runbook.md#a-fleet-cannot-use-its-database

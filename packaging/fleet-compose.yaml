@@ -22,7 +22,7 @@ services:
   coppice:
     build: { context: .., dockerfile: packaging/Dockerfile }
     deploy: { replicas: 3 }
-    # A server exits with status 6 after a crash of PostgreSQL, and must be started again.
+    # A server exits if it cannot reach PostgreSQL at its start.
     restart: unless-stopped
     read_only: true
     stop_grace_period: 30s

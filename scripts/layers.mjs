@@ -56,6 +56,7 @@ export const LAYERS = {
     fleet: ["member"],
     "create-node.ts": ["client", "fleet"],
     "tabs erase-client.ts": ["node", "create-client.ts"],
+    keys: ["tabs"],
     "index.ts internal.ts testing": ["*"],
   },
   collections: {

@@ -1,16 +1,20 @@
 /**
  * A fleet on a PostgreSQL server that this benchmark starts, with `fsync` on. It needs Linux and Debian's `postgresql`.
  *
- * Run: `node bench/dist/fleet.js [--json FILE] [section…]`; the sections are scaling, delivery, size, deploy and counters.
+ * Run: `node bench/dist/fleet.js [--json FILE] [section…]`; the sections are scaling, delivery, size, deploy, counters, typing,
+ * contention and switchover.
  */
 import { writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
+import { contention } from "./fleet/contention.ts";
 import { type Postgres, withPostgres } from "./fleet/database.ts";
 import { counters } from "./fleet/deleted-counters.ts";
 import { delivery } from "./fleet/delivery.ts";
 import { deploy } from "./fleet/deploy.ts";
 import { scaling } from "./fleet/scaling.ts";
 import { size } from "./fleet/size.ts";
+import { switchover } from "./fleet/switchover.ts";
+import { typing } from "./fleet/typing.ts";
 import { type Figure, formatTable } from "./replication/figure.ts";
 
 const SECTIONS: Record<string, (postgres: Postgres) => Promise<Figure[]>> = {
@@ -19,6 +23,9 @@ const SECTIONS: Record<string, (postgres: Postgres) => Promise<Figure[]>> = {
   size,
   deploy,
   counters,
+  typing,
+  contention,
+  switchover,
 };
 
 const { values, positionals } = parseArgs({ options: { json: { type: "string" } }, allowPositionals: true });

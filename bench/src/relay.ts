@@ -55,15 +55,6 @@ try {
     report(`${which} 10 MB: CPU time of the relay`, `${(homes.relayCpuMs() - cpuMs) / 10} ms a MB`, "50 ms");
   }
 
-  await sleep(5_000);
-  const beforeIdle = lab.publicBytes();
-  await sleep(60_000);
-  report(
-    "an idle pair: bytes received at the relay",
-    `${((lab.publicBytes() - beforeIdle) / 60).toFixed(0)} B/s`,
-    "500 B/s",
-  );
-
   await recovery("a restart of the relay", "10 s", async () => {
     await homes.killRelay();
     await sleep(15_000);

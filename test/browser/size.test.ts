@@ -18,8 +18,8 @@ console.log(saveState, sharedTabs);
 `;
 
 const SEALED = `
-import { createKey, reseal, sealStatus, sealed } from "coppice/sealed";
-console.log(createKey, reseal, sealStatus, sealed);
+import { createKey, createKeyRing, reseal, sealStatus, sealed } from "coppice/sealed";
+console.log(createKey, createKeyRing, reseal, sealStatus, sealed);
 `;
 
 /** Gzipped bytes of a program with all its chunks: a page that starts offline needs every one. */

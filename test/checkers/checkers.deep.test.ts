@@ -71,6 +71,7 @@ describe.runIf(hasPostgres)("the fleet's checker", LIMIT, () => {
   test.each([
     ["drop", "LOST"],
     ["double", "DOUBLED"],
+    ["exit", "EXITED"],
   ])("notices the planted error %s", (plant, kind) =>
     expectViolation(`fleet --servers 1 --round-seconds 0 --faults none --patience 2 --plant ${plant}`, kind),
   );

@@ -23,7 +23,9 @@ async function start() {
     clients: network.transport("server"),
     access: {
       identify: (id) => ({ id, rules: { write: [["cards"], ["audit"]], delete: [["cards", "mine"]] } }),
-      checks: [checkRows(cards, ({ after }) => (after?.title === "bad" ? "bad title" : undefined))],
+      checks: [
+        checkRows(cards, ({ after }) => (after?.title === "bad" || (after?.n ?? 0) < 0 ? "bad row" : undefined)),
+      ],
     },
   });
   const storage = new SimulatedDisk().backend();
@@ -140,4 +142,94 @@ it.for([
   site.move("p", board);
   await site.ann.delete(["cards", board]);
   await site.endsWith(...rows);
+});
+
+type Site = Awaited<ReturnType<typeof start>>;
+
+const X: [string, string] = ["p", "x"];
+const add = ({ table }: Site, amount: number): void =>
+  void table.change(X, ({ n }) => (amount < 0 ? n.decrement(-amount) : n.increment(amount)));
+
+/** Makes writes in one transaction with one that is refused. */
+function refused({ table }: Site, write: () => unknown): void {
+  void transact(() => void [write(), table.put(REFUSED)]);
+}
+
+it("undoes a deletion without a refused increment, although another row was written between", async () => {
+  await using site = await start();
+  const [manager, other] = [createUndoManager(site.table), await openTable(site.ann, cards)];
+  refused(site, () => add(site, 100));
+  void site.table.delete(X);
+  void other.put({ board: "p", id: "y", n: 1 });
+  await manager.undo();
+  await site.endsWith("p.x=5", "p.y=1");
+});
+
+it("sets a move aside that carries a refused increment", async () => {
+  await using site = await start();
+  refused(site, () => add(site, 100));
+  site.move("p", "q");
+  await site.endsWith("p.x=5");
+});
+
+it.for(["p", "q"])("keeps one row after a refused move to another key on the board %s", async (board) => {
+  await using site = await start();
+  const { table } = site;
+  void table.put({ board, id: "old", n: 1 });
+  refused(site, () => [table.delete(X), table.delete([board, "old"]), table.put({ board, id: "y", n: 5 })]);
+  void table.update([board, "y"], { title: "good" });
+  void table.delete([board, "old"]);
+  await site.endsWith("p.x=5");
+});
+
+it("keeps a later write to a row that a refused move has only updated", async () => {
+  await using site = await start();
+  const { table } = site;
+  void table.put({ board: "q", id: "y", n: 1 });
+  refused(site, () => [site.move("p", "q"), table.update(["q", "y"], { title: "second" })]);
+  void table.change(["q", "y"], ({ n }) => n.increment(1));
+  await site.endsWith("p.x=5", "q.y=2");
+});
+
+it("inserts no row of a refused transaction by an update", async () => {
+  await using site = await start();
+  refused(site, () => site.table.put({ board: "q", id: "order", n: 3 }));
+  void site.table.update(["q", "order"], { title: "note" });
+  await site.endsWith("p.x=5");
+});
+
+it("counts the corrected repetition of a refused move", async () => {
+  await using site = await start();
+  for (const title of ["bad", "good"])
+    void transact(() => void [site.table.delete(X), site.table.put({ board: "q", id: "x", title, n: 5 })]);
+  await site.endsWith("q.x=5");
+});
+
+it.for([
+  { titles: ["bad", "good"], n: 3, rows: ["p.z=3"] },
+  { titles: ["bad", "bad", "good", "better"], n: 3, rows: ["p.z=3"] },
+  { titles: ["bad", "good"], n: 4, rows: [] },
+])("gives a corrected put the initial value 3 only if it names that: $titles, $n", async ({ titles, n, rows }) => {
+  await using site = await start();
+  for (const title of titles) void site.table.put({ ...REFUSED, title, n: title === "bad" ? 3 : n });
+  await site.endsWith("p.x=5", ...rows);
+});
+
+it("counts all of a corrected replaceAll", async () => {
+  await using site = await start();
+  for (const title of ["bad", "good"])
+    await site.table.replaceAll([
+      { board: "p", id: "y", n: 2 },
+      { ...REFUSED, title },
+    ]);
+  await site.endsWith("p.y=2", "p.z=0");
+});
+
+it("refuses a transaction whose refused increment is undone in its table only", async () => {
+  await using site = await start();
+  void site.table.put(REFUSED);
+  const manager = createUndoManager(site.table);
+  void transact(() => void [add(site, -100), site.log.put({ id: "paid" })]);
+  await manager.undo();
+  await site.endsWith("p.x=5");
 });

@@ -11,17 +11,19 @@ type Results = Record<string, unknown>;
 const CHECKOUT = join(import.meta.dirname, "../..");
 const stored: Record<string, Results> = {};
 
-async function run(...args: string[]): Promise<Results> {
+async function run<Result>(name: string, ...args: string[]): Promise<Record<string, Result>> {
   // In UTC, a local time could not be told from one that the importer reads.
   const env = { ...process.env, TZ: "Asia/Tokyo" };
-  const program = join(import.meta.dirname, "tables/run-cases.mjs");
-  return JSON.parse((await promisify(execFile)(process.execPath, [program, ...args], { env })).stdout) as Results;
+  const program = join(import.meta.dirname, `tables/run-${name}.mjs`);
+  return JSON.parse(
+    (await promisify(execFile)(process.execPath, [program, ...args], { env, maxBuffer: 2 ** 26 })).stdout,
+  ) as Record<string, Result>;
 }
 
 beforeAll(async () => {
-  for (const release of ["d1668e8", "0.2.0"]) stored[release] = await run(await buildReleased(release));
-  stored["checkout"] = await run(CHECKOUT);
-  stored["former"] = await run(CHECKOUT, "--former");
+  for (const release of ["d1668e8", "0.2.0"]) stored[release] = await run("cases", await buildReleased(release));
+  stored["checkout"] = await run("cases", CHECKOUT);
+  stored["former"] = await run("cases", CHECKOUT, "--former");
 }, 900_000);
 
 test.for(Object.entries<{ like?: string; former?: object }>(CASES))("%s", ([name, { like, former }]) => {
@@ -37,4 +39,28 @@ test.for(["d1668e8", "0.2.0"])("a member of %s reads a file once that two newer 
   const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 60_000 });
   const rows = (visits: number): unknown[] => Array.from({ length: 3 }, () => ({ id: "home", visits, steps: ["a"] }));
   expect(JSON.parse(stdout)).toEqual({ loaded: rows(5), reset: rows(0) });
+});
+
+interface Imported {
+  readonly rows: Results;
+  /** The number of rows in the file. */
+  readonly length: number;
+  readonly bad: readonly string[];
+}
+
+test("generated imports store what 0.2.0 stores, except for lines that it refuses", async () => {
+  const seeds = [process.env["SEED"] ?? "1", "400"];
+  const released = await run<Imported>("generated", await buildReleased("0.2.0"), ...seeds);
+  const current = await run<Imported>("generated", CHECKOUT, ...seeds);
+  expect(Object.values(released).filter(({ bad }) => bad.length === 0).length).toBeGreaterThan(100);
+  for (const [seed, { rows, bad, length }] of Object.entries(released)) {
+    const now = current[seed] as Imported;
+    expect(bad, `seed ${seed}`).toEqual(expect.arrayContaining([...now.bad]));
+    // With `replace`, a line that is no longer bad may have spared a row that the file lacks.
+    const isCompared = ([key]: [string, unknown]): boolean =>
+      now.bad.length === bad.length || (!bad.includes(key) && Number(key) < length);
+    expect(Object.entries(now.rows).filter(isCompared), `seed ${seed}`).toEqual(
+      Object.entries(rows).filter(isCompared),
+    );
+  }
 });

@@ -71,8 +71,7 @@ test.skipIf(!canRunFleets)(
     const progress = async (): Promise<void> => {
       const [wanted, signal] = [acknowledged + 4, AbortSignal.timeout(300_000)];
       for (;;) {
-        // As a supervisor does: a server that was stalled until another took over its claim exits with status 6.
-        for (const server of servers) if (server.daemon.child.exitCode === 6) server.daemon = await start(server.slot);
+        expect(servers.map(({ daemon }) => daemon.child.exitCode)).toEqual(servers.map(() => null));
         if (acknowledged > wanted) return;
         await sleep(20, undefined, { signal });
       }
@@ -81,7 +80,7 @@ test.skipIf(!canRunFleets)(
       servers.push({ slot: free, daemon: await start(free) });
       await progress();
       for (const { slot, daemon } of servers.splice(0, 1)) {
-        expect([signal === "SIGKILL" ? null : 0, 6]).toContain((await daemon.stop(signal)).status);
+        expect((await daemon.stop(signal)).status).toBe(signal === "SIGKILL" ? null : 0);
         free = slot;
       }
     };

@@ -31,7 +31,7 @@ test("settings that a fleet cannot honour are refused together, each with its re
 });
 
 describe.skipIf(!canRunFleets)(`a fleet (${NO_FLEETS})`, () => {
-  test("shares credentials, keys and conditions, reports an outage, and exits after a crash", async () => {
+  test("shares credentials, keys and conditions, reports an outage, and continues after a crash", async () => {
     const database = await fleetDatabase();
     const address = fleetUrl(database.direct, "f");
     const [a, b] = await Promise.all([startServer(address), startServer(fleetUrl(database.pooled, "f"))]);
@@ -61,9 +61,8 @@ describe.skipIf(!canRunFleets)(`a fleet (${NO_FLEETS})`, () => {
     await database.stop("immediate");
     await database.start();
     for (const server of [a, b]) {
-      const isServing = () => call(server, "GET /v1/ready").then(Boolean, () => false);
-      await expect.poll(isServing).toBe(false);
-      expect(await server.exited).toMatchObject({ status: 6, err: expect.stringContaining("may have lost commits") });
+      await expect.poll(async () => (await call(server, "GET /v1/ready")).status).toBe(200);
+      expect((await call(server, "GET /v1/groups/other%2F:1/value")).body["value"]).toBe(1);
     }
   });
 

@@ -99,6 +99,10 @@ const SITUATIONS: Record<string, readonly ((scene: Scene) => unknown)[]> = {
       oslo.variables["FILE"] = oslo.local(await run(oslo, "ls /var/lib/coppice-backups/2*.coppice | tail -n 1"));
     },
   ],
+  // These have no commands to type. The fleet's checker and the tests of its journal bring them about.
+  "A fleet cannot use its database": [],
+  "A fleet needs another primary": [],
+  "A fleet must return to an earlier time": [],
 };
 
 async function startCluster(): Promise<Scene> {

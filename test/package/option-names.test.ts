@@ -13,7 +13,7 @@ import { postgresFleet, postgresStorage } from "coppice/postgres";
 import { openStorage } from "coppice/registry";
 import { startRelay } from "coppice/relay";
 import { s3Storage } from "coppice/s3";
-import { reseal } from "coppice/sealed";
+import { createKeyRing, reseal } from "coppice/sealed";
 import { sharedTabs } from "coppice/tabs";
 import * as testing from "coppice/testing";
 import { webSocketTransport } from "coppice/websocket";
@@ -80,7 +80,8 @@ const THROWING: Calls = {
   "ListGroupsOptions listGroups": (odd) => node.listGroups(odd),
   "RecheckOptions recheckAccess": (odd) => node.recheckAccess(odd),
   "MutateOptions mutate": (odd) => views.mutate(() => {}, odd),
-  "MutateOptions reseal": (odd) => reseal(views, odd),
+  "ResealOptions reseal": (odd) => reseal(views, odd),
+  "KeyRingOptions attach": (odd) => createKeyRing().attach(node, odd),
   "MutateOptions batch": (odd) => views.batch(() => {}, odd),
   "MutateOptions transact": (odd) => collections.transact(() => table.put({ id: 1 }), odd),
   "ReadBarrierOptions readBarrier": (odd) => views.readBarrier(odd),

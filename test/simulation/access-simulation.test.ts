@@ -23,6 +23,14 @@ test("a write that is corrected for a clock jump stays after its writer's confir
   expect(violations(7363, 1)).toEqual([]);
 });
 
+test.for([
+  ["a deletion that a rebase found without a target still counts after a restore", 4787],
+  ["originals that have taken the place of their copies are sent again after a restore", 12575],
+  ["a write is still owed if a crash has lost the deletion of its group", 15133],
+] as const)("%s", ([, seed]) => {
+  expect(violations(seed, 1)).toEqual([]);
+});
+
 test("the oracles hold with checks that refuse at random", () => {
   expect(violations(1, 4, true)).toEqual([]);
 });

@@ -17,6 +17,15 @@ test("a seed names a whole world of a fleet", () => {
 test("the oracles of a fleet hold under late commits, lost answers, kills, deletions and evictions", () => {
   const report = simulate("--seeds", "30");
   expect(report).toContain("30 of 30 seeds, 0 violations");
-  for (const what of ["late call", "lost answer", "kill", "evictions", "compactions", "MOVED_ASIDE", "FLEET_LOST"])
+  for (const what of [
+    "late call",
+    "lost answer",
+    "kill",
+    "evictions",
+    "compactions",
+    "MOVED_ASIDE",
+    "reloads",
+    "rollbacks",
+  ])
     expect(report).toMatch(new RegExp(`${what} [1-9]`));
 });

@@ -5,10 +5,8 @@ import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestProject } from "vitest/node";
-import { type PostgresServer, hasPostgres, postgresUrl, startPostgres } from "./postgres-server.ts";
+import { type PostgresServer, PGBOUNCER, hasPostgres, postgresUrl, startPostgres } from "./postgres-server.ts";
 import { isInstalled, unusedPort } from "./reverse-proxy.ts";
-
-const PGBOUNCER = "/usr/sbin/pgbouncer";
 
 export const canRunFleets: boolean = hasPostgres && existsSync(PGBOUNCER) && isInstalled("nginx");
 export const NO_FLEETS = "needs PostgreSQL, PgBouncer and nginx";

@@ -52,8 +52,8 @@ export class RelayedHomes {
   }
 
   /** Resolves to the relay's address, which stays the same after a restart. */
-  async startRelay(): Promise<string> {
-    const args = [COMMAND, "relay", "--data", this.#data, "--listen", `/ip4/${PUBLIC_IP}/tcp/4001`, "--allow-any"];
+  async startRelay(command: string = COMMAND): Promise<string> {
+    const args = [command, "relay", "--data", this.#data, "--listen", `/ip4/${PUBLIC_IP}/tcp/4001`, "--allow-any"];
     const relay = this.lab.spawn("public", process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
     this.#relay = relay;
     if (relay.stdout === null) throw new TypeError("the relay has no output");
@@ -71,15 +71,19 @@ export class RelayedHomes {
     return (Number(fields[11]) + Number(fields[12])) * 10;
   }
 
+  /** `worker` may be that of another built checkout. */
+  async start(host: LabDevice, args: readonly string[], worker: string = WORKER): Promise<Device> {
+    const child = this.lab.spawn(host, process.execPath, [worker, ...args], {
+      stdio: ["ignore", "inherit", "inherit", "ipc"],
+    });
+    await once(child, "message", { signal: AbortSignal.timeout(PATIENCE_MS) });
+    return new Device(child);
+  }
+
   /** Starts the relay and a device in each home, and resolves once the devices are paired and linked. */
   async pair(heartbeatMs?: number): Promise<readonly [Device, Device]> {
-    const args = [WORKER, await this.startRelay(), ...(heartbeatMs === undefined ? [] : [String(heartbeatMs)])];
-    const start = async (host: LabDevice): Promise<Device> => {
-      const child = this.lab.spawn(host, process.execPath, args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
-      await once(child, "message", { signal: AbortSignal.timeout(PATIENCE_MS) });
-      return new Device(child);
-    };
-    const [a, b] = await Promise.all([start("a"), start("b")]);
+    const args = [await this.startRelay(), ...(heartbeatMs === undefined ? [] : [String(heartbeatMs)])];
+    const [a, b] = await Promise.all([this.start("a", args), this.start("b", args)]);
     const code = await a.call("invite");
     // On a busy machine, the first attempts can come before the other device has its reservation.
     const attempt = (left: number): Promise<unknown> =>

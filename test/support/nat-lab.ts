@@ -78,6 +78,12 @@ export class NatLab {
     return stats64.rx.bytes;
   }
 
+  /** What a device has sent and received since its last move, with Ethernet, IP and TCP headers. */
+  traffic(device: LabDevice): Record<"rx" | "tx", { readonly packets: number; readonly bytes: number }> {
+    const text = this.#run(device, ["ip", "-json", "-stats", "link", "show", "eth0"]);
+    return (JSON.parse(text) as [{ stats64: ReturnType<NatLab["traffic"]> }])[0].stats64;
+  }
+
   /** Kills the programs that `spawn` has started and deletes the namespaces. */
   async close(): Promise<void> {
     await Promise.all([...this.#children].filter((child) => child.kill("SIGKILL")).map((child) => once(child, "exit")));

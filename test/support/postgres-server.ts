@@ -12,9 +12,11 @@ const SCRIPT = fileURLToPath(import.meta.url).replace(/(dist\/)?support\/[^/]+$/
 
 export const hasPostgres: boolean = existsSync(`${bin}/initdb`);
 export const PSQL: string = `${bin}/psql`;
+export const PGBOUNCER = "/usr/sbin/pgbouncer";
 
 export interface PostgresServer {
   readonly port: number;
+  readonly data: string;
   /** For running a program as the owner of the database. */
   readonly asOwner: { readonly uid: number; readonly gid: number; readonly cwd: string };
   sql(text: string): Promise<string>;
@@ -31,18 +33,33 @@ export function postgresUrl(port: number): string {
 export async function startPostgres(work: string): Promise<PostgresServer> {
   const port = await unusedPort();
   await run(SCRIPT, [`${work}/pg`, String(port)], { cwd: work });
-  const { uid, gid } = statSync(`${work}/pg/data`);
+  return serverAt(work, `${work}/pg/data`, port);
+}
+
+/** Starts a copy of a server, which follows it through the port `way`. */
+export async function startStandby({ asOwner }: PostgresServer, way: number): Promise<PostgresServer> {
+  const port = await unusedPort();
+  const data = `${asOwner.cwd}/pg/standby${port}`;
+  await run(`${bin}/pg_basebackup`, ["-D", data, "-d", postgresUrl(way), "-R", "-N", "-c", "fast"], asOwner);
+  const standby = serverAt(asOwner.cwd, data, port);
+  await standby.start();
+  return standby;
+}
+
+export async function sqlAt(port: number, text: string): Promise<string> {
+  return (await run(PSQL, ["-XAtc", text, postgresUrl(port)])).stdout.trim();
+}
+
+function serverAt(work: string, data: string, port: number): PostgresServer {
+  const { uid, gid } = statSync(data);
   const asOwner = { uid, gid, cwd: work };
   const control = async (...args: string[]): Promise<void> =>
-    void (await run(
-      `${bin}/pg_ctl`,
-      ["-D", `${work}/pg/data`, "-w", "-t", "180", "-l", `${work}/pg/log`, ...args],
-      asOwner,
-    ));
+    void (await run(`${bin}/pg_ctl`, ["-D", data, "-w", "-t", "180", "-l", `${work}/pg/log`, ...args], asOwner));
   return {
     port,
     asOwner,
-    sql: async (text) => (await run(PSQL, ["-XAtc", text, postgresUrl(port)])).stdout.trim(),
+    data,
+    sql: (text) => sqlAt(port, text),
     stop: (mode) => control("-m", mode, "stop"),
     start: () => control("-o", `-h 127.0.0.1 -p ${port} -k '' -c fsync=off`, "start"),
   };

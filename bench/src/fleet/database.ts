@@ -14,25 +14,32 @@ const START = fileURLToPath(new URL("../../../test/services/start-postgres.sh", 
 
 export interface Postgres {
   readonly url: string;
+  /** Its data directory. */
+  readonly data: string;
   readonly client: pg.Client;
   /** The end of the write-ahead log. */
   logBytes(): Promise<number>;
   /** Returns a function that returns the CPU time which the server's processes have used since, in nanoseconds. */
-  stopwatch(): () => number;
+  stopwatch(only?: readonly string[]): () => number;
 }
 
-export async function withPostgres(run: (postgres: Postgres) => Promise<void>): Promise<void> {
+export async function freePort(): Promise<number> {
   const probe = createServer().listen(0, "127.0.0.1");
   await once(probe, "listening");
   const { port } = probe.address() as AddressInfo;
   await once(probe.close(), "close");
-  await inDirectory(async (path) => {
+  return port;
+}
+
+export async function withPostgres<Result>(run: (postgres: Postgres) => Promise<Result>): Promise<Result> {
+  const port = await freePort();
+  return await inDirectory(async (path) => {
     await chmod(path, 0o755);
     execFileSync("bash", [START, join(path, "postgres"), String(port), "on"], { cwd: path, stdio: "inherit" });
     const pidFile = join(path, "postgres", "data", "postmaster.pid");
     const pid = Number.parseInt(readFileSync(pidFile, "utf8"), 10);
     const url = `postgres://test:test-secret@127.0.0.1:${port}/postgres`;
-    const client = new pg.Client(url);
+    const client = new pg.Client(url).on("error", () => {});
     // PostgreSQL has left the process group, so it would outlive an interrupted run.
     const interrupted = (): never => (process.kill(pid, "SIGQUIT"), process.exit(1));
     process.once("SIGINT", interrupted).once("SIGTERM", interrupted);
@@ -40,18 +47,25 @@ export async function withPostgres(run: (postgres: Postgres) => Promise<void>): 
       await client.connect();
       const logBytes = async (): Promise<number> =>
         Number((await client.query<{ n: string }>("SELECT pg_current_wal_insert_lsn() - '0/0' AS n")).rows[0]?.n);
-      await run({ url, client, logBytes, stopwatch: () => stopwatch(pid) });
+      return await run({
+        url,
+        data: join(path, "postgres", "data"),
+        client,
+        logBytes,
+        stopwatch: (only) => stopwatch(pid, only),
+      });
     } finally {
       await client.end();
-      process.kill(pid, "SIGQUIT");
+      process.off("SIGINT", interrupted).off("SIGTERM", interrupted);
+      if (existsSync(pidFile)) process.kill(pid, "SIGQUIT");
       for (let left = 100; left > 0 && existsSync(pidFile); left--) await sleep(100);
     }
   });
 }
 
-function stopwatch(pid: number): () => number {
+function stopwatch(pid: number, only: readonly string[] | undefined): () => number {
   const read = (): Map<string, number> => {
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim().split(" ");
+    const children = only ?? readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim().split(" ");
     return new Map(children.map((child) => [child, cpuNsOf(child)]));
   };
   const before = read();

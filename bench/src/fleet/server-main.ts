@@ -11,6 +11,8 @@ export interface ServerSettings {
   readonly schema: string;
   /** A single node on `postgresStorage`, for comparison. */
   readonly isSingle?: boolean;
+  /** Whether it serves clients and editors. */
+  readonly hasUsers?: boolean;
   readonly options?: Pick<NodeOptions, "idleGraceMs" | "snapshotIntervalMs">;
 }
 
@@ -18,18 +20,25 @@ let [statements, polls] = [0, 0];
 pg.Client.prototype.query = new Proxy(Reflect.get(pg.Client.prototype, "query"), {
   apply(query, client, values): unknown {
     statements++;
-    if (String((values[0] as pg.QueryConfig).text).includes(".poll(")) polls++;
+    if (String((values[0] as pg.QueryConfig).text).includes(".poll_list(")) polls++;
     return Reflect.apply(query, client, values);
   },
 });
 
-const { url, schema, isSingle, options } = JSON.parse(process.argv[2] ?? "") as ServerSettings;
+const { url, schema, isSingle, hasUsers, options } = JSON.parse(process.argv[2] ?? "") as ServerSettings;
 const map = lwwMap<string | number>();
 const place =
   isSingle === true ? { storage: postgresStorage(url, { schema }) } : { fleet: postgresFleet(url, { schema }) };
+const http = hasUsers === true ? await import("coppice/http") : undefined;
+const types = [map, gCounter, ...(http === undefined ? [] : [(await import("coppice/yjs")).yjsDoc({ body: "text" })])];
+const users = http && {
+  clients: http.webSocketClients(),
+  access: { identify: (id: string) => ({ id, rules: { write: [["counts"], ["docs"]] } }) },
+};
 const beforeNs = cpuNs();
-const node = await createNode({ types: [map, gCounter], ...place, ...options });
+const node = await createNode({ types, ...place, ...users, ...options });
 const startNs = cpuNs() - beforeNs;
+const gateway = users && (await http?.startGateway({ node, types, clients: users.clients }));
 const { fleet, receipts } = new NodeInternals(node);
 const held = new Map<string, ReplicaOf<typeof map>>();
 const delaysNs: number[] = [];
@@ -47,6 +56,8 @@ async function write(replica: ReplicaOf<typeof map>): Promise<void> {
 
 export interface Calls {
   stats(): { cpuNs: number; startNs: number; statements: number; polls: number; followed: number };
+  /** For WebSockets. */
+  address(): string;
   heapBytes(): Promise<number>;
   hold(names: readonly string[]): Promise<void>;
   write(names: readonly string[]): Promise<void>;
@@ -65,6 +76,7 @@ export interface Calls {
 
 const calls: Calls = {
   stats: () => ({ cpuNs: cpuNs(), startNs, statements, polls, followed: fleet?.stats().followed ?? 0 }),
+  address: () => gateway?.url.replace("http", "ws") ?? "",
   heapBytes,
   async hold(names) {
     await Promise.all(names.map(async (name) => held.set(name, await node.open(["g", name], map))));

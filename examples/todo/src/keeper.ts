@@ -5,7 +5,7 @@ import { levelStorage } from "coppice/level";
 import { startNetwork } from "./network.ts";
 
 export async function keep(data: string, relay: string | undefined, invite: string | undefined): Promise<void> {
-  await using network = await startNetwork(data, relay, true);
+  await using network = await startNetwork(data, relay);
   const { devices, transport } = network;
   await using node = await createNode({ types: [sealedLog], storage: levelStorage(`${data}/node`), transport });
   if (invite !== undefined) await devices.join(invite);

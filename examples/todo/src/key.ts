@@ -1,29 +1,33 @@
-// The key of the list. It travels beside the invite, in the code that a person copies, and never over the network.
-import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { createKey } from "coppice/sealed";
+// The keys of the list. A new device gets them beside the invite, in the code that a person copies.
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import type { Node } from "coppice";
+import { type KeyRing, createKeyRing } from "coppice/sealed";
 
-export function withKey(invite: string, key: Uint8Array): string {
-  return `${invite}+${Buffer.from(key).toString("base64url")}`;
+export function withKeys(invite: string, ring: KeyRing): string {
+  return [invite, ...ring.export()].join("+");
 }
 
 /** Only the invite goes to `join`, and so to other nodes. */
-export function splitCode(code: string): { readonly invite: string; readonly key: Uint8Array | undefined } {
-  const [invite = "", text] = code.split("+");
-  const key = text === undefined ? undefined : Buffer.from(text, "base64url");
-  if (key !== undefined && key.length !== 32) throw new Error("The end of this code is damaged. Copy all of it.");
-  return { invite, key };
+export function splitCode(code: string): { readonly invite: string; readonly keys: string[] } {
+  const [invite = "", ...keys] = code.split("+");
+  return { invite, keys };
 }
 
-/** The stored key; at the first start, the given one or a new one. An application would use the system's keychain. */
-export async function loadKey(data: string, given: Uint8Array | undefined): Promise<Uint8Array> {
-  await mkdir(data, { recursive: true });
-  // Replacing a key would lose the list.
-  await writeFile(`${data}/key`, given ?? createKey(), { flag: "wx", mode: 0o600, flush: true }).catch(
-    (error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
-    },
-  );
-  const key = await readFile(`${data}/key`);
-  if (given === undefined || key.equals(given)) return key;
-  throw new Error(`${data} has the key of another list. Choose an empty folder with --data.`);
+/** Loads the stored keys and adds the given ones. The first device creates one. */
+export async function loadKeys(ring: KeyRing, node: Node, data: string, given: readonly string[]): Promise<void> {
+  await createKeyRing()
+    .add(...given)
+    .catch((cause: unknown) =>
+      Promise.reject(new Error("The end of this code is damaged. Copy all of it.", { cause })),
+    );
+  await ring.attach(node, { store: true });
+  // Where this example kept its key in release 0.2.0.
+  if (existsSync(`${data}/key`)) await ring.add(await readFile(`${data}/key`));
+  const first = ring.export().at(-1);
+  if (first !== undefined && given.length > 0 && !given.includes(first)) {
+    throw new Error(`${data} has the key of another list. Choose an empty folder with --data.`);
+  }
+  if (given.length > 0) await ring.add(...given);
+  else if (first === undefined) await ring.rotate();
 }

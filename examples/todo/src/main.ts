@@ -1,15 +1,18 @@
-// A shared, encrypted to-do list. One device prints a code, the other joins with it, and they replicate through a relay.
+// A shared, encrypted to-do list. Any device prints a code, another joins with it, and they replicate through a relay.
 import { randomUUID } from "node:crypto";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { createNode, lwwMap } from "coppice";
 import { levelStorage } from "coppice/level";
-import { sealed } from "coppice/sealed";
+import type { Pairing } from "coppice/libp2p";
+import { type KeyRing, createKeyRing, reseal, sealed } from "coppice/sealed";
 import { keep } from "./keeper.ts";
-import { loadKey, splitCode, withKey } from "./key.ts";
+import { loadKeys, splitCode, withKeys } from "./key.ts";
+import { KEEPER, exchangeKeys } from "./mailbox.ts";
 import { startNetwork } from "./network.ts";
 
-const HELP = "Type an item to add it. Commands: /done N, /delete N, /invite, /keeper, /devices, /unpair N, /quit";
+const HELP =
+  "Type an item to add it. Commands: /done N, /delete N, /invite, /keeper, /devices, /unpair N, /rotate, /leave, /quit";
 const itemMap = lwwMap<{ text: string; done: boolean }>();
 
 function pick<Item>(items: readonly Item[], number: string): Item {
@@ -27,18 +30,28 @@ function report(error: unknown): void {
   console.error(error instanceof Error ? error.message : error);
 }
 
+/** Each code names a folder of its own, so that any number of devices can run on one machine. */
+async function invite(devices: Pairing, ring: KeyRing): Promise<void> {
+  const label = `device-${randomUUID().slice(0, 6)}`;
+  const code = withKeys(await devices.invite({ label, expiresInSeconds: 3600 }), ring);
+  print(`On the other device, run: npm run todo -- --data todo-data/${label} --join ${code}`);
+}
+
 async function runDevice(data: string, relay: string | undefined, code: string | undefined): Promise<void> {
   const joining = code === undefined ? undefined : splitCode(code);
-  if (joining !== undefined && joining.key === undefined)
-    throw new Error("This code has no key. Type /invite on a device.");
-  const key = await loadKey(data, joining?.key);
-  const type = sealed(itemMap, [key]);
-  await using network = await startNetwork(data, relay, joining === undefined);
+  if (joining?.keys.length === 0) throw new Error("This code has no key. Type /invite on a device.");
+  const ring = createKeyRing();
+  const type = sealed(itemMap, ring);
+  await using network = await startNetwork(data, relay);
   const { devices, transport } = network;
   await using node = await createNode({ types: [type], storage: levelStorage(`${data}/node`), transport });
   node.onPeer((event, peer) => print(`Device ${peer.slice(-6)} is ${event === "join" ? "online" : "offline"}.`));
+  await loadKeys(ring, node, data, joining?.keys ?? []);
+  ring.subscribe(() => print(`Using key ${ring.keys()[0]?.generation}.`));
+  await exchangeKeys(node, devices, ring, data, report);
 
-  const list = await node.open(["todo", "items"], type);
+  // The list may arrive before its new key does.
+  const list = await node.open(["todo", "items"], type, { allowLocked: true });
   const items = () => Object.entries(list.value()).toSorted(([one], [other]) => (one < other ? -1 : 1));
   const show = (): void => {
     print(`To do (${items().length}):`);
@@ -46,19 +59,28 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   };
   list.subscribe(show);
 
-  const newInvite = (): Promise<string> => devices.invite({ expiresInSeconds: 3600 });
-  const invite = async (): Promise<void> =>
-    print(`On the other device, run: npm run todo -- --join ${withKey(await newInvite(), key)}`);
+  const rotate = async (): Promise<void> => {
+    await ring.rotate();
+    await reseal(list);
+    print("The list is encrypted with a new key.");
+  };
   const commands: Record<string, (number: string) => unknown> = {
     "/done": (number) => {
       const [id, item] = pick(items(), number);
       return list.mutate((map) => map.set(id, { ...item, done: !item.done }));
     },
     "/delete": (number) => list.mutate((map) => map.delete(pick(items(), number)[0])),
-    "/invite": invite,
-    "/keeper": async () => print(`On an always-on machine, run: npm run todo -- --keeper --join ${await newInvite()}`),
-    "/devices": () => devices.list().forEach(({ peer }, index) => print(`  ${index + 1}. ${peer}`)),
-    "/unpair": (number) => devices.remove(pick(devices.list(), number).peer),
+    "/invite": () => invite(devices, ring),
+    "/keeper": async () => {
+      const code = await devices.invite({ label: KEEPER, expiresInSeconds: 3600 });
+      print(`On an always-on machine, run: npm run todo -- --keeper --join ${code}`);
+    },
+    "/devices": () => devices.list().forEach(({ peer, label }, index) => print(`  ${index + 1}. ${peer} ${label}`)),
+    // In this order, or the removed device would be sent the new key.
+    "/unpair": (number) => devices.remove(pick(devices.list(), number).peer).then(rotate),
+    "/rotate": rotate,
+    "/leave": async () =>
+      print(`This device has left. Type ${(await devices.leave()) ? "/rotate" : "/unpair"} on another.`),
   };
   const run = async (line: string): Promise<unknown> => {
     const [command = "", number = ""] = line.split(/\s+/);
@@ -68,7 +90,7 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   };
 
   if (joining !== undefined) await devices.join(joining.invite);
-  else if (devices.list().length === 0) await invite();
+  else if (devices.list().length === 0) await invite(devices, ring);
   print(HELP);
   show();
   for await (const line of createInterface({ input: process.stdin })) {
@@ -84,7 +106,7 @@ async function main(): Promise<void> {
   const { data, join, relay, keeper = false } = values;
   if (!keeper)
     return await runDevice(data ?? (join === undefined ? "todo-data/first" : "todo-data/second"), relay, join);
-  if (join !== undefined && splitCode(join).key !== undefined)
+  if (join !== undefined && splitCode(join).keys.length > 0)
     throw new Error("This code contains the key, which the keeper must not get. Type /keeper on a device.");
   await keep(data ?? "todo-data/keeper", relay, join);
 }

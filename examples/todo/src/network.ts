@@ -17,9 +17,9 @@ async function startLocalRelay(data: string): Promise<Relay> {
   return relay;
 }
 
-/** The node listens on no port, like one behind a router. A code names the relay, so a joining device needs none. */
-export async function startNetwork(data: string, relay: string | undefined, needsRelay: boolean): Promise<Network> {
-  const local = relay === undefined && needsRelay ? await startLocalRelay(`${data}/relay`) : undefined;
+/** The node listens on no port, like one behind a router. It can be dialled, and so can invite, only through a relay. */
+export async function startNetwork(data: string, relay: string | undefined): Promise<Network> {
+  const local = relay === undefined ? await startLocalRelay(`${data}/relay`) : undefined;
   const devices = pairing();
   const addresses = relay === undefined ? (local?.addresses() ?? []) : [relay];
   const transport = libp2pTransport({ admission: devices, relays: relays(addresses) });

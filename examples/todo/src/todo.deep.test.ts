@@ -1,8 +1,12 @@
 import { spawn } from "node:child_process";
+import { privateDecrypt } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, readFile, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createNode, lwwMap } from "coppice";
+import { levelStorage } from "coppice/level";
+import { type KeyRing, createKeyRing, sealed } from "coppice/sealed";
 import { expect, onTestFinished, test } from "vitest";
 
 function start(cwd: string, ...args: string[]) {
@@ -18,6 +22,40 @@ function start(cwd: string, ...args: string[]) {
     type: (line: string) => child.stdin.write(`${line}\n`),
     shows: (text: string) => expect.poll(() => output).toContain(text),
   };
+}
+
+async function filesIn(folder: string): Promise<Buffer> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  const files = entries.filter((entry) => entry.isFile());
+  return Buffer.concat(await Promise.all(files.map(({ parentPath, name }) => readFile(join(parentPath, name)))));
+}
+
+function formsOf(key: string): (string | Buffer)[] {
+  const digits = key.slice(-72, -8);
+  return [digits, Buffer.from(digits, "hex")];
+}
+
+/** Types a command, and returns the arguments of the command line that it prints. */
+async function invited(device: ReturnType<typeof start>, command: string): Promise<string[]> {
+  await device.shows("Commands:");
+  const { length } = device.output();
+  const printed = () => /todo -- (.*)\n/.exec(device.output().slice(length))?.[1];
+  device.type(command);
+  await expect.poll(printed).toBeDefined();
+  return printed()?.split(" ") ?? [];
+}
+
+async function ringIn(folder: string): Promise<KeyRing> {
+  await using node = await createNode({ storage: levelStorage(join(folder, "node")), onNotice: () => {} });
+  const ring = createKeyRing();
+  await ring.attach(node, { store: true });
+  return ring;
+}
+
+/** Reads a group from the storage of a stopped node. */
+async function read<Value>(folder: string, name: string, ring: KeyRing): Promise<Value[]> {
+  await using node = await createNode({ storage: levelStorage(join(folder, "node")), onNotice: () => {} });
+  return Object.values((await node.open(["todo", name], sealed(lwwMap(), ring))).value()) as Value[];
 }
 
 test("two devices pair through the relay, share the list, and find each other after a restart", async () => {
@@ -79,20 +117,68 @@ test(
     second = start(cwd, "--data", "todo-data/second");
     await second.shows("1. [ ] SECRETWORD");
     expect(await keeper.stop()).toBe(0);
-    const key = await readFile(join(cwd, "todo-data/second/key"));
-    const entries = await readdir(join(cwd, "todo-data/keeper"), { recursive: true, withFileTypes: true });
-    const files = entries
-      .filter((entry) => entry.isFile())
-      .map(({ parentPath, name }) => readFile(join(parentPath, name)));
-    const stored = Buffer.concat(await Promise.all(files));
-    expect(["items", "SECRETWORD", key, key.toString("base64url")].map((part) => stored.includes(part))).toEqual([
-      true,
-      false,
-      false,
-      false,
-    ]);
+    const stored = await filesIn(join(cwd, "todo-data/keeper"));
+    const parts = ["items", "SECRETWORD", ...formsOf(code.split("+")[1] ?? "")];
+    expect(parts.filter((part) => stored.includes(part))).toEqual(["items"]);
   },
 );
+
+test("a removed device, with its old key and address, reads nothing that is written after the rotation", async () => {
+  const cwd = await mkdtemp(join(tmpdir(), "coppice-todo-"));
+  onTestFinished(() => rm(cwd, { recursive: true, force: true }));
+  const laptop = start(cwd);
+  laptop.type("milk");
+  const keeper = start(cwd, ...(await invited(laptop, "/keeper")));
+  const phoneArgs = await invited(laptop, "/invite");
+  let phone = start(cwd, ...phoneArgs);
+  const tabletArgs = await invited(phone, "/invite");
+  let tablet = start(cwd, ...tabletArgs);
+  const [phoneData = "", tabletData = ""] = [phoneArgs[1], tabletArgs[1]];
+  await tablet.shows("milk");
+  await expect.poll(() => new Set(tablet.output().match(/\w+ is online/g)).size).toBe(3);
+  tablet.type("/done 1");
+  for (const device of [laptop, phone]) await device.shows("[x] milk");
+  await keeper.shows("Keeping 2 writes");
+  tablet.type("/quit");
+  await tablet.exit;
+
+  laptop.type("/devices");
+  const listed = new RegExp(`(\\d)\\. \\w+ ${phoneData.split("/")[1]}`);
+  await expect.poll(laptop.output).toMatch(listed);
+  laptop.type(`/unpair ${listed.exec(laptop.output())?.[1]}`);
+  await laptop.shows("Sent the new key");
+  laptop.type("SECRETWORD");
+  await keeper.shows("Keeping 4 writes");
+  for (const device of [laptop, phone]) device.type("/quit");
+  await Promise.all([laptop.exit, phone.exit]);
+
+  // The tablet has missed the removal, and can hear of it only from the keeper.
+  phone = start(cwd, "--data", phoneData);
+  await phone.shows("[x] milk");
+  tablet = start(cwd, "--data", tabletData);
+  await tablet.shows("SECRETWORD");
+  tablet.type("SECRETREPLY");
+  await keeper.shows("Keeping 5 writes");
+  for (const device of [tablet, phone]) device.type("/quit");
+  await Promise.all([tablet.exit, phone.exit, keeper.stop()]);
+  const [old, current] = [await ringIn(join(cwd, phoneData)), await ringIn(join(cwd, tabletData))];
+  expect([old.keys().length, current.keys().length]).toEqual([1, 2]);
+  // Not even encrypted writes have reached it.
+  expect(await read(join(cwd, phoneData), "items", current)).toEqual([{ text: "milk", done: true }]);
+
+  // Nor would the keeper's disk help it.
+  const kept = join(cwd, "todo-data/keeper");
+  const stored = await filesIn(kept);
+  expect(["SECRET", ...current.export().flatMap(formsOf)].filter((part) => stored.includes(part))).toEqual([]);
+  await expect(read(kept, "items", old)).rejects.toMatchObject({ code: "NO_KEY" });
+  expect(await read(kept, "items", current)).toHaveLength(3);
+  const privateKey = { key: await readFile(join(cwd, phoneData, "device.pem")), oaepHash: "sha256" };
+  const boxes = await read<string>(kept, "keys", old);
+  const opened = await Promise.allSettled(
+    boxes.map(async (box) => privateDecrypt(privateKey, Buffer.from(box, "base64"))),
+  );
+  expect(opened.flatMap((box) => (box.status === "fulfilled" ? String(box.value) : []))).toEqual(old.export());
+});
 
 test("the program has fewer than 150 lines", async () => {
   expect((await readFile(join(import.meta.dirname, "main.ts"), "utf8")).split("\n").length).toBeLessThan(150);

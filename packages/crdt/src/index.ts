@@ -83,6 +83,7 @@ export { isEqualValue } from "./value-equality.ts";
 export { type CausalOrder, SEQ_MAX, VersionVector } from "./vector.ts";
 export type { Cipher } from "./sealed/box.ts";
 export { type SealedState, type SealedSummary, sealedLog } from "./sealed/sealed-log.ts";
-export { type Sealing, sealedState, sealedType } from "./sealed/sealed-type.ts";
+export { sealedState } from "./sealed/sealed-state.ts";
+export { type Sealing, sealedType } from "./sealed/sealed-type.ts";
 export type { Encryption, MessageCipher } from "./type.ts";
 export { type Stepwise, stepwise } from "./stepwise/stepwise.ts";

@@ -1,8 +1,8 @@
 // Events that change nothing. Such an event follows the whole frontier of its group, and so replaces it.
-import { addToCounter } from "./kernel/counter.ts";
 import { Cursor, writeKey } from "./kernel/cursor.ts";
 import { OP_CHILD, OP_CLEAR } from "./kernel/delta.ts";
 import { KIND_TWOPSET, SHAPE_COUNTER, SHAPE_MAP } from "./kernel/kinds.ts";
+import { kernelRules } from "./kernel/rules.ts";
 import { KernelState } from "./kernel/state.ts";
 import { rebaserOf } from "./rebase/kernel-rebaser.ts";
 import type { AnyCrdtType, Transaction } from "./type.ts";
@@ -19,7 +19,8 @@ export function writeNoOp(type: AnyCrdtType, state: unknown, transaction: Transa
   if (rebaser?.noOp !== undefined) return delta.raw(rebaser.noOp);
   if (rebaser === undefined || !(state instanceof KernelState)) return;
   const { root } = state;
-  if (root.shape === SHAPE_COUNTER) return addToCounter(new Cursor(state, transaction, root.kind), 0);
+  if (root.shape === SHAPE_COUNTER)
+    return kernelRules.get(type.name)?.add?.(new Cursor(state, transaction, root.kind), 0);
   if (root.shape !== SHAPE_MAP) return;
   // Clears a child without having observed anything. Subscribers are given its key, so that is one which they know.
   const [key] = root.children.keys();

@@ -255,6 +255,8 @@ export interface Encryption<State> {
     stateOf: (group: Group) => unknown,
     leftOut: Error | undefined,
   ): void;
+  /** A node calls this with its driver for each type in its options, and before and after it opens a group. */
+  attend?(driver: object, isOpen?: boolean): void;
   /** The most bytes that `settle` will make of the open event. */
   unsettledBytes(state: State): number;
 }

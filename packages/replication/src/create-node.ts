@@ -1,13 +1,14 @@
 // `createNode`: chooses the role of a node, and adds what members, servers and operators need.
-import { type GroupStorage, createGroupStore } from "@coppice/storage";
+import { type GroupStorage, createMemberStore } from "@coppice/storage";
 import { startFleetNode } from "#fleet";
+// For the order, see `index.ts`.
+import { NodeServices } from "./member/node-services.ts";
 import { validateWriteOptions } from "./access/checks.ts";
 import { prepareClient } from "./client/client-role.ts";
 import type { Core } from "./core/core.ts";
 import { MemberInquiries } from "./member/member-inquiries.ts";
 import { MemberRole } from "./member/member-role.ts";
 import { mergeGroup } from "./member/merge-group.ts";
-import { NodeServices } from "./member/node-services.ts";
 import { Node } from "./member/node.ts";
 import { tabInquiries } from "./member/tab-inquiries.ts";
 import { withScans } from "./member/tab-scans.ts";
@@ -34,7 +35,7 @@ export async function createNode(options: NodeOptions, starting: SignalOptions =
 
 const KIND: NodeKind<Node> = {
   start: (options, signal, findKeys) =>
-    startNode(options, createGroupStore, (parts) => assemble({ ...parts, findKeys }), signal),
+    startNode(options, createMemberStore, (parts) => assemble({ ...parts, findKeys }), signal),
   mergeGroup,
   ofTab(storage, createRole) {
     const scanning = withScans(storage, (): Core => services.role.driver.core);

@@ -1,3 +1,6 @@
+// Bundlers order modules by their first import. Beginning with these keeps related ones together, which compresses better.
+export { ReplicationError, type ReplicationErrorCode } from "./error.ts";
+export { createNode } from "./create-node.ts";
 export type { AccessControl, RecheckListener } from "./access/access-control.ts";
 export type {
   Access,
@@ -16,7 +19,6 @@ export { BROADCAST_BYTES_MAX, CREDENTIAL_BYTES_MAX, type Level } from "./core/wi
 export type { Durability, Publish } from "./core/lifecycle/commit-pipeline.ts";
 export { DEFAULT_LIMITS, type Limits } from "./core/limits.ts";
 export type { Origin } from "./core/group/changes.ts";
-export { ReplicationError, type ReplicationErrorCode } from "./error.ts";
 export {
   type MemoryFaults,
   type MemoryNetwork,
@@ -30,7 +32,6 @@ export type { PeerEvent } from "./replica/subscriptions.ts";
 export type { BaseNode } from "./node/base-node.ts";
 export { type ClientOptions, createClient } from "./create-client.ts";
 export { type EraseOptions, eraseClient } from "./erase-client.ts";
-export { createNode } from "./create-node.ts";
 export type { Node } from "./member/node.ts";
 export type { FormerWrite } from "./member/receipts.ts";
 export { type SaveState, type SaveStateStore, saveState } from "./node/save-state.ts";

@@ -6,11 +6,16 @@ import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 
+export { bytesToHex, concatBytes, hexToBytes, sha256, utf8ToBytes } from "./bytes.ts";
 export { isRestoredEpoch } from "./core/group/restored-epoch.ts";
 export { type Identity, Rights } from "./core/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";
+export { checkFunction } from "./error.ts";
+export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";
+export { KeyStore } from "./keys/key-store.ts";
+export { resealGroups } from "./keys/reseal.ts";
 export { hasUnconfirmed, sharedPresence, unchangedWrite } from "./replica/open-write.ts";
 
 /** Throws `TypeError` for what is no node. The methods throw `CLOSED` unless they say otherwise. */
@@ -47,6 +52,7 @@ class Internals {
     const host = this.#role.host(group, type);
     core.load(group, () => {});
     core.table.unlock(group, type, true);
+    type.encryption?.attend?.(this.#role.driver, true);
     return new Replica<Value, Mutator, View>(type, host);
   }
 

@@ -77,7 +77,7 @@ function showNode({ peerId, storage, isClockAhead, members, version, startedAt, 
   const uptime = span((new Date(now) - new Date(startedAt)) / 1000);
   node.replaceChildren(h("code", { title: peerId }, ends(peerId, 10, 6)), ` · ${version} · up ${uptime}`);
   if (storage === "failed") setState("bad", "Storage fails");
-  else if (isClockAhead) setState("bad", "Clock is ahead");
+  else if (isClockAhead) setState("bad", "Clock is wrong");
   else if (members.some((member) => member.state === "missing")) setState("warn", "Members missing");
   else if (storage === "late") setState("warn", "Storage is slow");
   else setState("good", "Healthy");

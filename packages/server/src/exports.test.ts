@@ -17,6 +17,8 @@ import * as ownTesting from "./testing/index.ts";
 const INTERNAL = new Set([
   "Acknowledged",
   "BaseGroupStore",
+  "createMemberStore",
+  "withLookups",
   "CREDENTIAL_BYTES_MAX",
   "CompiledRules",
   "Growth",

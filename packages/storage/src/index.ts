@@ -68,7 +68,7 @@ export type {
 } from "./store/storage-types.ts";
 export { BaseGroupStore } from "./store/base-group-store.ts";
 export type { BaseGroupStorage } from "./store/storage-types.ts";
-export { createGroupStore } from "./store/group-store.ts";
+export { createGroupStore, createMemberStore, withLookups } from "./store/group-store.ts";
 export type { GroupStoreOptions } from "./store/group-store-options.ts";
 export { hashText } from "./hash-text.ts";
 export { inflate } from "./inflate.ts";

@@ -5,20 +5,20 @@ import type { Report } from "../../harness/report.ts";
 import { until } from "../../harness/waiting.ts";
 import type { Random } from "../../simulation/random.ts";
 import { LoopbackProxy } from "../../support/loopback-proxy.ts";
-import type { PostgresServer } from "../../support/postgres-server.ts";
+import type { Database } from "./database.ts";
 import { Server } from "./server.ts";
 
 const START_MS_MAX = 240_000;
 
 /** Servers on one database, behind a balancer. */
 export class Deployment {
-  readonly database: PostgresServer;
+  readonly database: Database;
   readonly servers: Server[] = [];
   readonly #random: Random;
   readonly #keys = generateKeyPair("EdDSA");
   #balancer: LoopbackProxy | undefined;
 
-  constructor(database: PostgresServer, random: Random) {
+  constructor(database: Database, random: Random) {
     this.database = database;
     this.#random = random;
   }
@@ -38,7 +38,7 @@ export class Deployment {
       ["--access-keys", keys, "--access-audience", "test", "--access-write", "d/"],
     ].flat();
     for (let index = 0; index < size; index++) {
-      this.servers.push(await Server.start(`s${index}`, this.database.port, flags, report));
+      this.servers.push(await Server.start(`s${index}`, () => this.database.port, flags, report));
     }
     await this.ready();
   }
@@ -50,7 +50,7 @@ export class Deployment {
   }
 
   async ready(servers: readonly Server[] = this.servers): Promise<void> {
-    const areReady = (): boolean => servers.every(({ port }) => port !== undefined);
+    const areReady = (): boolean => servers.every(({ port, isEnding }) => port !== undefined && !isEnding);
     if (!(await until(areReady, START_MS_MAX))) throw new Error("the servers do not start");
   }
 
@@ -62,6 +62,6 @@ export class Deployment {
   async close(): Promise<void> {
     await Promise.all(this.servers.map((server) => server.stop()));
     await this.#balancer?.close();
-    await this.database.stop("immediate");
+    await this.database.close();
   }
 }

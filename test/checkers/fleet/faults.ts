@@ -18,9 +18,14 @@ export const FAULTS = [
   "restart",
   "crash",
   "stall",
+  "stall-kill",
+  "silence",
+  "switchover",
+  "failover",
 ] as const;
-export const OPTIONAL_FAULTS = ["stall-kill"] as const;
-export type Fault = (typeof FAULTS)[number] | (typeof OPTIONAL_FAULTS)[number];
+export type Fault = (typeof FAULTS)[number];
+/** A server that starts while the database is away reports that and exits, so these wait until all servers run. */
+export const OUTAGES: readonly Fault[] = ["terminate", "restart", "crash", "stall-kill", "switchover", "failover"];
 
 export interface FaultContext {
   readonly deployment: Deployment;
@@ -34,11 +39,17 @@ export interface FaultContext {
 const FREEZE_SECONDS = [2, 12, 33];
 /** Long enough for callers to time out and repeat their requests. */
 const STALL_MS = 7000;
+const CANCEL_WAITS = "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
 const END_SESSIONS = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'coppice'";
 
 /** Makes a fault happen, and lasts until it is over. */
 export async function inject(fault: Fault, { deployment, server, random, roundSeconds }: FaultContext): Promise<void> {
-  const { database, balancer } = deployment;
+  const {
+    database: { primary: database },
+    balancer,
+  } = deployment;
+  const freezeMs = (): number =>
+    1000 * random.pick(FREEZE_SECONDS.filter((seconds, index) => index === 0 || seconds < roundSeconds));
   switch (fault) {
     case "kill":
       return server.signal("SIGKILL");
@@ -46,7 +57,7 @@ export async function inject(fault: Fault, { deployment, server, random, roundSe
       return server.signal("SIGTERM");
     case "freeze":
       server.signal("SIGSTOP");
-      await sleep(1000 * random.pick(FREEZE_SECONDS.filter((seconds, index) => index === 0 || seconds < roundSeconds)));
+      await sleep(freezeMs());
       return server.signal("SIGCONT");
     case "cut-database":
       return await server.cutOff(random.int(4000));
@@ -55,6 +66,18 @@ export async function inject(fault: Fault, { deployment, server, random, roundSe
       await sleep(700);
       server.toDatabase.reset();
       return server.toDatabase.heal();
+    case "silence":
+      server.toDatabase.cut();
+      await sleep(freezeMs());
+      // Statements that the server has given up arrive late.
+      return server.toDatabase.heal();
+    case "switchover":
+      return await deployment.database.promote();
+    case "failover":
+      return await deployment.database.promote(async () => {
+        // Commits that the standby lacks become visible, and callers repeat their requests at other servers.
+        for (let count = 0; count < 3; count++) await sleep(1000).then(() => database.sql(CANCEL_WAITS));
+      });
     case "cut-clients":
       return balancer.reset();
     case "terminate":
@@ -67,9 +90,10 @@ export async function inject(fault: Fault, { deployment, server, random, roundSe
       return await stall(database.port, async () => balancer.reset());
     case "stall-kill":
       return await stall(database.port, async () => {
-        server.signal("SIGKILL");
+        server.signal("SIGSTOP");
         // Otherwise its waiting statements would still be committed.
         await database.sql(END_SESSIONS);
+        server.signal("SIGKILL");
         await sleep(500);
       });
   }

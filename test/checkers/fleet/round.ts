@@ -1,4 +1,5 @@
 // Servers of a fleet in real processes, on one PostgreSQL, take writes of HTTP callers, clients and editors under faults.
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { coppice } from "../../harness/children.ts";
@@ -6,26 +7,28 @@ import { UsageError } from "../../harness/options.ts";
 import type { Finding } from "../../harness/report.ts";
 import { until } from "../../harness/waiting.ts";
 import { Random } from "../../simulation/random.ts";
-import { hasPostgres, postgresUrl, startPostgres } from "../../support/postgres-server.ts";
+import { PGBOUNCER, hasPostgres, postgresUrl, startPostgres } from "../../support/postgres-server.ts";
 import type { Checker, Round } from "../checker.ts";
 import { Deck } from "../deck.ts";
 import { Loops } from "../loops.ts";
 import { Callers } from "./callers.ts";
 import { Client } from "./client.ts";
+import { Database } from "./database.ts";
 import { Deployment } from "./deployment.ts";
 import { Editor } from "./editor.ts";
 import { Expectations } from "./expectations.ts";
-import { FAULTS, type Fault, OPTIONAL_FAULTS, inject } from "./faults.ts";
+import { FAULTS, type Fault, OUTAGES, inject } from "./faults.ts";
 import { type Witnesses, judge } from "./oracle.ts";
 
 interface Options {
   readonly roundSeconds: number;
   readonly servers: number;
   readonly patience: number;
+  readonly pgbouncer: boolean;
 }
 
-/** An acknowledged group is deleted from the database, or a request is repeated with another idempotency key. */
-const PLANTS = ["drop", "double"] as const;
+/** An acknowledged group is deleted from the database, a request is repeated with another idempotency key, or a server ends. */
+const PLANTS = ["drop", "double", "exit"] as const;
 type Plant = (typeof PLANTS)[number];
 type FleetRound = Round<Options, Fault, Plant>;
 
@@ -35,16 +38,21 @@ export const fleet: Checker<Options, Fault, Plant> = {
     roundSeconds: [120, "how long a round injects faults; it lasts until each has happened"],
     servers: [3, "processes"],
     patience: [120, "seconds that readers may take to converge"],
+    pgbouncer: [false, "connects the servers through PgBouncer in transaction mode"],
   },
   faults: FAULTS,
-  optionalFaults: OPTIONAL_FAULTS,
+  optionalFaults: [],
   plants: PLANTS,
   async run(round) {
-    const { seed, options, folder, report } = round;
+    const { seed, options, folder, report, faults } = round;
     if (!hasPostgres) throw new UsageError("the fleet's checker needs PostgreSQL in /usr/lib/postgresql");
-    const deployment = new Deployment(await startPostgres(folder), new Random(seed, "balancer"));
+    if (options.pgbouncer && !existsSync(PGBOUNCER)) throw new UsageError(`--pgbouncer needs ${PGBOUNCER}`);
+    const database = new Database(await startPostgres(folder));
+    const deployment = new Deployment(database, new Random(seed, "balancer"));
     const [clients, editors]: [Client[], Editor[]] = [[], []];
     try {
+      if (faults.includes("failover") || faults.includes("switchover")) await database.addStandby();
+      if (options.pgbouncer) await database.addPooler();
       await deployment.start(options.servers, folder, report);
       for (const user of ["ann", "bob", "cy"])
         clients.push(await Client.start(user, join(folder, user), deployment, report));
@@ -81,7 +89,7 @@ async function check(round: FleetRound, deployment: Deployment, clients: Client[
   let findings: Finding[] = [];
   await until(async () => (findings = await judge(witnesses)).length === 0, options.patience * 1000, 500);
   for (const finding of findings) report.violation(...finding);
-  const { isDone, output } = await coppice("check", "--fleet", postgresUrl(deployment.database.port));
+  const { isDone, output } = await coppice("check", "--fleet", postgresUrl(deployment.database.primary.port));
   if (!isDone) report.violation("DAMAGED", `coppice check: ${output}`);
 }
 
@@ -122,7 +130,7 @@ async function injectFaults(
   while (!signal.aborted && (performance.now() < end || !deck.hasDealtAll)) {
     const [fault, server] = [deck.deal(), random.pick(deployment.servers)];
     // A fault must meet writes that are under way, so its server first works for a while.
-    await deployment.ready([server]);
+    await deployment.ready(fault !== undefined && OUTAGES.includes(fault) ? deployment.servers : [server]);
     await sleep(1000 + random.int(2000));
     if (fault === undefined) continue;
     report.count("faults", fault);
@@ -133,6 +141,7 @@ async function injectFaults(
 
 async function plantError({ seed, plant }: FleetRound, deployment: Deployment, callers: Callers): Promise<void> {
   if (plant === undefined) return;
+  if (plant === "exit") return void (await deployment.servers[0]?.fail());
   await callers.append(new Random(seed, "plant"), "planted", plant === "double" ? 2 : 1);
   if (plant !== "drop") return;
   const deletions = ["groups", "journal", "snapshots"].map(
@@ -140,5 +149,5 @@ async function plantError({ seed, plant }: FleetRound, deployment: Deployment, c
   );
   // The servers must lose their copies in memory too. After their restart, nobody asks for the group before the oracle does.
   for (const server of deployment.servers) server.signal("SIGKILL");
-  await deployment.database.sql(deletions.join(""));
+  await deployment.database.primary.sql(deletions.join(""));
 }

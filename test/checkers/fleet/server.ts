@@ -10,7 +10,15 @@ import { postgresUrl } from "../../support/postgres-server.ts";
 export const TOKEN = "t".repeat(43);
 
 /** No fault of this checker damages data, so none of these may be logged. */
-const ALARMS = ["CORRUPT", "GROUP_DEGRADED", "STORAGE_DAMAGED", "DOT_CONFLICT", "INTERNAL"];
+const ALARMS = [
+  "CORRUPT",
+  "GROUP_DEGRADED",
+  "STORAGE_DAMAGED",
+  "DOT_CONFLICT",
+  "INTERNAL",
+  "FLEET_LOST",
+  "INCARNATION_REUSED",
+];
 const STARTS_MAX = 1000;
 
 interface LogLine {
@@ -27,6 +35,8 @@ export class Server {
   readonly toDatabase: LoopbackProxy;
   /** Of its HTTP API, while it is ready. */
   port: number | undefined;
+  /** Whether the checker has told the process to end. */
+  isEnding = false;
   #isCutOff = false;
   readonly #report: Report;
   #child: ChildProcess | undefined;
@@ -39,8 +49,13 @@ export class Server {
     this.#report = report;
   }
 
-  static async start(name: string, databasePort: number, flags: readonly string[], report: Report): Promise<Server> {
-    const toDatabase = await LoopbackProxy.open(0, () => (server.#isCutOff ? undefined : databasePort));
+  static async start(
+    name: string,
+    databasePort: () => number,
+    flags: readonly string[],
+    report: Report,
+  ): Promise<Server> {
+    const toDatabase = await LoopbackProxy.open(0, () => (server.#isCutOff ? undefined : databasePort()));
     const server: Server = new Server(name, toDatabase, report);
     server.#supervised = server.#supervise(["start", "--fleet", postgresUrl(toDatabase.port), ...flags]);
     return server;
@@ -56,6 +71,8 @@ export class Server {
       const [status, signal] = (await once(child, "close")) as [number | null, string | null];
       this.port = undefined;
       if (this.#isStopped) return;
+      if (!this.isEnding) this.#report.violation("EXITED", `${this.name} ended by itself with ${signal ?? status}`);
+      this.isEnding = false;
       this.#report.count("exits", signal ?? `(status ${status})`);
       this.#report.note(`${this.name} ended with ${signal ?? status}`);
       await sleep(300);
@@ -74,8 +91,15 @@ export class Server {
   }
 
   signal(signal: NodeJS.Signals): void {
+    this.isEnding ||= signal === "SIGKILL" || signal === "SIGTERM";
     this.#child?.kill(signal);
     if (signal === "SIGKILL") this.port = undefined;
+  }
+
+  /** Ends the process as if it had failed. */
+  fail(): Promise<unknown> {
+    this.#child?.kill("SIGKILL");
+    return this.#child === undefined ? Promise.resolve() : once(this.#child, "close");
   }
 
   /** Ends its connections to the database, and refuses new ones for a time. */

@@ -82,16 +82,21 @@ const whole = { like: SECOND, former: { file: { wholeRows: true } } };
 const LINES = {
   "row skips a footer": { like: FIRST, run: imports(item, ["id,name\n1,Nut\nTotal: 1"], numbered) },
   "row skips a second header": { like: FIRST, run: imports(item, ["id,name\n1,Nut\nid,name\n2,Bolt\n"], numbered) },
-  "row gets a short line of a new row": { like: FIRST, run: imports(item, ["id,note,name\n1,a\n"], numbered) },
+  "row gets a short line of a new row": { ...whole, run: imports(item, ["id,note,name\n1,a\n"], numbered) },
   "row gets a short line that has a default": {
     run: imports(item.extend({ note: id.nullable().default("none") }), ["id,name,note\n1,Nut\n"], numbered),
   },
   "row clones its line": {
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: (line) => structuredClone(line), replace: true }),
   },
-  "row omits a field to keep it": {
+  // The table, the line and the result of `row` are the same as in "row omits a field of all lines".
+  "row ignores a column whose cell is empty": {
     ...whole,
-    run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: optional, replace: true, keepOmitted: true }),
+    run: async ({ open, load }) => {
+      const table = await open({ schema: item });
+      await load(table, NOTED);
+      await load(table, "id,name,note\n1,Nut,\n", { row: ({ note: _note, ...rest }) => rest, replace: true });
+    },
   },
   "row gets a short line": { ...whole, run: imports(item, [NOTED, "id,name,note\n1,Nut\n2,Bolt,\n"], numbered) },
   "a feed loses a note": {
@@ -102,30 +107,30 @@ const LINES = {
     ...whole,
     run: imports(item, [[{ id: "1", name: "Nut", note: "old" }], [{ id: "1", name: "Nut", remark: "new" }]]),
   },
-  "a file leaves out its empty last cells": { like: FIRST, run: imports(item, ["id,note,name\n1,a\n2,b\n"]) },
+  "a file leaves out its empty last cells": { ...whole, run: imports(item, ["id,note,name\n1,a\n2,b\n"]) },
   "short lines lack stored values": { ...whole, run: imports(item, [NOTED, "id,name,note\n1,Nut\n2,Bolt\n"]) },
   "short lines and a truncated one": { ...whole, run: imports(item, ["id,name,note\n1,Nut\n2,Bolt\n3,Scr"]) },
   "a wide title and a schema without a shape": {
-    like: FIRST,
+    ...whole,
     run: imports(
       item.transform((row) => row),
       ["Exported,today\nid,name\n1,Nut\n"],
     ),
   },
   "row omits a field of some lines": {
-    like: FIRST,
+    ...whole,
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n2,Bolt,new\n"], { row: optional, replace: true }),
   },
   "row omits a field of all lines": {
-    like: FIRST,
+    ...whole,
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: optional, replace: true }),
   },
   "row omits a field whose column has another name and no values": {
-    like: FIRST,
+    ...whole,
     run: imports(item, [german("a"), german("")], { row: sparse, replace: true }),
   },
   "row omits a field whose column has another name": {
-    like: FIRST,
+    ...whole,
     run: imports(item, [german("a", "b"), german("", "b")], { row: sparse, replace: true }),
   },
   "row omits a field for a filled cell": {

@@ -245,8 +245,7 @@ export class Device {
     const group = this.host.core.groups.get(key);
     if (group === undefined || group.phase === "deleted" || !this.#may(key, "delete")) return;
     this.#stage.log?.(this.host.name, `deletes ${key}`);
-    this.fates.deleted(key);
-    this.host.core.delete(group, () => {});
+    this.host.core.delete(group, this.fates.deleted(key));
     this.#saveState.deleted(key, group.epoch);
   }
 

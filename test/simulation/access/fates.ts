@@ -44,6 +44,8 @@ export class Fates {
   readonly #host: Host;
   readonly #login: Login;
   readonly #fates = new Map<string, Fate>();
+  /** The writes of each deletion that is not stored yet. A crash brings them back. */
+  readonly #deleting = new Set<readonly Fate[]>();
   /** Groups that a notice has named in this tick. */
   readonly #told = new Set<string>();
   #server: WireEnd | undefined;
@@ -144,9 +146,12 @@ export class Fates {
     this.#told.clear();
   }
 
-  /** The application has deleted the group, and with it the writes. */
-  deleted(key: string): void {
-    for (const { write, isAside } of this.#of(key)) if (!isAside) this.#fates.delete(write.id);
+  /** The application has deleted the group, and with it the writes. Call the result once the deletion is stored. */
+  deleted(key: string): () => void {
+    const fates = this.#of(key).filter(({ isAside }) => !isAside);
+    for (const { write } of fates) this.#fates.delete(write.id);
+    this.#deleting.add(fates);
+    return () => void this.#deleting.delete(fates);
   }
 
   forgot(key: string): void {
@@ -155,15 +160,20 @@ export class Fates {
 
   /** `hasLostMarks`: the outbox could not be saved, so the next process cannot know which writes were never sent. */
   crashed(isCleared: boolean, hasLostMarks: boolean): void {
+    for (const fate of [...this.#deleting].flat()) if (this.#isStored(fate.write)) this.#fates.set(fate.write.id, fate);
+    this.#deleting.clear();
     for (const [id, fate] of this.#fates) {
       if (hasLostMarks || fate.isUnmarked) fate.routes.add(this.#route());
-      const { key, epoch, events } = fate.write;
       // A commit that has reported a failure may have taken effect.
-      fate.isCommitted ||= events.some(({ actor, seq }) => this.#host.store.vectorOf(key, epoch).covers(actor, seq));
+      fate.isCommitted ||= this.#isStored(fate.write);
       if (isCleared || !fate.isCommitted) this.#fates.delete(id);
       // The commit that set it aside may be lost.
       else if (!this.#host.core.pipeline.isIdle) fate.isAside = false;
     }
+  }
+
+  #isStored({ key, epoch, events }: Write): boolean {
+    return events.some(({ actor, seq }) => this.#host.store.vectorOf(key, epoch).covers(actor, seq));
   }
 
   /** Returns a function that makes the fates those of a copy of the present storage. */

@@ -2,6 +2,7 @@
 import { gCounter } from "@coppice/crdt";
 import type { BaseNode, Node, ReplicaOf } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
+import { encodeGroupId } from "@coppice/storage";
 import type { Seen } from "./ledger.ts";
 import { sleep, within } from "./virtual-time.ts";
 import type { FleetWorld } from "./world.ts";
@@ -105,7 +106,7 @@ async function writeWithKey(world: FleetWorld): Promise<void> {
 
 /** Turns 2ⁿ − 1 into 2ⁿ⁺¹ − 1. Two writers that see the same value break that form. */
 async function writeConditionally({ ledger }: FleetWorld, node: Node): Promise<void> {
-  const release = await new NodeInternals(node).fleet?.lock(LOCKED);
+  const release = await new NodeInternals(node).fleet?.lock(encodeGroupId(idOf(LOCKED)));
   try {
     const counter = await node.open(idOf(LOCKED), gCounter);
     const amount = counter.value() + 1;

@@ -25,15 +25,42 @@ export class Database {
   readonly #feed: FeedRow[] = [];
   readonly #running = new Set<number>();
   #nextId = 1;
+  /** Nothing is confirmed while a crash is near. */
+  #crashing = 0;
+  /** Returns to what is durable. Later commits are visible, but a crash loses them. */
+  #restore = this.contents.backUp();
   /** How often a call fails, in one of three ways. */
   faultChance = 0;
   /** How often a server freezes between a claim and the append that depends on it. */
   stallChance = 0;
+  crashChance = 0;
   awayUntil = 0;
 
   constructor(random: Random, count: (fault: string) => void) {
     this.random = random;
     this.count = count;
+  }
+
+  crash(): void {
+    this.#restore();
+  }
+
+  /** `writer` has just appended. */
+  async confirm(journal: SharedJournal, writer?: Connection): Promise<void> {
+    await sleep(this.random.between(1, this.random.chance(0.1) ? 300 : 10));
+    if (this.random.chance(this.crashChance)) {
+      this.count("crash before a confirmation");
+      // Others read the append meanwhile, and nobody repeats it.
+      this.#crashing++;
+      await sleep(this.random.between(1, 600));
+      this.#crashing--;
+      if (this.random.chance(0.5)) writer?.kill();
+      this.crash();
+    }
+    while (this.#crashing > 0) await sleep(50);
+    // Fails in another era.
+    await journal.poll(undefined);
+    this.#restore = this.contents.backUp();
   }
 
   /** A transaction gets its id when it begins, so commits become visible out of order. */
@@ -76,6 +103,7 @@ export class Connection {
   frozenUntil = 0;
   /** Until then calls take no time, and do not fail. */
   isStarted = false;
+  kill: () => void = () => {};
 
   constructor(database: Database) {
     this.#database = database;
@@ -83,7 +111,16 @@ export class Connection {
     const own: Partial<SharedJournal> = {
       append: async (append) => {
         if (append.claims?.length && database.random.chance(database.stallChance)) await this.#stall();
-        return await database.append(this, inner, append);
+        const heads = await database.append(this, inner, append);
+        if (append.notes === undefined) await database.confirm(inner, this);
+        return heads;
+      },
+      read: async (reads) => (await inner.read(reads)).map((group) => ({ ...group, isUnconfirmed: true })),
+      confirm: () => database.confirm(inner),
+      claim: async (claim) => {
+        const answer = await inner.claim(claim);
+        if (typeof answer !== "string") await database.confirm(inner);
+        return answer;
       },
       poll: (cursor) => inner.poll(undefined).then(() => database.poll(this, cursor)),
     };

@@ -10,7 +10,7 @@ import {
   createMemoryNetwork,
   createNode,
 } from "@coppice/replication";
-import { NodeInternals } from "@coppice/replication/internal";
+import { type Fleet, NodeInternals } from "@coppice/replication/internal";
 import { memoryStorage } from "@coppice/storage";
 import { Random } from "../random.ts";
 import { ACTIONS, DELETED, GROUPS, KEYED, LASTING, LOCKED, idOf, read, seenIn } from "./actions.ts";
@@ -22,7 +22,7 @@ const SERVERS = 3;
 const BURSTS = 3;
 const ACTIONS_PER_BURST = 40;
 const CALM_MS = 25_000;
-const HARMLESS = new Set(["STORAGE_FAILED", "STORAGE_RECOVERED", "EPOCH_SUPERSEDED", "MOVED_ASIDE", "FLEET_LOST"]);
+const HARMLESS = new Set(["STORAGE_FAILED", "STORAGE_RECOVERED", "EPOCH_SUPERSEDED", "MOVED_ASIDE"]);
 
 interface Server {
   readonly node: Node;
@@ -49,7 +49,8 @@ export class FleetWorld {
   readonly #servers: Server[] = [];
   readonly #counts = new Map<string, number>();
   readonly #trace: ((line: string) => void) | undefined;
-  #started = 0;
+  /** All that were started. */
+  readonly #fleets: (Fleet | undefined)[] = [];
   #visitors = 0;
   isOver = false;
 
@@ -102,12 +103,11 @@ export class FleetWorld {
     };
     const node = await withClockStopped(() => createNode(options));
     connection.isStarted = true;
-    this.#started++;
+    this.#fleets.push(new NodeInternals(node).fleet);
     this.#servers[index] = { node, connection };
-    new NodeInternals(node).fleet?.lost.addEventListener(
-      "abort",
-      () => void sleep(100).then(() => this.#replace(index, node)),
-    );
+    connection.kill = () => void sleep(1).then(() => this.#replace(index, node));
+    // That is a violation, and the world must still reach its end.
+    new NodeInternals(node).fleet?.lost.addEventListener("abort", connection.kill);
   }
 
   async #replace(index: number, node: Node): Promise<void> {
@@ -127,7 +127,7 @@ export class FleetWorld {
     const freezeMs = fault === "freeze" ? random.between(200, 3000) : LONG_FREEZE_MS;
     if (fault === "kill") await this.#replace(index, node);
     else if (fault === "outage") this.#database.awayUntil = performance.now() + random.between(200, 3000);
-    else if (fault === "crash of the database") this.#database.contents.crash();
+    else if (fault === "crash of the database") this.#database.crash();
     else connection.frozenUntil = Math.max(connection.frozenUntil, performance.now() + freezeMs);
   }
 
@@ -138,6 +138,7 @@ export class FleetWorld {
     if (random.chance(0.3)) this.clients.push(await this.client([["g"]]));
     this.#database.faultChance = random.pick([0, 0.02, 0.15]);
     this.#database.stallChance = random.pick([0, 0.1]);
+    this.#database.crashChance = random.pick([0, 0, 0.03]);
     const actions = ACTIONS.flatMap((action) => Array.from({ length: action[0] }, () => action));
     for (let burst = 0; burst < BURSTS; burst++) {
       for (let step = 0; step < ACTIONS_PER_BURST; step++) {
@@ -156,7 +157,7 @@ export class FleetWorld {
   }
 
   async #calm(): Promise<void> {
-    this.#database.faultChance = this.#database.stallChance = 0;
+    this.#database.faultChance = this.#database.stallChance = this.#database.crashChance = 0;
     await sleep(Math.max(0, ...this.#servers.map(({ connection }) => connection.frozenUntil - performance.now())));
     this.isOver = true;
     // A server that had nothing to poll learns of another era only now.
@@ -181,8 +182,15 @@ export class FleetWorld {
       }
     }
     for (const { node } of this.#servers) {
-      const { evictions = 0, compactions = 0, refused = 0 } = new NodeInternals(node).fleet?.stats() ?? {};
-      for (const [what, times] of Object.entries({ evictions, compactions, refused })) this.#count(what, times);
+      const {
+        evictions = 0,
+        compactions = 0,
+        refused = 0,
+        reloads = 0,
+        rollbacks = 0,
+      } = new NodeInternals(node).fleet?.stats() ?? {};
+      for (const [what, times] of Object.entries({ evictions, compactions, refused, reloads, rollbacks }))
+        this.#count(what, times);
     }
   }
 
@@ -210,7 +218,10 @@ export class FleetWorld {
     if (events !== bits)
       ledger.violate("once", `${group} has ${events} events for the writes ${stored.value.toString(2)}`);
     const isOfServers = group === KEYED || group === LOCKED;
-    if (isOfServers && Object.keys(vector).length > this.#started)
-      ledger.violate("actors", `${group} has ${Object.keys(vector).length} actors of ${this.#started} processes`);
+    // A process takes another actor after each reload and rollback, as it would after a restart.
+    const stats = this.#fleets.flatMap((fleet) => fleet?.stats() ?? []);
+    const starts = stats.reduce((sum, { reloads, rollbacks }) => sum + 1 + reloads + rollbacks, 0);
+    if (isOfServers && Object.keys(vector).length > starts)
+      ledger.violate("actors", `${group} has ${Object.keys(vector).length} actors after ${starts} starts`);
   }
 }

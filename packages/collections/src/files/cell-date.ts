@@ -10,72 +10,27 @@ export type EpochUnit = "seconds" | "milliseconds";
 /** What is known about the dates of a file. */
 export interface DateStyle {
   readonly orders: Convention<DateOrder>;
-  /** Fields that have a date such as 31/01/2026, also where it decides nothing. Coercion then does not guess their order. */
-  readonly dayFirst: Set<string>;
-  /** Fields that have a text such as 01/31/2026. */
-  readonly monthFirst: Set<string>;
   readonly timeZone: TimeZone | undefined;
   readonly epoch: EpochUnit | undefined;
-  /** Whether the schema coerces the cell. What the file leaves open is then read as JavaScript does. */
-  readonly isCoerced?: boolean;
 }
-
-/** Stands for all fields in `dayFirst`. */
-export const EVERY_FIELD = "\0";
 
 /** What `toISOString` writes, on the days that every month has. */
 const CANONICAL = /^\d{4}-\d\d-(?:[01]\d|2[0-8])T\d\d:\d\d:\d\d\.\d{3}Z$/;
 const YEAR_FIRST = /^(\d{4}|[+-]\d{6})([-/.])(\d\d?)\2(\d\d?)(?!\d)(.*)$/;
 const YEAR_LAST = /^(\d\d?)([-/.])(\d\d?)\2(\d{4}|\d\d)(?!\d)(.*)$/;
-/** The same anywhere in a text, and with any of the marks that JavaScript accepts. */
-const DAY_AND_MONTH = /(?<![\d:/.-])(\d\d?)([-/. ]+)(\d\d?)\2(\d{4}|\d\d)(?![\d:])/;
 const DAY_AND_NAME = /^(?<day>\d\d?)\.?[ -](?<name>[a-z]{3,9})\.?[ -](?<year>\d{4})(?<time>.*)$/i;
 const NAME_AND_DAY = /^(?<name>[a-z]{3,9})\.? (?<day>\d\d?),? (?<year>\d{4})(?<time>.*)$/i;
 const MONTHS = "january february march april may june july august september october november december".split(" ");
 const TIME = /^(?:T|,? )(\d\d?):([0-5]\d)(?::([0-5]\d)(?:[.,](\d+))?)?(?:\s?([AP])M)?\s?(\S*)$/i;
-const MONTH_NAME = /(?<![a-z])(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i;
-/** A time anywhere in a text, and the names of zones that JavaScript knows. */
-const CLOCK = /\d\d?:\d\d?[\d:.]*\s*(?:[AP]M)?\s*(?:UTC?|GMT)?([+-]\d[\d:]*)?/i;
-const ZONE = /(?<![a-z])(?:Z|UTC?|GMT|[ECMP][SD]T)\b/i;
-export const ORDER_REMEDY = 'set the option dateOrder to "dmy" or "mdy"';
+const ORDER_REMEDY = 'set the option dateOrder to "dmy" or "mdy"';
 
 const unclear = (reason: string): Unclear => new Unclear(new Date(0), reason);
 
-/** A text that JavaScript reads as a date although it is none. */
-export const NO_DATE: Unclear = unclear("is not a date; a date is written as 2026-01-31");
-
 /** The order that a cell proves; undefined for 01/02/2026, and for what is not such a date. */
 export function orderShown(cell: string): DateOrder | undefined {
-  const [, first, , second] = DAY_AND_MONTH.exec(cell) ?? [];
+  const [, first, , second] = YEAR_LAST.exec(cell.trim()) ?? [];
   if (Number(first) > 12 === Number(second) > 12) return undefined;
   return Number(first) > 12 ? "dmy" : "mdy";
-}
-
-/** The order of 01/02/2026 if nothing decides it and the schema coerces; undefined for what is not such a date. */
-export function orderPresumed(cell: string): DateOrder | undefined {
-  const [, first, mark = "", second] = DAY_AND_MONTH.exec(cell) ?? [];
-  if (Number(first) === Number(second) || !(Math.max(Number(first), Number(second)) <= 12)) return undefined;
-  return mark.includes(".") ? "dmy" : "mdy";
-}
-
-/** The order of an ambiguous date if no cell decides. */
-function presumedOrder(mark: string, field: string, { dayFirst, isCoerced = false }: DateStyle): DateOrder | undefined {
-  // No country writes the month first with points.
-  if (mark.includes(".")) return "dmy";
-  return isCoerced && !dayFirst.has(field) && !dayFirst.has(EVERY_FIELD) ? "mdy" : undefined;
-}
-
-/** Whether a text has a day and a month that differ, and is not known or presumed to begin with the month. */
-export function mayBeDayFirst(text: string, field: string, style: DateStyle): boolean {
-  const [, first, mark = "", second] = DAY_AND_MONTH.exec(text) ?? [];
-  if (Number(first ?? 0) === Number(second ?? 0)) return false;
-  const { orders } = style;
-  return (orders.given ?? orderShown(text) ?? orders.choose(field, presumedOrder(mark, field, style))) !== "mdy";
-}
-
-/** A text with its day and month exchanged. */
-export function swapDayAndMonth(text: string): string {
-  return text.replace(DAY_AND_MONTH, "$3$2$1$2$4");
 }
 
 /** The date in a cell; undefined if it has none. A day without a time is midnight UTC. */
@@ -87,52 +42,19 @@ export function readDate(cell: string, field: string, style: DateStyle): Date | 
   if (iso !== null) return dateOf(Number(iso[1]), Number(iso[3]), Number(iso[4]), iso[5] ?? "", style);
   const local = YEAR_LAST.exec(text);
   if (local === null) return readNamedMonth(text, style);
-  const [, first, mark = "", second, year = "", time = ""] = local;
-  const { orders, isCoerced = false } = style;
-  const presumed = presumedOrder(mark, field, style);
-  if (year.length < 4) {
-    // JavaScript supplies a century, but always reads the month first.
-    const isLeft = isCoerced && mark !== "." && (orders.given ?? orders.choose(field, presumed)) === "mdy";
-    return isLeft ? undefined : unclear("has no century: save the file with dates such as 2026-01-31");
-  }
+  const [, first, mark, second, year = "", time = ""] = local;
+  if (year.length < 4) return unclear("has no century: save the file with dates such as 2026-01-31");
+  const { orders } = style;
   const shown = orderShown(text);
   if (shown !== undefined && orders.contradicts(field, shown)) {
     return unclear(`has day and month in another order than earlier lines: ${ORDER_REMEDY}, and import again`);
   }
   const isEither = Number(first) === Number(second);
-  const order = orders.given ?? shown ?? (isEither ? "dmy" : orders.choose(field, presumed));
+  // No country writes the month first with points.
+  const order = orders.given ?? shown ?? (isEither ? "dmy" : orders.choose(field, mark === "." ? "dmy" : undefined));
   if (order === undefined) return unclear(`may begin with the day or with the month: ${ORDER_REMEDY}`);
   const [day, month] = order === "dmy" ? [first, second] : [second, first];
   return dateOf(Number(year), Number(month), Number(day), time, style);
-}
-
-/**
- * Checks a text that only JavaScript reads as a date. It invents a missing year, skips unknown words, moves 30 February and
- * knows no option. Undefined if its reading stands.
- */
-export function checkCoercedDate(text: string, field: string, style: DateStyle): Date | Unclear | undefined {
-  const [clock = "", offset = ""] = CLOCK.exec(text) ?? [];
-  const day = text.replace(clock, " ");
-  if (!isWholeDay(day)) return NO_DATE;
-  if (mayBeDayFirst(day, field, style))
-    return unclear("would be read with the month first: save the file with dates such as 2026-01-31");
-  if (style.timeZone === undefined || clock === "" || offset !== "" || ZONE.test(text)) return undefined;
-  return inZone(Date.parse(`${text} UTC`), style.timeZone);
-}
-
-/** Whether a text without a time has a year, and names no day that its month lacks. A year alone, or with its month, counts. */
-function isWholeDay(text: string): boolean {
-  const numbers = text.match(/\d+/g) ?? [];
-  const [first = "", second, third] = numbers;
-  if (MONTH_NAME.test(text)) {
-    if (third === undefined && (second ?? "").length < 2 && first.length !== 4) return false;
-    if (second === undefined) return true;
-    const day = new Date(text).getDate();
-    return numbers.some((number) => Number(number) === day) || ZONE.test(text);
-  }
-  if (third === undefined) return /^\s*\d{4}(?:[-/.]\d\d?)?\s*$/.test(text);
-  if (first.length === 4) return dayOf(Number(first), Number(second), Number(third)) !== undefined;
-  return DAY_AND_MONTH.test(text) && dayOf(Number(third), Number(first), Number(second)) !== undefined;
 }
 
 /** `31 Jan 2026`, `31-Jan-2026` or `January 31, 2026`. */
@@ -152,7 +74,8 @@ export function readEpoch(cell: unknown, { epoch }: DateStyle): Date | Unclear |
   return validDate(Math.round(Number(cell) * (epoch === "seconds" ? 1000 : 1)));
 }
 
-function dayOf(year: number, month: number, day: number): Date | undefined {
+/** Undefined for 31 February, which JavaScript would make a day of March. */
+export function dayOf(year: number, month: number, day: number): Date | undefined {
   const date = new Date(0);
   date.setUTCFullYear(year, month - 1, day);
   return date.getUTCMonth() === month - 1 && date.getUTCDate() === day ? date : undefined;
@@ -168,15 +91,9 @@ function dateOf(year: number, month: number, day: number, time: string, style: D
   const shown = date.setUTCHours(hour, Number(minutes), Number(seconds), Number(fraction.slice(0, 3).padEnd(3, "0")));
   if (zone !== "") return validDate(shown - (offsetOf(zone) ?? Number.NaN));
   if (style.timeZone === undefined) {
-    // Without the Z, JavaScript reads a local time.
-    if (style.isCoerced === true) return validDate(Date.parse(date.toISOString().slice(0, -1)));
     return unclear('has no time zone: set the option timeZone, for example to "UTC" or "Europe/Berlin"');
   }
-  return inZone(shown, style.timeZone);
-}
-
-function inZone(shown: number, timeZone: TimeZone): Date | Unclear | undefined {
-  const [instant, other] = timeZone(shown);
+  const [instant, other] = style.timeZone(shown);
   if (instant !== undefined && other === undefined) return validDate(instant);
   const occurs = instant === undefined ? "is skipped" : "occurs twice";
   return unclear(`${occurs} when the clocks change in this time zone: add its offset, such as +01:00`);

@@ -1,7 +1,6 @@
 /** The values that a cell may stand for, in the order in which they are offered to the schema. */
 import { isEqualValue, parseExactJson, valueFromJson } from "@coppice/crdt";
-import { isRecord } from "../copy-of.ts";
-import { type DateStyle, readDate, readEpoch } from "./cell-date.ts";
+import { type DateOrder, type DateStyle, readDate, readEpoch } from "./cell-date.ts";
 import { type Decimal, readNumber } from "./cell-number.ts";
 import { type Convention, Unclear } from "./convention.ts";
 
@@ -10,6 +9,10 @@ export interface FileStyle extends DateStyle {
   readonly decimals: Convention<Decimal>;
   /** The marks whose meaning the format suggests: a decimal point in JSON, and between commas also a thousands comma. */
   presumedMarks: RegExp | undefined;
+  /** The orders that any text so far shows, whether or not it is stored as a date. */
+  readonly seenOrders: Set<DateOrder>;
+  /** Whether the first batch is the whole file, so that no later line can contradict what is presumed. */
+  isWhole: boolean;
 }
 
 /** Returns a value, an `Unclear`, or undefined if the cell is not written in this way. */
@@ -92,15 +95,6 @@ function readNumberArray(text: string): unknown {
   return items?.every((item) => item === null || typeof item === "number") === true ? items : undefined;
 }
 
-/** The strings of a cell, at any depth. Each comes with its place: the names that lead to it, without the indexes of lists. */
-export function textsOf(cell: unknown, place: string, found: [string, string][] = []): [string, string][] {
-  const parts = typeof cell === "string" ? (readJson(cell) ?? readArray(cell)) : cell;
-  if (Array.isArray(parts)) for (const item of parts) textsOf(item, `${place}.`, found);
-  else if (isRecord(parts)) for (const name in parts) textsOf(parts[name], `${place}.${name}`, found);
-  else if (typeof cell === "string") found.push([cell, place]);
-  return found;
-}
-
 const asNumber = ofText((text, field, style) => readNumber(text, field, style.decimals, style.presumedMarks));
 const asDate = ofText(readDate);
 
@@ -117,9 +111,14 @@ const arrayOf = (read: Reading): Reading =>
     );
   });
 
-/** The reading of a cell as a date if `like` is one, and otherwise as a number. */
+/** The reading of a cell that has the type of `like`; for any other type, the first reading that is a simple value. */
 export function readAs(like: unknown, cell: unknown, field: string, style: FileStyle): unknown {
-  return like instanceof Date ? (asDate(cell, field, style) ?? readEpoch(cell, style)) : asNumber(cell, field, style);
+  const read = (reading: Reading): unknown => reading(cell, field, style);
+  if (typeof like === "number") return read(asNumber);
+  if (typeof like === "bigint") return read(readBigint);
+  if (typeof like === "boolean") return read(readBoolean) ?? read(readBit);
+  if (like instanceof Date) return read(asDate) ?? readEpoch(cell, style);
+  return read(asNumber) ?? read(readBoolean) ?? read(asDate);
 }
 
 /** Whether a value that a schema made of a cell is what the cell says. */
@@ -160,5 +159,3 @@ export const EMPTY_NOT_NULL: readonly Reading[] = [() => ABSENT, () => "", () =>
 export const NULL: readonly Reading[] = [() => null, () => ABSENT];
 /** For a cell after the end of a short line. */
 export const MISSING: readonly Reading[] = [() => ABSENT];
-/** The same where it counts as empty. A default still goes before null. */
-export const OMITTED: readonly Reading[] = [...EMPTY];

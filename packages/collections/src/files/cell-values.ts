@@ -2,12 +2,12 @@
  * Converts the cells of a file to the values of a schema. Standard Schema does not reveal types, so the readings of a cell
  * are offered to the schema until it accepts one. A cell stays a string if the schema accepts that: `007` is not 7.
  */
-import { CrdtError, type StandardIssue, isEqualValue } from "@coppice/crdt";
+import { CrdtError, type StandardIssue } from "@coppice/crdt";
 import { copyOf, isRecord } from "../copy-of.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { pathOf, setAt, validateChange } from "../table/foreign-values.ts";
 import { without } from "../table/read-row.ts";
-import { type DateOrder, orderShown } from "./cell-date.ts";
+import { orderShown } from "./cell-date.ts";
 import { decimalShown } from "./cell-number.ts";
 import {
   ABSENT,
@@ -17,12 +17,11 @@ import {
   type FileStyle,
   MISSING,
   NULL,
-  OMITTED,
   QUOTED_EMPTY,
   type Reading,
 } from "./cell-readings.ts";
 import { type Correction, exampleOf, findCorrections, kindOf } from "./coerced-values.ts";
-import { Convention, Unclear } from "./convention.ts";
+import { type Convention, Unclear } from "./convention.ts";
 import { type FileLine, isShortened } from "./file-line.ts";
 import { RowProbe, type Validated } from "./row-probe.ts";
 
@@ -80,7 +79,6 @@ interface CellEnvironment {
 /** Reads the lines of one file. */
 export class CellValues {
   readonly #definition: TableDefinition;
-  readonly #environment: CellEnvironment;
   readonly #style: FileStyle;
   readonly #empty: readonly Reading[] | undefined;
   readonly #trustsSchema: boolean;
@@ -94,7 +92,6 @@ export class CellValues {
 
   constructor(definition: TableDefinition, environment: CellEnvironment) {
     const { style, empty, trustsSchema, findRow } = environment;
-    this.#environment = environment;
     this.#trustsSchema = trustsSchema;
     this.#findRow = findRow;
     this.#definition = definition;
@@ -120,25 +117,6 @@ export class CellValues {
         if (orders.given === undefined) this.#note(orders, orderShown(content), read, field);
       }
     }
-  }
-
-  /** The schema's output for a line by itself, under an option `dateOrder`, or why the line is bad. */
-  outputIn(order: DateOrder | undefined, line: ReadLine): Row | CellError {
-    const style = { ...this.#style, orders: new Convention(order) };
-    try {
-      return style.decimals.trial(() => new CellValues(this.#definition, { ...this.#environment, style }).read(line))
-        .output;
-    } catch (error) {
-      return error instanceof CellError ? error : new CellError(String(error));
-    }
-  }
-
-  /** Whether the option `dateOrder` changes a field of a line; undefined if the line is bad for another reason. */
-  dependsOnOrder(line: ReadLine, field: string): boolean | undefined {
-    const [dmy, mdy] = [this.outputIn("dmy", line), this.outputIn("mdy", line)];
-    if (dmy instanceof CellError) return mdy instanceof CellError || dmy.field !== field ? undefined : true;
-    if (mdy instanceof CellError) return mdy.field === field ? true : undefined;
-    return !isEqualValue(dmy[field], mdy[field]);
   }
 
   #note<Choice extends string>(
@@ -168,6 +146,8 @@ export class CellValues {
     const { given, output, borrowed, cells } = this.#read(line);
     for (const cell of cells) {
       if (cell.unclear !== undefined) throw cellError(cell, ` ${cell.unclear.reason}`);
+      // One date that a trusted schema refuses must not take the later ones away from it.
+      if (this.#trustsSchema && given[cell.field] instanceof Date) continue;
       if (cell.reading !== cell.first) this.#remember(cell);
     }
     for (const field of this.#definition.keyFields) {
@@ -203,7 +183,7 @@ export class CellValues {
     const cells = Object.keys(given).map((field) => this.#cellOf(line, field, given));
     const borrowed: string[] = [];
     let output = this.#accepted(given, cells, borrowed);
-    if (output !== given) output = this.#corrected(line.row, given, cells, output);
+    if (output !== given && !this.#trustsSchema) output = this.#corrected(line.row, given, cells, output);
     for (const field of borrowed) delete given[field];
     return { given, output, borrowed, cells };
   }
@@ -224,13 +204,10 @@ export class CellValues {
     return cell;
   }
 
-  #readingsOf({ quoted, missing, omitsEmpty = false }: ReadLine, field: string, content: unknown): readonly Reading[] {
+  #readingsOf({ quoted, missing }: ReadLine, field: string, content: unknown): readonly Reading[] {
     if (content === null) return NULL;
     if (content !== "" || this.#empty === undefined) return FILLED;
-    if (missing?.includes(field) === true) {
-      if (!omitsEmpty) return MISSING;
-      if (this.#empty === EMPTY) return OMITTED;
-    }
+    if (missing?.includes(field) === true) return MISSING;
     return quoted?.has(field) === true && !this.#trustsSchema ? QUOTED_EMPTY : this.#empty;
   }
 
@@ -314,14 +291,8 @@ export class CellValues {
   /** Replaces the values that the schema accepts only by coercion, or hides with a fallback or a default. */
   #corrected(written: Row, given: Record<string, unknown>, cells: readonly Cell[], accepted: Row): Row {
     const probe = new RowProbe(given, (row) => this.#validate(row));
-    const context = {
-      style: this.#style,
-      isCsv: this.#empty !== undefined,
-      probe,
-      written,
-      trustsSchema: this.#trustsSchema,
-    };
-    const defaults = (this.#trustsSchema ? [] : cells)
+    const context = { style: this.#style, isCsv: this.#empty !== undefined, probe, written };
+    const defaults = cells
       .filter(({ field, readings, reading }) => readings === EMPTY && reading === 0 && accepted[field] !== undefined)
       .map(({ field }) => ({ path: [field] }));
     const nulls = [...probe.results(defaults, () => null)].filter(([, result]) => result === null);
@@ -352,6 +323,8 @@ function apply(corrections: readonly Correction[], given: Record<string, unknown
     const cell = byField.get(String(path[0]));
     if (cell === undefined) continue;
     if (value instanceof Unclear) cell.unclear ??= value;
+    // The later cells of a column with a misread number are converted at once.
+    else if (path.length === 1 && typeof value === "number") cell.reading = 1;
     else if (path.length === 1 && (Array.isArray(value) || isRecord(value))) parsed.push(cell);
   }
   return parsed;

@@ -4,9 +4,9 @@
  */
 import { isEqualValue } from "@coppice/crdt";
 import { isRecord } from "../copy-of.ts";
-import { NO_DATE, ORDER_REMEDY, checkCoercedDate, mayBeDayFirst, readDate, swapDayAndMonth } from "./cell-date.ts";
 import { ABSENT, FILLED, type FileStyle, isReadingOf, readAs } from "./cell-readings.ts";
-import { Unclear } from "./convention.ts";
+import { isCoercible, isSpelledOut } from "./coerced-dates.ts";
+import { Convention, Unclear } from "./convention.ts";
 import type { Path, RowProbe } from "./row-probe.ts";
 
 /** A string, number or null that the schema has changed. */
@@ -27,8 +27,6 @@ export interface LineContext {
   readonly style: FileStyle;
   readonly isCsv: boolean;
   readonly probe: RowProbe;
-  /** Whether only those strings are corrected whose format an option or their column states. */
-  readonly trustsSchema: boolean;
   /** The values as the file has them. */
   readonly written: Readonly<Record<string, unknown>>;
 }
@@ -36,29 +34,28 @@ export interface LineContext {
 /** No schema parses or accepts this, so its result is a fallback. A string would also reach the schema's own parser. */
 const NONSENSE = (): void => {};
 
+const NO_DATE = new Unclear(new Date(0), "is not a date; a date is written as 2026-01-31");
+
 const HOUR_MS = 3_600_000;
 
 /** The corrections for a row, given the schema's output for it. The number of validations does not depend on its size. */
 export function findCorrections(given: unknown, output: unknown, context: LineContext): Correction[] {
   const found: Leaf[] = [];
   collect(given, output, [], found);
-  const { style, trustsSchema } = context;
-  const isOpen = (leaf: Leaf): boolean =>
-    !trustsSchema || (typeof leaf.content === "string" && isPlainCoercion(leaf) && isStated(leaf, style));
-  const leaves = found.filter((leaf) => isOpen(leaf) && !isAsWritten(leaf, style));
-  const dates = ofTransformedDates(found, context);
-  if (leaves.length + dates.length === 0) return [];
+  const leaves = found.filter((leaf) => !isAsWritten(leaf, context.style));
+  if (leaves.length === 0) return [];
   const isBlind = keepsResult(leaves, () => NONSENSE, context);
   const nulls = leaves.filter(({ content }) => content === null);
   const filled = leaves.filter(({ content }) => content !== null);
   // A coerced boolean is true for anything, just as a fallback.
   const hidden = new Set(filled.filter((leaf) => !isPlainCoercion(leaf) && isBlind.has(leaf)));
-  const parsed = filled.filter((leaf) => !hidden.has(leaf) && coerced(leaf) !== NONSENSE);
+  const parsed = filled.filter(
+    (leaf) => !hidden.has(leaf) && (isCell(leaf) ? coerced(leaf) !== NONSENSE : isPlainCoercion(leaf)),
+  );
   const corrections = [
     ...ofNulls(nulls, isBlind, context),
     ...ofFallbacks([...hidden], context),
     ...ofCoercions(parsed, context),
-    ...dates,
   ];
   return corrections.map(([leaf, value]) => ({ path: leaf.path, value: located(leaf, value) }));
 }
@@ -78,6 +75,11 @@ function collect(value: unknown, result: unknown, path: Path, leaves: Leaf[]): v
   }
 }
 
+/** Whether it is the whole text of a field. Other values are corrected only where no transform follows their coercion. */
+function isCell({ path, content }: Leaf): boolean {
+  return path.length === 1 && typeof content === "string";
+}
+
 function fieldOf({ path }: Leaf): string {
   return String(path[0]);
 }
@@ -87,12 +89,15 @@ function isAsWritten(leaf: Leaf, style: FileStyle): boolean {
   const { content, result } = leaf;
   if (content === null) return result === undefined;
   if (typeof content === "number") return typeof result === "number";
-  if (typeof result === "string") return readingsOf(leaf, style).length === 0;
+  if (typeof result === "string") return !isCell(leaf) || readingsOf(leaf, style).length === 0;
   return isReadingOf(result, content, fieldOf(leaf), style);
 }
 
 function readingsOf(leaf: Leaf, style: FileStyle): unknown[] {
-  const values = FILLED.slice(1).map((read) => read(leaf.content, fieldOf(leaf), style));
+  const [{ content, result }, field] = [leaf, fieldOf(leaf)];
+  const values = isCell(leaf)
+    ? FILLED.slice(1).map((read) => read(content, field, style))
+    : [readAs(result, content, field, style)];
   return values.filter((value) => value !== undefined && value !== ABSENT);
 }
 
@@ -102,7 +107,7 @@ function keepsResult(leaves: readonly Leaf[], offer: (leaf: Leaf) => unknown, { 
   return new Set(results.filter(([leaf, result]) => isEqualValue(result, leaf.result)).map(([leaf]) => leaf));
 }
 
-/** Coercion makes 0 or 1970 of null. An optional field gets no value instead; a null of JSON is otherwise the schema's. */
+/** Coercion makes 0 or 1970 of null. An optional field gets no value instead; a null of JSON may otherwise be 0 or false. */
 function ofNulls(leaves: readonly Leaf[], isBlind: ReadonlySet<Leaf>, context: LineContext): [Leaf, unknown][] {
   // Only coercion and fallbacks make the same of null and of false.
   const madeUp = [...keepsResult(leaves, () => false, context)];
@@ -110,7 +115,9 @@ function ofNulls(leaves: readonly Leaf[], isBlind: ReadonlySet<Leaf>, context: L
   const optional = context.probe.results(fields, () => undefined);
   return madeUp.flatMap((leaf): [Leaf, unknown][] => {
     if (optional.has(leaf)) return [[leaf, ABSENT]];
-    return context.isCsv && !isBlind.has(leaf) ? [[leaf, notOfKind(leaf)]] : [];
+    const isMisread = leaf.path.length === 1 || leaf.result === false || isPlainCoercion(leaf);
+    const mayBeMeant = !context.isCsv && (typeof leaf.result === "number" || typeof leaf.result === "boolean");
+    return isMisread && !mayBeMeant && !isBlind.has(leaf) ? [[leaf, notOfKind(leaf)]] : [];
   });
 }
 
@@ -135,7 +142,7 @@ function ofFallbacks(leaves: readonly Leaf[], { style, isCsv, probe }: LineConte
 
 /** JavaScript's reading of a number or date stands, unless the options or the file show another. */
 function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
-  const { style, probe } = context;
+  const { probe } = context;
   const offers = new Map<Leaf, unknown>();
   for (const leaf of leaves) {
     const reading = betterReading(leaf, context);
@@ -145,10 +152,10 @@ function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unkn
   const changed = [...offers.keys()].filter((leaf) => !isPlainCoercion(leaf));
   const transformed = keepsResult(changed, coerced, context);
   for (const leaf of changed) if (!transformed.has(leaf)) offers.delete(leaf);
-  const texts = ofDateTexts(offers, context);
-  for (const [leaf] of texts) offers.delete(leaf);
   // A parser for strings may agree with JavaScript, but unlike coercion it does not take an object that wraps one.
-  const guesses = [...offers.keys()].filter((leaf) => typeof leaf.content === "string" && !isStated(leaf, style));
+  const guesses = [...offers.keys()].filter(
+    (leaf) => typeof leaf.content === "string" && offers.get(leaf) instanceof Unclear,
+  );
   const coercing = keepsResult(guesses, ({ content }) => Object(content), context);
   for (const leaf of guesses) if (!coercing.has(leaf)) offers.delete(leaf);
 
@@ -157,64 +164,9 @@ function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unkn
   const misread = [...keepsResult(refused, coerced, context)];
   const taken = [...results].filter(([leaf, result]) => kindOf(result) === kindOf(leaf.result));
   return [
-    ...texts,
     ...taken.map(([leaf]): [Leaf, unknown] => [leaf, offers.get(leaf)]),
     ...misread.map((leaf): [Leaf, unknown] => [leaf, new Unclear(coerced(leaf), "is accepted only if it is misread")]),
   ];
-}
-
-/** A schema may pass strings to `new Date` and refuse all else. It gets the ISO text of a date that would be plainly wrong. */
-function ofDateTexts(offers: ReadonlyMap<Leaf, unknown>, context: LineContext): [Leaf, unknown][] {
-  const wrong = [...offers.keys()].filter((leaf) => {
-    const [{ content, result }, offer] = [leaf, offers.get(leaf)];
-    if (typeof content !== "string" || !(result instanceof Date) || !isPlainCoercion(leaf)) return false;
-    if (offer instanceof Unclear)
-      return offer === NO_DATE || Number.isFinite(Number(content)) || isStated(leaf, context.style);
-    // The local midnight of the right day is the schema's own choice.
-    const differs = content.includes(":") || Math.abs(Number(offer) - Number(result)) >= 24 * HOUR_MS;
-    return differs && isStated(leaf, context.style);
-  });
-  return [...keepsResult(wrong, ({ result }) => (result as Date).toJSON(), context)].map((leaf) => {
-    const offer = offers.get(leaf) as Date | Unclear;
-    return [leaf, offer instanceof Unclear ? new Unclear(leaf.content, offer.reason) : offer.toJSON()];
-  });
-}
-
-/** A schema may coerce a date and make a string or a number of it. It gets the ISO text if `dateOrder` has the day first. */
-function ofTransformedDates(found: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
-  const { style } = context;
-  const textOf = ({ content }: Leaf): string => String(content);
-  const swapped = (leaf: Leaf): string => swapDayAndMonth(textOf(leaf));
-  const dates = found.filter((leaf) => !(leaf.result instanceof Date) && swapped(leaf) !== textOf(leaf));
-  if (dates.length === 0) return [];
-  const lenient = { ...style, isCoerced: true };
-  const open = style.orders.trial(() =>
-    dates.filter((leaf) => mayBeDayFirst(textOf(leaf), fieldOf(leaf), lenient) && Date.parse(textOf(leaf))),
-  );
-  const parsed = [...keepsResult(open, (leaf) => new Date(textOf(leaf)).toJSON(), context)];
-  const indifferent = keepsResult(parsed, swapped, context);
-  return parsed
-    .filter((leaf) => !indifferent.has(leaf) && isOrderStated(leaf, style))
-    .map((leaf) => {
-      // Either reading may be right: the date that shows the day first may be a typing error.
-      if (style.orders.given === undefined)
-        return [leaf, new Unclear(leaf.content, `may have the day first: ${ORDER_REMEDY}`)];
-      const [text, field] = [textOf(leaf).trim(), fieldOf(leaf)];
-      const date = readDate(text, field, lenient) ?? checkCoercedDate(text, field, lenient) ?? NO_DATE;
-      return [leaf, date instanceof Unclear ? new Unclear(leaf.content, date.reason) : date.toJSON()];
-    });
-}
-
-/** Whether an option, or the other cells of its column, say how a value is written. */
-function isStated(leaf: Leaf, style: FileStyle): boolean {
-  const { decimals, orders, timeZone } = style;
-  if (typeof leaf.result === "number") return decimals.given !== undefined || decimals.has(fieldOf(leaf), ",");
-  return timeZone !== undefined || orders.has(fieldOf(leaf), "dmy") || isOrderStated(leaf, style);
-}
-
-/** A column that has both orders states none: either may be a typing error. */
-function isOrderStated(leaf: Leaf, { orders, dayFirst, monthFirst }: FileStyle): boolean {
-  return orders.given !== undefined || (dayFirst.has(fieldOf(leaf)) && !monthFirst.has(fieldOf(leaf)));
 }
 
 /** Undefined where the importer knows no better than JavaScript. */
@@ -225,10 +177,19 @@ function betterReading(leaf: Leaf, { style, written }: LineContext): unknown {
     const wasText = leaf.path.length === 1 && typeof written[fieldOf(leaf)] === "string";
     if (typeof content === "number" ? mayBeMilliseconds(content, wasText) : /^\d{4}$/.test(text)) return undefined;
   }
-  const lenient = { ...style, presumedMarks: /\./, isCoerced: true };
-  const reading = readAs(result, content, fieldOf(leaf), lenient);
-  if (result instanceof Date) return reading ?? checkCoercedDate(text, fieldOf(leaf), lenient);
-  return reading ?? (/^[+-]?\d{16,}$/.test(text) ? notOfKind(leaf) : undefined);
+  const field = fieldOf(leaf);
+  const reading = readAs(result, content, field, style);
+  if (reading !== undefined && !(reading instanceof Unclear)) return reading;
+  if (!(result instanceof Date)) {
+    if (reading === undefined) return /^[+-]?\d{16,}$/.test(text) ? notOfKind(leaf) : undefined;
+    if (!style.isWhole) return reading;
+    return style.decimals.trial(() => readAs(result, content, field, { ...style, presumedMarks: /\./ }));
+  }
+  if (reading === undefined && isSpelledOut(text) && (isCell(leaf) || /\b(?:GMT|UTC)\b/.test(text))) return undefined;
+  if (Number.isFinite(Number(text)) || !isCoercible(text, field, style)) return reading ?? NO_DATE;
+  // A day is midnight UTC, as the unambiguous days of its column are.
+  const day = readAs(result, content, field, { ...style, orders: new Convention("mdy") });
+  return day instanceof Date ? day : undefined;
 }
 
 /**

@@ -26,11 +26,6 @@ export class Convention<Choice extends string> {
     this.given = given;
   }
 
-  /** Whether an option or any column states a choice, so that none is presumed. */
-  get isKnown(): boolean {
-    return this.given !== undefined || this.#shown.size > 0;
-  }
-
   has(field: string, choice: Choice): boolean {
     return this.#shown.get(field)?.has(choice) === true;
   }

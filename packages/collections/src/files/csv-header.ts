@@ -12,9 +12,14 @@ export interface HeaderNames {
   readonly wanted: readonly string[] | undefined;
   /** Fields that a column may name in another letter case. */
   readonly fields: readonly string[];
+  /** Whether the caller vouches for the file, so that a line which names the key cannot be data. */
+  readonly isIntact?: boolean | undefined;
 }
 
-export function findHeader(rows: readonly Cells[], { wanted, fields }: HeaderNames): Cells | undefined {
+export function findHeader(
+  rows: readonly Cells[],
+  { wanted, fields, isIntact = false }: HeaderNames,
+): Cells | undefined {
   const first = rows.slice(0, HEAD_ROWS);
   if (wanted !== undefined) {
     const others = fields.filter((field) => !wanted.includes(field));
@@ -22,21 +27,13 @@ export function findHeader(rows: readonly Cells[], { wanted, fields }: HeaderNam
       first.find(
         ({ cells }, index) =>
           wanted.every((name) => cells.some((cell) => cell === name || matches(cell.trim(), name))) &&
-          (namesField(cells, others) || !continuesTable(first, index)),
+          (isIntact || namesField(cells, others) || !continuesTable(first, index)),
       );
     return find(Object.is) ?? find(isAlike);
   }
   // A title fills one cell. So does the header of a data frame with one column, but that is the second of two.
   const isHeader = ({ cells }: Cells): boolean => widthOf(cells) > 1 || (cells.length === 2 && cells[0] === "");
   return first.find(isHeader) ?? first[0];
-}
-
-/** Without other fields to look for, the exact names of the key have to do, although their line may be data. */
-export function guessHeader(rows: readonly Cells[], { wanted = [], fields }: HeaderNames): Cells | undefined {
-  if (fields.some((field) => !wanted.includes(field))) return undefined;
-  return rows
-    .slice(0, HEAD_ROWS)
-    .find(({ cells }) => wanted.every((name) => cells.some((cell) => cell.trim() === name)));
 }
 
 function widthOf(cells: readonly string[]): number {

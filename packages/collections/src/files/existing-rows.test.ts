@@ -125,21 +125,18 @@ describe("replace", () => {
     expect(emails()).toBe(expected);
   });
 
-  it.each([
-    ["another line has it", "1,\n2,new\n", [undefined, "new"]],
-    ["its column is empty in all lines", "1,\n2,\n", [undefined, undefined]],
-  ])("removes a field that the option row leaves out, if %s", async (_name, lines, notes) => {
-    const { table, load } = await start();
-    const row = ({ Nr, Note }: Readonly<Record<string, unknown>>) => ({
-      id: Number(Nr),
-      ...(Note !== "" && { note: Note as string }),
-    });
-    await load(`Nr,Note\n${lines}`, { row });
-    await load(`Nr,Note\n${lines}`, { replace: true, row, keepOmitted: true });
-    expect(table.get(1)?.note).toBe("keep");
-    await load(`Nr,Note\n${lines}`, { replace: true, row });
-    expect([...table.rows()].map(({ note, plan }) => [note, plan])).toEqual(notes.map((note) => [note, "pro"]));
-  });
+  it.each([false, true])(
+    "removes a field that the option row leaves out only with wholeRows: %s",
+    async (wholeRows) => {
+      const { table, load } = await start();
+      await load("id,email,cents,note\n1,a,1,\n2,b,2,new\n", {
+        replace: true,
+        wholeRows,
+        row: ({ note, ...rest }) => ({ ...rest, ...(note !== "" && { note: note as string }) }),
+      });
+      expect(Array.from(table.rows(), ({ note }) => note)).toEqual([wholeRows ? undefined : "keep", "new"]);
+    },
+  );
 
   it("calls the option row once for each line, and keeps a field whose cell it does not read", async () => {
     const { table, load, first } = await start();
@@ -212,7 +209,7 @@ describe("replace", () => {
     const load = (lines: string) =>
       importRows(table, new Blob([`name,id,parent\n${lines}`]), { format: "csv", replace: true, onBad: () => {} });
     await load("A,1,\nB,2,1\n");
-    expect(await load("A,1\n2,1\n")).toMatchObject({ rows: 1, bad: 1 });
+    expect(await load("A,1\n2,1\n")).toMatchObject({ rows: 0, bad: 2 });
     expect(Array.from(table.rows(), ({ name }) => name)).toEqual(["A", "B"]);
   });
 
@@ -223,9 +220,8 @@ describe("replace", () => {
       defineTable({ name: "languages", key: "id", schema: unchecked<{ id: string }>() }),
     );
     const load = (text: string) => importRows(table, new Blob([text]), { format: "csv", replace: true });
-    await load("Exported,today\nid,name\nen,English\n");
     await load("Exported,today\nSorted by,id\n\nid,name\nen,English\n");
-    await expect(load("code,name\nen,English\nid,Indonesian\nit,Italian\n")).rejects.toThrow("seems to be a row");
+    await expect(load("code,name\nen,English\nid,Indonesian\nit,Italian\n")).rejects.toThrow("no header has");
     expect([...table.rows()]).toEqual([{ id: "en", name: "English" }]);
   });
 

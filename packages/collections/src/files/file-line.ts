@@ -4,22 +4,18 @@ export interface FileLine {
   readonly line: number;
   /** Its fields; undefined where it could not be read. */
   readonly row: Readonly<Record<string, unknown>> | undefined;
+  /** The cells that the option `row` was given, if an empty one may remove a field. */
+  readonly cells?: Readonly<Record<string, unknown>> | undefined;
   /** Why it could not be read. */
   readonly trouble?: string;
   /** Why it is probably no row, although it has cells. The option `row` may still skip it. */
   readonly doubt?: string | undefined;
   /** Why it is probably truncated. The option `row` may still skip it. */
   readonly cut?: string | undefined;
-  /** Whether the file has an empty cell at the end of this line. */
-  readonly endsEmpty?: boolean;
   /** Columns whose quotation marks mean that the cell is a string, exactly as written. */
   readonly quoted?: ReadonlySet<string> | undefined;
   /** Columns after the end of a short line. */
   readonly missing?: readonly string[] | undefined;
-  /** Whether those are read as empty cells. They still remove no stored value. */
-  readonly omitsEmpty?: boolean;
-  /** Fields that are removed if the option `row` has left them out, because their cells are empty. */
-  readonly emptied?: readonly string[] | undefined;
 }
 
 /** Whether a cell is a long number as a spreadsheet shortens it. As a key it would stand for many rows. */

@@ -25,8 +25,8 @@ export function styleOf(options: DateOptions & { readonly decimal?: Decimal }): 
     decimals: new Convention(decimal),
     presumedMarks: /\./,
     orders: new Convention(dateOrder),
-    dayFirst: new Set(),
-    monthFirst: new Set(),
+    seenOrders: new Set(),
+    isWhole: false,
     timeZone: timeZone === undefined ? undefined : timeZoneOf(timeZone),
     epoch,
   };

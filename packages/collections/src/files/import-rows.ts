@@ -4,30 +4,30 @@ import { type OptionNames, checkAborted, nextTurn, warnOfNames } from "@coppice/
 import type { RowPart } from "../table/checked-row.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { knownPart } from "../table/foreign-values.ts";
-import type { LoadOptions } from "../table/load-source.ts";
+import type { LoadMark, LoadOptions } from "../table/load-source.ts";
 import type { OpenTable } from "../table/open-table.ts";
 import { keyOf, rowKeyText } from "../order/row-key.ts";
+import { without } from "../table/read-row.ts";
 import type { Replacement } from "../table/replacement.ts";
 import type { Table } from "../table/table.ts";
 import type { AnyRow } from "../table/table-index.ts";
 import { transactEach } from "../table/transaction.ts";
 import type { Decimal } from "./cell-number.ts";
-import { type FileStyle, textsOf } from "./cell-readings.ts";
+import type { FileStyle } from "./cell-readings.ts";
 import { CellError, CellValues, type LineValues, type ReadLine } from "./cell-values.ts";
+import { noteOrders } from "./coerced-dates.ts";
 import { CsvTrouble } from "./csv-cells.ts";
-import { type DateCell, DateGuesses } from "./date-guesses.ts";
+import { type OmittedField, followsCell, withEmptyCell } from "./emptied-fields.ts";
 import type { FileLine } from "./file-line.ts";
 import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, formatOf } from "./format.ts";
 import { type HashedFile, openHashed } from "./hashed-file.ts";
 import { mergedCells } from "./merged-cells.ts";
-import { type OpenedFile, invalidFile } from "./opened-file.ts";
-import { OptionalColumns } from "./optional-columns.ts";
+import { invalidFile } from "./opened-file.ts";
 import { readCsv } from "./read-csv.ts";
 import { readJsonl } from "./read-jsonl.ts";
-import { ShortLines } from "./short-lines.ts";
 import { SparedRows } from "./spared-rows.ts";
-import { type FileSource, openSource, readText } from "./text-source.ts";
+import { type FileSource, readText } from "./text-source.ts";
 
 const ROWS_PER_TURN = 1000;
 /** Lines of JSON may have any number of different names. */
@@ -84,14 +84,11 @@ export interface ImportOptions<Input> extends DateOptions, LoadOptions {
    */
   readonly replace?: boolean;
   /**
-   * Whether a line of CSV is a whole row, as a line of JSON Lines is. Stored fields without a column are then removed, and
-   * the cells that a short line lacks are empty. Default false.
+   * Whether a line of CSV is a whole row, as a line of JSON Lines is. Stored fields that have no column, or that
+   * `row` leaves out, are then removed, and the cells that a short line lacks are empty. Default false.
    */
   readonly wholeRows?: boolean;
-  /**
-   * Whether a field that `row` leaves out of a line of CSV always keeps its stored value. Default false: with `replace`, it
-   * is removed if it is left out because its cell is empty. No effect with `wholeRows`.
-   */
+  /** Whether, with `replace`, a field stays that `row` leaves out because its cell is empty. Default false. */
   readonly keepOmitted?: boolean;
   /**
    * Whether the first form of a cell that the schema accepts is final, so that `z.coerce` and `.catch()` receive the
@@ -154,7 +151,7 @@ export async function importRows<Row, Input, Key, Fields extends StructFields, I
   const style = styleOf(options);
   const open = table as unknown as OpenTable;
   const file = await openHashed(source, open.sourceOf(options), options);
-  const reading = new Import(open, source, file, style, options as ImportOptions<AnyRow>);
+  const reading = new Import(open, file, style, options as ImportOptions<AnyRow>);
   await (options.replace === true ? reading.replace() : reading.put());
   return reading.result();
 }
@@ -167,8 +164,8 @@ interface CheckedLine {
   readonly key: string;
   /** Undefined where a line is a whole row. */
   readonly part: RowPart | undefined;
-  /** Fields that are removed besides, because the option `row` has left them out for empty cells. */
-  readonly emptied: readonly string[];
+  readonly load: LoadMark | undefined;
+  readonly omitted: readonly OmittedField[];
 }
 
 /** One file on its way into a table. */
@@ -176,36 +173,24 @@ class Import {
   readonly #table: OpenTable;
   readonly #definition: TableDefinition;
   readonly #fields: readonly string[];
-  readonly #source: FileSource;
   readonly #file: HashedFile;
   readonly #style: FileStyle;
   readonly #options: ImportOptions<AnyRow>;
   readonly #spared: SparedRows;
   readonly #keys = new Set<string>();
   readonly #ignored = new Set<string>();
-  /** Set if a field that the option `row` leaves out for an empty cell is removed. */
-  #optional: OptionalColumns | undefined;
   /** A short last line without a line end, which the option `row` has skipped. */
   #footer: ReadLine | undefined;
-  /** The line of a header that may be data. */
-  #guessedHeader: number | undefined;
   #written = 0;
   #bad = 0;
   #skipped = 0;
   #bytes = 0;
 
-  constructor(
-    table: OpenTable,
-    source: FileSource,
-    file: HashedFile,
-    style: FileStyle,
-    options: ImportOptions<AnyRow>,
-  ) {
+  constructor(table: OpenTable, file: HashedFile, style: FileStyle, options: ImportOptions<AnyRow>) {
     this.#table = table;
     this.#definition = table.definition;
     this.#fields = fieldsOf(table.definition);
     this.#spared = new SparedRows(table.definition.keyFields);
-    this.#source = source;
     this.#file = file;
     this.#style = style;
     this.#options = options;
@@ -218,11 +203,11 @@ class Import {
   }
 
   async put(): Promise<void> {
-    const put = this.#table.bulkPut(false, this.#file.load);
+    const put = this.#table.bulkPut(false);
     for await (const batch of this.#batches()) {
-      await transactEach(batch, ({ line, row, key, part }) => {
+      await transactEach(batch, ({ line, row, key, part, load }) => {
         try {
-          put(row, part);
+          put(row, part, load);
         } catch (error) {
           const trouble = ofRow(error);
           const refuse = (): undefined => this.#refuse(line, trouble);
@@ -235,29 +220,29 @@ class Import {
   }
 
   async replace(): Promise<void> {
-    const { format, row: make, wholeRows = false, keepOmitted = false } = this.#options;
-    const isPartial = !wholeRows && formatOf(this.#file.name, format) === "csv";
-    const plain = this.#fields.filter((field) => !this.#definition.fieldNames.includes(field));
-    if (make !== undefined && isPartial && !keepOmitted) this.#optional = new OptionalColumns(plain, String(make));
     const lineOf = new Map<string, number>();
+    const omitting = new Map<string, CheckedLine>();
     const fill = async (replacement: Replacement): Promise<void> => {
       for await (const batch of this.#batches()) {
         for (const checked of batch) {
-          const { line, row, key, part } = checked;
+          const { line, row, key, part, load } = checked;
           try {
-            addTo(replacement, checked);
+            replacement.add(row, part, load);
           } catch (error) {
             this.#refuse(line, ofRow(error), part?.keyed ?? row);
             continue;
           }
           lineOf.set(key, line);
+          if (checked.omitted.length > 0) omitting.set(key, checked);
+          else omitting.delete(key);
           this.#count(key);
         }
       }
-      this.#checkHeader();
       this.#checkFooter();
+      // Only now, because `row` may count its calls.
+      for (const checked of omitting.values()) this.#removeEmptied(replacement, checked);
     };
-    await this.#table.replaceWith(this.#file.load, fill, {
+    await this.#table.replaceWith(undefined, fill, {
       // A file that has bad lines only is probably the wrong file.
       isSpared: (row) => (this.#bad > 0 && this.#keys.size === 0) || this.#spared.has(row),
       onRefused: (key, error) => {
@@ -268,11 +253,18 @@ class Import {
     });
   }
 
-  /** Throws if rows would be deleted that may be in the lines above the header. */
-  #checkHeader(): void {
-    if (this.#guessedHeader === undefined || !this.#lacksRows()) return;
-    const remedy = "if it is the header, put an empty line above it or set the option wholeRows";
-    throw invalidFile(this.#file.name, this.#guessedHeader, `names the key, but seems to be a row: ${remedy}`);
+  #removeEmptied(replacement: Replacement, { line, row, part, load, omitted }: CheckedLine): void {
+    const make = (cells: AnyRow): AnyRow | undefined => this.#options.row?.(cells, { file: this.#file.name, line });
+    let fields = part?.fields ?? [];
+    for (const { field } of omitted.filter((each) => followsCell(each, make))) {
+      try {
+        replacement.add(row, part && { ...part, fields: [...fields, field] }, load);
+        fields = [...fields, field];
+      } catch (error) {
+        // The schema requires the field, so it stays.
+        ofRow(error);
+      }
+    }
   }
 
   /** Refuses a skipped last line if rows would be deleted: nothing tells a footer from a cut before those rows. */
@@ -321,19 +313,16 @@ class Import {
       trustsSchema: trustSchema,
       findRow: (given) => (wholeRows ? undefined : this.#held(knownPart(this.#definition.schema, given))),
     });
-    const shortLines = new ShortLines({ areComplete: wholeRows, areMapped: this.#options.row !== undefined });
-    const guesses = new DateGuesses(this.#file.name, this.#style, values);
+    let isFirst = true;
     for await (const found of inBatches(this.#lines(isCsv))) {
-      const mapped = found.flatMap((line) => this.#mapped(line));
-      const lines = isCsv ? shortLines.judge(mapped) : mapped;
-      const read = lines.filter(isRead);
-      if (isCsv) values.learn(read);
-      guesses.check(read);
-      const guessed = guesses.find(read);
-      // Only the last batch is not full.
-      if (found.length === ROWS_PER_TURN && guessed.some((guess) => isCoercedCell(guess, found)))
-        await this.#scan(guesses, isCsv);
-      if (guessed.length > 0) guesses.add(guesses.find(read));
+      this.#style.isWhole = isFirst && found.length < ROWS_PER_TURN;
+      isFirst = false;
+      if (isCsv && this.#style.isWhole) this.#style.presumedMarks &&= /[.,]/;
+      const lines = found.flatMap((line) =>
+        this.#mapped(wholeRows ? { ...line, missing: undefined, cut: undefined } : line),
+      );
+      if (isCsv) values.learn(lines.filter(isRead));
+      for (const { row } of lines) noteOrders(row, this.#style.seenOrders);
       yield lines.flatMap((line) => this.#checked(line, values, isCsv) ?? []);
       onProgress?.({ rows: this.#keys.size, bad: this.#bad, bytes: this.#bytes, size: this.#file.size });
       await nextTurn();
@@ -342,34 +331,19 @@ class Import {
     return undefined;
   }
 
-  /** Looks for a date with the day first in the whole file, unless it is a stream. Coercion then does not guess. */
-  async #scan(guesses: DateGuesses, isCsv: boolean): Promise<void> {
-    if (this.#file.size === undefined) return;
-    const { row, name, signal } = this.#options;
-    for await (const found of inBatches(untilError(this.#lines(isCsv, await openSource(this.#source, name))))) {
-      if (row === undefined) guesses.check(found.filter(isRead));
-      else guesses.checkUnmapped(found.filter(isRead));
-      await nextTurn();
-      checkAborted(signal);
-    }
-  }
-
-  /** @param again the file for a second reading, which counts nothing */
-  async *#lines(isCsv: boolean, again?: OpenedFile): AsyncGenerator<readonly FileLine[], undefined> {
-    const { encoding, delimiter, nullValue, row, signal } = this.#options;
+  async *#lines(isCsv: boolean): AsyncGenerator<readonly FileLine[], undefined> {
+    const { encoding, delimiter, nullValue, row, wholeRows: isIntact, signal } = this.#options;
     checkAborted(signal);
-    const text = readText(again ?? this.#file, encoding, (count) => (this.#bytes += again === undefined ? count : 0));
+    const text = readText(this.#file, encoding, (count) => (this.#bytes += count));
     if (!isCsv) return yield* readJsonl(text);
-    const onHeader = (mark: string, skipped: number, guessedLine: number | undefined): void => {
-      if (again !== undefined) return;
-      if (this.#options.wholeRows !== true) this.#guessedHeader = guessedLine;
-      this.#style.presumedMarks = mark.startsWith(",") ? /[.,]/ : undefined;
+    const onHeader = (mark: string, skipped: number): void => {
+      if (!mark.startsWith(",")) this.#style.presumedMarks = undefined;
       this.#skipped += skipped;
     };
     const wanted = row === undefined ? this.#definition.keyFields : undefined;
     const fields = row === undefined ? this.#fields : [];
     try {
-      return yield* readCsv(text, { delimiter, nullValue: nullValue || undefined, wanted, fields, onHeader });
+      return yield* readCsv(text, { delimiter, nullValue: nullValue || undefined, wanted, fields, isIntact, onHeader });
     } catch (error) {
       if (error instanceof CsvTrouble) throw invalidFile(this.#file.name, error.line, error.message, error);
       throw error;
@@ -378,11 +352,11 @@ class Import {
 
   /** Applies the option `row`. */
   #mapped(found: FileLine): FileLine | [] {
-    const { row: make } = this.#options;
+    const { row: make, replace = false, keepOmitted = false } = this.#options;
     const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
-    if (make === undefined || !isRead(found)) return found.doubt === undefined ? found : refused(found.doubt);
-    const doubt = found.doubt ?? found.cut;
-    const emptiedIn = this.#optional?.watch(found);
+    const doubt = found.cut ?? found.doubt;
+    if (make === undefined || !isRead(found)) return doubt === undefined ? found : refused(doubt);
+    const cells = replace && !keepOmitted && found.missing === undefined ? { ...found.row } : undefined;
     let row: AnyRow | undefined;
     try {
       const made = make(found.row, { file: this.#file.name, line: found.line });
@@ -392,15 +366,16 @@ class Import {
       return refused(doubt);
     }
     if (row === undefined) {
-      if (found.cut !== undefined && this.#options.wholeRows !== true) this.#footer = found;
+      if (found.cut !== undefined) this.#footer = found;
       this.#skipped++;
       return [];
     }
-    if (found.doubt !== undefined) return refused(found.doubt);
+    if (doubt !== undefined) return refused(doubt);
     // Two functions may take different counts from one file.
     const { keyFields, fieldNames } = this.#definition;
     this.#file.load?.addValues([...keyFields, ...fieldNames].map((field) => row[field]));
-    return { ...found, row: { ...row }, emptied: emptiedIn?.(row) };
+    // Any empty field may come from a cell that a short line lacks.
+    return { ...found, row: { ...row }, cells, missing: found.missing && Object.keys(row) };
   }
 
   #checked(found: FileLine, values: CellValues, isCsv: boolean): CheckedLine | undefined {
@@ -408,20 +383,18 @@ class Import {
     if (!isRead(found)) return this.#refuse(line, found.trouble ?? "cannot be read");
     try {
       const read = values.read(found);
-      const { given, output, borrowed } = read;
+      const { given, output } = read;
       const key = rowKeyText(this.#definition, output);
       this.#checkColumns(found.row, read, isCsv);
-      if (found.missing !== undefined) this.#checkShortLine(found, read);
+      if (found.missing !== undefined) this.#checkShortLine(found.missing, read);
       const isPart = isCsv && this.#options.wholeRows !== true;
-      const emptied = (found.emptied ?? []).filter(
-        (field) => !Object.hasOwn(found.row, field) && !borrowed.includes(field),
-      );
       const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
+      const omitted = part && found.cells ? withEmptyCell(found.cells, this.#omitted(part)) : [];
       if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues)
-        return { line, row: given, key, part, emptied };
+        return { line, row: given, key, part, omitted, load: undefined };
       const onIgnored = (field: string): void => void this.#ignored.add(field);
       const merged = mergedCells(this.#definition, found.row, { style: this.#style, isCsv, onIgnored });
-      return { line, row: { ...given, ...merged }, key, part, emptied };
+      return { line, row: { ...given, ...merged }, key, part, omitted, load: this.#file.load?.mark(key, merged) };
     } catch (error) {
       // Cells are in the wrong columns if one before them is missing.
       const hasKey = error instanceof CellError && !this.#definition.keyFields.includes(error.field ?? "");
@@ -435,6 +408,11 @@ class Import {
     }
   }
 
+  /** The stored plain fields that a line does not determine. */
+  #omitted({ keyed, fields }: RowPart): AnyRow {
+    return without(this.#held(keyed) ?? {}, [...fields, ...this.#definition.fieldNames]);
+  }
+
   /** The table's row with the key of `row`; undefined also if that key is invalid or its partition is not open. */
   #held(row: AnyRow): AnyRow | undefined {
     try {
@@ -446,17 +424,10 @@ class Import {
   }
 
   /** Throws `CellError` if a cell that the line lacks would remove a stored value: the line may be broken, not empty. */
-  #checkShortLine({ row, missing = [] }: ReadLine, { given, output }: LineValues): void {
+  #checkShortLine(missing: readonly string[], { given, output }: LineValues): void {
     const held = this.#held(output);
-    const differs = (field: string): boolean => !isEqualValue(held?.[field], output[field]);
-    if (this.#options.replace === true && this.#table.size > 0 && Object.keys(given).some(differs)) {
-      // If the line lacks a cell before its key, the key is wrong, and the row that it means would be deleted.
-      const required = missing.find((field) => row[field] === "" && given[field] !== undefined);
-      if (required !== undefined)
-        throw new CellError(`has too few cells, and none for ${required}: add the cell, or set the option wholeRows`);
-    }
-    const isMeant = (field: string): boolean => row[field] === null && given[field] === null;
-    const isLost = (field: string): boolean => !isMeant(field) && held?.[field] !== undefined && differs(field);
+    const isLost = (field: string): boolean =>
+      given[field] === undefined && held?.[field] !== undefined && !isEqualValue(held[field], output[field]);
     const lost = missing.find((field) => !this.#definition.fieldNames.includes(field) && isLost(field));
     if (lost === undefined) return;
     throw new CellError(
@@ -464,20 +435,26 @@ class Import {
     );
   }
 
-  /** Throws `CellError` if a column seems to be renamed: the schema drops it, and a field that needs one has none. */
+  /** Throws `CellError` if a column seems to be renamed: the schema drops it, and a stored field has none. */
   #checkColumns(cells: AnyRow, { given, output, borrowed }: LineValues, isCsv: boolean): void {
     if (this.#fields.length === 0 && borrowed.length === 0) return;
     const ignored = Object.keys(given).filter((name) => !Object.hasOwn(output, name) && !this.#fields.includes(name));
     if (ignored.length === 0) return;
     for (const name of ignored) if (this.#ignored.size < IGNORED_COLUMNS_MAX) this.#ignored.add(name);
-    const [column, missed] = isCsv ? [ignored[0], borrowed[0]] : (this.#renamed(cells, output, ignored) ?? []);
+    const [column, missed] =
+      borrowed.length > 0 ? [ignored[0], borrowed[0]] : (this.#renamed(cells, output, ignored, isCsv) ?? []);
     if (missed === undefined) return;
     const has = `has the unknown column ${JSON.stringify(column)} and none for the stored field ${missed}`;
     throw new CellError(`${has}: rename or remove the column, or map it with the option row`);
   }
 
-  /** A name in a line of JSON that the schema drops, and a stored field that the line would remove although it may be that one. */
-  #renamed(cells: AnyRow, output: AnyRow, ignored: readonly string[]): readonly [string, string] | undefined {
+  /** A name that the schema drops, and a stored field that the line lacks and that may be the same. */
+  #renamed(
+    cells: AnyRow,
+    output: AnyRow,
+    ignored: readonly string[],
+    isCsv: boolean,
+  ): readonly [string, string] | undefined {
     if (this.#options.row !== undefined || this.#options.wholeRows === true) return undefined;
     const absent = this.#fields.filter((field) => !Object.hasOwn(cells, field));
     const held = absent.length === 0 ? undefined : this.#held(output);
@@ -486,24 +463,13 @@ class Import {
       if (stored === undefined || isEqualValue(stored, output[field])) continue;
       // The import converts values to many types, but none to a string.
       const name = ignored.find(
-        (other) => typeof stored !== "string" || typeof cells[other] === "string" || contains(cells[other], stored),
+        (other) =>
+          isCsv || typeof stored !== "string" || typeof cells[other] === "string" || contains(cells[other], stored),
       );
       if (name !== undefined) return [name, field];
     }
     return undefined;
   }
-}
-
-/** The emptied fields stay if the schema refuses the stored row without them: a field that stays may need them. */
-function addTo(replacement: Replacement, { row, part, emptied }: CheckedLine): void {
-  if (part !== undefined && emptied.length > 0) {
-    try {
-      return replacement.add(row, { ...part, fields: [...part.fields, ...emptied] });
-    } catch (error) {
-      ofRow(error);
-    }
-  }
-  replacement.add(row, part);
 }
 
 /** Whether a value of JSON has a text at any depth, perhaps as a number. */
@@ -514,22 +480,6 @@ function contains(value: unknown, text: string): boolean {
 
 function isRead(line: FileLine): line is ReadLine {
   return line.row !== undefined;
-}
-
-/** Whether coercion guesses the order of a date as the file has it. The option `row` may have rewritten a date. */
-function isCoercedCell({ line, text, order }: DateCell, found: readonly FileLine[]): boolean {
-  const cells = found.find((other) => other.line === line)?.row;
-  return order === "mdy" && textsOf(cells, "").some(([cell]) => cell.includes(text.trim()));
-}
-
-/** The lines before a part that cannot be read. The import reports that part when it has written them. */
-async function* untilError(parts: AsyncIterable<readonly FileLine[]>): AsyncGenerator<readonly FileLine[], undefined> {
-  try {
-    yield* parts;
-  } catch (error) {
-    if ((error as { readonly code?: unknown }).code !== "INVALID_FILE") throw error;
-  }
-  return undefined;
 }
 
 /** Equal batches, so that the formats that are inferred do not depend on how a stream is divided. */

@@ -4,7 +4,7 @@
  */
 import { unescapeCell } from "./cell-escape.ts";
 import { CellReader, type Cells, CsvTrouble, type Parser, isFilled } from "./csv-cells.ts";
-import { HEAD_ROWS, type HeaderNames, columnsOf, describeHeader, findHeader, guessHeader } from "./csv-header.ts";
+import { HEAD_ROWS, type HeaderNames, columnsOf, describeHeader, findHeader } from "./csv-header.ts";
 import type { FileLine } from "./file-line.ts";
 import { LineEnds } from "./line-ends.ts";
 
@@ -19,8 +19,8 @@ export interface CsvOptions extends HeaderNames {
   readonly delimiter: string | undefined;
   /** The cell that means null. */
   readonly nullValue: string | undefined;
-  /** Called before the first row, with the number of rows above the header, and its line if that may be data. */
-  readonly onHeader: (delimiter: string, skipped: number, guessedLine: number | undefined) => void;
+  /** Called before the first row, with the number of rows above the header. */
+  readonly onHeader: (delimiter: string, skipped: number) => void;
 }
 
 /** The rows of a text that comes in parts, in batches, as objects by the names of their columns. Throws `CsvTrouble`. */
@@ -87,15 +87,14 @@ class CsvReader {
   /** Returns the index of the first row after the header. */
   #readHeader(rows: readonly Cells[]): number {
     const { wanted, fields, onHeader } = this.#options;
-    const found = findHeader(rows, this.#options);
-    const header = found ?? guessHeader(rows, this.#options);
+    const header = findHeader(rows, this.#options);
     if (header === undefined) throw describeHeader(rows, wanted ?? []);
     const columns = columnsOf(header, fields);
     if (wanted?.every((name) => columns.includes(name)) === false) throw describeHeader([header], wanted);
     this.#header = header;
     this.#columns = columns.slice(0, columns.findLastIndex((name) => name !== "") + 1);
     this.#quotesAll = this.#cells.quotedCells(header).every((isQuoted, index) => isQuoted || columns[index] === "");
-    onHeader(this.#delimiter, rows.indexOf(header), found === undefined ? header.line : undefined);
+    onHeader(this.#delimiter, rows.indexOf(header));
     return rows.indexOf(header) + 1;
   }
 
@@ -120,7 +119,6 @@ class CsvReader {
         isShort && !source.endsWith("\n")
           ? `has ${cells.length} of ${columns.length} cells and no line end: the file seems to be truncated`
           : undefined,
-      endsEmpty: cells[columns.length - 1] === "",
       row: Object.fromEntries(entries),
       quoted: marks === undefined || this.#quotesAll ? undefined : new Set(columns.filter((_, index) => marks[index])),
       missing: isShort ? columns.slice(cells.length) : undefined,
@@ -160,7 +158,7 @@ function findDelimiter(parser: Parser, sample: string, known: HeaderNames): stri
   const head = sample.replace(/^\n+/, "").split("\n", SNIFFED_LINES).join("\n");
   const found = DELIMITERS.map((delimiter) => {
     const rows = new CellReader(parser, delimiter).read(head, true).filter(isFilled).slice(0, HEAD_ROWS);
-    const header = known.wanted && (findHeader(rows, known) ?? guessHeader(rows, known));
+    const header = known.wanted && findHeader(rows, known);
     const names = (header ?? findHeader(rows, { ...known, wanted: undefined }))?.cells ?? [];
     const isPadded = names.length > 1 && names.slice(1).every((name) => name.startsWith(" "));
     const width = names.length;

@@ -4,6 +4,7 @@ import { rowKeyText } from "../order/row-key.ts";
 import type { TableDefinition } from "./definition.ts";
 import { type ErasingTerms, type VersionOf, erased, withOnly } from "./erased-fields.ts";
 import { knownPart, validateChange } from "./foreign-values.ts";
+import type { LoadMark } from "./load-source.ts";
 import { differingFields, readOrStored, storedFor, without } from "./read-row.ts";
 import type { AnyRow } from "./table-index.ts";
 import { withUnknown } from "./unknown-fields.ts";
@@ -21,7 +22,7 @@ export interface RowWrite {
   /** Whether `merged` replaces the initial values that an earlier row of the same call gave to this key. */
   readonly restarts?: boolean;
   /** Identifies where the row comes from, if other members may load it too. */
-  readonly sourceId?: string | undefined;
+  readonly load?: LoadMark | undefined;
 }
 
 /** How `put` treats a row that exists. */

@@ -107,10 +107,11 @@ it.for<[string, Load, Load, number]>([
   ["a file, and a stream with replace", [HEAD], [[bytes.slice(0, 7), bytes.slice(7)], { replace: true }], 1],
   ["streams without replace", [[bytes]], [[bytes]], 2],
   ["one column of a file", [HEAD, column("east")], [HEAD, column("east")], 1],
+  ["that with and without replace", [HEAD, column("east")], [HEAD, { ...column("east"), replace: true }], 1],
   [
     "two columns of a file",
-    [`${HEAD}a,,1,2\n`, { ...column("east"), replace: true }],
-    [`${HEAD}a,,1,2\n`, { ...column("west"), replace: true }],
+    [HEAD.replace("\n7,,,", "\n7,,1,2"), { ...column("east"), replace: true }],
+    [HEAD.replace("\n7,,,", "\n7,,1,2"), { ...column("west"), replace: true }],
     2,
   ],
   [
@@ -140,6 +141,27 @@ it.for([false, true])("a key that a later batch repeats counts once after an abo
   await pair.heal();
   for (const table of [a, b]) expect(table.get("home")?.visits).toBe(1);
 });
+
+it.for<ImportOptions<never>>([{}, { replace: true }, column("east"), { ...column("east"), replace: true }])(
+  "the last line of a key wins against an aborted load: %o",
+  async (options) => {
+    const { pair, a, b } = await apart();
+    const file = new File([`${HEAD}home,5,5,5\n`], "pages.csv");
+    // The load of a member that knows more events would otherwise stay.
+    for (const id of "wxyz") a.put({ id });
+    const stop = new AbortController();
+    const stopped = importRows(a, file, {
+      ...options,
+      replace: false,
+      signal: stop.signal,
+      onProgress: () => stop.abort(),
+    });
+    await expect(stopped).rejects.toThrow("aborted");
+    await importRows(b, file, options);
+    await pair.heal();
+    for (const table of [a, b]) expect(table.get("home")?.visits).toBe(5);
+  },
+);
 
 it("plain fields keep the later value, and subscribers never see the sum", async () => {
   const { pair, a, b } = await apart();

@@ -14,6 +14,13 @@ export interface LoadOptions {
   readonly sourceId?: string | false;
 }
 
+/** Where the initial values of one row come from. */
+export interface LoadMark {
+  readonly source: string;
+  /** How many earlier lines of the source have given values to the same key. */
+  readonly repeats: number;
+}
+
 const BYTES_PER_CALL = 4096;
 
 /** A running hash of 64 bits. */
@@ -21,6 +28,7 @@ export class LoadSource {
   /** Whether the caller has to add the content. */
   readonly needsContent: boolean;
   readonly #writer = new Writer();
+  readonly #marks = new Map<string, LoadMark>();
   #hash: ReturnType<typeof hashText>;
   /** Less than a block, so that the hash does not depend on how a stream is divided. */
   #rest = "";
@@ -35,6 +43,14 @@ export class LoadSource {
     return (this.#id ??= hashText(this.#rest, this.#hash)
       .map((half) => half.toString(36))
       .join("."));
+  }
+
+  /** The id may change from batch to batch. A key keeps that of its first values, after which another member may stop. */
+  mark(key: string, merged: object): LoadMark {
+    const last = this.#marks.get(key);
+    const mark = { source: last?.source ?? this.id, repeats: last === undefined ? 0 : last.repeats + 1 };
+    if (Object.values(merged).some(Boolean)) this.#marks.set(key, mark);
+    return mark;
   }
 
   addBytes(bytes: Uint8Array): void {

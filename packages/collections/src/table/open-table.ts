@@ -13,7 +13,7 @@ import type { TableDefinition } from "./definition.ts";
 import { groupIdOf } from "./partitions.ts";
 import { type Query, type Reducer, ReducedQuery, RowsQuery } from "./query.ts";
 import type { Range } from "../order/range.ts";
-import { type LoadOptions, type LoadSource, sourceOf } from "./load-source.ts";
+import { type LoadMark, type LoadOptions, type LoadSource, sourceOf } from "./load-source.ts";
 import { type Leniency, Replacement } from "./replacement.ts";
 import { checkSameKey, keyText, rowKeyText } from "../order/row-key.ts";
 import { type TableStore, hasCode } from "./store.ts";
@@ -36,12 +36,6 @@ import {
 const ROWS_PER_TURN = 1000;
 
 type AnyRange = Range<AnyRow>;
-
-/** A row that a bulk write has created, and the source under which it first got initial values. */
-interface CreatedRow {
-  readonly row: AnyRow;
-  readonly sourceId: string | undefined;
-}
 
 /** A handle on the rows of a store: what `Table` says, without its types. */
 export class OpenTable {
@@ -307,7 +301,7 @@ export class OpenTable {
    *
    * @param migrates whether an unchanged row stores its migration and the schema version, as with `put`
    */
-  bulkPut(migrates: boolean, load?: LoadSource): (input: AnyRow, part?: RowPart) => unknown {
+  bulkPut(migrates: boolean): (input: AnyRow, part?: RowPart, load?: LoadMark) => unknown {
     const { definition, findStored, versionOf } = this.#store;
     const writeBulk = migrates ? writeUnlessReadOnly : writeIfChanged;
     const terms = { migrates, versionOf, isPutAll: true };
@@ -322,10 +316,10 @@ export class OpenTable {
         return writeBulk(this.#author, this.#store.groupOfRow(text, write.row), text, write);
       };
     }
-    const created = new Map<string, CreatedRow>();
+    const created = new Map<string, AnyRow>();
     // Moved into the map only when a row exists already, so that loading new rows does not pay for the map.
-    const recent: [string, CreatedRow][] = [];
-    return (input, part) => {
+    const recent: [string, AnyRow][] = [];
+    return (input, part, load) => {
       const store = this.#store;
       const write = plan(input, part);
       const text = rowKeyText(definition, write.row);
@@ -336,18 +330,14 @@ export class OpenTable {
       const restarts =
         held !== undefined &&
         first !== undefined &&
-        isEqualValue(mergedOf(definition, first.row), mergedOf(definition, held));
-      // The id of a load changes from batch to batch, and another member may have stopped after the first write of this row.
-      const sourceId = (restarts ? first.sourceId : undefined) ?? load?.id;
+        isEqualValue(mergedOf(definition, first), mergedOf(definition, held));
       const { result } = writeBulk(
         this.#author,
         store.groupOfRow(text, write.row),
         text,
-        restarts || load !== undefined ? { ...write, restarts, sourceId } : write,
+        restarts || load !== undefined ? { ...write, restarts, load } : write,
       );
-      if (result === undefined || (held !== undefined && !restarts)) return;
-      const hasValues = Object.values(write.merged ?? {}).some(Boolean);
-      recent.push([text, { row: result, sourceId: hasValues ? sourceId : restarts ? first.sourceId : undefined }]);
+      if (result !== undefined && (held === undefined || restarts)) recent.push([text, result]);
     };
   }
 
@@ -410,7 +400,7 @@ export class OpenTable {
     const replacement = new Replacement(this.#store, leniency);
     await fill(replacement);
     this.#checkOpen();
-    await replacement.commit(this.#author, load?.id);
+    await replacement.commit(this.#author, load && { source: load.id, repeats: 0 });
   }
 
   *conflicts(): Generator<readonly AnyRow[], undefined, undefined> {

@@ -3,6 +3,7 @@ import { isEqualValue } from "@coppice/crdt";
 import { copyOf } from "../copy-of.ts";
 import { rowKeyText } from "../order/row-key.ts";
 import { type FindStored, type RowPart, type RowWrite, planPart } from "./checked-row.ts";
+import type { LoadMark } from "./load-source.ts";
 import type { TableStore } from "./store.ts";
 import { checkUnique, isNeedless, rowAfter, storeRow } from "./store-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
@@ -13,6 +14,7 @@ import { uniqueRefusals } from "./unique-refusals.ts";
 interface WantedRow {
   readonly input: AnyRow;
   readonly part: RowPart | undefined;
+  readonly load: LoadMark | undefined;
   readonly write: RowWrite;
   /** The stored row that the write was planned against, if it depends on one. */
   readonly basis: { readonly stored: AnyRow | undefined } | undefined;
@@ -31,6 +33,9 @@ interface Planned {
   readonly write: RowWrite;
 }
 
+/** The rows that the last replacement has deleted on a client. The next one deletes them again if it may yet be refused. */
+const removed = new WeakMap<TableGroup, readonly [string, AnyRow][]>();
+
 export class Replacement {
   readonly #store: TableStore;
   readonly #leniency: Leniency | undefined;
@@ -42,21 +47,24 @@ export class Replacement {
   }
 
   /** Validates a row. It is copied, because a source may change one object again and again. */
-  add(row: AnyRow, part?: RowPart): void {
+  add(row: AnyRow, part?: RowPart, load?: LoadMark): void {
     const { definition, findStored } = this.#store;
     const input = copyOf(row);
     let basis: WantedRow["basis"];
     const write = this.#planRow(input, part, (checked) => (basis = { stored: findStored(checked) }).stored);
-    this.#wanted.set(rowKeyText(definition, write.row), { input, part, write, basis });
+    this.#wanted.set(rowKeyText(definition, write.row), { input, part, load, write, basis });
   }
 
-  commit(author: Author, sourceId: string | undefined): TableWrite<void> {
+  /** @param load of the rows that were added without one */
+  commit(author: Author, load: LoadMark | undefined): TableWrite<void> {
     const store = this.#store;
     const { rows: table, definition } = store;
     const planned = this.#plan();
     if (this.#leniency !== undefined && definition.unique.size > 0) this.#refuseDuplicates(planned);
     // Opening a write needs the permission and leaves a version stamp, even if no row of the group differs.
-    for (const [key, { group, write }] of planned) if (isNeedless(group, key, write)) planned.delete(key);
+    for (const [key, { group, write }] of planned)
+      if (!group.hasUnconfirmed && isNeedless(group, key, write)) planned.delete(key);
+    for (const group of store.groups) if (!group.hasUnconfirmed) removed.delete(group);
     return transactByGroup(() => {
       // It also relies on the absence of all other rows.
       void nothingWritten(store.groups, undefined);
@@ -64,7 +72,7 @@ export class Replacement {
       for (const [group, rows] of byGroup(planned, ([, row]) => row.group)) {
         writeRows(author, group, (mutator, wrote) => {
           for (const [key, row] of rows) {
-            if (!this.#write(mutator, key, row, sourceId)) continue;
+            if (!this.#write(mutator, key, row, this.#wanted.get(key)?.load ?? load)) continue;
             if (definition.unique.size > 0) former.set(key, table.intact(table.rows.get(key)));
             wrote(key);
           }
@@ -72,7 +80,11 @@ export class Replacement {
       }
       // Deletions come last, because what an import spares depends on its bad lines.
       const unwanted = [...table.rows].filter(([key, row]) => this.#isUnwanted(key, row));
+      for (const group of store.groups)
+        for (const [key, row] of removed.get(group) ?? [])
+          if (!table.rows.has(key) && this.#isUnwanted(key, row)) unwanted.push([key, row]);
       for (const [group, rows] of byGroup(unwanted, ([key, row]) => store.groupOfRow(key, row))) {
+        if (group.isJudged) removed.set(group, rows);
         writeRows(author, group, (mutator, wrote) => {
           for (const [key] of rows) if (mutator.delete(key)) wrote(key);
         });
@@ -121,9 +133,9 @@ export class Replacement {
   }
 
   /** Returns whether the row differed. */
-  #write(mutator: GroupMutator, key: string, { group, write }: Planned, sourceId: string | undefined): boolean {
+  #write(mutator: GroupMutator, key: string, { group, write }: Planned, load: LoadMark | undefined): boolean {
     try {
-      return storeRow(group, mutator, key, sourceId === undefined ? write : { ...write, sourceId }, false);
+      return storeRow(group, mutator, key, load === undefined ? write : { ...write, load }, false);
     } catch (error) {
       this.#refuse(key, error);
       return false;

@@ -20,6 +20,7 @@ import { readOrStored, without } from "./read-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { TableRows } from "./table-rows.ts";
+import { noteMergedValues } from "./transaction.ts";
 
 /**
  * Writes a row, or throws without writing any of it; returns whether it differed.
@@ -35,18 +36,21 @@ export function storeRow(
 ): boolean {
   const { table } = group;
   const { definition } = table;
-  const { row, filled, named, merged, sourceId, restarts = false } = write;
+  const { row, filled, named, merged, load, restarts = false } = write;
   const typeOf = (field: string): AnyNestableType => definition.fields[field] as AnyNestableType;
   const initial = merged && initialValues(group, restarts ? undefined : mutator.get(key), merged);
   if (checksUnique && definition.unique.size > 0) {
     const held = table.intact(table.rows.get(key));
     checkUnique(table, key, rowAfter(definition, write, restarts ? undefined : held), held);
   }
-  // An existing row ignores the initial values, so this write cannot take the place of a refused insertion.
+  // An existing row ignores the initial values, so this write can replace a refused insertion only if that had the same ones.
   const needsRow =
     group.isJudged &&
     Object.entries(merged ?? {}).some(([field, value]) => !isEqualValue(value, emptyValue(typeOf(field))));
-  let differs = mutator.set(key, row as StoredRow, filled, named, needsRow);
+  if (needsRow) noteMergedValues();
+  const shown = needsRow ? mutator.get(key) : undefined;
+  const isRepeated = shown && Object.entries(merged ?? {}).every(([field, value]) => isEqualValue(value, shown[field]));
+  let differs = mutator.set(key, row as StoredRow, filled, named, isRepeated ? "values" : needsRow);
   if (restarts) {
     // Only a deletion resets every type of field. The write above has shown that the row can be stored.
     mutator.delete(key);
@@ -55,8 +59,8 @@ export function storeRow(
   if (initial === undefined) return differs;
   const fields = mutator.at(key);
   for (const [field, value] of initial) fromJSON(typeOf(field), fields[field], value);
-  if (sourceId !== undefined && !Array.from(initial.keys(), typeOf).some(enclosesEdits))
-    noteLoad(mutator, key, sourceId, group.events);
+  if (load !== undefined && !Array.from(initial.keys(), typeOf).some(enclosesEdits))
+    noteLoad(mutator, key, load.source, group.events, load.repeats);
   return differs;
 }
 

@@ -222,6 +222,16 @@ export class TableStore implements Loading {
     this.#opening.set(partition, opening);
   }
 
+  /** Opens the groups of an encrypted table once more, which gives them the keys that its type has now. */
+  async renewKeys(): Promise<void> {
+    const renew = (partition: Partition | undefined): Promise<void> =>
+      this.#addIfReadable(partition, { allowLocked: true }).catch((error: unknown) => {
+        if (!hasCode(error, "GROUP_DELETED") && !hasCode(error, "FORBIDDEN")) throw error;
+      });
+    await Promise.all([...this.#groups.keys(), ...this.#keyless.keys()].map(renew));
+    this.rows.tell();
+  }
+
   /** Begins anew what was dropped. */
   async recreate(signal: AbortSignal | undefined): Promise<void> {
     const options = { recreate: true, ...(signal !== undefined && { signal }) };
@@ -403,9 +413,10 @@ class NodeTables {
       await shared.ready;
       await shared.store.recreate(signal);
     }
-    shared.handles++;
+    const isFurther = shared.handles++ > 0;
     try {
       await abortable(shared.ready, signal);
+      if (isFurther && definition.type.encryption) await abortable(shared.store.renewKeys(), signal);
       // Another handle may have opened the store with `allowLocked`, or before its content arrived.
       if (options.allowLocked !== true) shared.store.checkKeys();
     } catch (error) {

@@ -71,6 +71,8 @@ interface GroupWrites {
 
 /** All that one `transact` callback writes. */
 class Transaction {
+  /** See `WriteNote.carries`. */
+  carries: true | undefined;
   readonly #options: MutateOptions | undefined;
   /** Whether a server must accept the writes to all groups, or none. */
   readonly #isBundled: boolean;
@@ -174,11 +176,20 @@ class Transaction {
       for (const [key, before] of new Map(keys.map((each, at) => [each, replaced[at]] as const).toReversed()))
         write.checkRow(key, before, table.rows.get(key));
     }
-    const isBundle = this.#isBundled && this.#open.size > 1 && internalsOf(this.#node as BaseNode).isJudged;
+    const isBundle =
+      this.#isBundled &&
+      this.#node !== undefined &&
+      internalsOf(this.#node).isJudged &&
+      (this.#open.size > 1 || this.#renames());
     const written = Array.from(this.#open.values(), ({ write }) => write.commit(undefined, isBundle));
     if (isBundle) this.#bundle();
     this.#acknowledged = [...written, ...Array.from(this.#reliesOn.values(), (acknowledge) => acknowledge())];
     this.#tell();
+  }
+
+  /** Whether it deletes one row and writes another. */
+  #renames(): boolean {
+    return [...this.#groups].some(([{ table }, { keys }]) => new Set(keys.map((key) => table.rows.has(key))).size > 1);
   }
 
   #bundle(): void {
@@ -188,6 +199,7 @@ class Transaction {
     OpenWrite.bundle(
       Array.from(this.#open.values(), ({ write }) => write),
       (write) => removing.has(write),
+      this.carries,
     );
   }
 
@@ -206,6 +218,11 @@ class Transaction {
 }
 
 let current: Transaction | undefined;
+
+/** A row of the open transaction has values for merged fields, which may have been read from another row. */
+export function noteMergedValues(): void {
+  if (current !== undefined) current.carries = true;
+}
 
 /** Identifies the transaction whose callback is running. */
 export function openTransaction(): object | undefined {

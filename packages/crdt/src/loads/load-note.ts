@@ -1,6 +1,6 @@
 /**
  * A *load* is what one event writes into a new row from a source that other replicas may read too. It leaves the note
- * `[sources, known, counts]` in an LWW register under the row's key, which keeps concurrent writes. No reader of the row
+ * `[sources, known, counts, repeats]` in an LWW register under the row's key, which keeps concurrent writes. No reader of the row
  * looks at the note, and a removal of the row takes a load and its note together.
  */
 import type { Cursor } from "../kernel/cursor.ts";
@@ -19,6 +19,8 @@ export interface Load extends RegisterDot {
   readonly sources: readonly string[];
   /** How many events of the group its writer knew. */
   readonly known: number;
+  /** How many earlier values for this row it has replaced within its source. */
+  readonly repeats: number;
   /** Undefined if it cannot be removed without other writes of its actor. */
   readonly counts: readonly Count[] | undefined;
 }
@@ -46,10 +48,16 @@ export function addShared(note: Cursor, sources: readonly unknown[]): void {
 /** The loads that the writes of a note describe. Other values are ignored. */
 export function loadsOf(dots: readonly RegisterDot[]): Load[] {
   return dots.flatMap((dot) => {
-    const [sources, known, counts] = Array.isArray(dot.value) ? (dot.value as unknown[]) : [];
+    const [sources, known, counts, repeats] = Array.isArray(dot.value) ? (dot.value as unknown[]) : [];
     if (!Array.isArray(sources) || !Number.isSafeInteger(known)) return [];
     const isRemovable = Array.isArray(counts) && counts.every(isCount);
-    return { ...dot, sources, known: known as number, counts: isRemovable ? counts : undefined };
+    return {
+      ...dot,
+      sources,
+      known: known as number,
+      counts: isRemovable ? counts : undefined,
+      repeats: Number.isSafeInteger(repeats) ? (repeats as number) : 0,
+    };
   });
 }
 
@@ -100,10 +108,10 @@ export function newCounts(note: Cursor): Count[] | undefined {
  * @param known how many events of the group this replica has
  * @internal For the other packages of this project.
  */
-export function noteLoad(rows: RowMapView<unknown>, key: string, source: string, known: number): void {
+export function noteLoad(rows: RowMapView<unknown>, key: string, source: string, known: number, repeats = 0): void {
   const note = noteAt(rows, key);
   if (note === undefined) return;
   // The list may have outlived a concurrent deletion.
   if (dotsAt(sharedAt(note)).length > 0) writeRegister(sharedAt(note), []);
-  writeOwn(note, [[source], known, newCounts(note) ?? null]);
+  writeOwn(note, [[source], known, newCounts(note) ?? null, repeats]);
 }

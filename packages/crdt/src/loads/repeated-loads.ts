@@ -39,7 +39,8 @@ function isUntouched(note: Cursor): boolean {
 }
 
 /**
- * The load whose writer knew most stays, and of those the oldest. Age alone would not do: if a row is deleted and loaded
+ * The load that has read furthest in its source stays; of those, the one whose writer knew most, and then the oldest.
+ * Age alone would not do: if a row is deleted and loaded
  * again, the first load could displace that of a peer while the peer's displaces the second.
  */
 function repeatedLoads(note: Cursor): Load[] {
@@ -50,7 +51,7 @@ function repeatedLoads(note: Cursor): Load[] {
   // The note of a load may outlive its values.
   const loads = loadsOf(dots.toReversed())
     .filter((load) => includes(held, load) || load.counts === undefined || liveCounts(note, load, counters).length > 0)
-    .sort((a, b) => b.known - a.known);
+    .sort((a, b) => b.repeats - a.repeats || b.known - a.known);
   const isFirst = (load: Load): boolean =>
     load.sources.some((source) => loads.find(({ sources }) => sources.includes(source)) === load);
   return loads.filter((load) => load.counts !== undefined && !isFirst(load));

@@ -112,7 +112,12 @@ function restore(note: Cursor, { removed, changes, sharedBefore }: RowStep, know
   const ofFields = changes.filter(({ at }) => isOfField(at));
   const isUnchanged =
     removed.length === 1 && isEqualValue(sorted(counts), sorted(removed[0]?.counts)) && ofFields.every(isOfLoad);
-  writeOwn(note, [removed.flatMap(({ sources }) => sources), known, isUnchanged ? (counts ?? null) : null]);
+  writeOwn(note, [
+    removed.flatMap(({ sources }) => sources),
+    known,
+    isUnchanged ? (counts ?? null) : null,
+    removed[0]?.repeats ?? 0,
+  ]);
   addShared(note, sharedBefore);
 }
 

@@ -2,18 +2,27 @@
 import type { AnyCrdtType } from "../type.ts";
 import { type Rebaser, documentRebasers } from "./rebaser.ts";
 
+/** Uses the rebaser that it is called on, so that an encrypted type can take it from its inner one. */
+function restoring<State>(
+  this: Rebaser<State>,
+  type: AnyCrdtType,
+  state: State,
+  live: State,
+  bytesMax: number,
+  room?: number,
+): Uint8Array[] | undefined {
+  const former = room === undefined ? live : condensedCopy(type, live);
+  const delta = this.difference?.(state, former);
+  // The server counts an event with its full size, so the room that it frees has to be freed before it.
+  const deletions = (delta?.length ?? 0) > (room ?? Infinity) ? this.deletions?.(state, former) : undefined;
+  const parts = [deletions, delta].flatMap((whole) =>
+    whole === undefined ? [] : (this.divide?.(state, whole, bytesMax) ?? [whole]),
+  );
+  return parts.some(({ length }) => length > bytesMax) ? undefined : parts;
+}
+
 /** Registers the rebaser of the types with an `apply` function, and completes that of a document. */
 export function registerRebaser<State>(apply: object, own: Rebaser<State>): void {
-  const restoring: Rebaser<State>["restoring"] = (type, state, live, bytesMax, room) => {
-    const former = room === undefined ? live : condensedCopy(type, live);
-    const delta = own.difference?.(state, former);
-    // The server counts an event with its full size, so the room that it frees has to be freed before it.
-    const deletions = (delta?.length ?? 0) > (room ?? Infinity) ? own.deletions?.(state, former) : undefined;
-    const parts = [deletions, delta].flatMap((whole) =>
-      whole === undefined ? [] : (own.divide?.(state, whole, bytesMax) ?? [whole]),
-    );
-    return parts.some(({ length }) => length > bytesMax) ? undefined : parts;
-  };
   const rebaser: Rebaser<State> = {
     ...own,
     ...(own.difference !== undefined && { restoring }),

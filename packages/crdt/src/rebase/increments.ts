@@ -6,7 +6,10 @@ import type { KernelRules } from "../kernel/rules.ts";
 import type { CounterStore } from "../kernel/store.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 
-export const COUNTER_RULES: KernelRules = { rewriter: incrementRewriter };
+export const COUNTER_RULES: KernelRules = { rewriter: incrementRewriter, add: addToCounter };
+
+/** Undo adds a negative amount to a signed counter, so its events never lower a row. */
+export const SIGNED_COUNTER_RULES: KernelRules = { rewriter: () => addAgain, add: addToCounter };
 
 /**
  * The result returns false if an increment cannot be expressed under the new actor.
@@ -23,10 +26,13 @@ export function incrementRewriter(prepare?: (operation: Operation) => boolean): 
     const follows = previous?.details.code === COUNTER_ADD && previous.details.amount === 0;
     if (follows && details.code === COUNTER_FIRST && isSamePlace(previous.former, former))
       return lower(cursor, previous.details.before - details.amount);
-    if (prepare?.(operation) === false) return false;
-    addToCounter(cursor, details.amount);
-    return true;
+    return prepare?.(operation) !== false && addAgain(operation);
   };
+}
+
+function addAgain({ cursor, details }: Operation): boolean {
+  addToCounter(cursor, details.amount);
+  return true;
 }
 
 function isSamePlace(one: Cursor | undefined, other: Cursor | undefined): boolean {

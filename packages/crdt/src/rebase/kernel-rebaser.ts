@@ -4,16 +4,20 @@ import { Reader } from "../codec.ts";
 import { applyDelta } from "../kernel/apply.ts";
 import { Cursor } from "../kernel/cursor.ts";
 import { DeltaReader, Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
-import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import { KIND_MVREGISTER, KIND_PNCOUNTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
 import { kernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { Store } from "../kernel/store.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
+import { CAPPED } from "../types/capped-format.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
-import { type RebaseContext, type Rebaser, documentRebasers } from "./rebaser.ts";
+import { type RebaseContext, type Rebaser, type RecoveredEvent, type RowEffect, documentRebasers } from "./rebaser.ts";
+import { remainsOf } from "./remains.ts";
+
+type Decoded = { readonly operations: Operations; readonly actors: readonly Actor[] };
 
 const kernelRebasers = new WeakMap<AnyCrdtType, Rebaser<unknown>>();
 
@@ -51,10 +55,21 @@ class KernelRebaser implements Rebaser<KernelState> {
     return true;
   }
 
-  keysOf(delta: Uint8Array, at: Stamp): string[] {
+  onlyAdds(delta: Uint8Array, at: Stamp): boolean {
+    const { length, kinds } = this.#read(delta, at).operations;
+    return kinds.slice(0, length).every((kind) => (kind < 0 ? this.#root.kind : kind) === KIND_PNCOUNTER);
+  }
+
+  keysOf(delta: Uint8Array, at: Stamp, effect?: RowEffect): string[] {
     if (this.#root.shape !== SHAPE_MAP) return [];
-    const { length, keys, paths } = this.#read(delta, at).operations;
-    const named = Array.from({ length }, (_, index) => paths[index]?.keys[0] ?? (keys[index] as string));
+    const { length, keys, paths, values } = this.#read(delta, at).operations;
+    const effectOf = kernelRules.get(this.#name)?.effectOf;
+    const named = Array.from({ length }, (_, index) => {
+      const above = paths[index]?.keys[0];
+      const fits =
+        !effect || effect === (effectOf && (above === undefined ? effectOf(values[index], at.time) : "merge"));
+      return fits ? (above ?? (keys[index] as string)) : "";
+    });
     return [...new Set(named)].filter((key) => key !== "" && key !== STAMP);
   }
 
@@ -65,7 +80,27 @@ class KernelRebaser implements Rebaser<KernelState> {
     transaction: Transaction,
     context: RebaseContext<KernelState>,
   ): boolean {
-    const { operations, actors } = this.#read(delta, at);
+    return this.#rewrite(state, this.#read(delta, at), at, transaction, context);
+  }
+
+  remains(former: KernelState, node: string, now: number): RecoveredEvent<KernelState>[] | undefined {
+    const events = remainsOf(former, node, now, this.#name === "rowmap");
+    // Rights belong to actors, and their sums do not say in which order they were spent.
+    const hasRights = events.some(({ operations }) => operations.paths.some(({ keys }) => keys.includes(CAPPED)));
+    if (hasRights || this.#name === "boundedcounter") return undefined;
+    return events.map((at) => ({
+      ...at,
+      rewrite: (state, ...rest) => this.#rewrite(state, { ...at, actors: [] }, at, ...rest),
+    }));
+  }
+
+  #rewrite(
+    state: KernelState,
+    { operations, actors }: Decoded,
+    at: Stamp,
+    transaction: Transaction,
+    context: RebaseContext<KernelState>,
+  ): boolean {
     const roots = [
       new Cursor(state, transaction, this.#root.kind),
       new Cursor(context.former, undefined, this.#root.kind),
@@ -74,6 +109,7 @@ class KernelRebaser implements Rebaser<KernelState> {
     for (let index = 0; index < operations.length; index++) {
       const [key, kind] = [operations.keys[index] as string, operations.kinds[index] as number];
       const path = operations.paths[index] as Path;
+      if (context.only?.has(path.keys[0]) === false) continue;
       const [cursor, former] = roots.map((root) => cursorAt(root, path, key, kind));
       const operation: Operation = {
         cursor: cursor as Cursor,
@@ -91,7 +127,7 @@ class KernelRebaser implements Rebaser<KernelState> {
     return true;
   }
 
-  #read(delta: Uint8Array, at: Stamp): { readonly operations: Operations; readonly actors: readonly Actor[] } {
+  #read(delta: Uint8Array, at: Stamp): Decoded {
     const [reader, operations] = [new DeltaReader(new Reader(delta), at, this.#root), new Operations()];
     reader.read(operations);
     return { operations, actors: reader.actors };

@@ -42,9 +42,10 @@ const seenRow: SeenRow = ({ cursor, actors, context }, row, original, former) =>
   const last = context.originOf({ actor, seq: row.last });
   const start = context.originOf({ actor, seq: row.start }).seq;
   let named = original.find((cancelled) => actors[cancelled.actor] === last.actor);
-  // The original could not name what an omitted removal had already cancelled.
+  // The original could not name what an omitted or lost removal had already cancelled.
   const twin = former?.rows.find((other) => context.former.actors.name(other.actor) === last.actor);
-  if (twin !== undefined && context.refusedTimes.size > 0)
+  const remover = twin && context.former.actors.names[twin.remover];
+  if (twin && (context.refusedTimes.size > 0 || (remover && context.isLost({ actor: remover, seq: twin.removerSeq }))))
     named ??= { ...twin, last: Math.max(twin.cancelled, twin.start - 1), total: twin.baseline };
   if (named === undefined || named.last < start) return undefined;
   if (last.seq <= named.last) return { ...row };

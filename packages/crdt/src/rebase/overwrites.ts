@@ -26,7 +26,7 @@ import {
 import { copyChain } from "../kernel/store-copy.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 
-function dotsOf(store: Store | undefined): readonly RegisterDot[] {
+export function dotsOf(store: Store | undefined): readonly RegisterDot[] {
   if (store?.shape === SHAPE_REGISTER) return liveDots(store);
   return store?.shape === SHAPE_LOG ? store.entries : [];
 }
@@ -96,21 +96,22 @@ export type SeenRow = (
   former: CounterStore | undefined,
 ) => CancelledRow | false | undefined;
 
-/** Returns false if `seenRow` does. */
+/**
+ * Returns false if `seenRow` does. A removal that finds nothing is written too: the server may lose the event that has replaced
+ * its target, and the next rebase must then remove that.
+ */
 export function rewriteRemoval(operation: Operation, seenRow?: SeenRow): boolean {
   const { cursor, former, details, key } = operation;
   const map = cursor.find() as MapStore | undefined;
-  if (map === undefined) return true;
   const [formerMap, cancels] = [former.find() as MapStore | undefined, new Map(details.cancels)];
   const observation = new Observation(operation, seenRow);
-  const keys = details.code === OP_DELETE ? [key] : [...map.children.keys()];
+  const keys = details.code === OP_DELETE ? [key] : [...(map?.children.keys() ?? [])];
   const found = keys.map(
     (name) =>
-      [name, observation.chain(map.children.get(name), formerMap?.children.get(name), cancels.get(name))] as const,
+      [name, observation.chain(map?.children.get(name), formerMap?.children.get(name), cancels.get(name))] as const,
   );
   if (observation.isUncertain) return false;
-  if (observation.vector.size > 0 || found.some(([, rows]) => rows.length > 0))
-    remove(cursor, details.code, found, observation.vector);
+  remove(cursor, details.code, found, observation.vector);
   return true;
 }
 
@@ -159,7 +160,7 @@ function remove(
 ): void {
   const transaction = cursor.begin();
   const { delta, seq } = transaction;
-  const [own, map] = [cursor.state.own(transaction), cursor.find() as MapStore];
+  const [own, map] = [cursor.state.own(transaction), cursor.find() as MapStore | undefined];
   const listed = found.filter(([, cancels]) => code === OP_DELETE || cancels.length > 0);
   writeRemoval(cursor, delta, code === OP_DELETE ? found[0]?.[0] : undefined, vector, own);
   if (code !== OP_DELETE) delta.uint(listed.length);
@@ -168,7 +169,8 @@ function remove(
     writeCancels(cursor, delta, cancels, own);
   }
   for (const [key, cancels] of found) {
-    const first = map.children.get(key) as Store;
+    const first = map?.children.get(key);
+    if (map === undefined || first === undefined) continue;
     // `applyRemoval` cannot be rolled back, so it works on a copy.
     transaction.onRollback(reattach, map, key, first);
     map.children.set(
@@ -177,6 +179,6 @@ function remove(
     );
     applyRemoval(cursor.state.actors, map, key, { vector, cancels }, { actor: own, seq });
   }
-  prune(map);
+  if (map !== undefined) prune(map);
   cursor.open.endOperation(delta, map);
 }

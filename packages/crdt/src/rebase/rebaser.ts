@@ -37,7 +37,19 @@ export interface RebaseContext<State> {
   isLost(event: Dot): boolean;
   /** Of an actor and the actors of its rebased events, those of which no further event can ever reach a member. */
   retired(actor: Actor): readonly Actor[];
+  /** Asks to add the initial values of a row's omitted insertion to this event. Returns false if there are none to add. */
+  carries?(key: string): boolean;
+  /** Only the merged fields of these rows are rewritten. */
+  readonly only?: ReadonlySet<string | undefined>;
 }
+
+export interface RecoveredEvent<State> extends Stamp {
+  /** See `Rebaser.rewrite`. */
+  rewrite(state: State, transaction: Transaction, context: RebaseContext<State>): boolean;
+}
+
+/** What an operation does to a row. `put` writes all plain fields of an existing one, and `merge` changes a merged field. */
+export type RowEffect = "insert" | "put" | "update" | "merge" | "delete";
 
 /** @internal For the other packages of this project. */
 export interface Rebaser<State> {
@@ -48,8 +60,12 @@ export interface Rebaser<State> {
    * that `state` lacks; the caller then rolls the transaction back.
    */
   rewrite(state: State, delta: Uint8Array, at: Stamp, transaction: Transaction, context: RebaseContext<State>): boolean;
-  /** The top-level keys that an event names. */
-  keysOf?(delta: Uint8Array, at: Stamp): string[];
+  /** The top-level keys that an event names; with `effect`, the rows on which it has that effect. */
+  keysOf?(delta: Uint8Array, at: Stamp, effect?: RowEffect): string[];
+  /** What `former` still shows of a node's events, the oldest first; undefined if they cannot be rewritten. */
+  remains?(former: State, node: string, now: HybridTime): RecoveredEvent<State>[] | undefined;
+  /** Whether an event only adds to counters that any actor can also lower. */
+  onlyAdds?(delta: Uint8Array, at: Stamp): boolean;
   /** For documents: the delta of an event that changes nothing; see `writeNoOp`. */
   readonly noOp?: Uint8Array;
   /** For documents, whose changes have ids of their own: a delta with all that `state` lacks of `former`, if anything. */

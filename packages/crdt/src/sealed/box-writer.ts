@@ -78,7 +78,7 @@ export class BoxWriter {
   #reportLocked(): void {
     if (this.#hasReportedLocked || this.watcher?.notice === undefined || this.#opened.locked === 0) return;
     this.#hasReportedLocked = true;
-    const cause = "this device lacks their key, their writer had a wrong one, or they were damaged";
+    const cause = "their key is missing or wrong, or they are damaged";
     this.watcher.notice("NO_KEY", `some writes cannot be decrypted, and are kept but not shown: ${cause}`);
   }
 
@@ -108,7 +108,7 @@ export class BoxWriter {
       this.hasRotated ||= opened.underOldKeys !== undefined;
       return body;
     }
-    const obstacle = `a checkpoint of the encrypted state would have ${bytes} bytes, over the limit of ${max}, so the group is neither compacted nor resealed; divide it into several groups, or give the table partitions`;
+    const obstacle = `a checkpoint would have ${bytes} bytes, over the limit of ${max}, so the group is neither compacted nor resealed; divide it into several groups, or give the table partitions`;
     if (this.obstacle === undefined) this.watcher?.notice?.("LIMIT_EXCEEDED", obstacle);
     this.obstacle = obstacle;
     return undefined;
@@ -152,7 +152,7 @@ export class BoxWriter {
 
 /** Has the stamp of the engine's transaction, and the writer's buffer. */
 class InnerTransaction implements Transaction {
-  readonly delta: Writer;
+  declare readonly delta: Writer;
   readonly #writer: BoxWriter;
   readonly #outer: Transaction;
 

@@ -37,6 +37,8 @@ export interface Box extends Stamp {
   /** Undefined unless the box is a checkpoint. */
   readonly covers: VersionVector | undefined;
   readonly headBytes: number;
+  /** The key that has last opened the box. */
+  key?: Uint8Array | undefined;
 }
 
 export interface Checkpoint extends Box {
@@ -70,7 +72,7 @@ export function readBox({ actor, seq, time }: Stamp, bytes: Uint8Array): Box {
   if (kind !== CHANGE && kind !== CHECKPOINT) throw malformed(`an encrypted write is of the unknown kind ${kind}`);
   const covers = kind === CHECKPOINT ? VersionVector.decode(reader) : undefined;
   if (reader.left < CIPHER_BYTES) throw malformed("an encrypted write is too short");
-  return { actor, seq, time, bytes, covers, headBytes: reader.at };
+  return { actor, seq, time, bytes, covers, headBytes: reader.at, key: undefined };
 }
 
 /**
@@ -100,8 +102,10 @@ function associatedData(writer: Writer, at: Stamp, head: Uint8Array): Uint8Array
 
 /** The keys of one group and inner type, the newest first. */
 export class BoxKeys {
-  readonly cipher: Cipher;
-  readonly list: readonly [Uint8Array, ...Uint8Array[]];
+  declare readonly cipher: Cipher;
+  declare readonly list: readonly [Uint8Array, ...Uint8Array[]];
+  /** The keys that the group has continued with. Its earlier handles follow this chain. */
+  successor: BoxKeys | undefined;
   readonly #associated = new Writer();
   readonly #head = new Writer();
   readonly #plain = new Writer();
@@ -128,7 +132,7 @@ export class BoxKeys {
     const bytes = new Uint8Array(head.length + sealed.length);
     head.copyTo(bytes, 0);
     bytes.set(sealed, head.length);
-    return { actor: at.actor, seq: at.seq, time: at.time, bytes, covers, headBytes: head.length };
+    return { actor: at.actor, seq: at.seq, time: at.time, bytes, covers, headBytes: head.length, key: undefined };
   }
 
   /** Returns undefined if no key fits, or if the content is malformed. */

@@ -11,12 +11,12 @@ import { BoxWriter } from "./box-writer.ts";
  * dependencies are not authenticated, so they decide nothing here.
  */
 export class Opened {
-  readonly boxes: BoxSet;
-  readonly type: AnyCrdtType;
+  declare readonly boxes: BoxSet;
+  declare readonly type: AnyCrdtType;
   readonly writer: BoxWriter = new BoxWriter(this);
   readonly vector: VersionVector = new VersionVector();
-  keys: BoxKeys;
-  state: unknown;
+  declare keys: BoxKeys;
+  declare state: unknown;
   /** The open boxes that no other open box follows. */
   frontier: Map<Actor, number> = new Map();
   /** The size of the open changes that no checkpoint replaces. */
@@ -43,6 +43,21 @@ export class Opened {
     let count = this.#locked.length;
     for (const { size } of this.#waiting.values()) count += size;
     return count;
+  }
+
+  /** Whether all that cannot be shown are changes under unknown keys, on which nothing builds that these keys decrypt. */
+  get hasOnlyStrays(): boolean {
+    return this.vector.total() > 0 && this.locked === this.#locked.length && !this.#locked.some(isCheckpoint);
+  }
+
+  /** Counts the boxes within a vector that the newest key does not open. */
+  countOld(within: VersionVector = this.vector): number {
+    const isOld = (box: Box): boolean => {
+      // A checkpoint has made it needless to open the box.
+      if (box.key === undefined || !this.keys.list.includes(box.key)) box.key = this.keys.open(box)?.key;
+      return box.key !== this.keys.list[0];
+    };
+    return boxesOf(this.boxes).filter((box) => within.covers(box.actor, box.seq) && isOld(box)).length;
   }
 
   /** Whether the next box of an actor would open. */
@@ -74,7 +89,7 @@ export class Opened {
       this.underOldKeys = this.vector.clone();
       this.writer.hasRotated = false;
     }
-    this.keys = keys;
+    this.keys = this.keys.successor = keys;
     this.take(this.#locked.splice(0), touched);
   }
 
@@ -129,6 +144,7 @@ export class Opened {
 
   /** Records a box whose content is in the state. */
   follow({ box, follows, key }: Pick<OpenBox, "box" | "follows" | "key">): void {
+    box.key = key;
     const past = box.covers ?? follows;
     if (past.size > 0)
       for (const [actor, seq] of this.frontier) if (past.covers(actor, seq)) this.frontier.delete(actor);

@@ -3,12 +3,14 @@ import { malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import type { CrdtType } from "../type.ts";
 import { type BoxSet, addBox, boxesOf, decodeBoxes, encodeBoxes } from "./box-set.ts";
-import { type Box, readBox } from "./box.ts";
+import { type Box, isCheckpoint, readBox } from "./box.ts";
 
 /** The state of an encrypted group. Programs do not look into it. */
 export interface SealedState extends BoxSet {
   /** The decrypted state, in memory only; undefined without a key. */
   opened: { take(boxes: readonly Box[], touched: Set<string> | undefined): void } | undefined;
+  /** @internal Called after checkpoints of others were added, with the boxes from before. */
+  onCheckpoints?: (former: Box[], checkpoints: Box[]) => void;
 }
 
 /** What a node without keys can read of an encrypted group. */
@@ -22,8 +24,10 @@ export interface SealedSummary {
 }
 
 function take(state: SealedState, boxes: readonly Box[], touched?: Set<string>): SealedState {
+  const former = state.onCheckpoints && boxes.some(isCheckpoint) && boxesOf(state);
   const added = boxes.filter((box) => addBox(state, box));
   state.opened?.take(added, touched);
+  if (former) state.onCheckpoints?.(former, added.filter(isCheckpoint));
   return state;
 }
 

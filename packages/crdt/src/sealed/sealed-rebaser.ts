@@ -68,7 +68,7 @@ export function sealedRebaser(
 function documentMembers(
   inner: Rebaser<unknown>,
   openedOf: (state: SealedState) => Opened,
-): Pick<Rebaser<SealedState>, "difference" | "divide" | "keepDocument"> {
+): Pick<Rebaser<SealedState>, "difference" | "divide" | "keepDocument" | "restoring"> {
   if (inner.difference === undefined) return {};
   const divide: Rebaser<SealedState>["divide"] = (state, bytes, bytesMax) => {
     const opened = openedOf(state);
@@ -78,6 +78,7 @@ function documentMembers(
     return (inner.divide?.(opened.state, delta, room) ?? [delta]).map((part) => placeholder(opened, part));
   };
   return {
+    restoring: Reflect.get(inner, "restoring") as Required<Rebaser<SealedState>>["restoring"],
     difference(state, former) {
       const delta = inner.difference?.(openedOf(state).state, openedOf(former).state);
       return delta && placeholder(openedOf(state), delta);

@@ -3,7 +3,7 @@ import { equals } from "uint8arrays/equals";
 import { Writer } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import { rebaserOf } from "../rebase/kernel-rebaser.ts";
-import { registerRebaser } from "../rebase/documents.ts";
+import { type Rebaser, documentRebasers } from "../rebase/rebaser.ts";
 import type { AnyCrdtType, CrdtType, Encryption, MessageCipher, Transaction } from "../type.ts";
 import { boxesOf } from "./box-set.ts";
 import { TAIL_BYTES_MIN } from "./box-writer.ts";
@@ -13,7 +13,7 @@ import { type SealedState, sealedLog } from "./sealed-log.ts";
 import { sealedRebaser } from "./sealed-rebaser.ts";
 
 type Keys = readonly [Uint8Array, ...Uint8Array[]];
-type Sealed = CrdtType<SealedState, unknown, unknown>;
+type Sealed = CrdtType<SealedState, unknown, unknown> & { readonly encryption: Encryption<SealedState> };
 
 /** @internal For the other packages of this project. */
 export interface Sealing {
@@ -22,6 +22,8 @@ export interface Sealing {
   keysOf(group: string): Keys;
   /** The group's id, for error messages. */
   nameOf(group: string): string;
+  /** See `Encryption.attend`. A type that is bound to a group passes the result of `keysOf`. */
+  attend?(driver: object, use?: { readonly group: string; readonly keys: Keys; readonly isOpen: boolean }): void;
   /** For tests, which need frequent checkpoints. */
   readonly tailBytesMin?: number;
 }
@@ -46,57 +48,70 @@ export function sealedType<Value, Mutator extends View, View>(
   const forGroup = (group: string): Sealed => {
     const binding = { inner, sealing, group };
     const keys = sealing.keysOf(group);
-    const boxKeys = new BoxKeys(sealing.cipher, derive(binding, keys, "coppice sealed 1"));
-    return { ...withKeys(binding, boxKeys), messages: messageCipher(binding, keys), forGroup };
+    const boxKeys = new BoxKeys(sealing.cipher, keys.map((key) => boxKey(binding, key)) as unknown as Keys);
+    const type = withKeys(binding, boxKeys);
+    type.encryption.attend = (driver, isOpen = false) => sealing.attend?.(driver, { group, keys, isOpen });
+    return { ...type, messages: messageCipher(boxKeys), forGroup };
   };
   let unbound: Sealed | undefined;
   // The keys of the program are requested no earlier than needed.
   const open = (state: SealedState): SealedState => {
-    (unbound ??= forGroup("")).encryption?.unlock(state, { isShared: false, allowsLocked: true });
+    (unbound ??= forGroup("")).encryption.unlock(state, { isShared: false, allowsLocked: true });
     return state;
   };
-  return { ...withoutKeys(inner, open), forGroup } as CrdtType<SealedState, Value, Mutator, View>;
+  const type = withoutKeys(inner, open);
+  type.encryption.attend = (driver) => sealing.attend?.(driver);
+  return { ...type, forGroup } as CrdtType<SealedState, Value, Mutator, View>;
 }
 
-function derive({ inner, sealing, group }: Binding, keys: Keys, label: string): Keys {
+function derive({ inner, sealing, group }: Binding, key: Uint8Array, label: string): Uint8Array {
   const writer = new Writer();
   for (const part of [label, group, inner.name]) writer.string(part);
-  return keys.map((key) => sealing.cipher.derive(key, writer.peek())) as unknown as Keys;
+  return sealing.cipher.derive(key, writer.peek());
 }
 
-/** Derives its keys at first use, since most groups have no presence. */
-function messageCipher(binding: Binding, keys: Keys): MessageCipher {
-  const { cipher } = binding.sealing;
-  let derived: Keys | undefined;
-  const own = (): Keys => (derived ??= derive(binding, keys, "coppice sealed messages 1"));
+/** For each key of boxes, that of messages. It is derived at first use, since most groups have no presence. */
+const messageKeys = new WeakMap<Uint8Array, () => Uint8Array>();
+
+function boxKey(binding: Binding, key: Uint8Array): Uint8Array {
+  const derived = derive(binding, key, "coppice sealed 1");
+  let forMessages: Uint8Array | undefined;
+  messageKeys.set(derived, () => (forMessages ??= derive(binding, key, "coppice sealed messages 1")));
+  return derived;
+}
+
+/** Uses the keys that the group has now, whichever handle has brought them. */
+function messageCipher(first: BoxKeys): MessageCipher {
+  let keys = first;
+  const { cipher } = keys;
+  const own = (): Keys => {
+    while (keys.successor !== undefined) keys = keys.successor;
+    return keys.list.map((key) => messageKeys.get(key)?.()) as unknown as Keys;
+  };
   const associated = { presence: Uint8Array.of(1), broadcast: Uint8Array.of(2) };
   return {
     seal: (message, kind) => cipher.encrypt(own()[0], message, associated[kind]),
-    open: (message, kind) =>
-      own().reduce<Uint8Array | undefined>(
-        (plain, key) => plain ?? cipher.decrypt(key, message, associated[kind]),
-        undefined,
-      ),
+    open(message, kind) {
+      let plain: Uint8Array | undefined;
+      for (const key of own()) plain ??= cipher.decrypt(key, message, associated[kind]);
+      return plain;
+    },
   };
 }
 
-function openedOf({ opened }: SealedState): Opened {
+export function openedOf({ opened }: SealedState): Opened {
   if (opened instanceof Opened) return opened;
   throw new CrdtError("NO_KEY", "this encrypted state was not opened with a key");
 }
 
 /** The members that use the keys which a state was opened with. `open` decrypts a new state. */
-function withoutKeys(
-  inner: AnyCrdtType,
-  open: (state: SealedState) => SealedState,
-): Sealed & { encryption: Encryption<SealedState> } {
+function withoutKeys(inner: AnyCrdtType, open: (state: SealedState) => SealedState): Sealed {
   const through =
     <Inner>(mutator: (state: Inner, transaction: Transaction) => unknown): Sealed["mutator"] =>
     (state, transaction) => {
       const opened = openedOf(state);
       if (!opened.canFollow(transaction.actor, transaction.seq)) {
-        const message =
-          "this node's last write to the group cannot be decrypted; open the group with the newest key in the list";
+        const message = "this node's last write to the group cannot be decrypted; add the newest key";
         throw new CrdtError("NO_KEY", message);
       }
       return mutator(opened.state as Inner, opened.writer.within(transaction));
@@ -131,7 +146,7 @@ function withoutKeys(
       through,
       checkReadable,
       unlock() {
-        throw new TypeError("an encrypted type must be bound to a group with forGroup");
+        throw new TypeError("call forGroup first");
       },
       unsettledBytes(state) {
         const { writer } = openedOf(state);
@@ -155,13 +170,15 @@ function withKeys(binding: Binding, keys: BoxKeys): Sealed {
       unlock(state, options) {
         unlock(binding, keys, state, options);
         const used = openedOf(state).keys;
+        if (used !== keys) keys.successor = used;
         return engineTypes.get(used) ?? withKeys(binding, used);
       },
     },
   };
   engineTypes.set(keys, type);
   const rebaser = rebaserOf(binding.inner);
-  if (rebaser !== undefined) registerRebaser(Reflect.get(type, "apply"), sealedRebaser(rebaser, keys, openedOf));
+  if (rebaser !== undefined)
+    documentRebasers.set(Reflect.get(type, "apply"), sealedRebaser(rebaser, keys, openedOf) as Rebaser<never>);
   return type;
 }
 
@@ -239,24 +256,3 @@ function merge(known: Keys, given: Keys): Keys {
   const isBehind = known.includes(same[0] as Uint8Array) && !same.includes(known[0]);
   return [...new Set(isBehind ? [...known, ...same] : [...same, ...known])] as unknown as Keys;
 }
-
-/**
- * The decrypted side of a state, for `sealStatus` and `reseal`.
- *
- * @internal For the other packages of this project.
- */
-export const sealedState: {
-  locked(state: SealedState): number;
-  /** Call in a `mutate` callback: its event becomes a checkpoint. Returns a function that throws if that has failed. */
-  reseal(state: SealedState): () => void;
-} = {
-  locked: (state) => openedOf(state).locked,
-  reseal(state) {
-    const { writer, vector } = openedOf(state);
-    if (vector.total() === 0) return () => {};
-    writer.isResealing = true;
-    return () => {
-      if (writer.obstacle !== undefined) throw new CrdtError("LIMIT_EXCEEDED", writer.obstacle);
-    };
-  },
-};

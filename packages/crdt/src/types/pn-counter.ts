@@ -2,7 +2,7 @@ import { addToCounter, amountMax, checkInteger, readCounter } from "../kernel/co
 import type { Cursor } from "../kernel/cursor.ts";
 import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
 import { KIND_PNCOUNTER } from "../kernel/kinds.ts";
-import { COUNTER_RULES } from "../rebase/increments.ts";
+import { SIGNED_COUNTER_RULES } from "../rebase/increments.ts";
 
 /** Reads a counter. */
 export interface PnCounterView {
@@ -71,5 +71,5 @@ export const pnCounter: NestableType<number, PnCounterMutator, PnCounterView> = 
   "pncounter",
   { kind: KIND_PNCOUNTER, bind: (cursor) => new PnCounterCursor(cursor), read: readCounter },
   ["increment", "decrement", "get", "update"],
-  COUNTER_RULES,
+  SIGNED_COUNTER_RULES,
 );

@@ -9,6 +9,7 @@
  * | mark `field`                | the field was written, or taken out, with this write                                |
  * | mark `[field, time]`        | it was at that time                                                                 |
  * | mark `true`                 | a rebase must not make this write an insertion; readers ignore it                   |
+ * | a second mark `true`        | it may, with the initial values of the omitted insertion                            |
  *
  * A field is its index among the keys of the row, or its name where the row lacks it. A field that a default filled in
  * gets its former time plus one half: it wins over the former value, and loses against every edit of that value.
@@ -59,9 +60,16 @@ export interface RowMapMutator<Row, FieldMutator> extends RowMapView<Row> {
    *
    * @param filled fields of an existing row that a default or a migration changed; they lose against a concurrent edit
    * @param named the fields that the caller means to write; by default all, also those that `row` lacks
-   * @param needsRow whether the write must be set aside if the row's insertion is
+   * @param needsRow whether the write must be set aside if the row's insertion is; `values`: it takes over that
+   * insertion's initial values instead
    */
-  set(key: string, row: StoredRow, filled?: readonly string[], named?: readonly string[], needsRow?: boolean): boolean;
+  set(
+    key: string,
+    row: StoredRow,
+    filled?: readonly string[],
+    named?: readonly string[],
+    needsRow?: boolean | "values",
+  ): boolean;
   /** Returns the mutators of a row's merged fields, which are visible once the row exists. */
   at(key: string): FieldMutator;
   /** Removes a row, with all its known writes, and returns whether it existed. */
@@ -191,7 +199,13 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
     return readRows(this.#fields, mapAt(this.#cursor));
   }
 
-  set(key: string, row: StoredRow, filled?: readonly string[], named?: readonly string[], needsRow = false): boolean {
+  set(
+    key: string,
+    row: StoredRow,
+    filled?: readonly string[],
+    named?: readonly string[],
+    needsRow?: boolean | "values",
+  ): boolean {
     const transaction = this.#cursor.begin();
     if (!isRecord(row)) throw new TypeError("a row is an object of plain data by field");
     const register = registerOf(mapAt(this.#cursor)?.children.get(key));
@@ -205,7 +219,7 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
         time >= from && Number.isInteger(time) && named?.includes(field) !== false;
       value =
         named === undefined && seen.base >= from
-          ? [row, transaction.time, ...(needsRow ? [true] : [])]
+          ? [row, transaction.time, ...(needsRow ? [true, needsRow === "values"] : [])]
           : written(seen, row, filled, repeats);
     }
     if (changes !== undefined) writeChildRegister(this.#cursor, key, KIND_MVREGISTER, value);

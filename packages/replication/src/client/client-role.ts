@@ -1,12 +1,14 @@
 // The role of a node with the option `credential`: it links to one server, which decides its permissions.
 import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@coppice/storage";
+// For the order, see `index.ts`.
+import { ClientSession } from "./client-session.ts";
 import type { CredentialSource } from "../access/access-options.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { ServerLink } from "../core/client/link.ts";
 import type { Group } from "../core/directory/group.ts";
 import { isRecounting } from "../core/group/actor-layout.ts";
 import { actorsWith } from "../core/group/write-ids.ts";
-import { nodeDigits } from "../core/node-name.ts";
+import { isRandomId, nodeDigits } from "../core/node-name.ts";
 import { RETAINED_INDEX } from "../core/client/writes/retained-runs.ts";
 import { ReplicationError } from "../error.ts";
 import { known } from "../node/groups.ts";
@@ -18,7 +20,6 @@ import type { SignalOptions } from "../option-checks.ts";
 import type { PeerId } from "../transport.ts";
 import { waitFor } from "../waiting.ts";
 import type { Watchers } from "../watchers.ts";
-import { ClientSession } from "./client-session.ts";
 import { readLevels } from "./stored-levels.ts";
 import { readOutbox } from "./stored-outbox.ts";
 
@@ -66,14 +67,19 @@ class ClientRole extends LocalRole {
     this.#link.claim();
     const isRenamed = former?.nodeId !== driver.id;
     const isFirst = former !== undefined && (isRenamed || this.#link.isBeforeFirstLogin);
+    const wasGuest = former !== undefined && isRenamed && this.#link.isBeforeFirstLogin;
     // A guest may also have come between two logins. It does not update the outbox, and does not mark its actors.
     const node = stored && stored.start !== former?.starts && nodeDigits(driver.id);
     const mayBeUnsent = (group: Group): boolean =>
       isFirst || (!!node && !this.#lacks(group.key, "read") && !actorsWith(group.vector, node).every(isRecounting));
     // A server takes no events of another node, and no snapshot, in which release 0.2.0 leaves a guest's writes. As lacking events
-    // they count as unsent, until it has them or they are set aside.
+    // they count as unsent, until it has them, or they are rebased or set aside.
     for (const group of isFirst || node ? driver.core.groups.values() : [])
-      if (group.hasJournalTail ? isRenamed : !group.isEmpty && mayBeUnsent(group)) outbox.edit(group).lackedMs ??= 0;
+      if (group.hasJournalTail ? isRenamed : !group.isEmpty && mayBeUnsent(group)) {
+        outbox.edit(group).lackedMs ??= 0;
+        if (wasGuest) outbox.edit(group).isGuest = true;
+      }
+    if (wasGuest && isRandomId(former.nodeId)) outbox.record.guest = nodeDigits(former.nodeId);
     // The record must name this start, or the next one would not trust it.
     outbox.changed();
     if (!isFirst) return this.saveFiles();

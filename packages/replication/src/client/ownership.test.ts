@@ -134,7 +134,7 @@ describe("writes before the sign-up", () => {
     expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x" });
   });
 
-  test("arrive from a store that has the random id of an earlier release, whose own writes are set aside", async () => {
+  test("arrive from a store that has the random id of an earlier release, with the writes in its snapshot", async () => {
     await using site = new Site();
     const server = await site.serve();
     // A member without a transport gets such an id, and takes a snapshot, as those clients did.
@@ -149,9 +149,20 @@ describe("writes before the sign-up", () => {
       await (await guest.open(id, notes)).mutate((map) => map.set("later", "y"));
     }
     const ann = await site.signIn({ credential: "ann" }, await site.transportId());
+    await expect.poll(() => saveState(ann).getSnapshot()).toEqual(SAVED);
+    for (const id of ids)
+      expect((await server.open(id, notes)).value()).toEqual({ later: "y", ...(id === ID && { offline: "x" }) });
+  });
+
+  test("under another id are set aside if the account's group is in a later epoch", async () => {
+    await using site = new Site();
+    const server = await site.serve();
+    await write(server);
+    await server.delete(ID);
+    await write(server, true);
+    await write(await site.visit());
+    const ann = await site.signIn({ credential: "ann" });
     await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
-    for (const id of ids) expect((await server.open(id, notes)).value()).toEqual({ later: "y" });
-    expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x", later: "y" });
   });
 
   // An even epoch is a deletion, and the account has no group in epoch 0.
@@ -263,10 +274,15 @@ describe("an opaque credential that changes between an offline write and the con
     return told;
   }
 
-  async function serve(site: Site, isRevoked = () => false): Promise<string[]> {
+  async function serve(
+    site: Site,
+    isRevoked = () => false,
+    fails?: (credential: string) => boolean,
+  ): Promise<string[]> {
     const authors: string[] = [];
     const access: Access = {
-      identify: (credential) => (credential.startsWith("ann") && isRevoked() ? undefined : identify(credential)),
+      identify: (credential) =>
+        credential.startsWith("ann") && isRevoked() ? undefined : identify(fails?.(credential) ? "throws" : credential),
       onWrite: ({ user, group }) => void (group[1] === ID[1] && authors.push(user.id)),
     };
     await site.server({ types, access });
@@ -305,22 +321,66 @@ describe("an opaque credential that changes between an offline write and the con
     await expect.poll(() => authors).toEqual(["ann"]);
   });
 
-  test.each([
-    ["ann@1", "ann"],
-    ["ann@revoked", "ann"],
-    ["ann@throws", "ann"],
-    ["bob@1", "bob"],
-  ])("gives a write between two renewals under %s to %s", async (between, author) => {
-    await using site = new Site();
-    const authors = await serve(site);
-    await site.signIn({ credential: () => "ann@0" });
-    let [token, fetched] = ["ann@0", ""];
-    const device = await site.visit({ credential: () => (fetched = token) });
+  /** After a login with `last`, writes offline under `between`, and renews to another credential of Ann. */
+  async function renewTwice(site: Site, last: string, between: string): Promise<BaseNode> {
+    await site.signIn({ credential: () => last });
+    let [token, fetched] = [last, ""];
+    const device = await site.visit({ credential: () => (fetched = token), heartbeatMs: 10 });
     for (token of [between, "ann@2"]) {
       device.renewCredential();
       await expect.poll(() => fetched).toBe(token);
       if (token === between) await write(device);
     }
+    return device;
+  }
+
+  test.each(["ann", "bob"])("keeps a write of %s while identify fails for its credential", async (user) => {
+    await using site = new Site();
+    let isDown = true;
+    const authors = await serve(site, undefined, (credential) => isDown && credential.endsWith("@1"));
+    const device = await renewTwice(site, "ann@0", `${user}@1`);
+    const server = await device.connect("memory:/server-clients");
+    await confirm(device);
+    expect([authors, saveState(device).getSnapshot().hasUnsent]).toEqual([[], true]);
+    isDown = false;
+    await device.disconnect(server);
+    await device.connect("memory:/server-clients");
+    await confirm(device);
+    if (user === "bob") await site.signIn({ credential: "bob" });
+    await expect.poll(() => authors).toEqual([user]);
+  });
+
+  test("asks for the user of a write again when an outage of identify ends", async () => {
+    await using site = new Site();
+    let isDown = false;
+    const authors = await serve(site, undefined, (credential) => (isDown &&= credential !== "ann@2"));
+    const device = await renewTwice(site, "ann@0", "bob@1");
+    isDown = true;
+    await device.connect("memory:/server-clients");
+    await confirm(device);
+    await site.signIn({ credential: "bob" });
+    await expect.poll(() => authors).toEqual(["bob"]);
+  });
+
+  test("leaves a write between two expiring credentials with the last user after a restart", async () => {
+    await using site = new Site();
+    const authors = await serve(site);
+    await renewTwice(site, "ann@!0", "ann@!1");
+    await site.signIn({ credential: () => "ann@!3" });
+    await expect.poll(() => authors).toEqual(["ann"]);
+  });
+
+  test.each([
+    ["ann@1", "ann", "ann@0"],
+    ["ann@revoked", "ann", "ann@0"],
+    ["bob@1", "bob", "ann@0"],
+    ["ann@!1", "ann", "ann@!0"],
+    ["ann@revoked", "ann", "ann@!0"],
+    ["bob@!1", "bob", "ann@!0"],
+  ])("gives a write between two renewals under %s to %s (last login: %s)", async (between, author, last) => {
+    await using site = new Site();
+    const authors = await serve(site);
+    const device = await renewTwice(site, last, between);
     await device.connect("memory:/server-clients");
     await confirm(device);
     if (author === "bob") await site.signIn({ credential: "bob" });

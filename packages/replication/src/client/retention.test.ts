@@ -395,3 +395,15 @@ describe("retained runs", () => {
     expect(await site.retained("ann")).toEqual([]);
   });
 });
+
+test("a closed group whose last write exceeds the limit of retention is sent to a restored server", async () => {
+  await using site = new Site();
+  await site.serve();
+  await (
+    await (await site.device("ann")).open(ID, log)
+  ).mutate((entries) => ["x", "y"].map((each) => entries.append(each.repeat(6e5))), TAKEN);
+  await site.stop("ann");
+  const there = await (await site.serve(EMPTY)).open(ID, log);
+  await site.device("ann");
+  await expect.poll(() => there.value().length).toBe(2);
+});

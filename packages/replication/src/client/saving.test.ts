@@ -332,6 +332,8 @@ describe("a server that was restored", () => {
         line.drain();
       }
       await site.stop("server");
+      // Otherwise the last drain could still send the entry.
+      await expect.poll(() => device.login).toBe("offline");
       line.isNarrow = false;
       if (restarts) device = await site.device();
       site.serverDisk = new SimulatedDisk();

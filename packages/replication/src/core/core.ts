@@ -84,7 +84,7 @@ export class Core {
   declare readonly levels: OwnLevels;
   declare readonly role: CoreRole;
   /** By epoch. */
-  readonly #actors = new Map<number, Actor>();
+  readonly actors: Map<number, Actor> = new Map();
   /** For intervals: the wall clock may be set back. */
   readonly #steadyNow: () => number;
   readonly #tickClock: TickClock;
@@ -100,7 +100,7 @@ export class Core {
     this.#effects = options.effects;
     this.#steadyNow = steadyClock(() => options.now());
     this.#tickClock = new TickClock(() => options.now() + (this.role.clockOffsetMs ?? 0));
-    this.#actors.set(1, options.actor(false));
+    this.actors.set(1, options.actor(false));
     this.levels = new OwnLevels(
       () => options.now(),
       (key) => {
@@ -211,7 +211,7 @@ export class Core {
       },
       forgets: ({ key }) => {
         // A peer may have own events that are removed here: their actor must not number from 1 again.
-        this.#actors.clear();
+        this.actors.clear();
         for (const { requests } of this.peerTable.members.values()) requests.forgotten.add(key);
       },
       role: () => this.role,
@@ -250,9 +250,9 @@ export class Core {
    * in both epochs, two events would have one id.
    */
   #actorIn(epoch = 1): Actor {
-    const actor = this.#actors.get(epoch) ?? this.#options.actor(true);
-    if (this.#actors.size > EPOCH_ACTORS_MAX) this.#actors.clear();
-    this.#actors.set(epoch, actor);
+    const actor = this.actors.get(epoch) ?? this.#options.actor(true);
+    if (this.actors.size > EPOCH_ACTORS_MAX) this.actors.clear();
+    this.actors.set(epoch, actor);
     return actor;
   }
 

@@ -17,6 +17,8 @@ import { arrivalOf } from "./group/arrival.ts";
 import type { GroupEngine } from "./group/engine.ts";
 import { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
 import { ClockGuard } from "./peers/clock-guard.ts";
+import { UnknownTopics } from "./peers/unknown-topics.ts";
+import { QuietComparisons } from "./peers/quiet-links.ts";
 import { Neighbours } from "./peers/neighbours.ts";
 import { PeerDifferences } from "./peers/peer-differences.ts";
 import { PeerExchange } from "./peers/peer-exchange.ts";
@@ -65,6 +67,7 @@ export class MemberProtocol implements CoreRole {
   clients: ClientProtocol | undefined;
   #compareAt: number;
   readonly #meters = new Map<PeerId, PeerMeter>();
+  readonly #quiet: QuietComparisons;
   readonly #warnings: ActorWarnings;
   readonly #environment: RoleEnvironment;
   readonly #verification: Verification;
@@ -108,12 +111,16 @@ export class MemberProtocol implements CoreRole {
     );
     environment.catchUp.writerOf = writerOf;
     core.peers.selectors = new Selectors();
+    const topics = new UnknownTopics(core);
+    core.peers.passesOn = (key) => topics.takes(key);
     core.peers.encoderFor = encoderFor;
     const conflicts = new DotConflicts(core);
     environment.gossip.onKnown = (...known) => conflicts.check(...known);
     environment.table.changeListeners.add((key) => this.changes.note(key));
     antiEntropy.requests.onIdle = (peer, since) => stealRequests(core, antiEntropy.requests, peer, since);
     antiEntropy.missing.onIdle = (peer, since) => stealWanted(core, antiEntropy.missing, peer, since);
+    this.#quiet = new QuietComparisons(environment.syncIntervalMs);
+    environment.table.changeListeners.add(() => this.#quiet.changed());
     this.#warnings = new ActorWarnings(core);
     this.#compareAt = core.now() + environment.syncIntervalMs;
   }
@@ -124,7 +131,7 @@ export class MemberProtocol implements CoreRole {
       ...this.#environment,
       responder: this.responder,
       confirmations: this.confirmations,
-      mayWrite: () => !this.clock.isAhead,
+      mayWrite: () => !this.clock.isWrong,
       isKnownType: (name) => this.#environment.table.type(name) !== undefined,
     }));
   }
@@ -218,7 +225,7 @@ export class MemberProtocol implements CoreRole {
     core.selection.tick();
     const greeted = [...core.peers.members.values()].filter(({ hello }) => hello !== undefined);
     const peer = greeted[Math.floor(random() * greeted.length)];
-    if (peer === undefined) return;
+    if (peer === undefined || !this.#quiet.take(peer, now)) return;
     antiEntropy.begin(peer);
     this.exchange.tell(peer);
   }
@@ -246,6 +253,7 @@ export class MemberProtocol implements CoreRole {
   }
 
   admit(peer: Peer, message: Message): Message | undefined {
+    this.#quiet.heard(peer, message);
     return this.membership.admit(peer, message);
   }
 
@@ -257,7 +265,7 @@ export class MemberProtocol implements CoreRole {
 
   #onHeartbeat(peer: Peer, message: Heartbeat): void {
     this.neighbours.onHeartbeat(peer, message);
-    peer.clockAheadMs = message.now - this.#environment.core.wallNow();
+    this.clock.heard(peer, message.now);
   }
 
   greet(peer: Peer): void {

@@ -16,3 +16,8 @@ export function nodeDigits(id: PeerId): string {
 export function isActorOf(actor: Actor, id: PeerId): boolean {
   return actorNode(actor) === nodeDigits(id);
 }
+
+/** Whether an id is the random one of a node that has never had a transport. */
+export function isRandomId(id: string): boolean {
+  return /^[\da-f]{32}$/.test(id);
+}

@@ -39,6 +39,7 @@ export const NOTICE_CODES: readonly string[] = [
   "LIMIT_EXCEEDED",
   "MALFORMED_FRAME",
   "MANY_ACTORS",
+  "MEMBERS_CHANGED",
   "MEMBER_MISSING",
   "MOVED_ASIDE",
   "NOT_ADMITTED",

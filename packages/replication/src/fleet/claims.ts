@@ -1,12 +1,12 @@
 // Names that one server holds at a time: idempotency keys until their receipts are stored, locks, and clients.
-import { type Receipt, encodeGroupId } from "@coppice/storage";
 import { abortable, backoffMs } from "@coppice/storage/basics";
 import type { ClaimAnswer, SharedAppend, SharedClaim } from "@coppice/storage/fleet";
 import { bytesToHex, randomBytes, sha256, utf8ToBytes } from "../bytes.ts";
 import { ReplicationError, closed } from "../error.ts";
+import { isLocked } from "./client-claims.ts";
 import { type FleetEnvironment, isFatal, pause, unreachable } from "./environment.ts";
 
-/** Another server may take a claim over after this long. The next append that depends on it then ends this server. */
+/** Another server may take a claim over after this long. The writes that depend on it are then rolled back. */
 const CLAIM_MS = 30_000;
 /** With 0, the name would be busy for a claim that began before the last append, or after the journal's clock was set back. */
 const EXPIRED_MS = -5 * 60_000;
@@ -16,39 +16,85 @@ const RECEIPT_WAIT_MS = 2000;
 const RETRY_MS_MAX = 100;
 const RELEASE_TRIES = 5;
 
+interface Held {
+  readonly claim: SharedClaim;
+  /** The group whose writes depend on it. */
+  readonly key: string;
+  /** From when another server may have taken it over, by `performance.now()`. */
+  expiresAt: number;
+  isLost: boolean;
+  /** Of a receipt whose commit has begun. */
+  body?: Uint8Array;
+}
+
+/** A receipt in a commit. */
+export interface StoredReceipt {
+  readonly held: Held;
+  /** Whether its write was rolled back. */
+  readonly isRefused: () => boolean;
+}
+
 export class Claims {
   readonly #environment: FleetEnvironment;
-  readonly #receipts = new Map<string, SharedClaim>();
-  readonly #locks = new Set<SharedClaim>();
+  readonly #lost: (key: string) => void;
+  readonly #held = new Set<Held>();
+  /** Those of them that another server has taken over. */
+  readonly #gone = new Set<Held>();
+  /** By name, until their commit begins. */
+  readonly #receipts = new Map<string, Held>();
   /** By name, the turn of the last local caller. Callers on one server wait here, not in the database. */
   readonly #turns = new Map<string, Promise<unknown>>();
   /** Appends in progress, which may depend on a lock. */
   readonly #appends = new Set<Promise<unknown>>();
-  /** By owner, for the receipts that are claimed and not yet stored: from when another server may take the claim over. */
-  readonly #expiries = new Map<string, number>();
   readonly #releases = new Set<Promise<void>>();
 
-  constructor(environment: FleetEnvironment) {
+  /** `lost` is called with the key of a group whose claim another server has taken over. */
+  constructor(environment: FleetEnvironment, lost: (key: string) => void) {
+    this.#lost = lost;
     this.#environment = environment;
   }
 
   /** The receipt of a name; undefined once this server has claimed the name. Rejects with `TIMEOUT` while another request has it. */
-  async receipt(name: string): Promise<Uint8Array | undefined> {
+  async receipt(key: string, name: string): Promise<Uint8Array | undefined> {
     const claim = newClaim("receipt", name);
     const expiresAt = performance.now() + CLAIM_MS;
     const answer = await this.#claim(claim, RECEIPT_WAIT_MS, undefined);
     if (answer === "busy")
       throw new ReplicationError("TIMEOUT", "another request with this idempotency key is in progress; try again");
     if (answer !== "claimed") return answer;
-    this.#receipts.set(name, claim);
-    this.#expiries.set(claim.owner, expiresAt);
+    if (performance.now() >= expiresAt) {
+      // Another server may have made the write by now, and this one may have read it.
+      void this.#release(claim);
+      throw unreachable(this.#environment.journal, "a claim has expired before its answer arrived");
+    }
+    this.#receipts.set(name, this.#hold(claim, key, expiresAt));
     return undefined;
   }
 
+  #hold(claim: SharedClaim, key: string, expiresAt: number): Held {
+    const held = { claim, key, expiresAt, isLost: false };
+    this.#held.add(held);
+    return held;
+  }
+
   releaseReceipt(name: string): void {
-    const claim = this.#receipts.get(name);
+    const held = this.#receipts.get(name);
     this.#receipts.delete(name);
-    if (claim !== undefined) void this.#release(claim);
+    if (held !== undefined) void this.free(held);
+  }
+
+  /** The commit of a receipt begins. Call {@link free} when it has ended. */
+  takeReceipt(name: string, body: Uint8Array): Held {
+    const held = this.#receipts.get(name);
+    if (held === undefined) throw new TypeError("a receipt is kept whose name was not claimed; call find first");
+    this.#receipts.delete(name);
+    return Object.assign(held, { body });
+  }
+
+  /** Does nothing for a receipt that was stored. */
+  async free(held: Held): Promise<void> {
+    this.#gone.delete(held);
+    if (this.#held.delete(held)) await this.#release(held.claim);
   }
 
   /** See `Fleet.lock`. `committed` resolves once all writes made so far are. */
@@ -58,6 +104,7 @@ export class Claims {
     committed: () => Promise<unknown>,
   ): Promise<() => Promise<void>> {
     const claim = newClaim("lock", bytesToHex(sha256(utf8ToBytes(name))).slice(0, 32));
+    const expiresAt = performance.now() + CLAIM_MS;
     const former = this.#turns.get(name);
     let pass = (): void => {};
     const turn = Promise.all([former, new Promise<void>((resolve) => (pass = resolve))]).then(() => {
@@ -71,10 +118,11 @@ export class Claims {
       pass();
       throw error;
     }
-    this.#locks.add(claim);
+    const held = this.#hold(claim, name, expiresAt);
     return async () => {
       await committed();
-      if (!this.#locks.delete(claim)) return;
+      this.#gone.delete(held);
+      if (!this.#held.delete(held)) return;
       await Promise.allSettled(this.#appends);
       await this.#release(claim);
       pass();
@@ -88,50 +136,83 @@ export class Claims {
     throw new ReplicationError("TIMEOUT", `another server holds the ${kind} ${name}; try again`);
   }
 
-  /** Runs an append that stores receipts, with the claims of those and of the locks. Each attempt asks for them again. */
+  /** Runs an append that stores receipts and has parts of some groups, with the claims on which those depend. */
   async during(
-    receipts: readonly Receipt[],
-    parts: NonNullable<SharedAppend["parts"]>,
-    isRefused: (receipt: Receipt) => boolean,
-    append: (claims: () => NonNullable<SharedAppend["claims"]>) => Promise<ReadonlyMap<string, number>>,
+    receipts: readonly StoredReceipt[],
+    parts: Pick<ReadonlySet<string>, "has">,
+    append: (claims: NonNullable<SharedAppend["claims"]>) => Promise<ReadonlyMap<string, number>>,
   ): Promise<ReadonlyMap<string, number>> {
-    const keys = new Set(receipts.length === 0 ? [] : parts.map(({ key }) => key));
-    const stored = receipts.map(({ id, name, body }) => {
-      const claim = this.#receipts.get(name);
-      if (claim === undefined) throw new TypeError("a receipt is kept whose name was not claimed; call find first");
-      this.#receipts.delete(name);
-      const key = encodeGroupId(id);
-      return { ...claim, lifetimeMs: RECEIPT_MS, body, part: keys.has(key) ? key : undefined };
-    });
-    const locks = [...this.#locks];
-    const counting = (): typeof stored => stored.filter((_, at) => !isRefused(receipts[at] as Receipt));
-    const appending = append(() => [...counting(), ...locks]);
+    const counting = receipts.filter(({ isRefused }) => !isRefused()).map(({ held }) => held);
+    const locks = [...this.#held].filter(
+      ({ claim, key, isLost }) => claim.kind === "lock" && !isLost && parts.has(key),
+    );
+    const appending = append([
+      ...counting.map(({ claim, key, body }) => ({
+        ...claim,
+        lifetimeMs: RECEIPT_MS,
+        body,
+        part: parts.has(key) ? key : undefined,
+      })),
+      ...locks.map(({ claim }) => claim),
+    ]);
     this.#appends.add(appending);
-    try {
-      const heads = await appending;
-      const kept = new Set(counting().filter(({ part }) => part === undefined || heads.has(part)));
-      for (const claim of stored) if (!kept.has(claim)) void this.#release(claim);
-      return heads;
-    } finally {
-      this.#appends.delete(appending);
-      for (const { owner } of stored) this.#expiries.delete(owner);
-    }
+    const heads = await appending.finally(() => this.#appends.delete(appending));
+    for (const held of counting) if (!parts.has(held.key) || heads.has(held.key)) this.#held.delete(held);
+    return heads;
   }
 
-  /**
-   * Waits for the appends in progress if a claim may have expired. Another server may have repeated its write, which memory
-   * then holds twice. Rejects if that has ended this server.
-   */
-  async whenCertain(): Promise<void> {
-    const [oldest] = this.#expiries.values();
-    if (oldest !== undefined && oldest <= performance.now()) await Promise.all(this.#appends);
+  /** Whether a request that has lost its claim may still write to a group. */
+  hasLost(key: string): boolean {
+    return this.#gone.size > 0 && [...this.#gone].some((held) => held.key === key);
+  }
+
+  /** The database may have lost the claims. */
+  expireAll(): void {
+    for (const held of this.#held) held.expiresAt = Number.NEGATIVE_INFINITY;
+  }
+
+  /** As {@link check}, for the claims that another server can have taken over. */
+  async checkExpired(isWanted: (key: string) => boolean): Promise<void> {
+    const expired = [...this.#held].filter(({ key, expiresAt }) => expiresAt <= performance.now() && isWanted(key));
+    await Promise.all(expired.map((held) => this.#renew(held)));
+  }
+
+  /** Renews the claims of some groups, and reports those that are lost. An append does not tell which claim has failed it. */
+  async check(keys: ReadonlySet<string>): Promise<void> {
+    await Promise.all([...this.#held].filter(({ key }) => keys.has(key)).map((held) => this.#renew(held)));
+  }
+
+  async #renew(held: Held): Promise<void> {
+    if (held.isLost) return;
+    const expiresAt = performance.now() + CLAIM_MS;
+    const isOwn = await this.#isOwn(held);
+    // Its request has ended meanwhile, and the question may have claimed the name again.
+    if (!this.#held.has(held)) return held.claim.kind === "lock" ? undefined : void this.#release(held.claim);
+    if (isOwn) return void (held.expiresAt = expiresAt);
+    held.isLost = true;
+    this.#gone.add(held);
+    this.#lost(held.key);
+  }
+
+  /** A free idempotency key can be taken again, since nobody has used it. A free lock may have been used. */
+  async #isOwn(held: Held): Promise<boolean> {
+    const { journal } = this.#environment;
+    if (held.claim.kind === "lock") {
+      return await journal.append({ claims: [held.claim] }).then(
+        () => true,
+        (error: unknown) => (isLocked(error) ? false : Promise.reject(error)),
+      );
+    }
+    const answer = await journal.claim(held.claim);
+    if (typeof answer === "string") return answer === "claimed";
+    // Only the reply to this server's append was lost.
+    return answer.length === held.body?.length && held.body.every((byte, at) => byte === answer[at]);
   }
 
   /** Frees what this server still holds, so that others need not wait for it to expire. */
   async releaseAll(): Promise<void> {
-    for (const claim of [...this.#receipts.values(), ...this.#locks]) void this.#release(claim);
+    for (const held of this.#held) void this.free(held);
     this.#receipts.clear();
-    this.#locks.clear();
     await Promise.all(this.#releases);
   }
 
@@ -156,7 +237,6 @@ export class Claims {
   }
 
   #release(claim: SharedClaim): Promise<void> {
-    this.#expiries.delete(claim.owner);
     const releasing = this.#tryToRelease(claim).finally(() => this.#releases.delete(releasing));
     this.#releases.add(releasing);
     return releasing;

@@ -82,6 +82,11 @@ export class ClientClaims {
     if (this.clientOf(held) !== undefined) membersOf(this.#environment.core)?.clients?.drop(held.link.peer);
   }
 
+  /** The database may have lost that another server took a claim over. */
+  loseAll(): void {
+    for (const held of this.#held.values()) this.lose(held);
+  }
+
   /** Renews the claims that this server still has, and loses the others. An append does not tell which claim has failed it. */
   async check(all: readonly LinkClaim[]): Promise<void> {
     const [first] = all;

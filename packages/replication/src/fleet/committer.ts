@@ -8,12 +8,13 @@ import {
   formatGroupId,
 } from "@coppice/storage";
 import { backoffMs } from "@coppice/storage/basics";
-import { type SharedAppend, encodeSuperseded } from "@coppice/storage/fleet";
+import { encodeSuperseded } from "@coppice/storage/fleet";
 import { decodeRuns } from "../core/events/run.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
 import { decodeReceipt } from "../member/receipts.ts";
+import { Appender, type Backlog } from "./appender.ts";
 import type { Claims } from "./claims.ts";
-import { type ClientClaims, inLockOrder, isLocked } from "./client-claims.ts";
+import type { ClientClaims } from "./client-claims.ts";
 import { Compactor } from "./compactor.ts";
 import { type FleetEnvironment, isFatal, pause, unreachable } from "./environment.ts";
 import type { Followed, Mark } from "./followed.ts";
@@ -21,21 +22,22 @@ import type { Follower } from "./follower.ts";
 import { type Part, entryOf } from "./parts.ts";
 import { Rollback } from "./rollback.ts";
 import type { Rounds } from "./rounds.ts";
+import { splitting } from "./splitting.ts";
 
 /** The kind of the kept records that hold superseded states. */
 export const SUPERSEDED = "superseded";
 /** A commit costs the database as much as thirty writes in it, so a busy server starts one at most this often. */
 const APPEND_INTERVAL_MS = 5;
-const RETRY_MS_MAX = 1000;
+const RETRY_MS_MAX = 500;
 
 export class Committer {
   readonly compactor: Compactor;
+  readonly rollback: Rollback;
   readonly #environment: FleetEnvironment;
   readonly #follower: Follower;
   readonly #rounds: Rounds;
   readonly #claims: Claims;
-  readonly #clients: ClientClaims;
-  readonly #rollback: Rollback;
+  readonly #appender: Appender;
   #nextAppendAt = 0;
   /** Why the current commit keeps failing. */
   #failure: unknown;
@@ -51,14 +53,15 @@ export class Committer {
     this.#follower = follower;
     this.#rounds = rounds;
     this.#claims = claims;
-    this.#clients = clients;
-    this.#rollback = new Rollback(environment, follower, clients);
+    this.rollback = new Rollback(environment, follower, clients);
+    this.#appender = new Appender(environment, follower, claims, clients, this.rollback);
     this.compactor = new Compactor(environment);
   }
 
-  /** Throws `STORAGE_FAILED` while a commit is being repeated. */
+  /** Throws `STORAGE_FAILED` while a commit is being repeated, or the server is stalled. */
   check(): void {
-    if (this.#failure !== undefined) throw unreachable(this.#environment.journal, this.#failure);
+    const failure = this.#failure ?? this.#environment.health.stall;
+    if (failure !== undefined) throw unreachable(this.#environment.journal, failure);
   }
 
   /**
@@ -66,61 +69,80 @@ export class Committer {
    * server could ever read them. It rejects only after this server has ended, and so has no clients.
    */
   async commit(commit: GroupCommit): Promise<void> {
+    const { ended, health, ties } = this.#environment;
+    if (commit.records === undefined) return await this.#keepReceipts(commit.receipts ?? []);
     try {
-      this.#environment.ended.throwIfAborted();
+      ended.throwIfAborted();
+      health.begin("commits");
       await this.#commit(commit);
+      health.succeed("commits");
+      ties.committed();
     } catch (error) {
       this.#environment.lose(error);
       throw error;
     }
   }
 
+  /** For writes that have changed nothing. Memory does not depend on them, so a failure concerns only their callers. */
+  async #keepReceipts(receipts: readonly Receipt[]): Promise<void> {
+    const { journal } = this.#environment;
+    const stored = receipts.map(({ name, body }) => ({
+      held: this.#claims.takeReceipt(name, body),
+      isRefused: () => false,
+    }));
+    try {
+      await this.#claims.during(stored, new Set(), (claims) => journal.append({ claims }));
+    } catch (error) {
+      for (const { held } of stored) void this.#claims.free(held);
+      throw unreachable(journal, error);
+    }
+  }
+
   async #commit(commit: GroupCommit): Promise<void> {
-    const { core } = this.#environment;
-    let parts = this.#partsOf(commit);
-    const engines = new Map(parts.map(({ key, engine }) => [key, engine]));
+    const backlog = this.#backlogOf(commit);
+    const { size } = backlog.parts;
+    const receipts = [...backlog.receipts.values()].flat();
     const snapshots = (commit.snapshots ?? []).map((snapshot) => {
       const followed = this.#follower.follow(encodeGroupId(snapshot.id));
-      return { snapshot, followed, mark: followed.atSnapshot ?? followed.mark() };
+      return { snapshot, followed, revision: followed.revision, mark: followed.atSnapshot ?? followed.mark() };
     });
-    const receipts = commit.receipts ?? [];
-    let heads: ReadonlyMap<string, number> = new Map();
-    if (parts.length + receipts.length > 0) {
+    if (size > 0) {
       const waitMs = this.#nextAppendAt - performance.now();
       if (waitMs >= 1) await pause(waitMs, this.#environment.ended);
       // A program that awaits each write before the next would only be slowed down.
-      this.#nextAppendAt = parts.length > 1 ? performance.now() + APPEND_INTERVAL_MS : 0;
-      const isRefused = ({ id, body }: Receipt): boolean => {
-        const [engine, { event }] = [engines.get(encodeGroupId(id)), decodeReceipt(body)];
-        return engine !== undefined && event !== undefined && core.pipeline.refusalOf?.(engine, [event]) !== undefined;
-      };
-      heads = await this.#claims.during(receipts, parts, isRefused, async (claims) => {
-        for (;;) {
-          const accepted = await this.#append(parts, claims());
-          if (accepted !== undefined) return accepted;
-          parts = await this.#rollback.without(parts, (key) => this.#caughtUp(key));
-        }
-      });
+      this.#nextAppendAt = size > 1 ? performance.now() + APPEND_INTERVAL_MS : 0;
     }
-    const refused = parts.filter((part) => !this.#appended(part, heads.get(part.key)));
-    // The read moves their states aside.
-    if (refused.length > 0) await Promise.all(refused.map(({ key }) => this.#caughtUp(key)));
+    await this.#repeat(() => this.#appender.drain(backlog));
+    if (size > 0) this.#rounds.resume();
+    for (const { held } of receipts) void this.#claims.free(held);
     const { superseded } = this.#follower.intake;
     for (const state of commit.superseded ?? []) superseded.add(state);
-    for (const { snapshot, followed, mark } of snapshots) {
-      const { key } = followed;
+    for (const { snapshot, followed, revision, mark } of snapshots) {
       followed.atSnapshot = undefined;
-      // A state that was replaced may hold events that were rolled back.
-      if (!engines.has(key) || engines.get(key) === core.groups.get(key)?.engine)
-        this.#compact(snapshot, followed, mark, heads.get(key));
+      // The snapshot may hold events that were rolled back.
+      if (followed.revision === revision) this.#compact(snapshot, followed, mark, backlog.heads.get(followed.key));
     }
     if (this.compactor.isFull) await this.compactor.done();
-    // A state stays in the set until it is stored, since the commit of a lone receipt may run at the same time.
     for (const state of superseded) await this.#keep(state).then(() => superseded.delete(state));
   }
 
+  #backlogOf(commit: GroupCommit): Backlog {
+    const { pipeline } = this.#environment.core;
+    const backlog: Backlog = { parts: this.#partsOf(commit), receipts: new Map(), heads: new Map() };
+    for (const { name, body } of commit.receipts ?? []) {
+      const held = this.#claims.takeReceipt(name, body);
+      const [engine, { event }] = [backlog.parts.get(held.key)?.engine, decodeReceipt(body)];
+      const isRefused = (): boolean =>
+        held.isLost || (engine && event && pipeline.refusalOf?.(engine, [event])) !== undefined;
+      const receipts = backlog.receipts.get(held.key) ?? [];
+      receipts.push({ held, isRefused });
+      backlog.receipts.set(held.key, receipts);
+    }
+    return backlog;
+  }
+
   /** One part for each group, without the runs that came from the journal. */
-  #partsOf({ records = [], created = [], deletions = [] }: GroupCommit): Part[] {
+  #partsOf({ records = [], created = [], deletions = [] }: GroupCommit): Map<string, Part> {
     const { groups } = this.#environment.core;
     const parts = new Map<string, Part>();
     for (const { id, type, epoch } of deletions) {
@@ -138,55 +160,26 @@ export class Committer {
       // The state of an epoch that the journal has left was moved aside then.
       if (runs.length === 0 || epoch < followed.epoch || group === undefined) continue;
       const issuer = group.engine?.issued?.actor;
-      if (issuer !== undefined) this.#follower.intake.actors.set(issuer, group.epoch);
+      if (issuer !== undefined) this.#follower.intake.wroteAs(issuer, group.epoch);
       const entry = entryOf({ key, epoch }, runs, runs.length === all.length ? bytes : undefined);
       const engine = group.epoch === epoch ? group.engine : undefined;
       parts.set(key, { key, type: types.get(key) ?? group.typeName, epoch, entry, followed, runs, engine });
     }
-    return [...parts.values()];
+    return parts;
   }
 
-  /** Returns undefined if the claim of a client is lost. The loss of one of the `others` ends this server. */
-  async #append(
-    parts: readonly Part[],
-    others: NonNullable<SharedAppend["claims"]>,
-  ): Promise<ReadonlyMap<string, number> | undefined> {
-    const clients = this.#rollback.claimsOf(parts);
-    if (clients.some(({ isLost }) => isLost)) return undefined;
-    const claims = [...others, ...inLockOrder(clients)];
-    this.#environment.counts.appends++;
-    try {
-      return await this.#repeat(() => this.#environment.journal.append({ parts, claims }));
-    } catch (error) {
-      if (isLocked(error)) await this.#repeat(() => this.#clients.check(clients));
-      if (isLocked(error) && clients.some(({ isLost }) => isLost)) return undefined;
-      throw error;
-    }
-  }
-
-  /** Returns whether the part was accepted. */
-  #appended({ followed, epoch, runs }: Part, head: number | undefined): boolean {
-    if (head === undefined) this.#environment.counts.refused++;
-    else {
-      followed.saw(epoch, head);
-      if (epoch === followed.epoch) followed.store(runs);
-      if (followed.read === head - 1) followed.read = head;
-      followed.isLastWriter = followed.head === head;
-    }
-    if (head === undefined || followed.read < head) this.#follower.markStale(followed);
-    this.#rounds.resume();
-    return head !== undefined;
-  }
-
-  #caughtUp(selection: string): Promise<void> {
-    return this.#repeat(
-      () => new Promise<void>((resolve, reject) => this.#rounds.wait({ selection, resolve, reject })),
-    );
-  }
-
-  #keep(state: Superseded): Promise<boolean> {
+  #keep(state: Superseded): Promise<void> {
+    const { journal, health } = this.#environment;
     const { key: name, value: body } = encodeSuperseded(state, this.#environment.now());
-    return this.#repeat(() => this.#environment.journal.keep({ kind: SUPERSEDED, name, body }));
+    const lost = `a superseded state of group ${formatGroupId(state.id)} cannot be stored`;
+    return this.#repeat(() =>
+      splitting([state], {
+        attempt: () => journal.keep({ kind: SUPERSEDED, name, body }).then(() => health.progress("commits")),
+        probe: () => journal.removeKept(SUPERSEDED, "none"),
+        giveUp: (_, cause) =>
+          this.#environment.notice("STORAGE_FAILED", `${lost}: ${cause.message}`, { group: state.id }),
+      }),
+    );
   }
 
   /** `mark` is how far the journal was read without a hole when the snapshot was taken; `head` is that of this commit. */

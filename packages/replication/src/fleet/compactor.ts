@@ -33,20 +33,23 @@ export class Compactor {
   add(followed: Followed, snapshot: GroupSnapshot, position: number): void {
     if (position <= followed.base || !(followed.isLastWriter || position - followed.base >= ENTRIES_MAX)) return;
     const bytes = snapshot.body.length + SNAPSHOT_OVERHEAD_BYTES;
+    const { eras } = this.#environment;
+    const era = eras.count;
     this.#waitingBytes += bytes;
     this.#last = this.#last.then(async () => {
-      await this.#store(followed, snapshot, position);
+      await this.#store(followed, snapshot, position, () => era === eras.count);
       this.#waitingBytes -= bytes;
     });
   }
 
-  async #store(followed: Followed, state: GroupSnapshot, position: number): Promise<void> {
+  async #store(followed: Followed, state: GroupSnapshot, position: number, isInEra: () => boolean): Promise<void> {
     const { journal, counts, ended } = this.#environment;
     if (ended.aborted || position <= followed.base) return;
     try {
       const snapshot = await encodeSharedSnapshot(followed.key, state);
+      if (!isInEra()) return;
       if (await journal.compact({ key: followed.key, epoch: state.epoch, position, snapshot })) counts.compactions++;
-      followed.base = Math.max(followed.base, position);
+      if (isInEra()) followed.base = Math.max(followed.base, position);
       this.#hasFailed = false;
     } catch (error) {
       if (isFatal(error) || ended.aborted) return this.#environment.lose(error);

@@ -1,4 +1,5 @@
 // Decodes what was read from the shared journal.
+import { VersionVector } from "@coppice/crdt";
 import type { GroupSnapshot, JournalRecord } from "@coppice/storage";
 import { type SharedGroup, decodeSharedEntry, decodeSharedSnapshot } from "@coppice/storage/fleet";
 import { type Run, decodeRuns } from "../core/events/run.ts";
@@ -22,6 +23,13 @@ export function decodeGroup(row: SharedGroup, isWhole: boolean): Decoded | Promi
     (snapshot) => decodeEntries(Object.assign(decoded, { snapshot })),
     (damage: Error) => Object.assign(decoded, { damage }),
   );
+}
+
+/** The events of a whole read. */
+export function eventsIn(decoded: Decoded | undefined): VersionVector {
+  const vector = decoded?.snapshot?.vector.clone() ?? new VersionVector();
+  for (const { actor, lastSeq } of decoded?.runs ?? []) if (lastSeq > vector.get(actor)) vector.set(actor, lastSeq);
+  return vector;
 }
 
 function decodeEntries(decoded: Decoded): Decoded {

@@ -1,21 +1,32 @@
 // What the parts of a fleet's server share.
 import { StorageError } from "@coppice/storage";
-import type { SharedJournal } from "@coppice/storage/fleet";
+import { onAbort } from "@coppice/storage/basics";
+import { EraEnded, type SharedJournal } from "@coppice/storage/fleet";
 import type { Core } from "../core/core.ts";
 import type { Limits } from "../core/limits.ts";
 import type { NoticeSubject } from "../core/notice.ts";
 import { ReplicationError } from "../error.ts";
 import type { FleetStats } from "../member/fleet.ts";
+import type { Eras } from "./eras.ts";
+import type { Health } from "./health.ts";
+import type { Ties } from "./ties.ts";
 
-export type FleetCounts = { -readonly [Name in Exclude<keyof FleetStats, "followed">]: number };
+export type FleetCounts = {
+  -readonly [Name in Exclude<keyof FleetStats, "followed" | "unavailable" | "isStalled" | "reloads">]: number;
+};
 
 export interface FleetEnvironment {
   readonly core: Core;
   readonly journal: SharedJournal;
+  readonly eras: Eras;
+  readonly health: Health;
+  readonly ties: Ties;
   readonly limits: Limits;
   readonly counts: FleetCounts;
   /** Aborts when the node has closed or cannot continue. */
   readonly ended: AbortSignal;
+  /** Begins a round soon. */
+  wake(): void;
   /** Ends this server. */
   lose(cause: unknown): void;
   /** The wall clock, in Unix milliseconds. */
@@ -26,6 +37,13 @@ export interface FleetEnvironment {
 /** Whether a repeat of the call cannot succeed. */
 export function isFatal(error: unknown): boolean {
   return error instanceof StorageError && (error.code === "LOCKED" || error.code === "NOT_OPEN");
+}
+
+/** The journal of a group has become shorter, as after the restore of a machine with its memory. Returns what to throw. */
+export function endEra({ eras, journal }: FleetEnvironment): Error {
+  const cause = new EraEnded(journal.name);
+  eras.end(cause);
+  return unreachable(journal, cause);
 }
 
 export function unreachable({ name }: SharedJournal, cause: unknown): ReplicationError {
@@ -40,10 +58,10 @@ export function pause(delayMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       clearTimeout(timer);
-      signal.removeEventListener("abort", end);
+      stop?.();
       resolve();
     };
     const timer = setTimeout(end, signal.aborted ? 0 : delayMs);
-    signal.addEventListener("abort", end);
+    const stop = signal.aborted ? undefined : onAbort(signal, end);
   });
 }

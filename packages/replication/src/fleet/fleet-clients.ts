@@ -4,12 +4,14 @@ import type { ClientLookups } from "../core/serving/levels.ts";
 import type { Client } from "../core/serving/client.ts";
 import type { Message } from "../core/wire/messages.ts";
 import type { FleetEnvironment } from "./environment.ts";
+import type { Follower } from "./follower.ts";
 import type { Notes } from "./notes.ts";
 import type { Rounds, Waiter } from "./rounds.ts";
 
 /** Without this, a server would answer that a group does not exist only because it has not read it. */
 export class FleetClients implements ClientLookups {
   readonly #environment: FleetEnvironment;
+  readonly #follower: Follower;
   readonly #rounds: Rounds;
   readonly #notes: Notes;
   /** How many look-ups each client waits for. */
@@ -21,7 +23,8 @@ export class FleetClients implements ClientLookups {
   /** Read barriers that have caused their round. */
   readonly #barriers = new WeakSet<Message>();
 
-  constructor(environment: FleetEnvironment, rounds: Rounds, notes: Notes) {
+  constructor(environment: FleetEnvironment, follower: Follower, rounds: Rounds, notes: Notes) {
+    this.#follower = follower;
     this.#environment = environment;
     this.#rounds = rounds;
     this.#notes = notes;
@@ -30,6 +33,10 @@ export class FleetClients implements ClientLookups {
   group(client: Client, key: string): void {
     this.#notes.ask(key);
     this.#find(client, { selection: key });
+  }
+
+  isUnavailable(key: string): boolean {
+    return this.#follower.failureOf(key) !== undefined;
   }
 
   prefixes(client: Client): void {
@@ -43,6 +50,7 @@ export class FleetClients implements ClientLookups {
       this.#barriers.add(message);
       this.#find(client, {});
     }
+    if (message?.kind === "bundle") this.#environment.ties.add(message.parts.map(({ group }) => group.key));
     return this.#open.has(client) || this.#environment.ended.aborted;
   }
 
@@ -64,6 +72,10 @@ export class FleetClients implements ClientLookups {
   #find(client: Client, what: Pick<Waiter, "selection" | "isPrefix">): void {
     this.#open.set(client, (this.#open.get(client) ?? 0) + 1);
     const resolve = (): void => {
+      const { selection, isPrefix } = what;
+      // A client with an empty copy would otherwise find that it equals the server's.
+      if (selection !== undefined && isPrefix !== true && this.isUnavailable(selection))
+        client.tell({ kind: "access", level: "unavailable", selection });
       const open = (this.#open.get(client) ?? 1) - 1;
       if (open > 0) return void this.#open.set(client, open);
       this.#open.delete(client);

@@ -2,6 +2,7 @@
 import { type AnyCrdtType, boundedCounter, cappedCounter } from "@coppice/crdt";
 import { withTimeout } from "@coppice/storage/basics";
 import type { Group } from "../core/directory/group.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import type { CommitPipeline } from "../core/lifecycle/commit-pipeline.ts";
 import { ReplicationError } from "../error.ts";
 import { checkNames, invalid } from "../option-checks.ts";
@@ -26,6 +27,12 @@ export class FleetHost extends GroupHost {
     this.#isBounded = type.name === boundedCounter.name || type.name === cappedCounter.name;
   }
 
+  override engine(): GroupEngine {
+    const failure = this.#group.engine === undefined ? this.#fleet.follower.failureOf(this.#group.key) : undefined;
+    if (failure !== undefined) throw failure;
+    return super.engine();
+  }
+
   override presence(): PresenceEnvironment {
     this.#fleet.notes.ask(this.#group.key);
     return super.presence();
@@ -33,7 +40,7 @@ export class FleetHost extends GroupHost {
 
   override checkWritable(): void {
     super.checkWritable();
-    this.#fleet.committer.check();
+    this.#fleet.checkWritable(this.#group);
     if (!this.#isBounded) return;
     throw invalid(
       "a server of a fleet cannot write a capped or bounded counter, since its rights would end with the process; write it from a client",

@@ -4,6 +4,7 @@ import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage
 import { abortable } from "@coppice/storage/basics";
 import type { Group } from "../core/directory/group.ts";
 import { selectionOf } from "../core/directory/selections.ts";
+import { ReplicationError } from "../error.ts";
 import { MemberRole } from "../member/member-role.ts";
 import type { NodeServices } from "../member/node-services.ts";
 import { activate, known } from "../node/groups.ts";
@@ -62,9 +63,15 @@ export class FleetRole extends MemberRole {
   }
 
   override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    await this.fleet.lookUp(encodeGroupId(id), false, signal);
-    this.fleet.committer.check();
+    const key = encodeGroupId(id);
+    await this.fleet.lookUp(key, false, signal);
+    const [group, followed] = [this.driver.core.groups.get(key), this.fleet.follower.follow(key)];
+    if (group === undefined) return await super.delete(id, signal);
+    const deleted = group.epoch + (group.epoch % 2);
+    this.fleet.checkWritable(group);
     await super.delete(id, signal);
+    if (followed.epoch >= deleted) return;
+    throw followed.failure?.error ?? new ReplicationError("STORAGE_FAILED", "the deletion was rolled back; try again");
   }
 
   override async pin(id: GroupId): Promise<void> {

@@ -5,7 +5,7 @@ import { type SharedJournal, allKept } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
 import type { ShareRows } from "../access/shares.ts";
 import type { Group } from "../core/directory/group.ts";
-import { closed } from "../error.ts";
+import { ReplicationError, closed } from "../error.ts";
 import type { Fleet, FleetStats } from "../member/fleet.ts";
 import type { Driver } from "../node/driver.ts";
 import type { PeerId } from "../transport.ts";
@@ -13,11 +13,15 @@ import { Claims } from "./claims.ts";
 import { ClientClaims } from "./client-claims.ts";
 import { Committer } from "./committer.ts";
 import { type FleetCounts, type FleetEnvironment, unreachable } from "./environment.ts";
+import { Eras } from "./eras.ts";
 import { FleetClients } from "./fleet-clients.ts";
 import type { FleetStore } from "./fleet-store.ts";
 import { Follower } from "./follower.ts";
+import { GroupReader } from "./group-reader.ts";
+import { Health } from "./health.ts";
 import { Notes } from "./notes.ts";
 import { Rounds } from "./rounds.ts";
+import { Ties } from "./ties.ts";
 
 /** How long `close` waits for a database that does not answer. */
 const CLOSE_MS = 10_000;
@@ -36,6 +40,10 @@ export class FleetServer implements Fleet {
   readonly #clientClaims: ClientClaims;
   readonly #lost = new AbortController();
   readonly #ended = new AbortController();
+  readonly #health = new Health(this.#ended.signal, () => this.#healthChanged());
+  readonly #eras: Eras;
+  readonly #ties: Ties;
+  readonly #interruptions = new Set<() => void>();
   readonly #counts: FleetCounts = {
     polledAt: 0,
     polls: 0,
@@ -45,6 +53,7 @@ export class FleetServer implements Fleet {
     refused: 0,
     compactions: 0,
     evictions: 0,
+    rollbacks: 0,
   };
   #closeTimer: ReturnType<typeof setTimeout> | undefined;
   #isFound = false;
@@ -52,11 +61,17 @@ export class FleetServer implements Fleet {
   constructor(driver: Driver, store: FleetStore, pollMs: number) {
     const { core, options } = driver;
     this.id = store.id;
-    this.journal = store.journal;
+    this.#eras = new Eras(store.journal, (cause) => this.#reload(cause));
+    this.journal = store.journal = this.#eras.journal;
+    this.#ties = new Ties(core.pipeline);
     this.#driver = driver;
     const environment: FleetEnvironment = {
       core,
       journal: store.journal,
+      eras: this.#eras,
+      health: this.#health,
+      ties: this.#ties,
+      wake: () => this.#rounds.wake(),
       limits: options.limits,
       counts: this.#counts,
       ended: this.#ended.signal,
@@ -64,7 +79,8 @@ export class FleetServer implements Fleet {
       now: options.now,
       notice: (...what) => driver.notice(...what),
     };
-    this.follower = new Follower(environment);
+    this.#claims = new Claims(environment, (key) => this.follower.doubt(this.follower.follow(key), true));
+    this.follower = new Follower(environment, new GroupReader(environment, this.#claims));
     this.notes = new Notes(environment, this.follower);
     this.#rounds = new Rounds(environment, this.follower, {
       pollMs,
@@ -77,15 +93,18 @@ export class FleetServer implements Fleet {
       hear: (changes) => this.notes.hear(changes),
       clientPrefixes: () => this.clients.wanted(),
     });
-    this.clients = new FleetClients(environment, this.#rounds, this.notes);
-    this.#claims = new Claims(environment);
+    this.clients = new FleetClients(environment, this.follower, this.#rounds, this.notes);
     this.#clientClaims = new ClientClaims(environment, this.#claims, () => driver.committed());
     this.committer = new Committer(environment, this.follower, this.#rounds, this.#claims, this.#clientClaims);
     store.writer = {
       commit: (commit) => this.committer.commit(commit),
-      receipt: (name) => this.#claims.receipt(name),
+      receipt: (key, name) => this.#receipt(key, name),
       // Commits are durable by themselves; this shows that the database answers.
-      sync: () => this.round().then(() => this.committer.check()),
+      sync: async () => {
+        if (this.isStalled) this.committer.check();
+        await this.round();
+        this.committer.check();
+      },
     };
     core.peerTable.onRelay = (message, from) => this.notes.relayed(message, from);
   }
@@ -99,7 +118,14 @@ export class FleetServer implements Fleet {
   }
 
   stats(): FleetStats {
-    return { followed: this.follower.size, ...this.#counts };
+    const { size, failed } = this.follower;
+    return {
+      followed: size,
+      unavailable: failed.size,
+      isStalled: this.isStalled,
+      reloads: this.#eras.count,
+      ...this.#counts,
+    };
   }
 
   // Reading
@@ -116,12 +142,12 @@ export class FleetServer implements Fleet {
   lookUp(selection: string | undefined, isPrefix: boolean, signal: AbortSignal | undefined): Promise<void> {
     if (this.#isFound && selection !== undefined && this.follower.isCurrent(selection, isPrefix)) {
       this.follower.use(selection, isPrefix);
-      return Promise.resolve();
+      const failure = this.follower.failureOf(selection, isPrefix);
+      return failure === undefined ? Promise.resolve() : Promise.reject(failure);
     }
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     const round = new Promise<void>((resolve, reject) => this.#rounds.wait({ selection, isPrefix, resolve, reject }));
-    const current = round.then(() => this.#claims.whenCertain());
-    return abortable(current, signal);
+    return abortable(round, signal);
   }
 
   found<Result>(fn: () => Result): Result {
@@ -150,8 +176,32 @@ export class FleetServer implements Fleet {
 
   // Writing
 
-  claimClient(peer: PeerId): Promise<void> {
-    return this.#clientClaims.take(peer);
+  /** Call right before this server writes to a group. Throws `STORAGE_FAILED`. */
+  checkWritable({ key, engine }: Group): void {
+    this.committer.check();
+    const failure = this.follower.failureOf(key);
+    if (failure !== undefined) throw failure;
+    if (this.#claims.hasLost(key))
+      throw new ReplicationError("STORAGE_FAILED", "another server has taken over a request for this group; try again");
+    if (engine !== undefined) this.#ties.writing(engine);
+  }
+
+  async claimClient(peer: PeerId): Promise<void> {
+    if (this.isStalled) membersOf(this.#driver.core)?.clients?.drop(peer);
+    await this.#clientClaims.take(peer);
+  }
+
+  /** A suspect group may still hold a write whose receipt the database has lost with it. */
+  async #receipt(key: string, name: string): Promise<Uint8Array | undefined> {
+    const receipt = await this.#claims.receipt(key, name);
+    if (receipt !== undefined || this.follower.get(key)?.isSuspect !== true) return receipt;
+    try {
+      await this.lookUp(key, false, undefined);
+      return undefined;
+    } catch (error) {
+      this.releaseReceipt(name);
+      throw error;
+    }
   }
 
   releaseReceipt(name: string): void {
@@ -186,6 +236,41 @@ export class FleetServer implements Fleet {
     };
   }
 
+  // Failures of the database
+
+  get isStalled(): boolean {
+    return this.#health.stall !== undefined;
+  }
+
+  onInterrupted(fn: () => void): () => void {
+    this.#interruptions.add(fn);
+    return () => void this.#interruptions.delete(fn);
+  }
+
+  #interrupt(): void {
+    const clients = membersOf(this.#driver.core)?.clients;
+    for (const id of clients?.linked.keys() ?? []) clients?.drop(id);
+    for (const fn of this.#interruptions) fn();
+  }
+
+  #healthChanged(): void {
+    const { stall } = this.#health;
+    if (stall === undefined) return this.#driver.notice("STORAGE_RECOVERED", "this server accepts users again");
+    this.#interrupt();
+    this.#driver.notice("STORAGE_FAILED", `this server has disconnected its users, and is not ready: ${stall}`);
+  }
+
+  /** Users connect again, and then send what the database lacks. */
+  #reload(cause: Error): void {
+    if (this.#ended.signal.aborted) return;
+    this.#clientClaims.loseAll();
+    this.#claims.expireAll();
+    this.#interrupt();
+    this.follower.doubtAll();
+    this.#rounds.wake();
+    this.#driver.notice("STORAGE_FAILED", `${cause.message}; this server reads its groups again, and continues`);
+  }
+
   // The end
 
   closing(): void {
@@ -204,13 +289,12 @@ export class FleetServer implements Fleet {
     this.#ended.abort(closed());
   }
 
-  /** Memory may hold what the journal does not, and writes cannot be taken back, so nothing more may leave this server. */
+  /** After an error that no repeat can cure. Memory may hold what the journal does not, so nothing more may leave this server. */
   #lose(cause: unknown): void {
     if (this.#ended.signal.aborted) return;
     const driver = this.#driver;
-    const clients = membersOf(driver.core)?.clients;
     this.#ended.abort(cause);
-    for (const id of clients?.linked.keys() ?? []) clients?.drop(id);
+    this.#interrupt();
     void driver.options.clients?.stop().catch(() => {});
     driver.stopClock();
     driver.stop();

@@ -23,13 +23,15 @@ const PAGE_RECORDS = 100;
 /** What the role does for the store. */
 export interface StoreWriter {
   commit(commit: GroupCommit): Promise<void>;
-  receipt(name: string): Promise<Uint8Array | undefined>;
+  receipt(key: string, name: string): Promise<Uint8Array | undefined>;
   sync(): Promise<void>;
 }
 
 /** Lists no groups: they enter the directory when they are looked up. The node's record and secrets last as long as the process. */
 export class FleetStore implements GroupStorage {
-  readonly journal: SharedJournal;
+  /** The server replaces it by one that continues in later eras. */
+  journal: SharedJournal;
+  readonly #handle: SharedJournal;
   readonly #secrets = new Map<string, Uint8Array>();
   #record: NodeRecord | undefined;
   /** The fleet's id, once the store is open. */
@@ -37,7 +39,7 @@ export class FleetStore implements GroupStorage {
   writer: StoreWriter = { commit: unavailable, receipt: unavailable, sync: unavailable };
 
   constructor(journal: SharedJournal) {
-    this.journal = journal;
+    this.journal = this.#handle = journal;
   }
 
   durability(): { readonly durable: boolean; readonly sync: boolean } {
@@ -52,8 +54,8 @@ export class FleetStore implements GroupStorage {
     return this.writer.commit(commit);
   }
 
-  readReceipt(_id: GroupId, name: string): Promise<Uint8Array | undefined> {
-    return this.writer.receipt(name);
+  readReceipt(id: GroupId, name: string): Promise<Uint8Array | undefined> {
+    return this.writer.receipt(encodeGroupId(id), name);
   }
 
   sync(): Promise<void> {
@@ -115,7 +117,7 @@ export class FleetStore implements GroupStorage {
   }
 
   close(): Promise<void> {
-    return this.journal.close();
+    return this.#handle.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -145,13 +145,14 @@ describe("servers of a fleet", () => {
     expect([await total(a), await total(await lab.fleetServer("b"))]).toEqual([1, 1]);
   });
 
-  it("stop in another era, without acknowledging", async () => {
+  it("stop without acknowledging when their journal is closed", async () => {
     await using lab = new FleetLab();
-    const a = await lab.sleepyServer("a");
+    const fleet = lab.database.journal();
+    const a = await lab.sleepyServer("a", { fleet });
     const [counter, { lost }] = [await a.open(ID, gCounter), fleetOf(a)];
-    lab.database.crash();
-    await expect(counter.mutate((count) => count.increment(1))).rejects.toMatchObject({ cause: { code: "LOCKED" } });
-    expect([lost.reason, lab.codes()[0]]).toMatchObject([{ code: "LOCKED" }, "FLEET_LOST"]);
+    await fleet.close();
+    await expect(counter.mutate((count) => count.increment(1))).rejects.toMatchObject({ cause: { code: "NOT_OPEN" } });
+    expect([lost.reason, lab.codes()[0]]).toMatchObject([{ code: "NOT_OPEN" }, "FLEET_LOST"]);
     await expect(a.find(ID)).rejects.toMatchObject({ code: "CLOSED" });
     await a.close();
   });
@@ -221,20 +222,24 @@ describe("claims in a fleet", () => {
     expect(await Promise.all(servers.map((node) => total(node)))).toEqual([1, 1]);
   });
 
-  it("end a server whose claim was taken over before its write is stored", async () => {
+  it("roll back a write whose lock was taken over before it is stored", async () => {
     await using lab = new FleetLab();
     const thaw = gate();
     const a = await lab.fleetServer("a", {}, (journal) => ({
       append: (append) => thaw.opened.then(() => journal.append(append)),
     }));
     const [b, counter] = [await lab.fleetServer("b"), await a.open(ID, gCounter)];
-    await fleetOf(a).lock(KEY);
+    const release = await fleetOf(a).lock(KEY);
     const write = counter.mutate((count) => count.increment(1));
     lab.aheadMs = 31_000;
     await fleetOf(b).lock(KEY);
     thaw.open();
-    await expect(write).rejects.toMatchObject({ cause: { code: "LOCKED" } });
-    expect(await b.find(ID)).toBe(false);
+    await expect(write).rejects.toThrow("does not count");
+    expect([await b.find(ID), counter.value()]).toEqual([false, 0]);
+    await expect(add(a)).rejects.toThrow("has taken over");
+    await release();
+    await add(a, 10);
+    expect(await total(b)).toBe(10);
   });
 });
 

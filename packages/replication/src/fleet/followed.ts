@@ -1,7 +1,7 @@
 // How far this server has read the journal of one group.
 import { VersionVector } from "@coppice/crdt";
+import type { GroupSnapshot } from "@coppice/storage";
 import type { Run } from "../core/events/run.ts";
-import type { Decoded } from "./decoded.ts";
 
 /** A position in a journal, with the events up to there. */
 export interface Mark {
@@ -22,15 +22,27 @@ export class Followed {
   stored: VersionVector = new VersionVector();
   /** Whether the core waits for the whole group. */
   needsLoad = false;
-  /** Whether a rollback waits for the whole group, and the last read since it does. */
-  needsWhole = false;
-  whole: Decoded | undefined;
+  /** Whether a load has failed, so that requests of clients were dropped. */
+  owesAnswers = false;
+  /** Whether memory may hold what the journal will never have. Rounds leave the group alone until a commit has compared it. */
+  isSuspect = false;
+  /** Whether this server's uncommitted writes must not count, because one depends on a claim that is lost. */
+  rejectsOwn = false;
+  /** Rises when the positions become invalid. */
+  revision = 0;
+  /** Why the database cannot read or write this group, and when to try again. */
+  failure: { readonly error: Error; readonly retryAt: number } | undefined;
+  failures = 0;
+  /** Set while the state is removed from memory because of a failure. `shown` is what its watchers last saw. */
+  discarded: { readonly shown: GroupSnapshot | undefined } | undefined;
   /** Whether its newest snapshot is damaged. */
   needsOlder = false;
   /** Whether an entry was skipped because it is damaged. A snapshot of this server would then lack it. */
   isDamaged = false;
   /** Whether no other server has appended since this one has, or has loaded the group. */
   isLastWriter = true;
+  /** When an append of another server was last noticed, by `performance.now()`. */
+  sharedAt: number = Number.NEGATIVE_INFINITY;
   /** Where the reader was when the snapshot in the current commit was taken, if it has moved on since. */
   atSnapshot: Mark | undefined;
   /** Whether the other servers were asked who is present. */
@@ -40,6 +52,18 @@ export class Followed {
 
   constructor(key: string) {
     this.key = key;
+  }
+
+  get isTrusted(): boolean {
+    return !this.isSuspect && this.discarded === undefined;
+  }
+
+  /** The same events may be at other positions now. */
+  forgetPositions(): void {
+    this.read = -1;
+    this.head = this.base = 0;
+    this.atSnapshot = undefined;
+    this.revision++;
   }
 
   /** The journal has reached a position in an epoch. */

@@ -1,18 +1,23 @@
 // Keeps the directory in step with the shared journal, for the groups that this server needs.
-import { StorageError, groupKeyPrefixes } from "@coppice/storage";
-import type { SharedChanges } from "@coppice/storage/fleet";
+import { StorageError, decodeGroupKey, formatGroupId, groupKeyPrefixes } from "@coppice/storage";
+import { backoffMs } from "@coppice/storage/basics";
+import { Interest, type SharedChanges } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
 import type { Group } from "../core/directory/group.ts";
-import { type Decoded, decodeGroup } from "./decoded.ts";
+import { ReplicationError } from "../error.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import { Followed } from "./followed.ts";
+import type { GroupReader } from "./group-reader.ts";
 import { Intake } from "./intake.ts";
 
-/** Groups in one read, and rows in one page of a prefix. */
-const READS_MAX = 256;
+/** Rows in one page of a prefix. */
 const PAGE_ROWS = 1000;
 /** A group that was looked up stays this long. */
 const KEEP_MS = 5000;
+/** A group that has failed is tried again after a pause, which is also several times as long as it has held up the others. */
+const RETRY_MS = 1000;
+const RETRY_MS_MAX = 30_000;
+const PAUSE_FACTOR = 3;
 
 interface Prefix {
   /** How many callers hold it. Clients are not counted. */
@@ -25,15 +30,23 @@ interface Prefix {
 /** Has no timers: `Rounds` calls `note`, `catchUp` and `sweep` in turn, so nothing falls between reading a group and following it. */
 export class Follower {
   readonly intake: Intake;
+  readonly reader: GroupReader;
+  readonly interest: Interest = new Interest();
+  /** See `Followed.isSuspect` and `Followed.failure`. */
+  readonly suspects: Set<Followed> = new Set();
+  readonly failed: Set<Followed> = new Set();
   readonly #environment: FleetEnvironment;
   readonly #groups = new Map<string, Followed>();
   readonly #prefixes = new Map<string, Prefix>();
   /** Groups that must be read. */
   readonly #stale = new Set<Followed>();
+  /** Those of them that the last round has had to leave out. */
+  readonly #behind = new Set<Followed>();
   /** Large groups that the core is still decoding. */
   readonly #restoring = new Set<Followed>();
 
-  constructor(environment: FleetEnvironment) {
+  constructor(environment: FleetEnvironment, reader: GroupReader) {
+    this.reader = reader;
     this.#environment = environment;
     this.intake = new Intake(environment);
   }
@@ -54,6 +67,7 @@ export class Follower {
     let followed = this.#groups.get(key);
     if (followed === undefined) {
       this.#groups.set(key, (followed = new Followed(key)));
+      this.interest.set(key, false, true);
       this.#stale.add(followed);
     }
     return followed;
@@ -78,6 +92,7 @@ export class Follower {
   #prefix(selection: string): Prefix {
     const prefix = this.#prefixes.get(selection) ?? { holders: 0, after: "", usedAt: 0 };
     this.#prefixes.set(selection, prefix);
+    this.interest.set(selection, true, true);
     return prefix;
   }
 
@@ -89,6 +104,86 @@ export class Follower {
     this.#stale.add(followed);
   }
 
+  /** Has the current commit, or the next, compare a group with the journal. */
+  doubt(followed: Followed, rejectsOwn = false): void {
+    const { core, ended } = this.#environment;
+    core.pipeline.ticket(true);
+    if (this.suspects.size === 0) queueMicrotask(() => ended.aborted || core.flush());
+    followed.isSuspect = true;
+    followed.rejectsOwn ||= rejectsOwn;
+    followed.revision++;
+    this.suspects.add(followed);
+    if (followed.failure === undefined) this.#behind.add(followed);
+  }
+
+  /** Another era begins. Groups that are not loaded leave the directory, because listing them again costs less than a read. */
+  doubtAll(): void {
+    this.intake.retireActors();
+    for (const prefix of this.#prefixes.values()) prefix.after = "";
+    for (const followed of this.#groups.values()) {
+      followed.revision++;
+      if (!this.#evict(followed)) this.doubt(followed);
+    }
+  }
+
+  /** A commit has compared the group. Callers who came after its read began need one more. */
+  trust(followed: Followed): void {
+    followed.discarded = undefined;
+    if (this.#isLoading(followed)) this.#restoring.add(followed);
+    this.#recovered(followed);
+    this.#behind.add(followed);
+    this.dismiss(followed);
+  }
+
+  /** Hands a suspect group back to the rounds. */
+  dismiss(followed: Followed): void {
+    followed.isSuspect = followed.rejectsOwn = false;
+    this.suspects.delete(followed);
+    this.#stale.add(followed);
+    this.#environment.wake();
+  }
+
+  /** Makes one group unavailable for a time. Returns the error that its callers get. */
+  fail(followed: Followed, cause: Error, tookMs: number): Error {
+    const group = decodeGroupKey(followed.key);
+    const message = `group ${formatGroupId(group)} is unavailable until the database can read and write it: ${cause.message}`;
+    const error = new ReplicationError("STORAGE_FAILED", message, { cause });
+    const pauseMs = Math.max(backoffMs(followed.failures++, RETRY_MS, RETRY_MS_MAX), PAUSE_FACTOR * tookMs);
+    if (followed.failure === undefined) this.#environment.notice("STORAGE_FAILED", message, { group });
+    followed.failure = { error, retryAt: performance.now() + pauseMs };
+    this.failed.add(followed);
+    this.#stale.add(followed);
+    this.#behind.delete(followed);
+    return error;
+  }
+
+  #recovered(followed: Followed): void {
+    if (!this.failed.delete(followed)) return;
+    const { core } = this.#environment;
+    const group = decodeGroupKey(followed.key);
+    followed.failure = undefined;
+    this.#environment.notice("STORAGE_RECOVERED", `group ${formatGroupId(group)} is available again`, { group });
+    // Its clients were told that it is unavailable, and ask again on their next link.
+    for (const { id } of core.peerTable.audience({ key: followed.key, domain: "" }).slice())
+      membersOf(core)?.clients?.drop(id);
+  }
+
+  /** Why a group, or one below a prefix, is unavailable. */
+  failureOf(selection: string, isPrefix = false): Error | undefined {
+    if (this.failed.size === 0) return undefined;
+    return (isPrefix ? [...this.failed].find(({ key }) => key.startsWith(selection)) : this.get(selection))?.failure
+      ?.error;
+  }
+
+  /** Whether the core is still decoding a large group. */
+  isRestoring(followed: Followed): boolean {
+    return this.#restoring.has(followed) && this.#isLoading(followed);
+  }
+
+  #isLoading({ key, needsLoad }: Followed): boolean {
+    return !needsLoad && this.#environment.core.groups.get(key)?.phase === "loading";
+  }
+
   /** The core needs the content of a group. */
   load({ key }: Group): void {
     const followed = this.follow(key);
@@ -97,10 +192,11 @@ export class Follower {
   }
 
   /** The core asks again when it next needs these groups. */
-  failLoads(cause: unknown): void {
+  failLoads(cause: unknown, all: Iterable<Followed> = this.#stale): void {
     const { core } = this.#environment;
-    for (const { key, needsLoad } of this.#stale) {
-      const group = needsLoad ? core.groups.get(key) : undefined;
+    for (const followed of all) {
+      const group = followed.needsLoad ? core.groups.get(followed.key) : undefined;
+      followed.owesAnswers ||= group !== undefined;
       if (group !== undefined) core.loadFailed(group, new StorageError("IO", String(cause), { cause }));
     }
   }
@@ -109,31 +205,36 @@ export class Follower {
   note({ keys, hasGap }: SharedChanges): void {
     for (const key of keys) {
       const followed = this.#groups.get(key) ?? (this.isBelowPrefix(key) ? this.follow(key) : undefined);
-      if (followed !== undefined) this.#stale.add(followed);
+      if (followed === undefined) continue;
+      followed.sharedAt = performance.now();
+      this.#stale.add(followed);
     }
     if (!hasGap) return;
     for (const followed of this.#groups.values()) this.#stale.add(followed);
     for (const prefix of this.#prefixes.values()) prefix.after = "";
   }
 
-  /** Whether the last `catchUp` has left nothing to do for a group, or below a prefix. */
-  isCurrent(selection: string, isPrefix: boolean): boolean {
+  /** Whether the last `catchUp` has left nothing to do for a group, below a prefix, or for any group that was read before. */
+  isCurrent(selection: string | undefined, isPrefix: boolean): boolean {
+    if (selection === undefined) return ![...this.#behind].some(({ read }) => read >= 0);
     if (!isPrefix) {
       const followed = this.#groups.get(selection);
-      return followed !== undefined && followed.read >= 0 && !this.#restoring.has(followed);
+      if (followed === undefined || followed.failure !== undefined) return followed !== undefined;
+      return followed.read >= 0 && !this.#restoring.has(followed) && !this.#behind.has(followed);
     }
     const prefix = this.#prefixes.get(selection);
     return (
       prefix !== undefined &&
       prefix.after === undefined &&
-      ![...this.#restoring].some(({ key }) => key.startsWith(selection))
+      ![...this.#restoring, ...this.#behind].some(({ key }) => key.startsWith(selection))
     );
   }
 
   /** Whether the next round should begin at once. */
   get isBehind(): boolean {
     for (const { after } of this.#prefixes.values()) if (after !== undefined) return true;
-    for (const followed of this.#stale) if (followed.needsLoad) return true;
+    for (const followed of this.#stale)
+      if ((followed.needsLoad || this.#behind.has(followed)) && this.#isDue(followed)) return true;
     return false;
   }
 
@@ -141,31 +242,37 @@ export class Follower {
   async catchUp(): Promise<void> {
     for (const [selection, prefix] of this.#prefixes)
       if (prefix.after !== undefined) await this.#list(selection, prefix);
-    const { groups } = this.#environment.core;
-    for (const followed of this.#restoring)
-      if (!isRestoring(followed, groups.get(followed.key))) this.#restoring.delete(followed);
-    const due = [...this.#stale].filter((followed) => !this.#restoring.has(followed));
-    // A group that must be read again is added to the end.
-    for (let at = 0; at < due.length;) {
-      const batch = due.slice(at, at + READS_MAX);
-      at += batch.length;
-      // An own append may mark a group again while it is read.
-      for (const followed of batch) this.#stale.delete(followed);
-      try {
-        due.push(...(await this.#read(batch)));
-      } catch (error) {
-        for (const followed of due.slice(at - batch.length)) this.#stale.add(followed);
-        throw error;
-      }
+    for (const followed of this.#restoring) if (!this.isRestoring(followed)) this.#restoring.delete(followed);
+    for (let due = [...this.#stale].filter((followed) => this.#isDue(followed)); due.length > 0;)
+      due = await this.#read(due);
+    for (const followed of this.failed) {
+      const { failure, discarded, isSuspect } = followed;
+      this.failLoads(failure?.error, [followed]);
+      followed.needsLoad = false;
+      if (discarded !== undefined && !isSuspect && (failure?.retryAt ?? 0) <= performance.now()) this.doubt(followed);
     }
+  }
+
+  #isDue(followed: Followed): boolean {
+    const { isTrusted, failure } = followed;
+    return (
+      isTrusted && !this.#restoring.has(followed) && (failure === undefined || failure.retryAt <= performance.now())
+    );
   }
 
   async #list(selection: string, prefix: Prefix): Promise<void> {
     const range = { prefix: selection, after: prefix.after, limit: PAGE_ROWS, deleted: true };
-    const rows = await this.#environment.journal.list(range);
-    this.#environment.ended.throwIfAborted();
+    const { journal, eras, ended, health } = this.#environment;
+    const era = eras.count;
+    const rows = await journal.list(range);
+    // Clients act on a deletion at once.
+    if (rows.some(({ epoch }) => epoch % 2 === 0)) await journal.confirm?.();
+    ended.throwIfAborted();
+    if (era !== eras.count) return;
+    health.progress("rounds");
     for (const row of rows) {
       const followed = this.follow(row.key);
+      if (this.#behind.has(followed) || this.failed.has(followed)) continue;
       if (this.intake.describe(followed, row)) this.#stale.delete(followed);
       else if (row.head > followed.read) this.#stale.add(followed);
     }
@@ -173,74 +280,65 @@ export class Follower {
   }
 
   /** Returns the groups that must be read again. */
-  async #read(batch: readonly Followed[]): Promise<Followed[]> {
-    const { core, journal, counts, ended } = this.#environment;
-    const reads = batch.map(({ key, read, needsLoad, needsWhole, needsOlder }) => ({
-      key,
-      after: needsLoad || needsWhole || needsOlder ? -1 : read,
-      older: needsOlder,
-    }));
-    const whole = new Set(reads.filter(({ after }) => after <= 0).map(({ key }) => key));
-    const heads = batch.map(({ head }) => head);
-    counts.reads++;
-    const found = new Map<string, Decoded>();
-    const unpacking: Promise<unknown>[] = [];
-    for (const row of await journal.read(reads)) {
-      const decoded = decodeGroup(row, whole.has(row.key));
-      if (decoded instanceof Promise) unpacking.push(decoded.then((unpacked) => found.set(row.key, unpacked)));
-      else found.set(row.key, decoded);
+  async #read(due: readonly Followed[]): Promise<Followed[]> {
+    const [again, left] = [[] as Followed[], new Set(due)];
+    // An own append may mark a group again while it is read.
+    for (const followed of due) this.#stale.delete(followed);
+    try {
+      await this.reader.read(due, {
+        by: "rounds",
+        fail: (...what) => void this.fail(...what),
+        take: (followed, decoded) => {
+          if (!(decoded === undefined ? this.intake.takeNothing(followed) : this.intake.take(followed, decoded)))
+            return void again.push(followed);
+          left.delete(followed);
+          this.#behind.delete(followed);
+          if (followed.failure !== undefined) followed.failures = 0;
+          this.#recovered(followed);
+          if (this.#isLoading(followed)) this.#restoring.add(followed);
+        },
+      });
+    } finally {
+      for (const followed of left) {
+        if (this.#groups.get(followed.key) !== followed) continue;
+        this.#stale.add(followed);
+        if (followed.failure === undefined) this.#behind.add(followed);
+      }
     }
-    if (unpacking.length > 0) await Promise.all(unpacking);
-    ended.throwIfAborted();
-    const again: Followed[] = [];
-    let at = 0;
-    for (const followed of batch) {
-      const decoded = found.get(followed.key);
-      if ((decoded?.row.head ?? 0) < (heads[at++] ?? 0))
-        throw new StorageError(
-          "LOCKED",
-          "the fleet's database has lost commits, as after a restore; restart this server",
-        );
-      if (!(decoded === undefined ? this.intake.takeNothing(followed) : this.intake.take(followed, decoded)))
-        again.push(followed);
-      if (isRestoring(followed, core.groups.get(followed.key))) this.#restoring.add(followed);
-    }
-    core.flush();
     return again;
   }
 
   /** Removes from the directory what nobody needs. `clientPrefixes` are those that clients replicate. */
   sweep(clientPrefixes: ReadonlySet<string>): void {
-    const { core, counts } = this.#environment;
+    const { peerTable } = this.#environment.core;
     const unusedSince = performance.now() - KEEP_MS;
-    for (const [selection, { holders, usedAt }] of this.#prefixes)
-      if (holders === 0 && usedAt < unusedSince && !clientPrefixes.has(selection)) this.#prefixes.delete(selection);
-    for (const followed of this.#groups.values()) {
-      const { key, usedAt, needsLoad } = followed;
-      if (
-        usedAt >= unusedSince ||
-        needsLoad ||
-        this.isBelowPrefix(key) ||
-        core.peerTable.audience({ key, domain: "" }).length > 0
-      )
-        continue;
-      const group = core.groups.get(key);
-      if (group !== undefined && !canLeave(followed, group)) continue;
-      if (group !== undefined) {
-        core.unseen.leaves(group, undefined);
-        core.table.groups.leave(group);
-        counts.evictions++;
-      }
-      membersOf(core)?.changes.drop(key);
-      this.#groups.delete(key);
-      this.#stale.delete(followed);
-      this.#restoring.delete(followed);
+    for (const [selection, { holders, usedAt }] of this.#prefixes) {
+      if (holders > 0 || usedAt >= unusedSince || clientPrefixes.has(selection)) continue;
+      this.#prefixes.delete(selection);
+      this.interest.set(selection, true, false);
     }
+    for (const [key, followed] of this.#groups)
+      if (!this.isBelowPrefix(key) && peerTable.audience({ key, domain: "" }).length === 0) this.#evict(followed);
   }
-}
 
-function isRestoring({ needsLoad }: Followed, group: Group | undefined): boolean {
-  return !needsLoad && group?.phase === "loading";
+  /** Returns false for a group that is in use. */
+  #evict(followed: Followed): boolean {
+    const { core, counts } = this.#environment;
+    const { key, usedAt, needsLoad, isSuspect } = followed;
+    if (usedAt >= performance.now() - KEEP_MS || needsLoad || isSuspect) return false;
+    const group = core.groups.get(key);
+    if (group !== undefined && !canLeave(followed, group)) return false;
+    if (group !== undefined) {
+      core.unseen.leaves(group, undefined);
+      core.table.groups.leave(group);
+      counts.evictions++;
+    }
+    membersOf(core)?.changes.drop(key);
+    this.#groups.delete(key);
+    this.interest.set(key, false, false);
+    for (const set of [this.#stale, this.#behind, this.#restoring, this.failed]) set.delete(followed);
+    return true;
+  }
 }
 
 /** The core unloads a group only once it is committed. A deletion is committed once the journal has its epoch. */

@@ -3,19 +3,19 @@ import { type Actor, VersionVector } from "@coppice/crdt";
 import { type StoredGroup, decodeGroupKey, formatGroupId } from "@coppice/storage";
 import { type ListedRow, type SharedGroup, decodeSharedMeta } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
-import { type Group, emptyMeta, refOf } from "../core/directory/group.ts";
-import { Run } from "../core/events/run.ts";
+import { type Group, emptyMeta } from "../core/directory/group.ts";
 import type { Issued } from "../core/group/incarnation.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
+import type { GroupRef } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";
 import type { Decoded } from "./decoded.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import type { Followed } from "./followed.ts";
 
 /** The source of runs that other servers have appended. */
-const SOURCE = "fleet";
+export const SOURCE = "fleet";
 
 /** What became of the events of a state that was replaced. */
 interface Refusal {
@@ -28,8 +28,8 @@ interface Refusal {
 
 export class Intake {
   readonly #environment: FleetEnvironment;
-  /** The actors under which this process has written, each with its epoch. */
-  readonly actors: Map<Actor, number> = new Map();
+  /** The actors under which this process has written, each with its epoch; with 0 once it must not be resumed. */
+  readonly #actors = new Map<Actor, number>();
   /** States that must be stored before the current commit counts. */
   readonly superseded: Set<Superseded> = new Set();
   readonly #refused = new WeakMap<GroupEngine, Refusal>();
@@ -46,6 +46,16 @@ export class Intake {
     return refused.successor && this.#refusalOf(refused.successor, events);
   }
 
+  wroteAs(actor: Actor, epoch: number): void {
+    if (!this.#actors.has(actor)) this.#actors.set(actor, epoch);
+  }
+
+  /** Others may hold events of this process that the journal lacks. Their ids must not be given to new events. */
+  retireActors(): void {
+    for (const actor of this.#actors.keys()) this.#actors.set(actor, 0);
+    this.#environment.core.actors.clear();
+  }
+
   /** Some events of a state will not reach the journal. The first cause stays. */
   refuse(engine: GroupEngine, refusal: Refusal): void {
     if (!this.#refused.has(engine)) this.#refused.set(engine, refusal);
@@ -60,23 +70,20 @@ export class Intake {
     this.#notice("MOVED_ASIDE", engine.key, `${cause}; its state is set aside`);
   }
 
-  /** Replaces the state of a loaded group by that of the last whole read, and returns it. Open handles continue. */
-  reload(followed: Followed, group: Group): GroupEngine {
-    const { whole } = followed;
-    const replacement = { state: undefined, movesAside: false, tellsWatchers: true };
-    this.#environment.core.table.replace(group, refOf(group), replacement);
+  /** Replaces the state of a group by that of a whole read. Open handles continue. */
+  reload(followed: Followed, group: Group, ref: GroupRef, whole: Decoded | undefined): void {
+    this.#environment.core.table.replace(group, ref, { state: undefined, movesAside: false, tellsWatchers: true });
     const { engine } = group;
-    if (engine === undefined) throw new TypeError("a group that was replaced is not loaded");
+    if (whole === undefined) this.takeNothing(followed);
+    else this.take(followed, whole);
     if (whole?.row.epoch === group.epoch) {
-      // A run remembers that the former state has recorded it.
-      this.#apply(followed, group, { ...whole, runs: whole.runs.map(({ bytes }) => Run.decode(bytes)) });
       group.stateBytes = whole.snapshot?.body.length ?? 0;
       group.journalBytes = whole.records.reduce((sum, { bytes }) => sum + bytes.length, 0);
     }
-    // Clients have most of these runs, and ask for the rest.
-    engine.takeFresh();
+    // Clients have most of these runs, and ask for the rest. A document may have tidied up.
+    engine?.putBack(engine.takeFresh().filter(({ source }) => source !== SOURCE));
+    engine?.succeed(followed.discarded?.shown);
     this.#tell(group);
-    return engine;
   }
 
   /** Adds a listed group to the directory without reading it; returns whether the row was enough for that. */
@@ -113,7 +120,7 @@ export class Intake {
   take(followed: Followed, decoded: Decoded): boolean {
     const { row } = decoded;
     const { table, pipeline } = this.#environment.core;
-    if (row.head <= followed.read && !followed.needsLoad && !followed.needsWhole) return true;
+    if (row.head <= followed.read && !followed.needsLoad) return true;
     if (row.epoch < followed.epoch) return false;
     if (row.snapshot !== undefined && decoded.snapshot === undefined && !followed.needsOlder) {
       this.#notice(
@@ -149,7 +156,6 @@ export class Intake {
     else if (group.epoch === row.epoch) this.#apply(followed, group, decoded);
     this.#loadEmpty(followed);
     followed.needsOlder = false;
-    if (followed.needsWhole && decoded.isWhole) followed.whole = decoded;
     return true;
   }
 
@@ -210,14 +216,15 @@ export class Intake {
     // A large group is still being decoded.
     core.load(group, ({ engine }) => {
       if (engine !== undefined) this.#resume(engine);
-      if (hasNews) this.#tell(group);
+      if (hasNews || followed.owesAnswers) this.#tell(group);
+      followed.owesAnswers = false;
     });
   }
 
   /** The journal has every event of this process, so an actor of it can continue. Otherwise each load would add one. */
   #resume(engine: GroupEngine): void {
     if (engine.issued !== undefined || engine.degraded || engine.hasPending) return;
-    for (const [actor, epoch] of this.actors) {
+    for (const [actor, epoch] of this.#actors) {
       const seq = engine.vector.get(actor);
       // A restored state holds only some of the events of an earlier epoch's actor.
       if (seq > 0 && epoch === engine.epoch) return engine.incarnation.resume({ actor, seq }, engine.vector);

@@ -9,6 +9,8 @@ export interface Part extends SharedPart {
   readonly runs: readonly Run[];
   /** The state to which the runs were applied. */
   readonly engine?: GroupEngine | undefined;
+  /** The era of the first attempt to append it. */
+  sentIn?: number;
 }
 
 /** `bytes` are the encoded runs, if the caller has them. */

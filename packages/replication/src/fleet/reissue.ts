@@ -44,10 +44,11 @@ export class Reissue {
   }
 
   /** Applies an own run as far as possible, and returns the runs that have taken its place. */
-  take(run: Run): Run[] {
+  take(run: Run, mayRewrite: boolean): Run[] {
     if (this.#engine.vector.covers(run.actor, run.lastSeq)) return [run];
-    if (!this.#isRewriting && this.#engine.adopt(run, true)) return [run];
+    if (!this.#isRewriting && !this.hasRejected && this.#engine.adopt(run, true)) return [run];
     this.#isRewriting = true;
+    this.hasRejected ||= !mayRewrite;
     const runs: Run[] = [];
     for (const event of eventsOf(run)) {
       const next = this.hasRejected ? undefined : this.#rewrite(event);

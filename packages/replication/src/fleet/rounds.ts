@@ -10,7 +10,7 @@ const CURSOR_MS = 10_000;
 const SWEEP_MS = 1000;
 /** Sweeps become rarer with more groups. */
 const SWEPT_PER_MS = 20;
-const RETRY_MS_MAX = 1000;
+const RETRY_MS_MAX = 500;
 
 export interface Waiter {
   /** The key of a group, or a prefix; undefined to wait for the round alone. */
@@ -44,6 +44,7 @@ export class Rounds {
   #waiting: Waiter[] = [];
   #carried: Waiter[] = [];
   #cursor: string | undefined;
+  #cursorEra = 0;
   #polledAt = 0;
   #sweptAt = 0;
   #failures = 0;
@@ -89,14 +90,18 @@ export class Rounds {
   }
 
   async #run(): Promise<void> {
-    const { ended, journal } = this.#environment;
+    const { ended, journal, eras, health } = this.#environment;
     if (ended.aborted) return;
-    const startedAt = performance.now();
+    const [startedAt, era] = [performance.now(), eras.count];
+    health.begin("rounds");
     try {
       await this.#round();
       this.#failures = 0;
+      health.succeed("rounds");
     } catch (error) {
       if (isFatal(error)) this.#environment.lose(error);
+      // The database answers again, so nobody need be turned away.
+      else if (era !== eras.count && era === this.#cursorEra) this.#failures = 1;
       // The first failure is often a connection that was closed while it was idle.
       else if (++this.#failures > 1 && !ended.aborted) {
         this.#follower.failLoads(error);
@@ -110,7 +115,12 @@ export class Rounds {
   #schedule(tookMs: number): void {
     const isUrgent = this.#failures === 0 ? this.#waiting.length > 0 || this.#follower.isBehind : this.#failures === 1;
     if (isUrgent) return this.wake();
-    if (this.#follower.isEmpty && this.#carried.length + this.#waiting.length === 0 && !this.#parts.isBusy()) return;
+    if (
+      this.#follower.isEmpty &&
+      this.#failures + this.#carried.length + this.#waiting.length === 0 &&
+      !this.#parts.isBusy()
+    )
+      return;
     const { pollMs } = this.#parts;
     const delayMs =
       this.#failures === 0 ? Math.max(1, pollMs - tookMs) : backoffMs(this.#failures, pollMs, RETRY_MS_MAX);
@@ -122,16 +132,18 @@ export class Rounds {
   }
 
   async #round(): Promise<void> {
-    const { journal, counts, ended } = this.#environment;
+    const { journal, counts, ended, eras } = this.#environment;
     const follower = this.#follower;
     this.#carried = this.#carried.concat(this.#waiting);
     this.#waiting = [];
     for (const { selection, isPrefix = false } of this.#carried)
       if (selection !== undefined) follower.use(selection, isPrefix);
     this.#parts.begin();
-    const changes = await journal.poll(performance.now() - this.#polledAt < CURSOR_MS ? this.#cursor : undefined);
+    const era = eras.count;
+    const isRecent = era === this.#cursorEra && performance.now() - this.#polledAt < CURSOR_MS;
+    const changes = await journal.poll(isRecent ? this.#cursor : undefined, follower.interest);
     ended.throwIfAborted();
-    [this.#cursor, this.#polledAt] = [changes.cursor, performance.now()];
+    [this.#cursor, this.#cursorEra, this.#polledAt] = [changes.cursor, era, performance.now()];
     counts.polls++;
     counts.polledAt = this.#environment.now();
     follower.note(changes);
@@ -148,6 +160,7 @@ export class Rounds {
     }
     await follower.catchUp();
     ended.throwIfAborted();
+    if (era !== eras.count) throw unreachable(journal, "another era has begun");
     this.#resolve();
     if (this.#polledAt - this.#sweptAt < Math.max(SWEEP_MS, follower.size / SWEPT_PER_MS)) return;
     this.#sweptAt = this.#polledAt;
@@ -159,7 +172,9 @@ export class Rounds {
       const { selection, isPrefix = false } = waiter;
       // The round may have taken longer than a look-up keeps a group.
       if (selection !== undefined) this.#follower.use(selection, isPrefix);
-      if (selection === undefined || this.#follower.isCurrent(selection, isPrefix)) waiter.resolve();
+      const failure = selection === undefined ? undefined : this.#follower.failureOf(selection, isPrefix);
+      if (failure !== undefined && waiter.reject !== undefined) waiter.reject(failure);
+      else if (this.#follower.isCurrent(selection, isPrefix)) waiter.resolve();
       else this.#carried.push(waiter);
     }
   }

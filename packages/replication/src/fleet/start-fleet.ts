@@ -1,12 +1,15 @@
 // `createNode` with the option `fleet`.
 import { createGroupStore } from "@coppice/storage";
 import type { SharedJournal } from "@coppice/storage/fleet";
+import { bytesToHex, randomBytes } from "../bytes.ts";
 import { MemberInquiries } from "../member/member-inquiries.ts";
 import { NodeServices } from "../member/node-services.ts";
-import { Node } from "../member/node.ts";
+import type { Node } from "../member/node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
 import { startNode } from "../node/start-node.ts";
 import { invalid } from "../option-checks.ts";
+import type { Transport, TransportContext } from "../transport.ts";
+import { FleetNode } from "./fleet-node.ts";
 import { FleetRole } from "./fleet-role.ts";
 import { FleetStore } from "./fleet-store.ts";
 
@@ -33,16 +36,34 @@ export async function startFleetNode(
     throw invalid(`fleetPollMs must be a number of milliseconds from 1 to 5000, not ${JSON.stringify(fleetPollMs)}`);
   checkRefused(options);
   const store = new FleetStore(journal);
+  let context: TransportContext | undefined;
+  const clients = typeof options.clients?.start === "function" && {
+    clients: onStart(options.clients, (given) => (context = given)),
+  };
+  // Clients compare their closed groups only with a server that has started anew, since no other can have lost writes.
+  const renew = (): unknown => context && Object.assign(context, { incarnation: bytesToHex(randomBytes(8)) });
   return await startNode(
-    { ...options, storage: store },
+    { ...options, ...clients, storage: store },
     createGroupStore,
     async (parts) => {
       const services = new NodeServices(store, (hooks, own) => new FleetRole(parts, hooks, own, store, fleetPollMs));
-      services.fleet = services.role.fleet;
-      return { node: new Node(services, new MemberInquiries(services)), role: services.role };
+      const { fleet } = services.role;
+      services.fleet = fleet;
+      fleet.onInterrupted(renew);
+      return { node: new FleetNode(services, new MemberInquiries(services), fleet.committer), role: services.role };
     },
     signal,
   );
+}
+
+function onStart(transport: Transport, starting: (context: TransportContext) => void): Transport {
+  const start: Transport["start"] = (context, options) => (starting(context), transport.start(context, options));
+  return new Proxy(transport, {
+    get(_, name) {
+      const member: unknown = name === "start" ? start : Reflect.get(transport, name);
+      return typeof member === "function" ? (member.bind(transport) as unknown) : member;
+    },
+  });
 }
 
 function checkRefused(options: NodeOptions): void {

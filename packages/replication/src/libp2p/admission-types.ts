@@ -34,6 +34,13 @@ export interface Admission {
    * stored.
    */
   redeem(peer: PeerId, invite: Uint8Array): Promise<boolean>;
+  /** Whether unknown peers may connect to get an answer although no invite is open. */
+  isListening?(): boolean;
+  /**
+   * Replaces `redeem` for a peer that uses `AdmittingTransport.greet`. Resolves to the answer, which is not empty, or to
+   * undefined for a refusal. If it rejects, the connection is reset.
+   */
+  answer?(peer: PeerId, invite: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined>;
   /** The admission decisions that members exchange. Without it, they exchange none. */
   readonly roll?: Roll | undefined;
   /** How to admit a refused peer, for notices. By default they refer to `allow`. */
@@ -55,6 +62,13 @@ export interface AdmittingTransport extends Pick<TransportContext, "readSecret" 
   links(): readonly Link[];
   /** Presents an invite. Fails with `NOT_ADMITTED` or `DIAL_FAILED`. */
   present(invitation: Invitation, signal: AbortSignal): Promise<void>;
+  /**
+   * Like `present`, with a greeting of at most 256 KiB; the invite may be empty. Resolves to the result of the host's
+   * `Admission.answer`, or to undefined if the host has only redeemed the invite.
+   */
+  greet(invitation: Invitation, greeting: Uint8Array, signal: AbortSignal): Promise<Uint8Array | undefined>;
+  /** Stores a new private key for the next start. Undefined if the libp2p node belongs to the program. */
+  readonly renewIdentity?: (() => Promise<unknown>) | undefined;
   /** Dials a peer whenever it has no link, for as long as it is admitted. Skips addresses that it cannot use. */
   keep(peer: PeerId, addresses: readonly string[]): void;
   /** Sends addresses of other peers to `Attachment.heard` of a linked peer. Earlier versions receive nothing. */
@@ -77,6 +91,8 @@ export interface Attachment {
   linkUp(link: Link): void;
   /** What a linked peer has passed to `share`, without the addresses that are invalid or of no use on this machine. */
   heard?(link: Link, peers: readonly PeerAddresses[]): void;
+  /** Called when a dialled peer appears not to admit this node. */
+  refused?(peer: PeerId, address: string): void;
   /** The transport stops, or has failed to start. */
   detach(): Promise<void>;
 }
@@ -87,12 +103,14 @@ export interface Invitation {
   readonly addresses: readonly string[];
   /** What to present: 1 to 255 bytes. */
   readonly invite: Uint8Array;
+  /** Whether the host answers even if it refuses. Otherwise, hanging up twice after the handshake counts as a refusal. */
+  readonly isAnswered?: boolean | undefined;
 }
 
 /** The admission of a peer by an invite on any node, or its removal. */
 export interface RollEntry {
   readonly peer: PeerId;
-  /** The time of the decision, in Unix milliseconds. The later decision wins, and a removal wins a tie. */
+  /** Orders the decisions about a peer, and need not be a time. The higher one wins, and a removal wins a tie. */
   readonly at: number;
   readonly isRemoved: boolean;
   /** Whether a removal also overrides `allow` and `peers`. */
@@ -126,6 +144,12 @@ export interface Roll {
   introduce(by: PeerId, told: Introductions): void;
   /** Applies the decisions that an admitted peer has sent ahead of its data. Without it, they arrive by `introduce` only. */
   takeDecisions?(by: PeerId, entries: readonly RollEntry[]): void;
+  /** What this node says about itself. It is sent only through `encodeDetails`. */
+  readonly own?: RollEntry | undefined;
+  /** Encodes entries with any further fields, as messages below 256 KiB that are sent ahead of the plain decisions. */
+  encodeDetails?(entries: readonly RollEntry[]): Uint8Array[];
+  /** Applies a message of an admitted peer's `encodeDetails`; `reply` sends one back. If it throws, the link is reset. */
+  takeDetails?(by: PeerId, bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void;
   /** Returns the member that introduced a peer that this node does not admit. */
   introducerOf(peer: PeerId): PeerId | undefined;
   /** Calls back whenever a new decision takes effect, and returns a function that unsubscribes. */

@@ -6,8 +6,11 @@
  * | joiner | the invite: 1 byte length, 1 to 255 bytes that only the host of the invite understands |
  * | host   | 1 admitted, 2 refused            |
  *
- * The connection has proven both peer ids by then. While the host has open invites, connections of unknown peers are
- * let in as far as this protocol: few at a time, each for one invite and some seconds. At all other times such a peer
+ * On `/coppice/admission/2`, the invite may be empty and a greeting follows it. The host sends its answer, which is empty for a
+ * refusal. Greeting and answer are each preceded by their length (stream-reader.ts).
+ *
+ * The connection has proven both peer ids by then. While the host is open or listening, connections of unknown peers are
+ * let in as far as these protocols: few at a time, each for one invite and some seconds. At all other times such a peer
  * is refused before it can send anything.
  */
 import { onAbort } from "@coppice/storage/basics";
@@ -20,8 +23,10 @@ import { abortQuietly } from "./abort-quietly.ts";
 import { relayLimited } from "./address.ts";
 import type { Admission, Invitation } from "./admission-types.ts";
 import type { Host, HostNode } from "./host.ts";
+import { StreamReader, withLength } from "./stream-reader.ts";
 
 export const ADMISSION_PROTOCOL = "/coppice/admission/1";
+export const GREETING_PROTOCOL = "/coppice/admission/2";
 
 const ADMITTED = 1;
 const REFUSED = 2;
@@ -48,7 +53,9 @@ export class Reception {
   }
 
   async open(node: HostNode): Promise<void> {
-    await node.handle(ADMISSION_PROTOCOL, (stream, connection) => void this.#receive(stream, connection), {
+    const protocols =
+      this.#admission.answer === undefined ? ADMISSION_PROTOCOL : [GREETING_PROTOCOL, ADMISSION_PROTOCOL];
+    await node.handle(protocols, (stream, connection) => void this.#receive(stream, connection), {
       maxInboundStreams: 1,
     });
     node.addEventListener("connection:open", ({ detail: connection }) => this.#limit(connection));
@@ -62,7 +69,7 @@ export class Reception {
 
   /** Whether an unknown peer may connect, to present an invite. */
   letsIn(peer: PeerId): boolean {
-    if (!this.#admission.isOpen()) return false;
+    if (!this.#admission.isOpen() && this.#admission.isListening?.() !== true) return false;
     if (!this.#guests.has(peer) && this.#guests.size >= GUESTS_MAX) return false;
     this.#guests.add(peer);
     // Should it never get to be a connection.
@@ -94,13 +101,19 @@ export class Reception {
       return;
     }
     this.#heard.add(connection);
-    const reader = new ShortReader(stream);
+    const isGreeting = stream.protocol === GREETING_PROTOCOL;
+    const reader = new StreamReader(stream, isGreeting ? undefined : MESSAGE_BYTES_MAX);
     const signal = AbortSignal.timeout(GUEST_MS_MAX);
     try {
       const [length = 0] = await reader.read(1, signal);
       const invite = await reader.read(length, signal);
-      const isAdmitted = await this.#admission.redeem(peer, invite);
-      stream.send(Uint8Array.of(isAdmitted ? ADMITTED : REFUSED));
+      const answer = isGreeting
+        ? await this.#admission.answer?.(peer, invite, await reader.message(signal))
+        : undefined;
+      const isAdmitted = isGreeting ? answer !== undefined : await this.#admission.redeem(peer, invite);
+      stream.send(
+        isGreeting ? withLength(answer ?? new Uint8Array(0)) : Uint8Array.of(isAdmitted ? ADMITTED : REFUSED),
+      );
       await stream.close({ signal });
       if (!isAdmitted) this.#later(REFUSED_MS, () => abortQuietly(connection, new Error("it was refused")));
     } catch (error) {
@@ -117,7 +130,8 @@ export async function presentInvite(
   host: Host,
   { addresses, invite }: Invitation,
   signal?: AbortSignal,
-): Promise<void> {
+  greeting?: Uint8Array,
+): Promise<Uint8Array | undefined> {
   signal?.throwIfAborted();
   // One controller for each address: more than ten listeners on one signal make Node.js print a warning.
   const dials = addresses.map((address) => ({ address, controller: new AbortController() }));
@@ -130,12 +144,13 @@ export async function presentInvite(
   let turn: Promise<unknown> = Promise.resolve();
   const attempts = dials.map(async ({ address, controller }) => {
     const connection = await host.dial(multiaddr(address), controller.signal);
-    const answer = turn.then(() => presentAt(connection, invite, controller.signal));
+    const answer = turn.then(() => presentAt(connection, invite, greeting, controller.signal));
     turn = answer.then(abort, () => undefined);
     return answer;
   });
   try {
-    if (await Promise.any(attempts)) return;
+    const answer = await Promise.any(attempts);
+    if (answer !== false) return answer;
   } catch (cause) {
     signal?.throwIfAborted();
     // Such an error names its remedy, as for a relay that cannot be used.
@@ -162,16 +177,28 @@ function problemOf(error: unknown): string {
   return error instanceof Error && !error.message.includes("[object ") ? error.message : "no connection";
 }
 
-/** Resolves to whether the host has admitted this node. */
-async function presentAt(connection: Connection, invite: Uint8Array, signal: AbortSignal): Promise<boolean> {
+/** Resolves to false for a refusal, and otherwise to the answer to the greeting, if the host takes one. */
+async function presentAt(
+  connection: Connection,
+  invite: Uint8Array,
+  greeting: Uint8Array | undefined,
+  signal: AbortSignal,
+): Promise<Uint8Array | undefined | false> {
   try {
     signal.throwIfAborted();
     if (connection.limits !== undefined) throw relayLimited(connection.remoteAddr);
-    const stream = await connection.newStream(ADMISSION_PROTOCOL, { signal });
-    const reader = new ShortReader(stream);
+    const protocols = greeting === undefined ? [] : [GREETING_PROTOCOL];
+    // An older host would count a greeting without an invite as a wrong invite.
+    if (greeting === undefined || invite.length > 0) protocols.push(ADMISSION_PROTOCOL);
+    const stream = await connection.newStream(protocols, { signal });
+    const reader = new StreamReader(stream);
     stream.send(Uint8Array.of(invite.length, ...invite));
-    const [answer] = await reader.read(1, signal);
-    return answer === ADMITTED;
+    if (greeting === undefined || stream.protocol === ADMISSION_PROTOCOL) {
+      return (await reader.read(1, signal))[0] === ADMITTED ? undefined : false;
+    }
+    stream.send(withLength(greeting));
+    const answer = await reader.message(signal);
+    return answer.length > 0 && answer;
   } finally {
     abortQuietly(connection, new Error("the invite was presented"));
   }
@@ -180,42 +207,4 @@ async function presentAt(connection: Connection, invite: Uint8Array, signal: Abo
 export function inviteRefused(cause?: unknown): ReplicationError {
   const reason = "it was already used, was revoked, has expired or is mistyped; ask for a new one";
   return new ReplicationError("NOT_ADMITTED", `the invite was refused: ${reason}`, { cause });
-}
-
-/** Collects the few bytes that a stream brings. */
-export class ShortReader {
-  readonly #bytes: number[] = [];
-  #isEnded = false;
-  #wake: () => void = () => undefined;
-
-  /** Made at once when the stream opens, or bytes are missed. */
-  constructor(stream: Stream) {
-    stream.addEventListener("message", ({ data }) => {
-      for (const chunk of data instanceof Uint8Array ? [data] : data) this.#take(chunk, stream);
-    });
-    for (const end of ["remoteCloseWrite", "close"] as const) {
-      stream.addEventListener(end, () => {
-        this.#isEnded = true;
-        this.#wake();
-      });
-    }
-  }
-
-  async read(count: number, signal: AbortSignal): Promise<Uint8Array> {
-    while (this.#bytes.length < count) {
-      if (this.#isEnded) throw new Error("the stream ended early");
-      signal.throwIfAborted();
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-        signal.addEventListener("abort", () => resolve(), { once: true });
-      });
-    }
-    return Uint8Array.from(this.#bytes.splice(0, count));
-  }
-
-  #take(chunk: Uint8Array, stream: Stream): void {
-    if (this.#bytes.length + chunk.length > MESSAGE_BYTES_MAX) abortQuietly(stream, new Error("too many bytes"));
-    else this.#bytes.push(...chunk);
-    this.#wake();
-  }
 }

@@ -1,6 +1,7 @@
 import type { Connection, Stream, StreamMessageEvent } from "@libp2p/interface";
 import { soon } from "#platform";
 import { abortQuietly } from "./abort-quietly.ts";
+import { KeepAlive } from "./keep-alive.ts";
 import { batchWindowUpdates } from "./window-updates.ts";
 import { encodeFrames, FrameReader, FrameType, HEADER_BYTES, isLinkProtocol, WireError, type Frame } from "./wire.ts";
 
@@ -11,8 +12,6 @@ const QUEUE_BYTES_HIGH = 1024 * 1024;
 const QUEUE_BYTES_LOW = 256 * 1024;
 /** How long frames are delivered in one turn of the event loop, before other tasks run. */
 const TURN_MS_MAX = 10;
-/** Intervals without a byte from the other side after which a channel counts as dead. */
-const SILENT_INTERVALS_MAX = 3;
 /** How long a graceful end may take before the connection is torn down. */
 const CLOSE_MS_MAX = 250;
 
@@ -35,6 +34,7 @@ const NOTHING = new Uint8Array(0);
  * waits leaves as one piece, because libp2p pays per piece and not per byte.
  */
 export class Channel {
+  readonly keepAlive: KeepAlive = new KeepAlive();
   readonly #stream: Stream;
   readonly #connection: Connection;
   readonly #events: ChannelEvents;
@@ -54,9 +54,6 @@ export class Channel {
   #isTurnOver = false;
   #ended = false;
   #otherSideEnded: (() => void) | undefined;
-  #sentSinceBeat = false;
-  #heardSinceBeat = true;
-  #silentIntervals = 0;
 
   constructor(stream: Stream, connection: Connection, events: ChannelEvents) {
     this.#stream = stream;
@@ -110,13 +107,9 @@ export class Channel {
    * intervals.
    */
   beat(): void {
-    if (!this.#sentSinceBeat) this.send(FrameType.alive);
-    this.#sentSinceBeat = false;
-    // Counts intervals, not time: after a pause of the whole process, the first call must not end every channel.
-    if (this.#heardSinceBeat || this.#paused) this.#silentIntervals = 0;
-    else this.#silentIntervals++;
-    this.#heardSinceBeat = false;
-    if (this.#silentIntervals >= SILENT_INTERVALS_MAX) this.abort(new Error("the peer timed out"));
+    const due = this.keepAlive.beat(this.#paused);
+    if (due === "dead") this.abort(new Error("the peer timed out"));
+    else if (due !== undefined) this.send(FrameType[due]);
   }
 
   /**
@@ -185,7 +178,8 @@ export class Channel {
   }
 
   #onMessage({ data }: StreamMessageEvent): void {
-    this.#heardSinceBeat = true;
+    // A part of a frame needs an answer, too: on a slow line, a frame takes many intervals.
+    this.keepAlive.heard(data.byteLength === HEADER_BYTES && data.subarray()[0] === FrameType.alive);
     if (data instanceof Uint8Array) this.#reader.push(data);
     else for (const chunk of data) this.#reader.push(chunk);
     this.#deliver();
@@ -277,7 +271,7 @@ export class Channel {
       const whole = first === 0 && taken === this.#queue.length;
       const batch = encodeFrames(whole ? this.#queue : this.#queue.slice(first, taken), bytes);
       this.#queueBytes -= bytes;
-      this.#sentSinceBeat = true;
+      this.keepAlive.sent(bytes === HEADER_BYTES && batch[0] === FrameType.alive);
       try {
         if (!this.#stream.send(batch)) this.#blocked = true;
       } catch (error) {

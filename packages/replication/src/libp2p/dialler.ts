@@ -14,6 +14,8 @@ const REDIAL_MS_FIRST = 200;
 /** Short pauses at first, because most lost peers are restarting. */
 const REDIAL_MS_MAX = 5_000;
 const REDIAL_MS_MAX_LATER = 30_000;
+/** For a direct address while a relay carries the link. A device that moves gets a new link, which is followed by a dial. */
+const REDIAL_MS_MAX_RELAYED = 600_000;
 const QUICK_FAILURES = 16;
 /** Failures before a link that still count after it, until it has settled. */
 const FAILURES_MAX_AFTER_LINK = 3;
@@ -49,6 +51,8 @@ export interface DiallerOptions {
   admits(peer: PeerId): boolean;
   /** Such a peer is not dialled; its addresses are kept for when it is admitted again. */
   isBanned(peer: PeerId): boolean;
+  /** A peer has hung up after learning who dialled it. */
+  refused?(peer: PeerId, address: string): void;
   notice(code: string, message: string, peer: PeerId | undefined): void;
 }
 
@@ -379,6 +383,9 @@ export class Dialler {
       return this.#drop(target);
     }
     const failure = this.#explain(target, error, peerWasReached && !timedOut);
+    if (failure.code === "NOT_ADMITTED" && target.peer !== undefined) {
+      this.#options.refused?.(target.peer, `${withoutPeer(target.address)}/p2p/${target.peer}`);
+    }
     // All nodes of a cluster may have the same list of addresses.
     const isWorthNotice = (target.origin === "wanted" || target.hasLed) && !/dial self/i.test(failure.message);
     if (isWorthNotice && target.noticed !== failure.code) {
@@ -419,7 +426,11 @@ export class Dialler {
 
   #redial(target: Target): void {
     const cap = target.failures < QUICK_FAILURES ? REDIAL_MS_MAX : REDIAL_MS_MAX_LATER;
-    const delayMs = backoffMs(target.failures++, REDIAL_MS_FIRST, cap);
+    const failures = target.failures++;
+    const isLinked = target.peer !== undefined && this.#options.linkTo(target.peer)?.isRelayed === true;
+    const delayMs = isLinked
+      ? backoffMs(4 * failures, REDIAL_MS_FIRST, REDIAL_MS_MAX_RELAYED)
+      : backoffMs(failures, REDIAL_MS_FIRST, cap);
     clearTimeout(target.timer);
     target.timer = setTimeout(() => this.#attempt(target), delayMs);
   }

@@ -15,6 +15,8 @@ export interface Host {
   readonly networkKey?: string | undefined;
   /** The addresses of the relays at which the node reserves a place. */
   readonly relays?: readonly string[] | undefined;
+  /** Stores a new private key for the next start. */
+  readonly renewIdentity?: () => Promise<unknown>;
   /** Where the node can be dialled, each address with its peer id. */
   addresses(): readonly string[];
   /** The caller may abort the connection without affecting other callers. */
@@ -23,8 +25,8 @@ export interface Host {
   start(): Promise<void>;
   /** Reports the addresses of peers in the local network until `stop`. */
   discover?(found: (addresses: readonly string[]) => void): Promise<void>;
-  /** Called at each heartbeat. */
-  beat?(): void;
+  /** Called at each heartbeat. `isOverdue`: a relayed link lacks an answer. */
+  beat?(isOverdue: boolean): void;
   /** Also called after a failed `start`. */
   stop(): Promise<void>;
 }

@@ -4,7 +4,7 @@
  * | from     | bytes                                                                                         |
  * |----------|-----------------------------------------------------------------------------------------------|
  * | member   | uint32, big-endian: how many bytes follow, at most 256 KiB                                      |
- * |          | uint n, n * (string peer, uint Unix milliseconds, byte removed, string label): the roll         |
+ * |          | uint n, n * (string peer, uint at, byte removed, string label): the roll                        |
  * |          | uint n, n * string peer: who is linked to it                                                    |
  * |          | version 2, optional: bytes, the reports of the host                                             |
  * | receiver | 1: taken                                                                                        |
@@ -17,13 +17,12 @@
  */
 import { Reader, Writer, malformed } from "@coppice/crdt";
 import type { Connection, Stream } from "@libp2p/interface";
-import { concat } from "uint8arrays/concat";
 import type { PeerId } from "../transport.ts";
 import { unref } from "#platform";
 import { abortQuietly } from "./abort-quietly.ts";
 import type { Introductions, Roll, RollEntry } from "./admission-types.ts";
-import { ShortReader } from "./admission.ts";
 import type { HostNode } from "./host.ts";
+import { StreamReader, withLength } from "./stream-reader.ts";
 
 export const INTRODUCTIONS_PROTOCOL = "/coppice/introductions/1";
 /** In order of preference. */
@@ -41,8 +40,6 @@ export interface IntroducerOptions {
 
 const TAKEN = 1;
 const BANNED = 2;
-const LENGTH_BYTES = 4;
-const MESSAGE_BYTES_MAX = 256 * 1024;
 const ENTRIES_MAX = 2000;
 const TEXT_LENGTH_MAX = 256;
 const TELL_MS_MAX = 10_000;
@@ -114,7 +111,7 @@ export class Introducer {
     try {
       const stream = await connection?.newStream(PROTOCOLS, { signal });
       if (stream === undefined) throw new Error("there is no connection");
-      const reader = new ShortReader(stream);
+      const reader = new StreamReader(stream);
       const { reports: _, ...first } = message;
       stream.send(withLength(encodeIntroductions(stream.protocol === INTRODUCTIONS_PROTOCOL ? first : message)));
       await reader.read(1, signal);
@@ -128,10 +125,10 @@ export class Introducer {
   async #receive(stream: Stream, connection: Connection): Promise<void> {
     const peer = connection.remotePeer.toString();
     // Listened to at once, or bytes are missed.
-    const bytes = readMessage(stream);
+    const reader = new StreamReader(stream);
     try {
       if (!this.#options.admits(peer) || !this.#isWithinRate(peer)) throw new Error("not now");
-      const told = decodeIntroductions(await bytes);
+      const told = decodeIntroductions(await reader.message(AbortSignal.timeout(TELL_MS_MAX)));
       if (told.reports !== undefined && stream.protocol === INTRODUCTIONS_PROTOCOL)
         throw malformed("bytes after the end");
       stream.send(Uint8Array.of(TAKEN));
@@ -145,7 +142,6 @@ export class Introducer {
         members: told.members.filter(isOther),
       });
     } catch (error) {
-      bytes.catch(() => undefined);
       abortQuietly(stream, error instanceof Error ? error : new Error(String(error)));
     }
   }
@@ -202,35 +198,4 @@ function textOf(reader: Reader): string {
   const text = reader.string();
   if (text.length > TEXT_LENGTH_MAX) throw malformed("a text is too long");
   return text;
-}
-
-function withLength(bytes: Uint8Array): Uint8Array {
-  const message = new Uint8Array(LENGTH_BYTES + bytes.length);
-  new DataView(message.buffer).setUint32(0, bytes.length);
-  message.set(bytes, LENGTH_BYTES);
-  return message;
-}
-
-/** The message that a stream brings, without its length. */
-function readMessage(stream: Stream): Promise<Uint8Array> {
-  return new Promise((resolve, reject) => {
-    let bytes = new Uint8Array(0);
-    const fail = (reason: string): void => reject(new Error(reason));
-    const timer = setTimeout(() => fail("it takes too long"), TELL_MS_MAX);
-    stream.addEventListener("message", ({ data }) => {
-      const chunk = data.subarray();
-      if (bytes.length + chunk.length > LENGTH_BYTES + MESSAGE_BYTES_MAX) return fail("too many bytes");
-      bytes = concat([bytes, chunk]);
-      if (bytes.length < LENGTH_BYTES) return;
-      const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
-      if (length > MESSAGE_BYTES_MAX) return fail("too many bytes");
-      if (bytes.length < LENGTH_BYTES + length) return;
-      clearTimeout(timer);
-      resolve(bytes.subarray(LENGTH_BYTES));
-    });
-    stream.addEventListener("close", () => {
-      clearTimeout(timer);
-      fail("the stream ended early");
-    });
-  });
 }

@@ -15,7 +15,7 @@ import { type LinkOptions, atLeast, checkPeerOptions } from "./link-options.ts";
 import { LinkTransport } from "./link-transport.ts";
 import type { LocalDiscovery } from "./local-discovery.ts";
 import { parseNetworkKey, swarmKey } from "./network-key.ts";
-import { cannotListen, createNode, dialAlone, loadIdentity } from "./node.ts";
+import { cannotListen, createIdentity, createNode, dialAlone, loadIdentity } from "./node.ts";
 import { isRelayed } from "./reach.ts";
 import type { RelayClient, RelayClientFactory } from "./relay-client.ts";
 import type { Relays } from "./relays-option.ts";
@@ -92,6 +92,8 @@ async function openHost(options: CheckedOptions, context: TransportContext, gate
     ...options,
     privateKey,
     relays,
+    // With rarer heartbeats, only the pings of the multiplexer keep a connection open.
+    isQuiet: client !== undefined && options.heartbeatMs <= 10_000,
     // Each circuit is a stream on the connection to its relay.
     ...(client && { streams: { countMax: 256, windowBytes: 1024 * 1024 } }),
     connectionGater: gaterOf(gate, client),
@@ -104,6 +106,7 @@ async function openHost(options: CheckedOptions, context: TransportContext, gate
     node,
     networkKey: options.networkKey === undefined ? undefined : swarmKey(options.networkKey),
     relays: relays?.addresses,
+    renewIdentity: () => createIdentity(context),
     addresses: () => node.services.ownAddresses.list(),
     async dial(address, signal) {
       // A peer with a lent node may report addresses of other transports.
@@ -118,8 +121,8 @@ async function openHost(options: CheckedOptions, context: TransportContext, gate
     async discover(found) {
       if (options.mdnsMs !== undefined) local = await discoverLocally(node, options.mdnsMs, found).catch(fail);
     },
-    beat() {
-      client?.beat();
+    beat(isOverdue) {
+      client?.beat(isOverdue);
       closeUnused(node, client);
     },
     async stop() {

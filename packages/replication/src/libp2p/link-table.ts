@@ -12,6 +12,7 @@ import {
   encodeDecision,
   encodeHello,
   FrameType,
+  QUIET,
   RejectReason,
   WireError,
 } from "./wire.ts";
@@ -24,6 +25,8 @@ const PROBE_MS_MAX = 2_000;
 const RETIRED_MS = 1_000;
 /** Replaced incarnations remembered for each peer. */
 const RETIRED_MAX = 8;
+/** The one MEMBERS frame that is about links; see member-frames.ts. */
+const COPIED = 4;
 
 export interface LinkTableOptions {
   readonly self: PeerId;
@@ -91,8 +94,10 @@ export class LinkTable {
     return session?.link === link ? session : undefined;
   }
 
-  beat(): void {
+  /** Returns whether an answer on a relayed link is overdue. */
+  beat(): boolean {
     for (const session of this.#up.values()) session.channel.beat();
+    return [...this.#up.values()].some(({ channel, isRelayed }) => isRelayed && channel.keepAlive.isOverdue);
   }
 
   /** Ends whatever there is with a peer. */
@@ -128,7 +133,7 @@ export class LinkTable {
     const told = isOnThisMachine(session.remoteAddress, own) ? own : own.filter((address) => !isLoopback(address));
     this.#sessions.add(session);
     session.after(HANDSHAKE_MS_MAX, () => session.channel.abort(new Error("the other side did not finish its hello")));
-    session.channel.send(FrameType.hello, encodeHello(incarnation, told));
+    session.channel.send(FrameType.hello, encodeHello(incarnation, session.isRelayed ? [QUIET, ...told] : told));
   }
 
   #onControl(session: Session, type: FrameType, body: Uint8Array): void {
@@ -152,6 +157,7 @@ export class LinkTable {
         return this.#onBye(session, body[0]);
       case FrameType.members:
         if (!session.carriesMembers || session.link === undefined) throw new WireError("an unexpected MEMBERS frame");
+        if (body[0] === COPIED) return void this.#noticeDuplicateIdentity(this.#options.self);
         return this.#options.onMembers(session.link, body);
       case FrameType.data:
         return;
@@ -162,6 +168,7 @@ export class LinkTable {
     if (session.state !== "greeting") throw new WireError("a second hello");
     const hello = decodeHello(body);
     session.hello = hello;
+    session.channel.keepAlive.isQuiet = session.isRelayed && hello.addresses.includes(QUIET);
     session.state = "waiting";
     if (hello.incarnation === undefined) return this.#reject(session, RejectReason.version);
     const standing = this.#up.get(session.peer);
@@ -269,7 +276,7 @@ export class LinkTable {
   #reject(session: Session, reason: number): void {
     session.channel.send(FrameType.reject, Uint8Array.of(reason));
     this.#forget(session);
-    this.#explain(session, reason);
+    this.#explain(session, reason, session.peer);
     void session.channel.close();
   }
 
@@ -277,16 +284,19 @@ export class LinkTable {
     this.#forget(session);
     session.channel.drop();
     this.#lower(session, "rejected");
-    this.#explain(session, reason ?? 0);
+    this.#explain(session, reason ?? 0, this.#options.self);
   }
 
   /** Settles the dial and raises the notice that belong to a rejection, whichever side spoke it. */
-  #explain({ peer, outcome }: Session, reason: number): void {
+  #explain({ peer, outcome }: Session, reason: number, rejected: PeerId): void {
     if (reason === RejectReason.duplicateLink) {
       outcome?.reject(new DuplicateLinkError(peer));
       return;
     }
-    if (reason === RejectReason.duplicateIdentity) this.#noticeDuplicateIdentity(peer);
+    if (reason === RejectReason.duplicateIdentity) {
+      const message = this.#noticeDuplicateIdentity(rejected);
+      return outcome?.reject(new ReplicationError("DIAL_FAILED", message));
+    }
     if (reason === RejectReason.version) {
       this.#options.events.notice("VERSION_MISMATCH", `${peer} speaks another protocol version: upgrade one`, peer);
     }
@@ -342,10 +352,15 @@ export class LinkTable {
     await session.channel.close();
   }
 
-  #noticeDuplicateIdentity(peer: PeerId): void {
+  /** Also tells the copy that has the link, which cannot see the other one. Returns the message. */
+  #noticeDuplicateIdentity(peer: PeerId): string {
     const who = peer === this.#options.self ? "this node" : peer;
-    const advice = "stop one of them, or give it a data directory (and with it an identity) of its own";
-    this.#options.events.notice("DUPLICATE_IDENTITY", `two live processes use the identity of ${who}: ${advice}`, peer);
+    const advice = "its data directory was copied; stop one of them, or give it an identity of its own";
+    const message = `two live processes use the identity of ${who}: ${advice}`;
+    this.#options.events.notice("DUPLICATE_IDENTITY", message, peer);
+    const standing = this.#up.get(peer);
+    if (standing?.carriesMembers === true) standing.channel.send(FrameType.members, Uint8Array.of(COPIED));
+    return message;
   }
 }
 

@@ -128,7 +128,9 @@ export class LinkTransport implements Transport {
       notice: (code, message) => context.events.notice(code, message),
       addresses: () => host.addresses(),
       links: () => this.#running?.table.peers().flatMap((peer) => this.#running?.table.linkTo(peer) ?? []) ?? [],
-      present: (invitation, signal) => this.#present(host, invitation, signal),
+      present: async (invitation, signal) => void (await this.#present(host, invitation, signal)),
+      greet: (invitation, greeting, signal) => this.#present(host, invitation, signal, greeting),
+      renewIdentity: host.renewIdentity,
       share: (link, peers) => this.#members?.share(link, peers),
       keep: (peer, addresses) => {
         const { dialler, table } = this.#running ?? {};
@@ -139,16 +141,27 @@ export class LinkTransport implements Transport {
     };
   }
 
-  /** A node without an open invite hangs up on unknown peers after the handshake: that is a refusal, too. */
-  async #present(host: Host, invitation: Invitation, signal: AbortSignal | undefined): Promise<void> {
+  /**
+   * An older host without an open invite hangs up on unknown peers after the handshake. Only its doing so again tells that from
+   * a broken connection.
+   */
+  async #present(
+    host: Host,
+    invitation: Invitation,
+    signal: AbortSignal | undefined,
+    greeting?: Uint8Array,
+    isRepeat = false,
+  ): Promise<Uint8Array | undefined> {
     const answered = new Set<PeerId>();
     this.#presenting.add(answered);
     try {
-      await presentInvite(host, invitation, signal);
+      return await presentInvite(host, invitation, signal, greeting);
     } catch (cause) {
       const hasAnswered = [...answered].some((peer) => invitation.addresses.some((at) => at.endsWith(`/${peer}`)));
       const isDialFailure = cause instanceof ReplicationError && cause.code === "DIAL_FAILED";
-      throw hasAnswered && isDialFailure ? inviteRefused(cause) : cause;
+      if (!hasAnswered || !isDialFailure || invitation.isAnswered === true) throw cause;
+      if (isRepeat) throw inviteRefused(cause);
+      return await this.#present(host, invitation, signal, greeting, true);
     } finally {
       this.#presenting.delete(answered);
     }
@@ -330,14 +343,15 @@ export class LinkTransport implements Transport {
       admit: (peer) => void this.#dialled.add(peer),
       admits,
       isBanned: (peer) => this.#isBanned(peer),
+      refused: (peer, address) => this.#attachment?.refused?.(peer, address),
       notice: (code, message, peer) => {
         if (this.#stopping === undefined) events.notice(code, message, peer);
       },
     });
     const beat = (): void => {
-      table.beat();
+      const isOverdue = table.beat();
       introducer?.tell();
-      host.beat?.();
+      host.beat?.(isOverdue);
       this.#followRoll(dialler);
     };
     const heartbeat = unref(setInterval(beat, this.#options.heartbeatMs));

@@ -6,8 +6,11 @@
  * |-------------|----------------------------------------------------------|
  * | 1 decisions | a message of introductions.ts that has only a roll       |
  * | 2 addresses | uint n, n * (string peer, uint m, m * string address)    |
+ * | 3 details   | a message of `Roll.encodeDetails`                        |
+ * | 4 copied    | nothing: another process uses the receiver's identity    |
  *
- * A link begins with the whole roll; each later decision follows immediately. Frames with another first byte are ignored.
+ * A link begins with the whole roll; each later decision follows immediately. Frames with another first byte are ignored,
+ * as 3 and 4 are by release 0.2.0.
  */
 import { Reader, Writer } from "@coppice/crdt";
 import type { Link, PeerId } from "../transport.ts";
@@ -20,6 +23,7 @@ import { FrameType, WireError } from "./wire.ts";
 
 const DECISIONS = 1;
 const ADDRESSES = 2;
+const DETAILS = 3;
 /** These limits keep a frame below 256 KiB. */
 const DECISIONS_PER_FRAME = 200;
 const PEERS_PER_FRAME = 5;
@@ -47,17 +51,22 @@ export class MemberFrames {
 
   constructor(options: MemberFramesOptions) {
     this.#options = options;
-    this.#sent = new Set(options.roll.entries());
+    this.#sent = new Set(this.#entries());
+  }
+
+  #entries(): readonly RollEntry[] {
+    const { roll } = this.#options;
+    return roll.own === undefined ? roll.entries() : [roll.own, ...roll.entries()];
   }
 
   /** Must be called before any data is sent on the link. */
   greet(link: Link): void {
-    if (this.#options.admits(link.peer)) this.#sendDecisions(link, this.#options.roll.entries());
+    if (this.#options.admits(link.peer)) this.#sendDecisions(link, this.#entries());
   }
 
   sendChanges(): void {
-    const { roll, table } = this.#options;
-    const entries = roll.entries();
+    const { table } = this.#options;
+    const entries = this.#entries();
     const changed = entries.filter((entry) => !this.#sent.has(entry));
     this.#sent = new Set(entries);
     for (const link of table.peers().flatMap((peer) => table.linkTo(peer) ?? [])) this.#sendDecisions(link, changed);
@@ -73,6 +82,9 @@ export class MemberFrames {
     if (!admits(link.peer)) return;
     const isOther = ({ peer }: { readonly peer: PeerId }): boolean => peer !== self && peer !== link.peer;
     if (body[0] === DECISIONS) roll.takeDecisions?.(link.peer, decoded(body, decodeIntroductions).roll.filter(isOther));
+    if (body[0] === DETAILS) {
+      decoded(body, (bytes) => roll.takeDetails?.(link.peer, bytes, (reply) => this.#send(link, DETAILS, reply)));
+    }
     if (body[0] === ADDRESSES) {
       const peers = decoded(body, decodeAddresses).filter(isOther);
       heard(
@@ -83,7 +95,9 @@ export class MemberFrames {
   }
 
   #sendDecisions(link: Link, entries: readonly RollEntry[]): void {
+    if (entries.length === 0) return;
     if (this.#options.table.sessionOf(link)?.carriesMembers === true) {
+      for (const bytes of this.#options.roll.encodeDetails?.(entries) ?? []) this.#send(link, DETAILS, bytes);
       for (const roll of partsOf(entries, DECISIONS_PER_FRAME)) {
         this.#send(link, DECISIONS, encodeIntroductions({ roll, members: [] }));
       }

@@ -21,6 +21,8 @@ export interface NodeOptions {
   /** Only nodes with the same key can talk to each other. */
   readonly networkKey?: Uint8Array | undefined;
   readonly relays?: { readonly addresses: readonly string[]; readonly transport: RelayClient["transport"] } | undefined;
+  /** Whether the multiplexer pings only every ten minutes instead of every 30 s. It needs a round-trip time for its windows. */
+  readonly isQuiet?: boolean;
   /** The streams of one connection in each direction, and the largest window of each. */
   readonly streams?: { readonly countMax: number; readonly windowBytes: number };
 }
@@ -40,6 +42,7 @@ export async function createNode(options: NodeOptions): Promise<AddressedNode> {
     connectionEncrypters: encrypters,
     streamMuxers: [
       muxer({
+        ...(options.isQuiet === true && { keepAliveInterval: 600_000 }),
         maxInboundStreams: countMax,
         maxOutboundStreams: countMax,
         streamOptions: {
@@ -102,15 +105,18 @@ export async function dialAlone(node: Libp2p, address: Multiaddr, signal: AbortS
 /** The node's private key, made on the first start. Fails with `STORAGE_FAILED` if the stored one is unreadable. */
 export async function loadIdentity(context: Secrets): Promise<PrivateKey> {
   const stored = await context.readSecret("identity");
-  if (stored === undefined) {
-    const fresh = await generateKeyPair("Ed25519");
-    await context.writeSecret("identity", privateKeyToProtobuf(fresh));
-    return fresh;
-  }
+  if (stored === undefined) return createIdentity(context);
   try {
     return privateKeyFromProtobuf(stored);
   } catch (cause) {
     const message = "the stored identity is unreadable: restore it from a backup, or remove it to become a new peer";
     throw new ReplicationError("STORAGE_FAILED", message, { cause });
   }
+}
+
+/** Stores a new private key in place of any former one. */
+export async function createIdentity(context: Secrets): Promise<PrivateKey> {
+  const fresh = await generateKeyPair("Ed25519");
+  await context.writeSecret("identity", privateKeyToProtobuf(fresh));
+  return fresh;
 }

@@ -6,6 +6,12 @@ export function secretsIn(): never {
   throw new ReplicationError("INVALID_OPTIONS", "a page cannot be a relay: call startRelay in Node.js");
 }
 
+/** A text that changes when this device changes its network, as far as the browser tells. */
+export function networkName(): string {
+  const { navigator } = globalThis as { navigator?: { onLine?: boolean; connection?: { type?: string } } };
+  return `${navigator?.onLine} ${navigator?.connection?.type}`;
+}
+
 /** Bytes that the caller fills. */
 export function allocate(bytes: number): Uint8Array {
   return new Uint8Array(bytes);

@@ -1,5 +1,17 @@
 /** What links need of Node.js. Same names as `platform-browser.ts`. */
+import { networkInterfaces } from "node:os";
+
 export { secretsIn } from "./secret-files.ts";
+
+/** A text that changes when this device changes its network. */
+export function networkName(): string {
+  try {
+    return JSON.stringify(networkInterfaces());
+  } catch {
+    // Android and some sandboxes forbid the call.
+    return "";
+  }
+}
 
 /** Bytes that the caller fills. */
 export function allocate(bytes: number): Uint8Array {

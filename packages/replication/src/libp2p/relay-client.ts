@@ -25,7 +25,7 @@ export interface RelayClient {
   isRelay(peer: PeerId): boolean;
   /** Whether a connection holds a reservation or carries a circuit. */
   uses(connection: Connection): boolean;
-  /** Called at each heartbeat. */
-  beat(): void;
+  /** See `Host.beat`. */
+  beat(isOverdue: boolean): void;
   stop(): void;
 }

@@ -37,6 +37,9 @@ export function isLinkProtocol(protocol: string): boolean {
   return protocol === PROTOCOL || protocol === PROTOCOL_WITH_MEMBERS;
 }
 
+/** Among the addresses of a HELLO, offers a quiet channel; see keep-alive.ts. Releases skip it, since it is no multiaddr. */
+export const QUIET = "quiet";
+
 export const HEADER_BYTES = 4;
 
 export const FrameType = { hello: 1, accept: 2, reject: 3, data: 4, probe: 5, alive: 6, bye: 7, members: 8 } as const;

@@ -6,40 +6,16 @@
  * peers that do not answer, as older versions do not: those are for `Node.verify`, one by one.
  */
 import { Writer } from "@coppice/crdt";
-import { type Digest, type GroupId, type GroupStorage, type ScannedSnapshot, decodeGroupKey } from "@coppice/storage";
-import { equals } from "uint8arrays/equals";
+import type { Digest, GroupStorage, ScannedSnapshot } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { domainIfStoredAt } from "../core/directory/directory-queries.ts";
 import { groupHash } from "../core/group/digest.ts";
 import type { Peer } from "../core/peers/peer.ts";
 import { encodeAnyMessage } from "../core/wire/member-codec.ts";
-import { CHECKSUM_BUCKETS_MAX, CHECKSUM_BYTES, type Checksums } from "../core/wire/messages.ts";
-import { closed } from "../error.ts";
+import { CHECKSUM_BYTES, type Checksums } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
 
-export interface CompareOptions {
-  /** How long a peer may be silent. One that is at work says so all the while. */
-  readonly timeoutMs: number;
-  readonly signal: AbortSignal;
-  readonly onProgress: (groups: number) => void;
-}
-
-export interface ComparedContents {
-  /** How many groups are the same at every peer that replicates them. */
-  readonly equal: number;
-  /** All other groups, but for deleted ones. */
-  readonly undecided: readonly GroupId[];
-}
-
-/** The comparison with one peer. */
-interface Exchange {
-  readonly peer: Peer;
-  readonly ours: Sums;
-  theirs: Sums | undefined;
-  heardAt: number;
-}
-
-interface Hashed {
+export interface Hashed {
   readonly key: string;
   readonly domain: string;
   /** Chooses its bucket. */
@@ -47,19 +23,20 @@ interface Hashed {
 }
 
 /** Other work gets a turn this often. */
-const SLICE_MS = 10;
+export const SLICE_MS = 10;
 /** Bytes that are hashed between two looks at the clock. */
 const STEP_BYTES = 4096;
 const SIGN_OF_LIFE_MS = 250;
 /** Scans for peers at a time; further questions go unanswered. */
 const SCANS_MAX = 8;
-const NO_SUMS = new Uint8Array(0);
+export const NO_SUMS: Uint8Array = new Uint8Array(0);
 
 export class ContentChecksums {
   readonly #driver: Driver;
   readonly #storage: GroupStorage;
-  readonly #questions = new Map<number, readonly Exchange[]>();
-  #lastId = 0;
+  /** What takes the replies to each open question of `compareContents`, by id. */
+  readonly questions: Map<number, (peer: Peer, sums: Uint8Array) => void> = new Map();
+  lastId = 0;
   #scans = 0;
 
   constructor(driver: Driver, storage: GroupStorage) {
@@ -67,54 +44,9 @@ export class ContentChecksums {
     this.#driver = driver;
   }
 
-  /** Rejects with `CLOSED`, or the signal's reason. */
-  async compare({ timeoutMs, signal, onProgress }: CompareOptions): Promise<ComparedContents> {
-    const { core } = this.#driver;
-    const id = ++this.#lastId;
-    const buckets = Math.min(core.groups.size + 1, CHECKSUM_BUCKETS_MAX);
-    const exchanges = [...core.peers.values()].map((peer): Exchange => {
-      return {
-        peer,
-        ours: new Sums(new Uint8Array(buckets * CHECKSUM_BYTES)),
-        theirs: undefined,
-        heardAt: performance.now(),
-      };
-    });
-    const isAwaited = ({ peer, theirs, heardAt }: Exchange): boolean =>
-      theirs === undefined && this.#isLinked(peer) && performance.now() - heardAt < timeoutMs;
-    const hashed: Hashed[] = [];
-    this.#questions.set(id, exchanges);
-    try {
-      for (const { peer } of exchanges) this.#send(peer, { id, isReply: false, buckets, sums: NO_SUMS });
-      for await (const _ of this.#scan((group, hash) => {
-        hashed.push(group);
-        for (const { peer, ours } of exchanges) if (peer.replicates(group)) ours.add(group, hash);
-      })) {
-        signal.throwIfAborted();
-        onProgress(hashed.length);
-      }
-      while (exchanges.some(isAwaited) && !signal.aborted)
-        await new Promise((resolve) => setTimeout(resolve, SLICE_MS));
-    } finally {
-      this.#questions.delete(id);
-    }
-    signal.throwIfAborted();
-    if (this.#driver.isStopped) throw closed();
-    const differing = exchanges.filter(({ ours, theirs }) => theirs === undefined || !equals(ours.bytes, theirs.bytes));
-    const equal = new Set<string>();
-    for (const group of hashed) if (differing.every((one) => agrees(one, group))) equal.add(group.key);
-    const others = [...core.groups.keys()].filter(
-      (key) => !equal.has(key) && core.groups.view(key)?.phase !== "deleted",
-    );
-    return { equal: equal.size, undecided: others.map(decodeGroupKey) };
-  }
-
   onMessage(peer: Peer, message: Checksums): void {
-    if (!message.isReply) return void this.#answer(peer, message);
-    const exchange = this.#questions.get(message.id)?.find((one) => one.peer === peer);
-    if (exchange === undefined) return;
-    exchange.heardAt = performance.now();
-    if (message.sums.length === exchange.ours.bytes.length) exchange.theirs = new Sums(new Uint8Array(message.sums));
+    if (message.isReply) this.questions.get(message.id)?.(peer, message.sums);
+    else void this.#answer(peer, message);
   }
 
   async #answer(peer: Peer, { id, buckets }: Checksums): Promise<void> {
@@ -125,20 +57,20 @@ export class ContentChecksums {
       await nextTurn();
       const sums = new Sums(new Uint8Array(buckets * CHECKSUM_BYTES));
       let toldAt = performance.now();
-      for await (const _ of this.#scan((group, hash) => peer.replicates(group) && sums.add(group, hash))) {
-        if (!this.#isLinked(peer)) return;
+      for await (const _ of this.scan((group, hash) => peer.replicates(group) && sums.add(group, hash))) {
+        if (!this.isLinked(peer)) return;
         if (performance.now() - toldAt < SIGN_OF_LIFE_MS) continue;
         toldAt = performance.now();
-        this.#send(peer, { id, isReply: true, buckets, sums: NO_SUMS });
+        this.send(peer, { id, isReply: true, buckets, sums: NO_SUMS });
       }
-      this.#send(peer, { id, isReply: true, buckets, sums: sums.bytes });
+      this.send(peer, { id, isReply: true, buckets, sums: sums.bytes });
     } finally {
       this.#scans--;
     }
   }
 
   /** Hashes each group once, and loads none. Yields after each slice of time. */
-  async *#scan(take: (group: Hashed, hash: Digest) => unknown): AsyncGenerator<void> {
+  async *scan(take: (group: Hashed, hash: Digest) => unknown): AsyncGenerator<void> {
     const inMemory = new Set<string>();
     const writer = new Writer();
     let sliceAt = performance.now();
@@ -199,12 +131,12 @@ export class ContentChecksums {
     }
   }
 
-  #isLinked(peer: Peer): boolean {
+  isLinked(peer: Peer): boolean {
     return !this.#driver.isStopped && this.#driver.core.peers.get(peer.id) === peer;
   }
 
-  #send(peer: Peer, message: Omit<Checksums, "kind">): void {
-    if (!this.#isLinked(peer)) return;
+  send(peer: Peer, message: Omit<Checksums, "kind">): void {
+    if (!this.isLinked(peer)) return;
     peer.post(encodeAnyMessage({ kind: "checksums", ...message }));
     this.#driver.core.flush();
   }
@@ -228,7 +160,7 @@ function hashOf(bytes: Uint8Array): Digest {
 }
 
 /** For each bucket, the two lanes of its groups' hashes, added up modulo 2^32. */
-class Sums {
+export class Sums {
   declare readonly bytes: Uint8Array;
   readonly #view: DataView;
 
@@ -251,8 +183,4 @@ class Sums {
   #placeOf({ keyHash }: Hashed): number {
     return (keyHash % (this.bytes.length / CHECKSUM_BYTES)) * CHECKSUM_BYTES;
   }
-}
-
-function agrees({ peer, ours, theirs }: Exchange, group: Hashed): boolean {
-  return !peer.replicates(group) || ours.of(group) === theirs?.of(group);
 }

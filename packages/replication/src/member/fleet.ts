@@ -5,10 +5,14 @@ import type { ShareRows } from "../access/shares.ts";
 import type { ClientLookups } from "../core/serving/levels.ts";
 import type { PeerId } from "../transport.ts";
 
-/** Counted since the start, except for `followed` and `polledAt`. */
+/** Counted since the start, from `polls` on. */
 export interface FleetStats {
   /** The groups whose changes this server reads. */
   readonly followed: number;
+  /** Those of them that the database cannot read or write. */
+  readonly unavailable: number;
+  /** Whether reads or commits have made no progress for five seconds. */
+  readonly isStalled: boolean;
   /** When the last poll succeeded, in Unix milliseconds; 0 before the first. */
   readonly polledAt: number;
   readonly polls: number;
@@ -20,6 +24,10 @@ export interface FleetStats {
   readonly refused: number;
   readonly compactions: number;
   readonly evictions: number;
+  /** Restarts, failovers and restores of the database. */
+  readonly reloads: number;
+  /** Groups that were built again, without events that the journal has lost or must not get. */
+  readonly rollbacks: number;
 }
 
 /** @internal For the other packages of this project. */
@@ -43,7 +51,7 @@ export interface Fleet {
    */
   onKept(kind: string, fn: () => Promise<void> | void): () => void;
   /**
-   * Waits until this caller holds a name on all servers. The returned function waits for the commit of all writes made so
+   * Waits until this caller holds a group's key on all servers. The returned function waits for the commit of all writes made so
    * far and then frees the name. Rejects with `STORAGE_FAILED`, `CLOSED`, or the signal's reason.
    */
   lock(name: string, signal?: AbortSignal): Promise<() => Promise<void>>;
@@ -54,6 +62,8 @@ export interface Fleet {
   claimClient(peer: PeerId): Promise<void>;
   /** Frees the claim of a receipt that will not be stored. */
   releaseReceipt(name: string): void;
+  /** Calls `fn` when users must connect again: this server has stalled, or the database may have lost writes. Returns how to stop. */
+  onInterrupted(fn: () => void): () => void;
   /** The node begins to close. */
   closing(): void;
   stats(): FleetStats;

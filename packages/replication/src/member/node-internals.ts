@@ -1,6 +1,6 @@
 // What the server needs of a node to report on it, and to count repeated requests once.
 import { type AnyCrdtType, unixMs } from "@coppice/crdt";
-import { type GroupId, encodeGroupId } from "@coppice/storage";
+import { type GroupId, encodeGroupId, withLookups } from "@coppice/storage";
 import { abortable, nextTurn } from "@coppice/storage/basics";
 import type { AccessControl } from "../access/access-control.ts";
 import { type UserRate, perMinute } from "../core/serving/user-rates.ts";
@@ -14,7 +14,7 @@ import type { PeerId } from "../transport.ts";
 import type { Limits } from "../core/limits.ts";
 import type { Driver } from "../node/driver.ts";
 import { known } from "../node/groups.ts";
-import type { CompareOptions, ComparedContents } from "./content-checksums.ts";
+import { type CompareOptions, type ComparedContents, compareContents } from "./compare-contents.ts";
 import type { Fleet } from "./fleet.ts";
 import type { NodeServices } from "./node-services.ts";
 import { MANY_ACTORS } from "../core/sync/actor-warnings.ts";
@@ -47,6 +47,7 @@ export class NodeInternals {
     this.#services = servicesOf(node);
     this.#driver = this.#services.role.driver;
     const { core, options, storage } = this.#driver;
+    withLookups(this.#services.storage);
     this.access = this.#services.access;
     this.userWrites = this.#services.userWrites ??= new UserWrites(this.#driver, this.#services.guard);
     this.receipts = this.#services.receipts ??= new Receipts(core, storage, (name) => this.fleet?.releaseReceipt(name));
@@ -59,7 +60,7 @@ export class NodeInternals {
 
   /** Whether own writes are refused with `CLOCK_SKEW`. */
   get isClockAhead(): boolean {
-    return this.#services.members.clock.isAhead;
+    return this.#services.members.clock.isWrong;
   }
 
   /** Deleted ones included. */
@@ -88,7 +89,7 @@ export class NodeInternals {
 
   /** Counts the groups whose content all linked peers share, and names the rest, which `Node.verify` decides. */
   compareContents(options: CompareOptions): Promise<ComparedContents> {
-    return this.#services.checksums.compare(options);
+    return compareContents(this.#driver, this.#services.checksums, options);
   }
 
   /** The node's one limit on each user's new groups. */

@@ -7,14 +7,15 @@ import {
   encodeGroupId,
   lookalikeOf,
 } from "@coppice/storage";
+// For the order, see `index.ts`.
 import { AccessControl } from "../access/access-control.ts";
+import { ContentChecksums } from "./content-checksums.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol } from "../core/member-protocol.ts";
 import type { WriteGuard } from "../core/serving/write-guard.ts";
 import type { Driver } from "../node/driver.ts";
 import { lagsOf, withLags } from "../node/node-reports.ts";
 import type { NodeHooks, Role } from "../node/role.ts";
-import { ContentChecksums } from "./content-checksums.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { createGuard } from "./node-guard.ts";

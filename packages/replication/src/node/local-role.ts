@@ -35,6 +35,7 @@ export class LocalRole implements Role, LinkConditions {
   constructor(driver: Driver, pins: readonly string[], hooks: NodeHooks) {
     this.driver = driver;
     this.#hooks = hooks;
+    for (const type of driver.options.types) type.encryption?.attend?.(driver);
     this.#pins = new Pins(driver, pins);
     this.#waits = new PeerWaits(driver, this);
   }
@@ -84,6 +85,7 @@ export class LocalRole implements Role, LinkConditions {
     try {
       // The content may come with the answer to the probe.
       core.register(type);
+      type.encryption?.attend?.(driver);
       const removal = this.#pins.removal(key);
       if (removal !== undefined) await removal;
       const isUnknownToAll = this.needsProbe(key) && (await this.probe(key, type.name, signal));
@@ -103,7 +105,7 @@ export class LocalRole implements Role, LinkConditions {
       driver.checkOpen();
       checkLoaded(group);
       core.table.unlock(group, type, allowLocked);
-      if (type.encryption !== undefined) driver.serverLink?.retrySoon(group);
+      type.encryption?.attend?.(driver, true);
       if (isUnknownToAll && former === undefined && group.isEmpty) group.isCompared = true;
       return new Replica(type, host, allowLocked);
     } catch (error) {

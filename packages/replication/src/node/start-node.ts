@@ -2,6 +2,7 @@
 import type { BaseGroupStorage, GroupStorage } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
 import { bytesToHex, randomBytes } from "../bytes.ts";
+import { isRandomId } from "../core/node-name.ts";
 import { loadIdentity } from "../identity.ts";
 import type { TransportContext } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
@@ -119,7 +120,7 @@ async function startOn<Store extends BaseGroupStorage, Made>(
 
 /** Whether no transport has given a client its id. Releases up to 0.2.0 gave a guest a random one, which stays its `id`. */
 function isFree(id: string | undefined, { credential }: ResolvedNodeOptions): boolean {
-  return id === undefined || (credential === undefined && /^[\da-f]{32}$/.test(id));
+  return id === undefined || (credential === undefined && isRandomId(id));
 }
 
 /** A server takes only events under the id of the link, so a client writes under the id that a later transport will find. */

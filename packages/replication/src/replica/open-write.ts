@@ -114,13 +114,20 @@ export class OpenWrite<Mutator> {
   }
 
   /** Notes that a server must accept all of these committed writes, or none. `removes`: whether a write deletes a row. */
-  static bundle(writes: readonly OpenWrite<unknown>[], removes: (write: OpenWrite<unknown>) => boolean): void {
+  static bundle(
+    writes: readonly OpenWrite<unknown>[],
+    removes: (write: OpenWrite<unknown>) => boolean,
+    carries?: true,
+  ): void {
     const made = writes.flatMap((write) => (write.#event === undefined ? [] : { write, event: write.#event }));
     const parts = made.map(({ write, event }) => [write.#engine.key, write.#engine.epoch, writeNumber(event)] as const);
     const isMove = writes.some(removes);
-    for (const [index, { write, event }] of parts.length > 1 ? made.entries() : []) {
+    for (const [index, { write, event }] of made.entries()) {
       const listed = index === 0 || parts.length <= LISTED_MAX ? parts : parts.slice(0, 1);
-      write.#engine.noted(event, { parts: listed, removes: isMove ? removes(write) : undefined });
+      write.#engine.noted(event, {
+        ...(parts.length > 1 && { parts: listed }),
+        ...(isMove && { removes: removes(write), carries }),
+      });
     }
   }
 

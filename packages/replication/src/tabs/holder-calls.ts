@@ -194,6 +194,14 @@ export class HolderCalls {
     return states;
   }
 
+  readSecret(_: AbortSignal, name: string): Promise<Uint8Array | undefined> {
+    return this.#driver.storage.readSecret(name);
+  }
+
+  writeSecret(_: AbortSignal, name: string, bytes: Uint8Array): Promise<void> {
+    return this.#driver.storage.writeSecret(name, bytes);
+  }
+
   removeSuperseded(_: AbortSignal, id: GroupId, epoch: number, serial: number | undefined): Promise<boolean> {
     return this.#environment.node.removeSuperseded(id, epoch, serial);
   }

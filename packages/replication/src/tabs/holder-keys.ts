@@ -3,7 +3,7 @@ import type { Group } from "../core/directory/group.ts";
 import type { Driver } from "../node/driver.ts";
 
 /**
- * Keys never cross the channel between tabs. The holder tries the encrypted types in its own option `types`: a group decrypts
+ * A tab's calls carry no keys. The holder tries the encrypted types in its own option `types`: a group decrypts
  * only with its own keys and inner type.
  */
 export function findKeys({ core, options }: Driver, group: Group): void {

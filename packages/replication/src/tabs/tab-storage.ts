@@ -62,7 +62,7 @@ export function tabStorage({ link, canSync, core, commit, close }: TabStorageEnv
     writeNode: async () => {},
     open: holderOnly,
     listGroups: holderOnly,
-    readSecret: holderOnly,
-    writeSecret: holderOnly,
+    readSecret: (name) => link.call("readSecret", [name]),
+    writeSecret: (name, bytes) => link.call("writeSecret", [name, bytes]),
   };
 }

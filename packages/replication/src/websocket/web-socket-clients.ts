@@ -73,7 +73,8 @@ const NOTICE_INTERVAL_MS = 60_000;
 
 interface Running {
   readonly id: PeerId;
-  readonly incarnation: string;
+  /** In a fleet, its incarnation changes. */
+  readonly context: TransportContext;
   readonly events: TransportEvents;
   readonly heartbeat: NodeJS.Timeout;
 }
@@ -110,7 +111,7 @@ class Clients implements WebSocketClients {
     const id = context.id ?? (await loadIdentity(context)).id;
     if (this.#isStopped) throw new ReplicationError("CLOSED", "stopped while starting");
     const heartbeat = setInterval(() => this.#channels.forEach((channel) => channel.beat()), this.#heartbeatMs);
-    this.#running = { id, incarnation: context.incarnation, events: context.events, heartbeat: heartbeat.unref() };
+    this.#running = { id, context, events: context.events, heartbeat: heartbeat.unref() };
     return id;
   }
 
@@ -142,8 +143,8 @@ class Clients implements WebSocketClients {
     socket.terminate();
   }
 
-  #challenge(socket: WebSocket, hosts: readonly string[], { id, incarnation, events }: Running): void {
-    const challenge = createChallenge(id, incarnation);
+  #challenge(socket: WebSocket, hosts: readonly string[], { id, context, events }: Running): void {
+    const challenge = createChallenge(id, context.incarnation);
     const timer = setTimeout(() => this.#abandon(socket), HANDSHAKE_MS_MAX);
     const end = (): void => {
       clearTimeout(timer);

@@ -48,7 +48,14 @@ export class Invites {
     const { info, code } = await this.#store.invite(label, expiresAt).catch((error: unknown) => {
       throw error instanceof ReplicationError && error.code === "LIMIT_EXCEEDED" ? invalid(error.message) : error;
     });
-    const text = formatInvite({ addresses, domains: this.#domains, networkKey: this.#networkKey, code, expiresAt });
+    const text = formatInvite({
+      addresses,
+      domains: this.#domains,
+      networkKey: this.#networkKey,
+      code,
+      expiresAt,
+      isAnswered: true,
+    });
     return { info, text };
   }
 

@@ -15,7 +15,7 @@ import { followRenewals, limitsOf, logFailures, logStopping, nodeLogger, policie
 import { availableTypes, checkDomainTypes } from "./types.ts";
 import { loadViews } from "./view-modules.ts";
 
-/** Runs until `stop` fires. Rejects with `LOCKED` when the database may have lost commits: a supervisor must start it again. */
+/** Runs until `stop` fires. Rejects after an error that no repeat can cure; a failure of the database is none. */
 export async function runFleetServer(options: FleetOptions, log: Log, stop: AbortSignal): Promise<void> {
   const fleet = postgresFleet(options.fleet);
   log("info", "starting", `coppice ${VERSION} starts on ${fleet.name}`, { version: VERSION, fleet: fleet.name });

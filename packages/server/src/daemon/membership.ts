@@ -35,6 +35,8 @@ export async function openMembership(options: DaemonOptions, log: Log): Promise<
     takesIntroductions: options.introductions,
     isNewcomer: invite !== undefined,
     onTold: (entry) => logTold(entry, log),
+    onExpelled: (peer, by) =>
+      log("info", "peer-removed", `${peer} was removed: it entered through the removed device ${by}`, { peer, by }),
   });
   const before = admission.joined();
   const fresh = invite === undefined || isKnown(invite, before) ? undefined : invite;
@@ -51,7 +53,10 @@ export async function openMembership(options: DaemonOptions, log: Log): Promise<
       networkKeyFile === undefined
         ? joined.findLast(({ networkKey }) => networkKey !== undefined)?.networkKey
         : await readNetworkKey(networkKeyFile),
-    invitation: fresh === undefined ? undefined : { addresses: fresh.addresses, invite: fresh.code },
+    invitation:
+      fresh === undefined
+        ? undefined
+        : { addresses: fresh.addresses, invite: fresh.code, isAnswered: fresh.isAnswered },
     keep: async () => {
       if (fresh !== undefined) await admission.join(joinedBy(fresh));
     },

@@ -400,7 +400,7 @@ function addRoutes(
     },
     () => document,
   );
-  healthRoutes(app, readiness);
+  healthRoutes(app, readiness, context.fleet);
   drainRoutes(app, context, readiness);
   statusRoutes(app, context);
   groupRoutes(app, context);

@@ -25,7 +25,7 @@ export function exportMemberMetrics(
   );
   single(
     "coppice_clock_refuses_writes",
-    "1 while the clock is so far ahead that writes are refused",
+    "1 while the clock is so wrong that writes are refused",
     () => internals.isClockAhead,
   );
   registry.gauge(

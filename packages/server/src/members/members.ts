@@ -224,7 +224,6 @@ export class Members implements AsyncDisposable {
     for (const { peer } of this.#records.all()) {
       if (roll.isBanned(peer) || (roll.isRemoved(peer) && !certain.has(peer))) this.#records.delete(peer);
     }
-    for (const peer of this.#internals.knownMembers()) if (roll.isBanned(peer)) this.#node.forgetMember(peer);
     const linked = new Set(peers.map(({ id }) => id));
     for (const peer of this.#linksOfOlder.keys()) if (!linked.has(peer)) this.#linksOfOlder.delete(peer);
     // Peers may have brought a report of an earlier run: the next one is newer in any case.

@@ -1,12 +1,16 @@
-// The primitives of encrypted groups. Web Crypto is asynchronous and `mutate` is not, so they come from the noble libraries.
+// The primitives of encrypted groups. Web Crypto is asynchronous and `mutate` is not, so they come from libraries.
 import type { Cipher } from "@coppice/crdt";
+import { concatBytes, sha256 } from "@coppice/replication/internal";
 import { xchacha20poly1305 } from "@noble/ciphers/chacha.js";
-import { hkdf } from "@noble/hashes/hkdf.js";
-import { sha256 } from "@noble/hashes/sha2.js";
 
 export const KEY_BYTES = 32;
 const NONCE_BYTES = 24;
 const TAG_BYTES = 16;
+
+/** Returns a new key: 32 random bytes. The program stores it and passes it to other devices. A lost key is lost data. */
+export function createKey(): Uint8Array {
+  return crypto.getRandomValues(new Uint8Array(KEY_BYTES));
+}
 
 /** Drawn in batches, because each call of the generator costs as much as encrypting a small write. */
 const nonces = new Uint8Array(64 * NONCE_BYTES);
@@ -22,21 +26,15 @@ function nextNonce(): Uint8Array {
   return nonces.subarray(used - NONCE_BYTES, used);
 }
 
-const POOL_BYTES = 4096;
-let pool = new Uint8Array(0);
-
-/** Small results share a buffer, because a buffer of their own costs half as much as decrypting them. */
-function allocate(length: number): Uint8Array {
-  if (length > POOL_BYTES / 8) return new Uint8Array(length);
-  if (length > pool.length) pool = new Uint8Array(POOL_BYTES);
-  const bytes = pool.subarray(0, length);
-  // The library requires an offset that is a multiple of four.
-  pool = pool.subarray((length + 3) & ~3);
-  return bytes;
+/** RFC 2104, for a key of at most one block. It uses the SHA-256 that every page has, which saves a second one. */
+function hmac(key: Uint8Array, ...message: Uint8Array[]): Uint8Array {
+  const padded = (pad: number): Uint8Array => new Uint8Array(64).map((_, index) => pad ^ (key[index] ?? 0));
+  return sha256(concatBytes(padded(0x5c), sha256(concatBytes(padded(0x36), ...message))));
 }
 
 export const cipher: Cipher = {
-  derive: (key, purpose) => hkdf(sha256, key, undefined, purpose, KEY_BYTES),
+  // HKDF (RFC 5869) without a salt, for one block of output.
+  derive: (key, purpose) => hmac(hmac(new Uint8Array(0), key), purpose, Uint8Array.of(1)),
   encrypt(key, plain, associated) {
     const sealed = new Uint8Array(NONCE_BYTES + plain.length + TAG_BYTES);
     const nonce = nextNonce();
@@ -46,9 +44,9 @@ export const cipher: Cipher = {
   },
   decrypt(key, sealed, associated) {
     try {
-      const plain = allocate(sealed.length - NONCE_BYTES - TAG_BYTES);
+      // Each result has a buffer of its own: programs get views of it, and `postMessage` copies the whole buffer.
       const nonce = sealed.subarray(0, NONCE_BYTES);
-      return xchacha20poly1305(key, nonce, associated).decrypt(sealed.subarray(NONCE_BYTES), plain);
+      return xchacha20poly1305(key, nonce, associated).decrypt(sealed.subarray(NONCE_BYTES));
     } catch {
       return undefined;
     }

@@ -3,31 +3,48 @@
  *
  * @module
  */
-import { type AnyCrdtType, CrdtError, type CrdtType, type SealedState, sealedState, sealedType } from "@coppice/crdt";
+import {
+  type AnyCrdtType,
+  CrdtError,
+  type CrdtType,
+  type SealedState,
+  type Sealing,
+  sealedState,
+  sealedType,
+} from "@coppice/crdt";
 import { isBytes } from "@coppice/crdt/realm";
 import type { Layered, MutateOptions, Replica } from "@coppice/replication";
-import { replicasOf, stateOf } from "@coppice/replication/internal";
+import { DeviceKeys, replicasOf, resealGroups, stateOf } from "@coppice/replication/internal";
 import { type GroupId, decodeGroupKey, formatGroupId } from "@coppice/storage";
 import { checkNames } from "@coppice/storage/basics";
 import { KEY_BYTES, cipher } from "./cipher.ts";
+import { type KeyRing, rings } from "./key-ring.ts";
 
 export { type SealedState, type SealedSummary, sealedLog } from "@coppice/crdt";
+export { createKey } from "./cipher.ts";
+export { type KeyInfo, type KeyRing, type KeyRingOptions, createKeyRing } from "./key-ring.ts";
 
 /**
- * Keys of 32 bytes each, the newest first; or a function that returns those of a group, which is called at each `open`. The
- * first key encrypts, and all of them decrypt.
+ * Keys of 32 bytes each, the newest first; or a function that returns those of a group, which is called at each `open` and
+ * `reseal`. The first key encrypts, and all of them decrypt. A {@link KeyRing} keeps the order by itself.
  */
 export type SealKeys = readonly Uint8Array[] | ((group: GroupId) => readonly Uint8Array[] | undefined);
+
+/** Options of {@link reseal}. */
+export interface ResealOptions extends MutateOptions {
+  /**
+   * Whether to leave out the writes that this node cannot decrypt, instead of rejecting with `NO_KEY`. Default false, except
+   * that a list of keys tolerates single writes under an unknown key beside readable content.
+   */
+  readonly allowLocked?: boolean;
+}
 
 /** What {@link sealStatus} returns. */
 export interface SealStatus {
   /** How many writes this node holds and cannot show: no key decrypts them, or they follow such a write. */
   readonly locked: number;
-}
-
-/** Returns a new key: 32 random bytes. The program stores it and passes it to other devices. A lost key is lost data. */
-export function createKey(): Uint8Array {
-  return crypto.getRandomValues(new Uint8Array(KEY_BYTES));
+  /** How many readable writes and checkpoints on this node need an older key. The property is not enumerable. */
+  readonly underOldKeys: number;
 }
 
 /**
@@ -40,30 +57,39 @@ export function createKey(): Uint8Array {
 export function sealed<Value, Mutator extends View, View>(
   // oxlint-disable-next-line typescript/no-explicit-any -- as in `node.open`, callers never see the state
   type: CrdtType<any, Value, Mutator, View>,
-  keys: SealKeys,
+  keys: KeyRing | SealKeys | ((group: GroupId) => KeyRing | readonly Uint8Array[] | undefined),
 ): CrdtType<SealedState, Value, Mutator, View> {
   const { name, create } = (type ?? {}) as Partial<AnyCrdtType>;
   if (typeof create !== "function") throw new TypeError("sealed takes a CRDT type, such as gCounter or lwwMap()");
   if (name === "sealed") throw new TypeError("this type is encrypted already: wrap the plain type");
-  const fixed = typeof keys === "function" ? undefined : copyKeys(keys);
+  const fixed = typeof keys === "function" || rings.has(keys) ? keys : copyKeys(keys);
   const idOf = (group: string): GroupId => (group === "" ? group : decodeGroupKey(group));
   const nameOf = (group: string): string => formatGroupId(idOf(group));
-  const keysOf = (group: string): [Uint8Array, ...Uint8Array[]] => {
-    const [newest, ...older] = typeof keys === "function" ? copyKeys(keys(idOf(group)) ?? []) : (fixed ?? []);
-    if (newest !== undefined) return [newest, ...older];
-    throw new CrdtError(
-      "NO_KEY",
-      `group ${nameOf(group)} is encrypted, and no key was given for it; pass its key to sealed()`,
-    );
+  const keysOf: Sealing["keysOf"] = (group) => {
+    const source = typeof fixed === "function" ? (fixed(idOf(group)) ?? []) : fixed;
+    const list = rings.get(source)?.list ?? copyKeys(source);
+    if (list.length > 0) return list as [Uint8Array];
+    const remedy = "add its key";
+    throw new CrdtError("NO_KEY", `group ${nameOf(group)} is encrypted, and no key was given for it; ${remedy}`);
   };
-  return sealedType(type, { cipher, keysOf, nameOf });
+  const attend: Sealing["attend"] = (driver, use) => {
+    const [device, ring] = [DeviceKeys.of(driver), rings.get(use?.keys ?? keys)];
+    if (ring !== undefined) device.follow(ring);
+    if (use === undefined) return;
+    device.use(use.group, { type: result, ring }, use.isOpen);
+    // The ring has changed while the group was loaded.
+    if (use.isOpen && ring !== undefined && ring.list !== use.keys) device.refresh(use.group);
+  };
+  const result = sealedType(type, { cipher, keysOf, nameOf, attend });
+  rings.get(keys)?.types.set(type.name, result);
+  return result;
 }
 
 /** Copies, so that a program may erase its own arrays. Errors never contain a key. */
 function copyKeys(keys: unknown): Uint8Array[] {
   if (!Array.isArray(keys))
     throw new TypeError(
-      "the keys of sealed are a list, such as [createKey()], or a function that returns one without a promise",
+      "the keys of sealed are a list, such as [createKey()], a key ring, or a function that returns one without a promise",
     );
   return keys.map((key: unknown, index) => {
     if (isBytes(key) && key.length === KEY_BYTES) return new Uint8Array(key);
@@ -81,35 +107,36 @@ function sealedReplicas(source: unknown, caller: string): Replica<unknown, unkno
 }
 
 /**
- * Returns how much of an encrypted group, or of the open partitions of a table, cannot be shown. Subscribers of a replica are
- * called when that changes. Throws `TypeError` for a group that is not encrypted, and otherwise as `replica.value()` does.
+ * Returns how much of an encrypted group, or of the open partitions of a table, cannot be shown or needs an old key.
+ * Subscribers of a replica are called when that changes. Throws `TypeError` for a group that is not encrypted, and otherwise
+ * as `replica.value()` does.
  */
 export function sealStatus<Value, Mutator extends View, View>(
   source: Replica<Value, Mutator, View> | Layered,
 ): SealStatus {
-  const counts = sealedReplicas(source, "sealStatus").map((replica) =>
-    sealedState.locked(stateOf(replica) as SealedState),
-  );
-  return Object.freeze({ locked: counts.reduce((sum, count) => sum + count, 0) });
+  const states = sealedReplicas(source, "sealStatus").map((replica) => stateOf(replica) as SealedState);
+  const sum = (count: keyof SealStatus): number => states.reduce((all, state) => all + sealedState[count](state), 0);
+  // Programs of release 0.2.0 compare the result with `{ locked: 0 }`.
+  const status = Object.defineProperty({ locked: sum("locked") }, "underOldKeys", { value: sum("underOldKeys") });
+  return Object.freeze(status as SealStatus);
 }
 
 /**
- * Writes everything that this node can decrypt of a group, or of the open partitions of a table, under the newest key. Every
- * node then drops the older encrypted writes; older snapshots and backups keep them. Resolves as an awaited `mutate` does.
+ * Writes a group, or the partitions of a table, under the newest key. Every node then drops the older encrypted writes; older
+ * snapshots and backups keep them.
  *
- * Rejects as `mutate` does, and with `LIMIT_EXCEEDED` if a group's state is over 4 MiB, or over what the server accepts at once.
+ * With `ack: { replicas }`, it first fetches what that many peers have, and resolves once the newest key alone reads all of it
+ * there. Otherwise it fetches from one peer if any is linked, and resolves as an awaited `mutate` does. `timeoutMs` applies to
+ * each step, except the download of a table.
+ *
+ * Rejects as `readBarrier` and `mutate` do; with `NO_KEY` if writes cannot be decrypted; with `WRITE_REFUSED` if the server has
+ * not kept the result; and with `LIMIT_EXCEEDED` if a group's state is over 4 MiB, or over what the server accepts at once.
  */
 export async function reseal<Value, Mutator extends View, View>(
   source: Replica<Value, Mutator, View> | Layered,
-  options: MutateOptions = {},
+  options: ResealOptions = {},
 ): Promise<void> {
-  checkNames("reseal", options, { ack: true, timeoutMs: true, signal: true });
+  checkNames("reseal", options, { ack: true, timeoutMs: true, signal: true, allowLocked: true });
   options.signal?.throwIfAborted();
-  await Promise.all(
-    sealedReplicas(source, "reseal").map(async (replica) => {
-      const write = replica.mutate(() => sealedState.reseal(stateOf(replica) as SealedState), options);
-      write.result();
-      await write;
-    }),
-  );
+  await resealGroups(source, () => sealedReplicas(source, "reseal"), options);
 }

@@ -4,6 +4,8 @@ export { SUPERSEDED_SPACE } from "../store/formats/store-keys.ts";
 export { type MemoryFleet, memoryFleet } from "./memory-fleet.ts";
 export type * from "./shared-journal.ts";
 export * from "./shared-records.ts";
+export { EraEnded, StatementFailed } from "./failures.ts";
+export { Interest } from "./interest.ts";
 export { checkFleet } from "./check-fleet.ts";
 export { fleetGroups } from "./fleet-groups.ts";
 export { allKept, countSharedGroups } from "./pages.ts";

@@ -1,5 +1,6 @@
 // The journal of a fleet within one process, for tests.
 import { StorageError } from "../error.ts";
+import { EraEnded } from "./failures.ts";
 import type {
   ClaimAnswer,
   KeepOptions,
@@ -48,21 +49,27 @@ interface FeedRow extends Pick<SharedChanges, "keys" | "notes" | "kinds"> {
 /** What stands for the database. Each server gets its own handle from {@link MemoryFleet.journal}. */
 export interface MemoryFleet {
   journal(): SharedJournal;
-  /** Begins another era, as a crash of the database does: every open handle fails with `LOCKED` from then on. */
+  /** Begins another era, as a crash of the database does: every open handle fails with `LOCKED` until it rejoins. */
   crash(): void;
+  /** Copies the contents. The returned function restores that copy, and begins another era. */
+  backUp(): () => void;
 }
 
 /** A fleet in memory, for tests. `now` is the clock by which records, claims and cursors expire; default `Date.now`. */
 export function memoryFleet(now: () => number = Date.now): MemoryFleet {
   const contents = new Contents(now);
-  return { journal: () => new MemoryJournal(contents), crash: () => void contents.era++ };
+  return {
+    journal: () => new MemoryJournal(contents),
+    crash: () => void contents.era++,
+    backUp: () => contents.backUp(),
+  };
 }
 
 class Contents {
   readonly id = Array.from(crypto.getRandomValues(new Uint8Array(32)), (byte) => (byte % 16).toString(16)).join("");
-  readonly groups = new Map<string, HeldGroup>();
+  groups = new Map<string, HeldGroup>();
   /** By kind, then by name. */
-  readonly #kept = new Map<string, Map<string, HeldRecord>>();
+  #kept = new Map<string, Map<string, HeldRecord>>();
   readonly #feed: FeedRow[] = [];
   /** How many rows were removed from the start of the feed. */
   #trimmed = 0;
@@ -71,6 +78,14 @@ class Contents {
 
   constructor(now: () => number) {
     this.now = now;
+  }
+
+  backUp(): () => void {
+    const copy = structuredClone([this.groups, this.#kept] as const);
+    return () => {
+      [this.groups, this.#kept] = structuredClone(copy);
+      this.era++;
+    };
   }
 
   kept(kind: string): Map<string, HeldRecord> {
@@ -139,12 +154,16 @@ class MemoryJournal implements SharedJournal {
   get #checked(): Contents {
     if (this.#era === undefined) throw new StorageError("NOT_OPEN", "the fleet's journal is not open");
     if (this.#era === this.#contents.era) return this.#contents;
-    throw new StorageError("LOCKED", "the fleet's database has crashed and may have lost commits; restart this server");
+    throw new EraEnded("the fleet's database");
   }
 
   async open(): Promise<{ readonly id: string }> {
     this.#era = this.#contents.era;
     return { id: this.#contents.id };
+  }
+
+  async rejoin(): Promise<void> {
+    if (this.#era !== undefined) this.#era = this.#contents.era;
   }
 
   async close(): Promise<void> {
@@ -154,7 +173,7 @@ class MemoryJournal implements SharedJournal {
   async append({ parts = [], notes = [], claims = [] }: SharedAppend): Promise<ReadonlyMap<string, number>> {
     const contents = this.#checked;
     if (claims.some(({ kind, name, owner }) => contents.kept(kind).get(name)?.owner !== owner))
-      throw new StorageError("LOCKED", "another server has taken over a claim of this one; restart this server");
+      throw new StorageError("LOCKED", "another server has taken over a claim of this one");
     for (const { kind, name, owner, body, lifetimeMs } of claims)
       contents.kept(kind).set(name, { owner, body, until: contents.now() + lifetimeMs });
     const heads = new Map<string, number>();

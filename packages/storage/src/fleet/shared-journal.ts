@@ -1,4 +1,5 @@
 // What the servers of a fleet share: one journal for each group, a feed of what has changed, and small records.
+import type { Interest } from "./interest.ts";
 
 /** The row of a group. Positions count appends, not events, and keep rising across epochs. */
 export interface SharedRow {
@@ -75,6 +76,10 @@ export interface SharedAppend {
   /** At most one for each key. */
   readonly parts?: readonly SharedPart[];
   readonly notes?: readonly SharedNote[];
+  /** The append may fail once it has waited this long for a lock. */
+  readonly lockMs?: number;
+  /** Whether other handles write these groups too. The append may then become visible before it is durable, so that they need not wait. */
+  readonly isContended?: boolean;
   /**
    * Claims on which the append depends. Unless each name still has its owner (expired or not, with a body or not), the
    * append changes nothing and fails with `LOCKED`. Each lifetime starts again, and `body` turns a claim into a record.
@@ -115,6 +120,10 @@ export interface SharedGroup extends SharedRow {
   readonly snapshot: SharedSnapshot | undefined;
   /** In order up to `head`: those above `base` if `after` is below `cut`, and otherwise those above `after`. */
   readonly entries: readonly Uint8Array[];
+  /** Whether the snapshot and the entries were left out, because of `bytesMax`. */
+  readonly isDeferred?: boolean;
+  /** In a read with `bytesMax`: whether a crash or a failover can still lose some of this; see `confirm`. */
+  readonly isUnconfirmed?: boolean;
 }
 
 export interface SharedCompaction extends Pick<SharedRow, "key" | "epoch"> {
@@ -142,21 +151,28 @@ export interface ListedRow extends SharedRow {
  *
  * Every method rejects with a `StorageError`. `NOT_OPEN`: before `open`, or after `close`. `IO` or `FULL`: the call may or
  * may not have taken effect, and may be repeated. `LOCKED`: a claim was taken over, or the era has changed, which means that
- * the database may have lost commits; after a change of era every further call of this handle fails in the same way.
+ * the database may have lost commits; after a change of era every further call of this handle fails in the same way, until `rejoin`.
  */
 export interface SharedJournal {
   /** For messages, such as `postgres://host/database`. Contains no password. */
   readonly name: string;
   /** Creates the journal if it does not exist, and notes the era. Returns the id of the fleet: 32 hexadecimal digits that never change. */
   open(options?: { signal?: AbortSignal }): Promise<{ readonly id: string }>;
+  /** Continues in the present era of the same fleet. Cursors and positions of the former era mean nothing in it. */
+  rejoin?(): Promise<void>;
+  /** Resolves once the groups that this handle has read, and the deletions that it has listed, are durable. */
+  confirm?(): Promise<void>;
   /** Idempotent. Calls in progress may reject. */
   close(): Promise<void>;
   /** Resolves once it is durable, with the new `head` of each accepted part by key. A refused part does not affect the others. */
   append(append: SharedAppend): Promise<ReadonlyMap<string, number>>;
-  /** Returns each commit exactly once along a chain of cursors, however late it commits, for at least four minutes. */
-  poll(cursor: string | undefined): Promise<SharedChanges>;
-  /** In any order. Groups without a row are left out. */
-  read(reads: readonly SharedRead[]): Promise<readonly SharedGroup[]>;
+  /**
+   * Returns each commit exactly once along a chain of cursors, however late it commits, for at least four minutes. It may leave
+   * out the keys and notes of groups outside `interest`. A handle has one interest, and polls with it do not overlap.
+   */
+  poll(cursor: string | undefined, interest?: Interest): Promise<SharedChanges>;
+  /** In any order. Groups without a row are left out. Once the result has `bytesMax`, further groups may be deferred. */
+  read(reads: readonly SharedRead[], bytesMax?: number): Promise<readonly SharedGroup[]>;
   /**
    * Stores a snapshot if the epoch matches and `base < position <= head`, and returns whether it did. `cut` moves to the
    * former `base`, the entries up to there are removed, and the former snapshot becomes the older one. Not in the feed.

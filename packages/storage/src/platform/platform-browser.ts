@@ -113,3 +113,5 @@ export function sideText(_location: string, _name: string): undefined {
 export function mayExist(_location: string): boolean {
   return true;
 }
+
+export const PACKS_TABLES: boolean = false;

@@ -206,3 +206,6 @@ export function sideText(location: string, name: string): SideText | undefined {
 export function mayExist(location: string): boolean {
   return existsSync(location);
 }
+
+/** Whether tables with a row for each group are packed into typed arrays. That pays with millions of groups, which no page has. */
+export const PACKS_TABLES: boolean = true;

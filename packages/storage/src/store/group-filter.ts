@@ -1,11 +1,11 @@
+import { PACKS_TABLES } from "#platform";
+
 /**
  * The groups that may be stored, as a set of 32-bit hashes: of a group that is not in it nothing is stored, and nothing
- * must be read to know that. Takes 8 to 16 bytes for each group.
+ * must be read to know that.
  */
 export class GroupFilter {
-  /** Open addressing, at most half full. 0 is free, so a hash of 0 is kept as 1. */
-  #slots = new Uint32Array(1024);
-  #size = 0;
+  readonly #hashes = PACKS_TABLES ? new PackedHashes() : new Set<number>();
   #isComplete = false;
 
   /** Whether every stored group was added. Until then nothing can be said of a group. */
@@ -16,6 +16,21 @@ export class GroupFilter {
   complete(): void {
     this.#isComplete = true;
   }
+
+  has(hash: number): boolean {
+    return this.#hashes.has(hash);
+  }
+
+  add(hash: number): void {
+    this.#hashes.add(hash);
+  }
+}
+
+/** Takes 8 to 16 bytes for each hash. */
+class PackedHashes {
+  /** Open addressing, at most half full. 0 is free, so a hash of 0 is kept as 1. */
+  #slots = new Uint32Array(1024);
+  #size = 0;
 
   has(hash: number): boolean {
     return this.#slots[this.#find(hash || 1)] !== 0;

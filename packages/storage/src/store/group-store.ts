@@ -2,11 +2,10 @@
 import { HAS_SIDE_TEXTS } from "#platform";
 import { checkOptions } from "../check-options.ts";
 import { isStorageBackend, PAGE_BYTES, type StorageBackend } from "../backend.ts";
-import { orDamaged, StorageError } from "../error.ts";
-import { decodeGroupKey, encodeGroupId, type GroupId } from "../group-id.ts";
+import { StorageError } from "../error.ts";
+import { encodeGroupId, type GroupId } from "../group-id.ts";
 import { type GroupRecord, recordSeed } from "./formats/group-record.ts";
 import { readSlots, scanSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
-import { readHistory } from "./group-history.ts";
 import { encodeEarlier, expireEarlier, readEarlier } from "./journals/earlier-events.ts";
 import { type MaybeLater, packCommit, type PackedCommit } from "./pack-commit.ts";
 import type {
@@ -19,16 +18,13 @@ import type {
   StoredGroup,
 } from "./storage-types.ts";
 import { checkStoreOptions, type GroupStoreOptions } from "./group-store-options.ts";
-import { ReceiptStore } from "./receipt-store.ts";
-import { parseJournalLog } from "./formats/store-keys.ts";
-import { type Found, settled, storedGroup, tombstone, unpacked, wholeGroup } from "./load-group.ts";
+import { type Found, settled, tombstone, unpacked, wholeGroup } from "./load-group.ts";
 import { BaseGroupStore } from "./base-group-store.ts";
 import { Inventory } from "./inventory.ts";
+import { LostGroups } from "./lost-groups.ts";
+import { type LookupsEnvironment, StoreLookups } from "./store-lookups.ts";
 
 const DAY_MS = 24 * 3_600_000;
-/** How often a pause in reading is looked for, and how many times at most. */
-const PAUSE_MS = 50;
-const PAUSES_MAX = 200;
 
 /**
  * Returns a store for all groups of a node in one backend. Throws `INVALID_OPTIONS` or `INVALID_ADAPTER`. `open` fails
@@ -42,33 +38,45 @@ export function createGroupStore(backend: StorageBackend, options: GroupStoreOpt
     throw new StorageError("INVALID_ADAPTER", "createGroupStore needs a storage backend");
   }
   checkStoreOptions("createGroupStore", options, []);
+  return withLookups(createMemberStore(backend, options));
+}
+
+/**
+ * The store of `createNode`. Receipts, `history` and `listJournalled` need {@link withLookups}, so that pages do not load them.
+ *
+ * @internal For the other packages of this project.
+ */
+export function createMemberStore(backend: StorageBackend, options: GroupStoreOptions): GroupStorage {
   return new GroupStore(backend, options);
 }
 
+/**
+ * Completes a store of {@link createMemberStore}, and returns it. Any other storage is complete already.
+ *
+ * @internal For the other packages of this project.
+ */
+export function withLookups(storage: GroupStorage): GroupStorage {
+  if (storage instanceof GroupStore) storage.addLookups((environment) => new StoreLookups(environment));
+  return storage;
+}
+
 class GroupStore extends BaseGroupStore implements GroupStorage {
-  readonly #inventory: Inventory | undefined;
-  readonly #receipts: ReceiptStore;
-  /** Ends the comparison with the inventory. */
-  #stopComparing = new AbortController();
-  #comparing: Promise<void> | undefined;
+  readonly #lost: LostGroups | undefined;
+  #lookups: StoreLookups | undefined;
   #expiring: Promise<void> | undefined;
   #expiredAt = Number.NEGATIVE_INFINITY;
 
   constructor(backend: StorageBackend, options: GroupStoreOptions) {
-    const inventory = HAS_SIDE_TEXTS ? new Inventory(backend.inventory) : undefined;
-    super(backend, options, inventory);
-    this.#inventory = inventory;
-    this.#receipts = new ReceiptStore(this.engine, async (ops) => {
-      this.checkOpen();
-      await this.queue.alone(() => this.engine.write(ops));
-    });
+    super(backend, options, HAS_SIDE_TEXTS ? new Inventory(backend.inventory) : undefined);
+    if (HAS_SIDE_TEXTS) this.#lost = new LostGroups(this.engine, this.reads, this.onDamage);
   }
 
   protected override pack(commit: GroupCommit): MaybeLater<PackedCommit> {
     this.#expire();
     const now = this.now();
-    const packing = packCommit(commit, this.codec, now, this.#receipts.entries(commit.receipts ?? [], now));
-    if (commit.receipts !== undefined) this.#receipts.sweep(now);
+    const receipts = commit.receipts ? this.#added.receipts.entries(commit.receipts, now) : [];
+    const packing = packCommit(commit, this.codec, now, receipts);
+    if (commit.receipts !== undefined) this.#added.receipts.sweep(now);
     const { snapshots } = commit;
     if (snapshots?.some(({ earlier }) => earlier !== undefined) !== true) return packing;
     const records = Promise.all(snapshots.map((snapshot) => encodeEarlier(snapshot, this.codec)));
@@ -91,9 +99,9 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
 
   override async sync(): Promise<void> {
     this.checkOpen();
-    const end = await this.queue.alone(async () => this.#inventory?.end);
+    const end = await this.queue.alone(async () => this.engine.inventory?.end);
     await this.backend.sync();
-    await this.#inventory?.synced(end);
+    await this.engine.inventory?.synced(end);
   }
 
   /** A node writes its record at each start and stop, so this also covers a store without commits. */
@@ -111,16 +119,24 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
     this.#expiring = expireEarlier(this.engine, now, (work) => this.queue.alone(work)).catch(() => undefined);
   }
 
-  async history(id: GroupId): Promise<GroupHistory | undefined> {
-    this.checkOpen();
-    const key = encodeGroupId(id);
-    // In one turn: a snapshot in between would cut off what the journal reached back to.
-    return await this.queue.alone(async () => {
-      const reading = await this.readAndRepair(key, id, true);
-      const record = reading?.record;
-      if (reading === undefined || record === undefined || record.epoch % 2 === 0) return undefined;
-      return await readHistory(this.engine, record, await storedGroup(record, reading));
+  /** See {@link withLookups}. */
+  addLookups(create: (environment: LookupsEnvironment) => StoreLookups): void {
+    this.#lookups ??= create({
+      engine: this.engine,
+      alone: (work) => this.queue.alone(work),
+      checkOpen: () => this.checkOpen(),
+      readAndRepair: (key, id) => this.readAndRepair(key, id, true),
+      recordOf: (slots) => this.recordOf(slots),
     });
+  }
+
+  get #added(): StoreLookups {
+    if (this.#lookups === undefined) throw new TypeError("the store was not passed to withLookups");
+    return this.#lookups;
+  }
+
+  history(id: GroupId): Promise<GroupHistory | undefined> {
+    return this.#added.history(id);
   }
 
   async row(id: GroupId): Promise<CatalogueRow | undefined> {
@@ -197,57 +213,21 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
     return groups.flatMap((group) => (group?.snapshot ? [{ row: group.row, body: group.snapshot.body }] : []));
   }
 
-  async *listJournalled(options: { signal?: AbortSignal } = {}): AsyncGenerator<readonly GroupId[]> {
-    checkOptions("listJournalled", options, ["signal"]);
-    this.checkOpen();
-    for await (const page of this.backend.listLogs(options)) {
-      const ids = await Promise.all(page.map(({ log, last }) => this.#journalled(log, last)));
-      const found = ids.filter((id) => id !== undefined);
-      if (found.length > 0) yield found;
-    }
-  }
-
-  /** The id of the group that a journal belongs to, when it goes on behind the newest snapshot. */
-  async #journalled(log: string, last: number): Promise<GroupId | undefined> {
-    const parts = orDamaged(() => parseJournalLog(log));
-    if (parts === undefined) return undefined;
-    const { group, epoch } = parts;
-    const [slots] = await readSlots(this.engine, [group]);
-    const record = slots && (await this.recordOf(slots));
-    return record?.epoch === epoch && epoch % 2 === 1 && last >= record.seq ? record.id : undefined;
+  listJournalled(options?: { signal?: AbortSignal }): AsyncGenerator<readonly GroupId[]> {
+    return this.#added.listJournalled(options);
   }
 
   async readReceipt(_id: GroupId, name: string): Promise<Uint8Array | undefined> {
     this.checkOpen();
-    return await this.#receipts.read(name, this.now());
+    return await this.#added.receipts.read(name, this.now());
   }
 
-  /** Tells of groups that are gone, when not as many are stored as there should be. Nobody waits for that. */
   protected override listed(groups: number, sum: number): void {
-    const inventory = this.#inventory;
-    if (this.#comparing !== undefined || inventory?.differs(groups) !== true) return;
-    this.#stopComparing = new AbortController();
-    this.#comparing = this.#findLost(inventory, groups, sum, this.#stopComparing.signal).catch(() => undefined);
-  }
-
-  async #findLost(inventory: Inventory, groups: number, sum: number, signal: AbortSignal): Promise<void> {
-    const { end } = inventory;
-    await this.backend.sync();
-    // The groups that are needed after a start are read first.
-    for (let left = PAUSES_MAX; left > 0 && this.reads.isBusy && !signal.aborted; left--) {
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-    }
-    if (await inventory.confirm(groups, sum, end)) return;
-    for (const { key } of await inventory.compare(scanSlots(this.backend, "", signal))) {
-      const id = orDamaged(() => decodeGroupKey(key));
-      const reason = "nothing is left of it but its name in the inventory";
-      this.onDamage({ id, record: "catalogue", action: "quarantined", reason });
-    }
+    this.#lost?.listed(groups, sum);
   }
 
   protected override async closing(): Promise<void> {
-    this.#stopComparing.abort();
-    await this.#comparing;
+    await this.#lost?.stop();
     await this.#expiring;
     this.#expiredAt = Number.NEGATIVE_INFINITY;
   }

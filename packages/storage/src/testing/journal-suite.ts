@@ -326,6 +326,8 @@ function eras(test: Test): void {
     await next.open();
     for (const call of calls(a)) await fails("LOCKED", call);
     equal(await contents(next, "x"), [1, 1, 0, 0, undefined, [1]], "the group");
+    await a.rejoin?.();
+    if (a.rejoin !== undefined) equal(await contents(a, "x"), await contents(next, "x"), "after rejoin");
     await next.close();
     for (const call of calls(next)) await fails("NOT_OPEN", call);
   });

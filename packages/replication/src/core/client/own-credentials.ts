@@ -23,8 +23,10 @@ export interface OwnCredentialsEnvironment {
 interface Replaced {
   readonly serial: number;
   readonly credentials: readonly string[];
-  /** How often they were presented. */
+  /** How often they are still presented before the newest ones. */
   tries: number;
+  /** Whether they have had their second turn on this link. */
+  isRepeated?: boolean;
   done(isAccepted: boolean): void;
 }
 
@@ -34,6 +36,8 @@ const RENEW_AFTER = 4 / 5;
 const TRIAL_HEARTBEATS = 5;
 /** Replaced credentials are presented so often, with growing pauses that outlast a slow `identify`. */
 const REPLACED_TRIES = 5;
+/** And so often on each link, once an answer to the newest ones has shown that `identify` works. The login waits meanwhile. */
+const REPEATED_TRIES = 2;
 
 export class OwnCredentials {
   readonly #core: CoreEnvironment;
@@ -48,7 +52,9 @@ export class OwnCredentials {
   /** The serial of credentials that were fetched offline, and are presented only to learn their user. */
   #trial = 0;
   /** Credentials that the application has replaced before a server named their user. They are presented first. */
-  readonly #replaced: Replaced[] = [];
+  readonly #replaced = new Set<Replaced>();
+  /** Those of them that were presented last, unless the newest ones have followed. */
+  #presented: Replaced | undefined;
   #isFetching = false;
   #renewAt = Number.NEGATIVE_INFINITY;
   /** While fetching brings nothing that is accepted, and while a presentation has no answer. */
@@ -76,7 +82,7 @@ export class OwnCredentials {
 
   /** Whether the credentials that were presented last are accepted. Until then the server may change the link's user. */
   get isAccepted(): boolean {
-    return this.#status === "accepted" && this.#answered === this.#serial;
+    return this.#status === "accepted" && this.#answered === this.#serial && this.#presented === undefined;
   }
 
   /** Whether the server has said that they do not count. */
@@ -94,8 +100,7 @@ export class OwnCredentials {
   linkUp(server: Peer, isUnknown: boolean): void {
     this.#server = server;
     this.#setStatus("pending");
-    // A link that broke has not answered for another reason.
-    for (const each of this.#replaced) each.tries = 0;
+    for (const each of this.#replaced) each.isRepeated = false;
     if (isUnknown && Math.max(this.#answered, this.#trial) < this.#serial) {
       this.#trial = this.#serial;
       this.#renewAt = this.#core.now() + TRIAL_HEARTBEATS * this.#environment.heartbeatMs;
@@ -131,9 +136,9 @@ export class OwnCredentials {
     return serial;
   }
 
-  /** The newest credentials are about to be replaced. Calls back once the server has answered them, or has failed to. */
+  /** The newest credentials are about to be replaced. Calls back once the server has answered them. */
   keepUntilAnswered(done: Replaced["done"]): void {
-    this.#replaced.push({ serial: this.#serial, credentials: this.#credentials, tries: 0, done });
+    this.#replaced.add({ serial: this.#serial, credentials: this.#credentials, tries: REPLACED_TRIES, done });
   }
 
   /** Asks the application, unless that was done before. */
@@ -150,14 +155,17 @@ export class OwnCredentials {
 
   #post(): void {
     if (this.#server === undefined) return;
-    if (this.#replaced[0] && this.#replaced[0].tries++ === REPLACED_TRIES) this.#replaced.shift()?.done(false);
-    const { serial = this.#serial, credentials = this.#credentials } = this.#replaced[0] ?? {};
+    const replaced = [...this.#replaced].find(({ tries }) => tries > 0);
+    if (replaced !== undefined) replaced.tries--;
+    this.#presented = replaced;
+    const { serial = this.#serial, credentials = this.#credentials } = replaced ?? {};
     this.#server.postNow(encodeMessage({ kind: "credential", isReply: false, serial, credentials }));
   }
 
   onReply({ serial, accepted, validMs }: CredentialReply): void {
+    const replaced = [...this.#replaced].find((each) => each.serial === serial);
+    const isReplaced = replaced !== undefined && this.#replaced.delete(replaced);
     // The application may have replaced the credentials of a trial long ago, so it is not told of their refusal.
-    const isReplaced = serial === this.#replaced[0]?.serial;
     const failure = isReplaced || serial === this.#trial ? "pending" : validMs === 0 ? "expired" : "refused";
     const status = accepted > 0 ? "accepted" : failure;
     if (status === "expired" && this.#status !== "expired") {
@@ -165,9 +173,15 @@ export class OwnCredentials {
     }
     this.#setStatus(status);
     this.#answered = serial;
-    if (isReplaced) this.#replaced.shift()?.done(accepted > 0);
+    replaced?.done(accepted > 0);
     if (isReplaced && serial !== this.#serial) this.present();
     if (serial !== this.#serial) return;
+    // Silence names no user, so their writes wait.
+    const silent = [...this.#replaced].filter(({ isRepeated }) => !isRepeated);
+    for (const each of silent) [each.tries, each.isRepeated] = [REPEATED_TRIES, true];
+    if (silent.length > 0) return this.present();
+    // This answers an earlier presentation.
+    if (this.#presented !== undefined && !isReplaced) return;
     this.#repeat = undefined;
     if (isReplaced || serial === this.#trial) return void (serial === this.#fetches && this.renew());
     const refused = status === "expired" ? this.#refused : this.#credentials.length - accepted;

@@ -68,6 +68,8 @@ export class UnseenWrites {
 
   /** How many own writes of the group neither a peer is known to have, nor whoever superseded it knew (`theirs`). */
   count(group: Group, theirs: VersionVector | undefined): number {
+    // A guest may have written under another id.
+    if (this.isGuest?.(group) === true && theirs?.includes(group.vector) !== true) return group.vector.total();
     if (this.#isSeen(group) && group.engine?.unacknowledged.isEmpty !== false) return 0;
     return this.#ownBeyond(group.vector, theirs);
   }

@@ -62,6 +62,11 @@ export function copyActor(fresh: Actor, first: number): Actor {
   return isRecounting(actor) ? withDigits(actor, "0") : actor;
 }
 
+/** The actor that numbers the writes which a node takes over from its former id, the same on every copy of the storage. */
+export function heirActor(fresh: Actor, formerNode: string): Actor {
+  return withDigits(fresh, formerNode);
+}
+
 /** How the actors begin under which a release up to 0.2.0 has rebased events of `origin`. */
 export function successorPrefix(origin: Actor): string {
   return actorNode(origin) + origin.slice(RANDOM_AT);

@@ -55,6 +55,26 @@ describe("with random edits of every built-in type", () => {
     }
   });
 
+  test("the state of a guest is written again with the value of a join, and only once", () => {
+    for (const seed of SEEDS) {
+      const [random, copies] = [new Random(seed), new Copies(everything)];
+      const [engine, guest] = [copies.copy(1), copies.copy(7)];
+      const seats = { raiseLimit() {}, increment() {} };
+      const write = (copy: GroupEngine): unknown =>
+        copy.mutate(everything, (all: object) =>
+          edit(Object.create(all, { seats: { value: seats } }) as never, random),
+        );
+      for (let left = 40; left > 0; left--) write(random.pick([engine, guest]));
+      const [client, merged] = [copies.copy(2, guest), copies.copy(3, engine)];
+      for (let left = seed % 8; left > 0; left--) write(client);
+      join(merged, client);
+      for (const isFirst of [true, false]) {
+        const { isComplete } = rebase(client, engine, { guest: "07".repeat(8) });
+        expect([isComplete, engine.value(everything)], `seed ${seed}`).toEqual([isFirst, merged.value(everything)]);
+      }
+    }
+  });
+
   test("a corrected clock gives the value that a right one would have", () => {
     for (const seed of SEEDS) {
       const [right, wrong] = [diverged(seed, 0), diverged(seed, HOUR)];
@@ -307,4 +327,29 @@ test.each([
   write(set({ ann: 2 }));
   rebase(client, engine, { shift: RENAME_ALL, isExcluded: ({ seq }) => seq === 2 });
   expect(rowsOf(value())).toEqual({ a: { title: "first", bob: 1, ann: 1 } });
+});
+
+test.each(["delete", "clear"] as const)("a rebased %s counts after the server has lost a concurrent one", (call) => {
+  const remove = ({ values, counters, logs, rows }: MutatorOf<typeof everything>): void => {
+    for (const map of [values, counters, logs, rows]) map[call]("a");
+  };
+  const { copies, engine, client, write, value } = restored(everything, ({ values, counters, logs, rows }) => {
+    values.set("a", 1);
+    counters.at("a").increment();
+    logs.at("a").append(1);
+    rows.set("a", { visits: 1 });
+  });
+  const lost = copies.copy(4, engine);
+  for (const copy of [client, lost]) write(remove, copy);
+  const { runs } = rebase(client, lost, { shift: RENAME_ALL });
+  rebase(copies.copy(2, lost), engine, { runs });
+  expect(value()).toEqual(client.value(everything));
+});
+
+test("an update does not insert the row of another user", () => {
+  const { engine, client, write, value } = restored(rowMap({}));
+  write((rows) => rows.set("a", { text: "draft" }));
+  write((rows) => rows.set("a", { text: "draft", seen: 1 }, undefined, ["seen"]));
+  const isForeign = ({ seq }: { seq: number }): boolean => seq === 1;
+  expect([rebase(client, engine, { isForeign, isExcluded: isForeign }).dropped, value()]).toEqual([2, {}]);
 });

@@ -15,12 +15,13 @@ import { GroupTransaction } from "../events/group-transaction.ts";
 import { RunBuilder } from "../events/run-builder.ts";
 import { RunCollector, type RunEvent, eventsOf } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
-import { copyActor } from "./actor-layout.ts";
+import { copyActor, heirActor } from "./actor-layout.ts";
 import { CausalPast } from "./causal-past.ts";
 import type { StateTransfer } from "./changes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
+import { type KeysOf, OmittedRows } from "./omitted-rows.ts";
 import { undonePairs } from "./undone-pairs.ts";
-import { HeldWrites, seqUnder, writeNumber } from "./write-ids.ts";
+import { HeldWrites, actorsWith, seqUnder, writeNumber } from "./write-ids.ts";
 import type { NotesOfGroup, WriteNote } from "./write-notes.ts";
 
 const RUN_BYTES_MAX = 128 * 1024;
@@ -34,6 +35,8 @@ export interface RebaseRequest {
   isExcluded(event: RunEvent): boolean;
   /** Why the server has refused an event. It is left out, and so are its values in later writes of the same rows. */
   refusalOf?(event: Dot): string | undefined;
+  /** Whether an excluded event is another user's. */
+  isForeign?(event: Dot): boolean;
   readonly notes?: NotesOfGroup;
   /** See `WriteNotes.mirrors`. */
   mirrors?(undo: WriteNote, step: WriteNote): boolean;
@@ -41,6 +44,8 @@ export interface RebaseRequest {
   isUnsent(event: Dot): boolean;
   /** Whether the node may make further events. */
   readonly mayWrite: boolean;
+  /** The digits of a former id of this node, which never had a link. What remains of its writes is written again. */
+  readonly guest?: string | undefined;
   readonly shift?: TimeShift | undefined;
   /** For copies without ids, which a released leader tab has put into the base: the copy of an event, or its original. */
   readonly renamed?: ((event: Dot, isCopy: boolean) => Dot | undefined) | undefined;
@@ -99,6 +104,8 @@ export class Rebase {
   /** The numbers of the writes that are still to be taken. */
   readonly #open = new Set<number>();
   readonly #refusedTimes = new Set<HybridTime>();
+  readonly #keysOf: KeysOf = (event, effect) => this.#rebaser?.keysOf?.(event.delta, event, effect) ?? [];
+  readonly #rows = new OmittedRows(this.#keysOf);
   /** The event that is being rewritten; its operations may refer to each other. */
   #current: Dot | undefined;
 
@@ -117,6 +124,8 @@ export class Rebase {
     this.lacksKey = this.#rebaser?.lacksKey?.(this.#state, this.#past.vector, source.state, lastEvents) === true;
     const earlier = vector.clone();
     for (const { actor, firstSeq } of runs.toReversed()) earlier.set(actor, firstSeq - 1);
+    if (request.guest && this.#inherit(request.guest))
+      for (const actor of actorsWith(vector, request.guest)) earlier.set(actor, 0);
     this.lacksEarlier = earlier.aheadOf(baseVector).some((actor) => {
       for (let seq = earlier.get(actor); seq > baseVector.get(actor); seq--)
         if (!this.#find({ actor, seq }) && this.#noteOf({ actor, seq })?.time === undefined) return true;
@@ -169,6 +178,24 @@ export class Rebase {
     };
   }
 
+  /** Returns whether all that the guest has left is written. */
+  #inherit(guest: string): boolean {
+    const { state, vector, now } = this.#source;
+    const actor = heirActor(this.#source.newActor(), guest);
+    // A sum cannot be divided into the part that the server has, from an import or a copy of this storage, and the rest.
+    if (actorsWith(this.#past.vector, guest).length > 0 || this.#inBase.findLater(actor, 1, vector)) return false;
+    const context = { ...this.#context(), shift: undefined, isLost: () => false };
+    return (
+      this.#rebaser
+        ?.remains?.(state, guest, now)
+        ?.every((at, index) =>
+          this.#write(at, this.#begin({ actor, seq: index + 1 }, at.time), (transaction) =>
+            at.rewrite(this.#state, transaction, context),
+          ),
+        ) === true
+    );
+  }
+
   /** Returns whether an event was excluded. */
   #takeAll(context: RebaseContext<unknown>): boolean {
     const request = this.#request;
@@ -182,8 +209,12 @@ export class Rebase {
     // An undo and its step are void in all their groups, or only here if one of them has no other group.
     const everywhere = new Set<number>();
     const voided = undonePairs(all, {
+      keysOf: this.#keysOf,
       mayPair: (event) => {
         const note = this.#noteOf(event) as WriteNote;
+        // Such an undo is exact anyway. A void one leaves no trace, so a backup that has only the step would count that.
+        const isRedo = note.undoes?.some((undone) => this.#noteOf(undone)?.undoes);
+        if (!isRedo && note.undoes?.length === 1 && this.#rebaser?.onlyAdds?.(event.delta, event)) return false;
         const step = note.parts && note.undoes?.find((undone) => this.#noteOf(undone)?.parts);
         if (step === undefined) return true;
         if (request.mirrors?.(note, this.#noteOf(step) as WriteNote) !== true) return false;
@@ -195,9 +226,6 @@ export class Rebase {
       mayOmit: (event) => !this.#find(event) && request.isUnsent(event) && !request.isExcluded(event),
     });
     let hasExcluded = false;
-    // The rows that a move has failed to bring here. They exist at their origin, so no later write may insert them.
-    const unmoved = new Set<string>();
-    const keysOf = (event: RunEvent): string[] => this.#rebaser?.keysOf?.(event.delta, event) ?? [];
     for (const event of events) {
       const note = this.#noteOf(event);
       const reason = request.refusalOf?.(event);
@@ -207,7 +235,7 @@ export class Rebase {
       const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
       // A device that was restored finds copies of later writes. The rebase that made them has omitted this one.
       const wasOmitted = this.#inBase.findLater(event.actor, event.seq + 1, this.#source.vector);
-      const isBarred = isExcluded || wasOmitted || (unmoved.size > 0 && keysOf(event).some((key) => unmoved.has(key)));
+      const isBarred = isExcluded || wasOmitted || this.#rows.bars(event, note);
       const mayCount = !isBarred && request.condenseTo === undefined && this.#hasNeeds(note);
       hasExcluded ||= isExcluded;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
@@ -218,9 +246,9 @@ export class Rebase {
       else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
       this.#open.delete(writeNumber(event));
       const last = this.omitted.at(-1);
-      if (note?.undoes) for (const key of keysOf(event)) unmoved.delete(key);
-      else if (note?.removes === false && last?.event === event && last.note.omit === "aside")
-        for (const key of keysOf(event)) unmoved.add(key);
+      if (last?.event !== event) this.#rows.counts(event);
+      else if (last.note.omit === "aside")
+        this.#rows.setAside(event, reason !== undefined, request.isForeign?.(event) === true, note);
     }
     return hasExcluded;
   }
@@ -255,11 +283,29 @@ export class Rebase {
     const rebaser = this.#rebaser;
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
-    this.#current = event;
     const transaction = this.#begin(event, retime(this.#timeOf(event), context.shift));
+    const carried = new Map<RunEvent, Set<string>>();
+    const carries = (key: string): boolean => {
+      const insertion = this.#rows.insertions.get(key);
+      if (insertion === undefined || !this.#request.isUnsent(insertion)) return false;
+      carried.set(insertion, (carried.get(insertion) ?? new Set<string>()).add(key));
+      return this.#rows.insertions.delete(key);
+    };
+    const rewrite = (source: RunEvent, more: Partial<typeof context>): boolean =>
+      rebaser.rewrite(this.#state, source.delta, source, transaction, { ...context, ...more });
+    return this.#write(
+      event,
+      transaction,
+      () => rewrite(event, { carries }) && [...carried].every(([insertion, only]) => rewrite(insertion, { only })),
+    );
+  }
+
+  /** Ends the copy of an event, which is kept if `write` returns true. */
+  #write(event: Dot, transaction: GroupTransaction, write: (transaction: GroupTransaction) => boolean): boolean {
+    this.#current = event;
     let isRewritten = false;
     try {
-      isRewritten = rebaser.rewrite(this.#state, event.delta, event, transaction, context);
+      isRewritten = write(transaction);
     } catch (error) {
       // A counter may have no room left on the new state.
       if (!(error instanceof RangeError)) throw error;

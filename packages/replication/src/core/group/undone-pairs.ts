@@ -4,6 +4,8 @@ import { writeNumber } from "./write-ids.ts";
 
 export interface PairFacts<Event> {
   undoes(event: Event): readonly Dot[] | undefined;
+  /** None if the event may concern the whole value. */
+  keysOf?(event: Event): readonly string[];
   /** Whether an undo may be omitted with its step, as far as their transactions are concerned. */
   mayPair(undo: Event): boolean;
   /** Whether the event will not count in any case. */
@@ -13,7 +15,7 @@ export interface PairFacts<Event> {
 
 /**
  * An undo restores what its writer saw, which may include a refused write. Omitting the undo with its step is exact. Both stay if
- * a write that counts lies between them, because that one may build on the step.
+ * a write that counts lies between them and shares a key with one of them, because that one may build on the step.
  *
  * Returns the events to omit. A redo comes with the write that it repeats, whose outcome it shares.
  */
@@ -24,7 +26,15 @@ export function undonePairs<Event extends Dot>(
   const omitted = new Map<Event, Dot | undefined>();
   // Undos whose redo stays. They stay too, because the redo needs them.
   const redone = new Set<number>();
-  let open: { readonly undo: Event; readonly left: Set<number>; readonly step: Event[] }[] = [];
+  let open: { readonly undo: Event; readonly left: Set<number>; readonly step: Event[]; readonly keys: Set<string> }[] =
+    [];
+  const byNumber = new Map(events.map((event) => [writeNumber(event), event]));
+  const keysOf = (event: Event | undefined): readonly string[] => (event && facts.keysOf?.(event)) ?? [];
+  const pass = (event: Event): void => {
+    const touched = open.length > 0 ? keysOf(event) : [];
+    // An inner pair that stays lies between the outer ones, so they all stay.
+    if (touched.length === 0 || open.some(({ keys }) => touched.some((key) => keys.has(key)))) open = [];
+  };
   // From the newest, so that a redo cancels the undo, and the original stays.
   for (const event of events.toReversed()) {
     const [last, undoes] = [open.at(-1), facts.undoes(event)];
@@ -38,8 +48,12 @@ export function undonePairs<Event extends Dot>(
       for (const undone of last.step) omitted.set(undone, undefined);
       omitted.set(last.undo, undoes?.at(-1));
       continue;
-    } else if (undoes === undefined || redone.has(writeNumber(event)) || !facts.mayPair(event)) open = [];
-    else open.push({ undo: event, left: new Set(undoes.map(writeNumber)), step: [] });
+    } else if (undoes === undefined || redone.has(writeNumber(event)) || !facts.mayPair(event)) pass(event);
+    else {
+      const left = new Set(undoes.map(writeNumber));
+      const keys = new Set([event, ...Array.from(left, (number) => byNumber.get(number))].flatMap(keysOf));
+      open.push({ undo: event, left, step: [], keys });
+    }
     if (!facts.isOmitted(event)) for (const undone of undoes ?? []) redone.add(writeNumber(undone));
   }
   return omitted;

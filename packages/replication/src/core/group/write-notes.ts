@@ -17,8 +17,10 @@ export interface WriteNote {
   readonly undoes?: readonly Dot[];
   /** The parts of its transaction. Of a large one only the first part lists all, and the others list the first. */
   readonly parts?: readonly Part[];
-  /** Of a part: whether it deletes a row. Undefined if no part does. */
+  /** Of a move, in one group or several: whether this part deletes a row. */
   readonly removes?: boolean | undefined;
+  /** Of a move: it gives values to merged fields, which may be those of the rows that it deletes. */
+  readonly carries?: true | undefined;
   /** Of a part: the others count without it. It is void by itself; or it has no `omit`, and this client has deleted its group. */
   readonly isNeedless?: boolean;
   /** Of a part: it was sent without the others. */

@@ -80,6 +80,8 @@ const NONE: ReadonlySet<number> = new Set();
 export class GroupTable {
   /** Called with the key of each group whose events have changed. */
   readonly changeListeners: Set<(key: string) => void> = new Set();
+  /** Called with each group that was loaded, before anything is applied to it. */
+  declare onLoaded?: (group: Group) => void;
   readonly #environment: GroupTableEnvironment;
   readonly #types = new Map<string, AnyCrdtType>();
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
@@ -287,6 +289,7 @@ export class GroupTable {
   #activate(group: Group, engine: GroupEngine, stored: StoredGroup | undefined): void {
     if (stored !== undefined) this.#environment.restored(engine, stored);
     group.activate(engine);
+    this.onLoaded?.(group);
     group.stateBytes = stored?.snapshot?.body.length ?? 0;
     group.journalBytes = stored?.records.reduce((sum, record) => sum + record.bytes.length, 0) ?? 0;
     group.snapshotVersion = group.journalBytes > 0 ? -1 : engine.version;

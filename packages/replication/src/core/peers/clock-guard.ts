@@ -1,3 +1,4 @@
+import { CLOCK_EPOCH_MS } from "@coppice/crdt";
 import { ReplicationError } from "../../error.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import type { Peer } from "./peer.ts";
@@ -7,30 +8,48 @@ const NOTICED_OFFSET_MS = 60_000;
 
 /**
  * Refuses own writes while this node's clock is far ahead of all its peers': its writes would win over all later ones
- * of others. Reports peers whose clocks differ, so that both sides say it.
+ * of others. A clock before `CLOCK_EPOCH_MS` was certainly reset, so it stops its own node, whose writes would lose, and no
+ * other. Reports peers whose clocks differ, so that both sides say it.
  */
 export class ClockGuard {
   readonly #core: CoreEnvironment;
-  #isAhead = false;
+  /** What is wrong with this clock. */
+  #problem: string | undefined;
+  readonly #reset = new WeakSet<Peer>();
   readonly #noticed = new WeakSet<Peer>();
 
   constructor(core: CoreEnvironment) {
     this.#core = core;
   }
 
-  get isAhead(): boolean {
-    return this.#isAhead;
+  get isWrong(): boolean {
+    return this.#problem !== undefined;
   }
 
   tick(): void {
     for (const peer of this.#core.peers.members.values()) this.#report(peer);
+    const problem = this.#diagnose();
+    if (problem !== undefined && !this.isWrong) this.#core.notice("CLOCK_SKEW", `${problem}; local writes are refused`);
+    this.#problem = problem;
+  }
+
+  #diagnose(): string | undefined {
     const { clockSkewMaxMs } = this.#core.limits;
-    const known = [...this.#core.peers.members.values()].flatMap(({ clockAheadMs }) => clockAheadMs ?? []);
-    const isAhead = known.length > 0 && known.every((ahead) => ahead < -clockSkewMaxMs);
-    if (isAhead && !this.#isAhead) {
-      this.#core.notice("CLOCK_SKEW", "this node's clock is far ahead of all its peers'; local writes are refused");
-    }
-    this.#isAhead = isAhead;
+    const known = [...this.#core.peers.members.values()].filter(({ clockAheadMs }) => clockAheadMs !== undefined);
+    const plausible = known.filter((peer) => !this.#reset.has(peer));
+    const isReset = this.#core.wallNow() < CLOCK_EPOCH_MS;
+    if (isReset && plausible.some(({ clockAheadMs = 0 }) => clockAheadMs > clockSkewMaxMs))
+      return "this node's clock was reset to a date before 2024";
+    const judges = isReset ? known : plausible;
+    const isAhead = judges.length > 0 && judges.every(({ clockAheadMs = 0 }) => clockAheadMs < -clockSkewMaxMs);
+    return isAhead ? `this node's clock is over ${clockSkewMaxMs} ms ahead of all its peers'` : undefined;
+  }
+
+  /** Takes the time in a peer's heartbeat. */
+  heard(peer: Peer, now: number): void {
+    peer.clockAheadMs = now - this.#core.wallNow();
+    if (now < CLOCK_EPOCH_MS) this.#reset.add(peer);
+    else this.#reset.delete(peer);
   }
 
   #report(peer: Peer): void {
@@ -45,8 +64,6 @@ export class ClockGuard {
 
   /** Throws `CLOCK_SKEW` while own writes are refused. */
   check(): void {
-    if (!this.#isAhead) return;
-    const message = `this node's clock is over ${this.#core.limits.clockSkewMaxMs} ms ahead of all its peers'; set the clock`;
-    throw new ReplicationError("CLOCK_SKEW", message);
+    if (this.isWrong) throw new ReplicationError("CLOCK_SKEW", `${this.#problem}; set the clock`);
   }
 }

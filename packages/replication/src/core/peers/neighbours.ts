@@ -4,6 +4,7 @@ import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Heartbeat, Links } from "../wire/messages.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import type { Peer } from "./peer.ts";
+import { QUIET_BEATS, isQuiet } from "./quiet-links.ts";
 
 /** With more links than this, a node sends its heartbeats to this many peers at a time, in turn. */
 const BEATS_MAX = 32;
@@ -12,6 +13,8 @@ const NAMED_BEATS = 10;
 /** Bounds of what the changes of one peer can make this node remember. */
 const NAMES_MAX = 10_000;
 const NAME_LENGTH_MAX = 256;
+/** An interval that is off by more than this means that the clock was set, or that the device has slept. */
+const CLOCK_STEP_MS = 5000;
 
 const NOBODY: ReadonlySet<PeerId> = new Set();
 
@@ -37,6 +40,7 @@ export class Neighbours {
   #announced: ReadonlySet<PeerId> = NOBODY;
   #hash = 0;
   #beats = 0;
+  #beatAt: number | undefined;
 
   constructor(core: CoreEnvironment, heartbeatMs: number) {
     this.#core = core;
@@ -52,7 +56,8 @@ export class Neighbours {
   linksOf(peer: Peer, now: number): ReadonlySet<PeerId> {
     const report = this.#reports.get(peer);
     if (report === undefined) return NOBODY;
-    const isCurrent = now - report.confirmedAt <= 2 * this.#heartbeatMs * turnsFor(report.names.size);
+    const turns = isQuiet(peer) ? QUIET_BEATS : turnsFor(report.names.size);
+    const isCurrent = now - report.confirmedAt <= 2 * this.#heartbeatMs * turns;
     return isCurrent ? report.names : NOBODY;
   }
 
@@ -62,6 +67,7 @@ export class Neighbours {
     const former = this.#hash;
     const change = this.#announce(cause);
     const beat = { kind: "heartbeat", now: this.#core.wallNow(), hash: this.#hash } as const;
+    if (cause === "interval") this.#followClock(beat.now);
     const short = encodeAnyMessage({ ...beat, hears: undefined });
     let named: Uint8Array | undefined;
     const turns = turnsFor(this.#announced.size);
@@ -72,7 +78,8 @@ export class Neighbours {
       if (peer.hello === undefined) continue;
       const sent = this.#sent.get(peer);
       const isReleased = !peer.features.has("sparse-relay");
-      const isDue = isPeriodic && (isReleased || turn++ % turns === 0);
+      const isDue =
+        isPeriodic && (isQuiet(peer) ? this.#beats % QUIET_BEATS === 0 : isReleased || turn++ % turns === 0);
       if (sent === this.#hash && !isDue) continue;
       this.#sent.set(peer, this.#hash);
       if (isReleased ? sent !== this.#hash || this.#beats % NAMED_BEATS === 0 : sent !== former) {
@@ -81,6 +88,17 @@ export class Neighbours {
       }
       if (change !== undefined && !isReleased) peer.post(change);
       peer.post(short);
+    }
+  }
+
+  /** After a step of this clock, both ends of a quiet link need a heartbeat to know their offset. */
+  #followClock(now: number): void {
+    const hasStepped = this.#beatAt !== undefined && Math.abs(now - this.#beatAt - this.#heartbeatMs) > CLOCK_STEP_MS;
+    this.#beatAt = now;
+    for (const peer of hasStepped ? this.#core.peers.members.values() : []) {
+      if (!isQuiet(peer)) continue;
+      this.#sent.delete(peer);
+      peer.post(encodeAnyMessage({ kind: "links", added: [], removed: [] }));
     }
   }
 

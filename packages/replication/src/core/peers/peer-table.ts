@@ -10,6 +10,8 @@ export class PeerTable {
   readonly #members = new Map<PeerId, Peer>();
   /** Of a member. A client's server selects nothing. */
   declare selectors?: Selectors;
+  /** Of a member: whether it passes on presence and broadcasts of a group that it does not know. */
+  declare passesOn?: (key: string) => boolean;
   /** Of a member, too: a client sends each message once. */
   declare encoderFor?: typeof encoderFor;
   /** Gets each presence and broadcast message that is passed on, for the other servers of a fleet. */

@@ -117,7 +117,7 @@ export class PresenceTable {
   accept(from: Peer, said: PresenceMessage): void {
     const now = this.#core.now();
     const group = this.#core.groups.get(said.key);
-    const topic = this.received.get(said.key)?.topic ?? topicOf(this.#core, said.key);
+    const topic = topicOf(this.#core, said.key) ?? this.received.get(said.key)?.topic;
     if (topic === undefined || group?.phase === "deleted") return;
     if (said.origin.split(USER_MARK, 1)[0] === this.#environment.self) return;
     const entries = this.received.get(said.key)?.entries ?? new Map<PeerId, Entry>();

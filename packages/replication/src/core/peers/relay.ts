@@ -10,11 +10,10 @@ import type { Peer } from "./peer.ts";
 /** What is needed of a group to pass messages on. */
 export type Topic = Pick<Group, "key" | "domain">;
 
-/** A known group, or one that is selected here or by a peer: clients meet in a group before anybody has written to it. */
+/** A known group, or one that is selected here or that peers use: nodes meet in a group before anybody has written to it. */
 export function topicOf(core: CoreEnvironment, key: string): Topic | undefined {
   const group = core.groups.get(key);
-  if (group !== undefined || !(core.peers.selectors?.isSelected(key) === true || core.selection.selections.has(key)))
-    return group;
+  if (group !== undefined || !(core.selection.selections.has(key) || core.peers.passesOn?.(key))) return group;
   return isPrefix(key) ? undefined : { key, domain: domainOf(decodeGroupKey(key)) };
 }
 

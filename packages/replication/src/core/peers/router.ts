@@ -58,7 +58,7 @@ export class Router {
     const cover = via ?? source;
     const uncovered = others.filter((peer) => peer.id !== cover && !this.#neighbours.linksOf(peer, now).has(cover));
     if (uncovered.length === 0 || members.size <= this.#fewLinks) return { peers: uncovered };
-    // Members drop presence and broadcasts of a group that they do not know, and a group without events is known only where it is open.
+    // Released members drop presence and broadcasts of a group that they do not know, and a group without events is known only where it is open.
     if ((this.#core.groups.get(topic.key)?.vector.size ?? 0) === 0) return { peers: uncovered };
     const relays = this.#relays(topic, source, cover, now);
     const peers = uncovered.filter((peer) => !this.#isServed(peer, relays, now));

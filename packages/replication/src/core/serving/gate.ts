@@ -211,6 +211,7 @@ export class ClientGate {
     if (ref.epoch === 0 && !group.isEmpty) return this.#sendState(client, group, request);
     if (ref.epoch < group.epoch || group.phase === "deleted") return antiEntropy.tell(client, group, "answer");
     if (ref.type !== group.typeName) return client.post(encodeMessage({ kind: "conflict", group: refOf(group) }));
+    if (this.#environment.writes.refusesOriginals(client, group, request)) return;
     const vector = request.vector.size > SHORT_VECTOR_MAX ? commonPart(request.vector, group.vector) : request.vector;
     if (vector.size > SHORT_VECTOR_MAX && client.responses.waiting.size >= REQUESTS_MAX) return void client.dropped++;
     responder.answer(client, group, vector);

@@ -114,7 +114,9 @@ export class ClientProtocol {
     };
     const clientPresence = (this.#presence = new ClientPresence(core, environment));
     const holds = (key: string): boolean =>
-      core.selection.replicates(key) && (domains?.includes(domainOf(decodeGroupKey(key))) ?? true);
+      effects.lookups?.isUnavailable(key) !== true &&
+      core.selection.replicates(key) &&
+      (domains?.includes(domainOf(decodeGroupKey(key))) ?? true);
     const tellFeatures = (client: Client): void => this.#tellFeatures(client);
     this.#levels = new ClientLevels(core, {
       ...environment,

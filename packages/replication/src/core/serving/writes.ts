@@ -13,7 +13,7 @@ import { decodeGroupKey, formatGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import { prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
-import { HeldWrites } from "../group/write-ids.ts";
+import { HeldWrites, actorsWith } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { PeerMeter } from "../peers/peer-meter.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
@@ -31,6 +31,8 @@ import { type UserRate, userRate } from "./user-rates.ts";
 const EPOCH_STEP_MAX = 64;
 /** Clients may use this part of a group's actors, so that they cannot make it pause for members. */
 const ACTORS_PART = 1 / 2;
+/** A request can name any number of actors, and each costs a search of the group's. */
+const SEARCHED_ACTORS_MAX = 256;
 /** Stands for the deletion that precedes an epoch, in a refusal. */
 const NO_EVENT: Dot = { actor: parseActor("0".repeat(32)), seq: 0 };
 
@@ -143,6 +145,25 @@ export class ClientWrites {
     // Where the group's own clock is that far ahead, every writer has to follow it.
     if (time <= (group?.meta().time ?? 0) + run.count * CLOCK_STEPS_PER_MS) return undefined;
     return { cause: "clock", reason: `the client's clock is over ${clockSkewMaxMs} ms ahead (clockSkewMaxMs)` };
+  }
+
+  /**
+   * Release 0.2.0 knows no ids of writes. On a restored device that has the originals of copies, it would join both, and rebase
+   * the originals under new ids. It does neither without an answer to its request.
+   */
+  refusesOriginals(client: Client, group: Group, { group: ref, vector }: Vector): boolean {
+    // Earlier releases announce no features, and never rebase. A document's changes apply once anyway.
+    if (client.features.size === 0 || client.features.has("bundle") || group.engine?.isDocument === true) return false;
+    const held = new HeldWrites(group.vector);
+    const first = actorsWith(vector, client.node)
+      .map((actor) => ({ actor, seq: group.vector.get(actor) + 1 }))
+      .filter(({ actor, seq }) => vector.covers(actor, seq))
+      .slice(0, SEARCHED_ACTORS_MAX)
+      .find(({ actor, seq }) => held.findLater(actor, seq, vector));
+    if (first === undefined) return false;
+    const reason = "a newer version has already sent them from this storage; upgrade the client";
+    this.refuseEvent(client, ref, first, { cause: "unavailable", reason });
+    return true;
   }
 
   /** Applies the events of a run up to the first that is refused. */

@@ -23,6 +23,8 @@ export const FEATURES = [
   "sole",
   // The server applies the message `bundle`, and the client knows the answer `full`.
   "bundle",
+  // The member needs no regular heartbeats on a relayed link; see `quiet-links.ts`.
+  "quiet",
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];

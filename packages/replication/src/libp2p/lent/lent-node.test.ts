@@ -67,10 +67,10 @@ test("a peer that the program has dialled gets no link, and keeps its connection
   for (let attempt = 0; attempt < 3; attempt++) {
     await expect(b.transport.connect(a.address)).rejects.toMatchObject({ code: "NOT_ADMITTED" });
   }
-  for (const protocol of [INTRODUCTIONS_PROTOCOL, ADMISSION_PROTOCOL]) {
-    const answer = theirs.dialProtocol(multiaddr(a.address), protocol).then((stream) => echo(stream, 0));
-    await expect(answer).rejects.toBeInstanceOf(Error);
-  }
+  const ask = async (protocol: string) => echo(await theirs.dialProtocol(multiaddr(a.address), protocol), 0);
+  await expect(ask(INTRODUCTIONS_PROTOCOL)).rejects.toBeInstanceOf(Error);
+  // The answer "refused".
+  expect(await ask(ADMISSION_PROTOCOL)).toBe(2);
   expect(noticed(a, "NOT_ADMITTED")).toContain(b.id);
   expect([a.count("up"), b.count("up"), mine.getConnections().length]).toEqual([0, 0, 1]);
   expect(await echo(own, 7)).toBe(7);

@@ -1,5 +1,7 @@
 // What a node stores about invites and the peers that they admitted.
 import { ReplicationError } from "../../error.ts";
+import type { Entry } from "./entry.ts";
+import type { SigningKey } from "./vouchers.ts";
 
 /** An invite that is open, without its secret. */
 export interface InviteInfo {
@@ -21,6 +23,7 @@ export interface StoredInvite extends InviteInfo {
 export interface AdmittedPeer {
   readonly peer: string;
   readonly label: string;
+  /** In the record, the `at` of its entry, whose other fields are stored beside it. */
   readonly admittedAt: number;
   /** See `StoredEntry`. */
   readonly isUnheeded?: true;
@@ -64,8 +67,16 @@ export interface AdmissionRecord {
   readonly joined: readonly Joined[];
   /** Absent in files of earlier versions. */
   readonly removed?: readonly RemovedPeer[];
-  /** Only in the secret of a program. */
+  /** Only in the file of a daemon: when the last of its invites expires, used and revoked ones included. */
+  readonly answersUntil?: number;
+  /** This and the following are only in the secret of a program. */
   readonly devices?: readonly PairedDevice[];
+  /** See `AdmissionRoll`. */
+  readonly own?: Entry;
+  readonly discarded?: readonly string[];
+  readonly signingKey?: SigningKey;
+  /** Whether the pairings end when the device starts with another peer id. */
+  readonly isCopy?: boolean;
 }
 
 export const EMPTY_ADMISSION: AdmissionRecord = { version: 1, invites: [], admitted: [], joined: [] };

@@ -1,14 +1,8 @@
 import { bytesToHex, randomBytes, sha256 } from "../../bytes.ts";
 import { ReplicationError } from "../../error.ts";
 import type { Admission } from "../admission-types.ts";
-import type {
-  AdmissionRecord,
-  AdmittedPeer,
-  InviteInfo,
-  Joined,
-  RemovedPeer,
-  StoredInvite,
-} from "./admission-record.ts";
+import type { AdmissionRecord, InviteInfo, Joined, StoredInvite } from "./admission-record.ts";
+import type { Greeting } from "./greeting.ts";
 import { CODE_BYTES, inviteIdOf } from "./invite-text.ts";
 import { AdmissionRoll, type StoredEntry, type Trust } from "./roll.ts";
 
@@ -50,14 +44,36 @@ export class AdmissionStore implements Admission {
   }
 
   isOpen(): boolean {
-    return performance.now() >= this.#closedUntilMs && this.invites().length > 0;
+    return this.isListening() && this.invites().length > 0;
+  }
+
+  isListening(): boolean {
+    return performance.now() >= this.#closedUntilMs;
+  }
+
+  isValid(code: Uint8Array): boolean {
+    const invite = this.#invites.get(inviteIdOf(code));
+    // The duration of this comparison can reveal a part of the hash at most, which does not help to find the code.
+    return bytesToHex(sha256(code)) === invite?.hash && invite.expiresAt > Date.now();
+  }
+
+  /** Whether a joiner has to discard its roll before it may redeem its code. */
+  mustReset(peer: string, code: Uint8Array, told: Greeting): boolean {
+    return this.roll.get(peer)?.isRemoved === true && !told.reset && this.isValid(code);
+  }
+
+  /** Discards the roll, and all invites but the one that is being redeemed. The caller stores that. */
+  reset(code?: Uint8Array): void {
+    for (const id of this.#invites.keys()) if (id !== (code && inviteIdOf(code))) this.#invites.delete(id);
+    this.#joined.length = 0;
+    this.roll.discard();
   }
 
   /** One peer an invite; the peer that used it may present it again, should it have missed the answer. */
   async redeem(peer: string, code: Uint8Array): Promise<boolean> {
     const id = inviteIdOf(code);
     const invite = this.#invites.get(id);
-    if (invite === undefined || !this.#isGood(invite, code)) {
+    if (invite === undefined || !this.isValid(code)) {
       if (this.admits(peer)) return true;
       this.#count();
       return false;
@@ -82,11 +98,6 @@ export class AdmissionStore implements Admission {
     return [...this.#invites.values()]
       .filter(({ expiresAt }) => expiresAt > now)
       .map(({ id, label, createdAt, expiresAt }) => ({ id, label, createdAt, expiresAt }));
-  }
-
-  admitted(): AdmittedPeer[] {
-    const admitted = this.roll.entries().filter(({ isRemoved }) => !isRemoved);
-    return admitted.map((entry) => ({ ...detailsOf(entry), admittedAt: entry.at }));
   }
 
   joined(): readonly Joined[] {
@@ -114,27 +125,19 @@ export class AdmissionStore implements Admission {
     return isThere;
   }
 
-  /** Admits a peer no longer, here and on the members that hear of it; whether it was admitted by an invite. */
-  async forget(peer: string): Promise<boolean> {
-    const entry = this.roll.entries().find((known) => known.peer === peer);
-    if (entry === undefined || entry.isRemoved) return false;
-    await this.#store(this.roll.decide(peer, true, entry.label));
-    return true;
-  }
-
   /** Admits a peer without an invite; it keeps its former label unless one is given. */
   async add(peer: string, label: string | undefined): Promise<void> {
-    const former = this.roll.entries().find((known) => known.peer === peer);
-    await this.#store(this.roll.decide(peer, false, label ?? former?.label ?? ""));
+    const former = this.roll.get(peer);
+    await this.commit(this.roll.decide(peer, false, label ?? former?.label ?? ""));
   }
 
   /** Admits a peer no longer, whatever the settings of any member say. */
   async ban(peer: string, label: string): Promise<void> {
-    await this.#store(this.roll.decide(peer, true, label, true));
+    await this.commit(this.roll.decide(peer, true, label, true));
   }
 
   /** Stores a decision and tells it, or takes it back. */
-  async #store(takeBack: () => void): Promise<void> {
+  protected async commit(takeBack: () => void): Promise<void> {
     try {
       await this.save();
     } catch (error) {
@@ -149,16 +152,6 @@ export class AdmissionStore implements Admission {
     if (!this.#joined.some(({ id }) => id === joined.id)) this.#joined.push(joined);
     this.roll.becomeNewcomer();
     await this.save();
-  }
-
-  #removed(): RemovedPeer[] {
-    const removed = this.roll.entries().filter(({ isRemoved }) => isRemoved);
-    return removed.map((entry) => ({ ...detailsOf(entry), removedAt: entry.at }));
-  }
-
-  #isGood({ hash, expiresAt }: StoredInvite, code: Uint8Array): boolean {
-    // The duration of this comparison can reveal a part of the hash at most, which does not help to find the code.
-    return bytesToHex(sha256(code)) === hash && expiresAt > Date.now();
   }
 
   #count(): void {
@@ -176,8 +169,10 @@ export class AdmissionStore implements Admission {
   /** One write at a time, each with everything there is by then. */
   async save(): Promise<void> {
     const write = async (): Promise<void> => {
-      const [invites, admitted, removed] = [[...this.#invites.values()], this.admitted(), this.#removed()];
-      await this.#write({ version: 1, invites, admitted, removed, joined: this.#joined });
+      const entries = this.roll.entries();
+      const admitted = entries.flatMap(({ at, isRemoved, ...rest }) => (isRemoved ? [] : { ...rest, admittedAt: at }));
+      const removed = entries.flatMap(({ at, isRemoved, ...rest }) => (isRemoved ? { ...rest, removedAt: at } : []));
+      await this.#write({ version: 1, invites: [...this.#invites.values()], admitted, removed, joined: this.#joined });
     };
     const writing = this.#writing.then(write);
     this.#writing = writing.catch(() => undefined);
@@ -190,9 +185,4 @@ function entriesOf({ admitted, removed = [] }: AdmissionRecord): StoredEntry[] {
     ...admitted.map(({ admittedAt: at, ...rest }) => ({ ...rest, at, isRemoved: false })),
     ...removed.map(({ removedAt: at, ...rest }) => ({ ...rest, at, isRemoved: true })),
   ];
-}
-
-function detailsOf(entry: StoredEntry): Omit<StoredEntry, "at" | "isRemoved"> {
-  const { at: _at, isRemoved: _isRemoved, ...details } = entry;
-  return details;
 }

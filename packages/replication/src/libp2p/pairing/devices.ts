@@ -1,25 +1,30 @@
 // The paired devices of one running transport: stored with their addresses, and dialled whenever they have no link.
-import { utf8ToBytes } from "../../bytes.ts";
+import { onAbort } from "@coppice/storage/basics";
+import { encodeJson } from "../../bytes.ts";
 import { closed } from "../../error.ts";
 import type { Link, PeerId } from "../../transport.ts";
 import type { AdmittingTransport, Attachment, PeerAddresses } from "../admission-types.ts";
 import { type AdmissionRecord, EMPTY_ADMISSION, type PairedDevice, parseAdmission } from "./admission-record.ts";
 import { AdmissionStore } from "./admission-store.ts";
-import { isPeerId } from "./roll.ts";
+import { encodeGreeting } from "./greeting.ts";
+import { Handshake } from "./handshake.ts";
+import { createSigningKey } from "./vouchers.ts";
 
 const SECRET = "pairing";
-/** The number of devices above which reports of further ones are ignored. */
-const DEVICES_MAX = 1000;
+/** How long a device that leaves waits for a confirmation. */
+const LEAVE_MS_MAX = 10_000;
+/** Vouchers follow only every so many refusals, because a removed device is refused for good. */
+const REFUSALS_PER_GREETING = 4;
 /** As many as a hello holds. */
 const ADDRESSES_KEPT = 16;
 
-/**
- * The roll has the devices that joined. `devices` has the addresses, and also the devices that the roll lacks: the one
- * that this device joined, and those that it was introduced to from there.
- */
+/** The roll has the members; `devices` has their addresses, and the labels that `join` gave them. */
 export class Devices implements Attachment {
   readonly transport: AdmittingTransport;
   readonly store: AdmissionStore;
+  readonly handshake: Handshake;
+  readonly #refusals = new Map<PeerId, number>();
+  #isCopy: boolean | undefined;
   readonly #devices: Map<PeerId, PairedDevice>;
   readonly #detached = new AbortController();
   /** The links that have received the list of devices. */
@@ -29,18 +34,42 @@ export class Devices implements Attachment {
   private constructor(transport: AdmittingTransport, record: AdmissionRecord) {
     this.transport = transport;
     this.#devices = new Map(record.devices?.map((device) => [device.peer, device]));
-    this.store = new AdmissionStore(record, (changed) => {
-      const text = JSON.stringify({ ...changed, devices: [...this.#devices.values()] });
-      return transport.writeSecret(SECRET, utf8ToBytes(text));
-    });
-    this.store.roll.onChange(() => this.#followRoll());
+    const write = (changed: AdmissionRecord): Promise<void> => {
+      const [devices, discarded] = [[...this.#devices.values()], [...roll.discarded]];
+      const own = { own: roll.own, signingKey: this.handshake.signingKey, isCopy: this.#isCopy };
+      return transport.writeSecret(SECRET, encodeJson({ ...changed, devices, discarded, ...own }));
+    };
+    const onExpelled = (peer: PeerId, through: PeerId): void =>
+      transport.notice("MEMBERS_CHANGED", `removed ${peer}, which entered through the removed device ${through}`);
+    this.store = new AdmissionStore(record, write, { takesIntroductions: true, isNewcomer: false, onExpelled });
+    this.handshake = new Handshake(this.store, transport);
+    const { roll } = this.store;
+    roll.self = transport.self;
+    roll.onChange(() => this.#followRoll());
   }
 
   /** Fails with `INVALID_OPTIONS` if the stored record is damaged. */
   static async open(transport: AdmittingTransport): Promise<Devices> {
     const stored = await transport.readSecret(SECRET);
-    if (stored === undefined) return new Devices(transport, EMPTY_ADMISSION);
-    return new Devices(transport, parseAdmission(new TextDecoder().decode(stored), `the node's secret "${SECRET}"`));
+    let record = EMPTY_ADMISSION;
+    if (stored !== undefined)
+      record = parseAdmission(new TextDecoder().decode(stored), `the node's secret "${SECRET}"`);
+    const { own, discarded = [], removed = [], isCopy } = record;
+    const isSame = own?.peer === transport.self;
+    if (isCopy === true && !isSame) {
+      record = { ...EMPTY_ADMISSION, discarded: [...discarded, ...removed.map(({ peer }) => peer)] };
+    }
+    const devices = new Devices(transport, record);
+    const { roll } = devices.store;
+    for (const peer of record.discarded ?? []) roll.discarded.add(peer);
+    devices.#isCopy = record.isCopy;
+    devices.handshake.useKey(isSame ? record.signingKey : await createSigningKey());
+    // A crash may have interrupted `leave`.
+    if (isSame) roll.own = { ...own, isRemoved: false };
+    // In the records of release 0.2.0, a device that never joined has no entry.
+    for (const { peer } of record.devices ?? []) roll.enlist(peer);
+    if (!isSame && stored !== undefined) devices.#save();
+    return devices;
   }
 
   get isStarted(): boolean {
@@ -53,12 +82,12 @@ export class Devices implements Attachment {
   }
 
   admits(peer: PeerId): boolean {
-    return this.store.admits(peer) || (this.#devices.has(peer) && !this.store.roll.isRemoved(peer));
+    return this.store.admits(peer);
   }
 
   list(): PairedDevice[] {
     const all = new Map(this.#devices);
-    for (const { peer, label } of this.store.admitted()) {
+    for (const { peer, label } of this.store.roll.entries()) {
       const known = all.get(peer);
       all.set(peer, { peer, label: label || (known?.label ?? ""), addresses: known?.addresses ?? [] });
     }
@@ -67,11 +96,55 @@ export class Devices implements Attachment {
 
   /** Stores the device whose invite was accepted, and dials it. */
   async add(device: PairedDevice, inviteId: string): Promise<void> {
-    const { peer, label, addresses } = device;
-    if (this.store.roll.isRemoved(peer)) await this.store.add(peer, label || undefined);
+    const { peer, addresses } = device;
     this.#devices.set(peer, device);
     await this.store.join({ id: inviteId, addresses });
     this.transport.keep(peer, addresses);
+  }
+
+  /** See `Pairing.leave`. */
+  async leave(): Promise<boolean> {
+    const { roll } = this.store;
+    const key = await createSigningKey();
+    const isLinked = this.transport.links().some(({ peer }) => this.admits(peer));
+    let timer: NodeJS.Timeout | undefined;
+    let stopListening: (() => void) | undefined;
+    const isConfirmed = await new Promise<boolean>((resolve) => {
+      timer = setTimeout(resolve, isLinked ? LEAVE_MS_MAX : 0, false);
+      stopListening = onAbort(this.signal, () => resolve(false));
+      roll.onLeft = () => resolve(true);
+      roll.own &&= { ...roll.own, isRemoved: true, isBanned: true, keeps: undefined };
+      roll.decided();
+    });
+    clearTimeout(timer);
+    stopListening?.();
+    this.signal.throwIfAborted();
+    this.store.reset();
+    this.handshake.useKey(key);
+    roll.decided();
+    await this.store.save();
+    return isConfirmed;
+  }
+
+  /** See `Pairing.renewIdentity`. In this order, a crash leaves the device as it was. */
+  async renewIdentity(): Promise<void> {
+    this.#isCopy = true;
+    await this.store.save();
+    await this.transport.renewIdentity?.();
+  }
+
+  refused(peer: PeerId, address: string): void {
+    const count = this.#refusals.get(peer) ?? 0;
+    if (!this.admits(peer)) return;
+    this.#refusals.set(peer, count + 1);
+    if (count % REFUSALS_PER_GREETING > 0) return;
+    const addresses = [address];
+    const greeting = encodeGreeting(this.store.roll, peer);
+    this.transport.greet({ addresses, invite: new Uint8Array(0), isAnswered: true }, greeting, this.signal).then(
+      () => this.transport.keep(peer, addresses),
+      // The dialler reports the refusal, and tries again.
+      () => undefined,
+    );
   }
 
   started(): void {
@@ -82,6 +155,8 @@ export class Devices implements Attachment {
   linkUp(link: Link): void {
     const { peer, addresses } = link;
     if (!this.admits(peer)) return;
+    this.#refusals.delete(peer);
+    this.store.roll.enlist(peer);
     if (!this.#greeted.has(link)) this.transport.share(link, this.list());
     this.#greeted.add(link);
     const known = this.#devices.get(peer);
@@ -98,8 +173,9 @@ export class Devices implements Attachment {
     const news: PeerAddresses[] = [];
     let hasChanged = false;
     for (const { peer, addresses: heard } of peers) {
+      this.store.roll.enlist(peer, link.peer);
       const known = this.#devices.get(peer)?.addresses;
-      if (known === undefined ? !this.#accepts(peer) : linked.has(peer)) continue;
+      if (known === undefined ? !this.admits(peer) : linked.has(peer)) continue;
       const all = [...new Set([...(known ?? []), ...heard])];
       if (all.length === known?.length) continue;
       // The first ones are from this device's own last link, and the last ones are the most recently reported.
@@ -111,12 +187,6 @@ export class Devices implements Attachment {
     }
     this.#shareWithAll(news);
     if (hasChanged) this.#save();
-  }
-
-  /** The first device of a group is in no roll: a device that has joined learns of it from the others. */
-  #accepts(peer: PeerId): boolean {
-    if (this.#devices.size >= DEVICES_MAX) return false;
-    return this.admits(peer) || (this.store.joined().length > 0 && isPeerId(peer) && !this.store.roll.isRemoved(peer));
   }
 
   #remember({ peer, addresses }: PeerAddresses): void {
@@ -131,7 +201,7 @@ export class Devices implements Attachment {
   #save(): void {
     this.store.save().catch((error: unknown) => {
       const reason = error instanceof Error ? error.message : String(error);
-      this.transport.notice("STORAGE_FAILED", `could not store the addresses of the paired devices: ${reason}`);
+      this.transport.notice("STORAGE_FAILED", `could not store the paired devices: ${reason}`);
     });
   }
 

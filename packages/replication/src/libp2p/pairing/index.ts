@@ -6,6 +6,8 @@ export {
   type Joined,
   parseAdmission,
 } from "./admission-record.ts";
-export { AdmissionStore, INVITE_SECONDS, INVITE_SECONDS_MAX } from "./admission-store.ts";
+export { INVITE_SECONDS, INVITE_SECONDS_MAX } from "./admission-store.ts";
 export { type Invite, formatInvite, inviteIdOf, parseInvite } from "./invite-text.ts";
-export { NAME_LENGTH_MAX, type StoredEntry, type Trust, isPeerId } from "./roll.ts";
+export { DaemonAdmission as AdmissionStore } from "./daemon-admission.ts";
+export { NAME_LENGTH_MAX, isPeerId } from "./entry.ts";
+export type { StoredEntry, Trust } from "./roll.ts";

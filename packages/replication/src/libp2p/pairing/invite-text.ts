@@ -8,6 +8,7 @@
  * | `key`  | the network key, where there is one                                                    |
  * | `code` | what the newcomer presents: 6 bytes that name the invite, then 32 that are its secret   |
  * | `ends` | when it ends, in seconds since 1970                                                    |
+ * | `ack`  | 1 if the node answers a used or revoked invite; releases up to 0.2.0 may hang up       |
  */
 import { bytesToHex, utf8ToBytes, urlToBase64 } from "../../bytes.ts";
 import { ReplicationError } from "../../error.ts";
@@ -32,6 +33,8 @@ export interface Invite {
   readonly code: Uint8Array;
   /** Milliseconds since 1970. */
   readonly expiresAt: number;
+  /** Whether the node that created it answers even if it refuses the code. */
+  readonly isAnswered?: true;
 }
 
 /** The 12 hexadecimal digits that name an invite. */
@@ -39,20 +42,21 @@ export function inviteIdOf(code: Uint8Array): string {
   return bytesToHex(code.subarray(0, CODE_ID_BYTES));
 }
 
-export function formatInvite({ addresses, domains, networkKey, code, expiresAt }: Invite): string {
+export function formatInvite({ addresses, domains, networkKey, code, expiresAt, isAnswered }: Invite): string {
   const fields = {
     to: addresses,
     ...(domains === undefined ? {} : { for: domains }),
     ...(networkKey === undefined ? {} : { key: networkKey }),
     code: toBase64Url(code),
     ends: Math.floor(expiresAt / 1000),
+    ack: isAnswered && 1,
   };
   return PREFIX + toBase64Url(utf8ToBytes(JSON.stringify(fields)));
 }
 
 /** Parses an invite code, which may be surrounded by other text. Throws `INVALID_OPTIONS` if there is none. */
 export function parseInvite(text: string): Invite {
-  const { to, for: domains, key, code, ends } = fieldsOf(text);
+  const { to, for: domains, key, code, ends, ack } = fieldsOf(text);
   const bytes = typeof code === "string" ? fromBase64Url(code) : new Uint8Array(0);
   const isWhole =
     isTexts(to) &&
@@ -63,7 +67,14 @@ export function parseInvite(text: string): Invite {
     typeof ends === "number" &&
     !Number.isNaN(new Date(ends * 1000).getTime());
   if (!isWhole) throw invalidInvite();
-  return { addresses: to, domains, networkKey: key, code: bytes, expiresAt: ends * 1000 };
+  return {
+    addresses: to,
+    domains,
+    networkKey: key,
+    code: bytes,
+    expiresAt: ends * 1000,
+    ...(ack === 1 && { isAnswered: true }),
+  };
 }
 
 /** As one word, or else with what mail and chat programs put into it: line ends, quotation marks, spaces. */

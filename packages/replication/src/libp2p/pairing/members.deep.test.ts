@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import { type TestPeer, linked } from "../../testing/test-peer.ts";
 import type { Admission } from "../admission-types.ts";
@@ -7,6 +9,8 @@ import { RelayLab } from "../relay/relay-lab.test-support.ts";
 import { relays } from "../relay/relays.ts";
 import { EMPTY_ADMISSION } from "./admission-record.ts";
 import { AdmissionStore } from "./admission-store.ts";
+import { DaemonAdmission } from "./daemon-admission.ts";
+import { formatInvite, parseInvite } from "./invite-text.ts";
 import { type Pairing, pairing } from "./pairing.ts";
 
 const lab = new RelayLab();
@@ -133,4 +137,95 @@ test("refusals advise pairing", async () => {
   const advice = /; to pair the two devices, call `invite` on one and `join` on the other$/;
   await expect(a.peer.transport.connect(b.peer.address)).rejects.toThrow(advice);
   await expect.poll(() => noticed(b.peer, "NOT_ADMITTED"), PATIENT).toMatch(/^refused \w+: to pair the two devices/);
+});
+
+test("a newcomer links with a device that was offline, without its inviter", async () => {
+  const [a, b, c] = await Promise.all([start(), start(), start()]);
+  await pair(a, b);
+  await b.peer.transport.stop();
+  await pair(a, c);
+  await expect.poll(() => addressesAt(c, b)).toHaveLength(1);
+  await Promise.all([a.peer.transport.stop(), c.peer.transport.stop()]);
+  await linked((await b.restart()).peer, (await c.restart()).peer);
+});
+
+test("a device leaves, stays out after a restart, and can return", async () => {
+  const [a, b, c] = await triangle();
+  const code = await a.devices.invite();
+  expect(await Promise.all([a.devices.leave(), a.devices.leave()])).toEqual([true, true]);
+  await expect.poll(() => [a, b, c].map(({ devices }) => devices.list().length)).toEqual([0, 1, 1]);
+  await a.peer.transport.stop();
+  const again = await a.restart();
+  await expect(again.peer.transport.connect(b.peer.address)).rejects.toMatchObject({ code: "NOT_ADMITTED" });
+  await expect(b.devices.join(code)).rejects.toMatchObject({ code: "NOT_ADMITTED" });
+  expect(await again.devices.leave()).toBe(false);
+  await pair(b, again);
+  await linked(again.peer, c.peer);
+});
+
+test.for(["directly", "through a relay"])(
+  "copies that link %s both get a notice, and one takes a new identity",
+  async (way) => {
+    const options = way === "directly" ? {} : { listen: [], relays: relays((await lab.relay()).addresses()) };
+    const secrets = new Map<string, Uint8Array>();
+    const [a, original] = await Promise.all([start(options), start(options, secrets)]);
+    await pair(a, original);
+    const copy = await start(options, new Map(secrets));
+    for (const { peer } of [original, copy]) {
+      await expect.poll(() => noticed(peer, "DUPLICATE_IDENTITY")).toMatch(/identity of this node: .* copied/);
+    }
+    await copy.devices.renewIdentity();
+    await copy.peer.transport.stop();
+    const renewed = await copy.restart();
+    expect(renewed.devices.list()).toEqual([]);
+    await pair(a, renewed);
+    await linked(renewed.peer, original.peer);
+    expect(a.devices.list().map(({ peer }) => peer)).toEqual([original.peer.id, renewed.peer.id]);
+  },
+);
+
+test("a connection that breaks at any point of a join is not reported as a refusal", async () => {
+  const [host, guest] = await Promise.all([start(), start({ listen: [] })]);
+  const port = host.peer.address.split("/")[4];
+  let chunksMax = 0;
+  const proxy = createServer((near) => {
+    const far = connect(Number(port), "127.0.0.1");
+    let chunks = 0;
+    near.on("data", (bytes) => (++chunks > chunksMax ? near.destroy() : far.write(bytes)));
+    far.pipe(near);
+    for (const socket of [near, far]) socket.on("error", () => {}).on("close", () => (near.destroy(), far.destroy()));
+  }).listen(0, "127.0.0.1");
+  lab.alsoStop(() => proxy.close());
+  await once(proxy, "listening");
+  const addresses = [host.peer.address.replace(`/${port}/`, `/${(proxy.address() as AddressInfo).port}/`)];
+  const code = formatInvite({ ...parseInvite(await host.devices.invite()), addresses });
+  const results = new Set<string>();
+  for (; chunksMax < 50 && !results.has("paired"); chunksMax++) {
+    results.add(
+      await guest.devices.join(code).then(
+        () => "paired",
+        (error: { code: string }) => error.code,
+      ),
+    );
+  }
+  expect([...results]).toEqual(["DIAL_FAILED", "paired"]);
+});
+
+test("a device that returns through a daemon brings no decisions, and the daemon dates its admission", async () => {
+  const admission = new DaemonAdmission(EMPTY_ADMISSION, async () => undefined);
+  const [daemon, phone, tablet] = await Promise.all([lab.start({ allow: [], admission }), start(), start()]);
+  const join = async ({ devices }: Device): Promise<unknown> => {
+    const { code, info } = await admission.invite("", Date.now() + 3_600_000);
+    return devices.join(
+      formatInvite({ ...info, code, addresses: [daemon.address], domains: undefined, networkKey: undefined }),
+    );
+  };
+  for (const device of [tablet, phone]) await join(device);
+  await tablet.peer.transport.stop();
+  await admission.ban(phone.peer.id, "");
+  expect(await phone.devices.remove(tablet.peer.id)).toBe(true);
+  await join(phone);
+  await linked(daemon, phone.peer);
+  expect(phone.devices.list()).toHaveLength(2);
+  expect(admission.admitted().map(({ admittedAt }) => admittedAt > 1e12)).toEqual([true, true]);
 });

@@ -12,7 +12,7 @@ import type { PairedDevice } from "./admission-record.ts";
 import { INVITE_SECONDS, INVITE_SECONDS_MAX } from "./admission-store.ts";
 import { Devices } from "./devices.ts";
 import { type Invite, formatInvite, invalidInvite, inviteIdOf, parseInvite } from "./invite-text.ts";
-import { NAME_LENGTH_MAX, isPeerId } from "./roll.ts";
+import { NAME_LENGTH_MAX, isPeerId } from "./entry.ts";
 
 /** Options of {@link Pairing.invite}. */
 export interface InviteOptions {
@@ -50,10 +50,21 @@ export interface Pairing extends Admission {
   /** Returns the paired devices, online or not. */
   list(): PairedDevice[];
   /**
-   * Ends the link to a device and refuses it, here and on all other paired devices, until it is paired again. Returns
+   * Ends the link to a device and refuses it, here and on all other paired devices, until it is paired again. Devices that
+   * entered through it and that this one does not list are removed too. Returns
    * false if it is not paired. Fails with `INVALID_OPTIONS` for a label or anything else that is not a peer id.
    */
   remove(peer: PeerId): Promise<boolean>;
+  /**
+   * Removes this device from the others, forgets them, and invalidates its unused codes. Its data stays. Returns false if no
+   * linked device confirmed that within ten seconds: the others may then list this device until one of them removes it.
+   */
+  leave(): Promise<boolean>;
+  /**
+   * For a device whose storage is a copy of another's. From its next start it has a new peer id, its data, and no pairings;
+   * the original is not affected. With `overLibp2p`, this takes effect once the libp2p node has a new private key.
+   */
+  renewIdentity(): Promise<void>;
 }
 
 /** Returns the `admission` for one transport. It is stored with the node's data. */
@@ -68,6 +79,7 @@ class DevicePairing implements Pairing {
   readonly advice = "to pair the two devices, call `invite` on one and `join` on the other";
   #devices: Devices | undefined;
   #isOpening = false;
+  #leaving: Promise<boolean> | undefined;
 
   async attach(transport: AdmittingTransport): Promise<Attachment> {
     if (this.#isOpening || this.#devices?.signal.aborted === false) {
@@ -88,6 +100,14 @@ class DevicePairing implements Pairing {
 
   isOpen(): boolean {
     return this.#devices?.store.isOpen() === true;
+  }
+
+  isListening(): boolean {
+    return this.#devices?.store.isListening() === true;
+  }
+
+  async answer(peer: PeerId, invite: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
+    return await this.#devices?.handshake.answer(peer, invite, greeting);
   }
 
   async redeem(peer: PeerId, invite: Uint8Array): Promise<boolean> {
@@ -112,7 +132,7 @@ class DevicePairing implements Pairing {
     }
     const expiresAt = Date.now() + expiresInSeconds * 1000;
     const { code } = await store.invite(label, expiresAt);
-    return formatInvite({ addresses, domains, networkKey: transport.networkKey, code, expiresAt });
+    return formatInvite({ addresses, domains, networkKey: transport.networkKey, code, expiresAt, isAnswered: true });
   }
 
   async join(code: string, options: JoinOptions = {}): Promise<PairedDevice> {
@@ -124,12 +144,10 @@ class DevicePairing implements Pairing {
     const device = { peer: hostOf(invite), label, addresses: invite.addresses };
     checkUsable(invite, device.peer, devices.transport);
     const either = signal === undefined ? devices.signal : AbortSignal.any([signal, devices.signal]);
-    await devices.transport
-      .present({ addresses: invite.addresses, invite: invite.code }, either)
-      .catch((error: unknown) => {
-        devices.signal.throwIfAborted();
-        throw error;
-      });
+    await devices.handshake.join(device.peer, { ...invite, invite: invite.code }, either).catch((error: unknown) => {
+      devices.signal.throwIfAborted();
+      throw error;
+    });
     devices.signal.throwIfAborted();
     await devices.add(device, inviteIdOf(invite.code));
     return device;
@@ -152,6 +170,16 @@ class DevicePairing implements Pairing {
     // A ban, because a plain removal would leave a lost device linked to each daemon that once joined it.
     await devices.store.ban(peer, devices.list().find((device) => device.peer === peer)?.label ?? "");
     return true;
+  }
+
+  async leave(): Promise<boolean> {
+    return await (this.#leaving ??= this.#running()
+      .leave()
+      .finally(() => (this.#leaving = undefined)));
+  }
+
+  async renewIdentity(): Promise<void> {
+    await this.#running().renewIdentity();
   }
 
   #running(): Devices {

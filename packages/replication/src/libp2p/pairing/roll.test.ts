@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { RollEntry } from "../admission-types.ts";
+import { parseEntries, toParts } from "./entry.ts";
 import { AdmissionRoll, type StoredEntry, type Trust } from "./roll.ts";
 
 const HOST = `12D3KooW${"H".repeat(44)}`;
@@ -26,7 +27,7 @@ test("whoever members introduce is admitted, and told of to further members", ()
   hear(known, entry(ANN, 5));
   hear(known, entry(ANN, 5));
   expect([known.admits(ANN), known.admits(BOB), changes]).toEqual([true, false, 1]);
-  expect(known.entries()).toEqual([{ ...entry(ANN, 5), by: HOST }]);
+  expect(known.entries()).toMatchObject([{ ...entry(ANN, 5), by: HOST }]);
   expect(told).toHaveLength(1);
 });
 
@@ -81,7 +82,7 @@ test("a node that came by an invite admits whom its members are linked with, unl
 
 test("what a member may bring is bounded", () => {
   const known = roll({ isNewcomer: true });
-  hear(known, entry("no peer id", 5), entry(ANN, Date.now() + 2 * 86_400_000), entry(BOB, 5));
+  hear(known, entry("no peer id", 5), entry(BOB, 5));
   expect(known.entries().map(({ peer }) => peer)).toEqual([BOB]);
   const letters = "ABCDEFGHJKLMNPQRSTUVWXYZ".split("");
   const many = letters.flatMap((a) =>
@@ -95,4 +96,56 @@ test("what a member may bring is bounded", () => {
   // Of those known, it hears all the same.
   hear(known, entry(BOB, 6, true));
   expect(known.admits(BOB)).toBe(false);
+});
+
+test("a decision of any date counts, and the greatest can still be removed", () => {
+  const known = roll();
+  hear(known, entry(ANN, Number.MAX_SAFE_INTEGER));
+  const other = roll({}, known.entries());
+  known.decide(ANN, true, "");
+  hear(other, ...known.entries());
+  expect(other.entries()).toMatchObject([entry(ANN, Number.MAX_SAFE_INTEGER, true)]);
+});
+
+test("a removal takes along whom the device brought in by any means, also if `keeps` arrives later", () => {
+  const [named, listed, forged, kept, second] = ["C", "D", "E", "F", "G"].map((letter) => letter.repeat(52)) as [
+    string,
+    string,
+    string,
+    string,
+    string,
+  ];
+  const known = roll({ isNewcomer: true }, [entry(ANN, 1), entry(HOST, 1)]);
+  known.introduce(ANN, { roll: [entry(kept, 1)], members: [named] });
+  known.enlist(listed, ANN);
+  known.takeDecisions(ANN, [{ ...entry(forged, 1), inviter: HOST }]);
+  known.takeDecisions(forged, [entry(second, 1)]);
+  known.takeDecisions(kept, [entry(BOB, 1)]);
+  const removal = { ...entry(ANN, 9, true), isBanned: true } as const;
+  known.takeDecisions(HOST, [removal]);
+  expect(known.members()).toHaveLength(7);
+  known.takeDecisions(HOST, [{ ...removal, keeps: [HOST, kept] }]);
+  expect(known.members()).toEqual([HOST, kept, BOB]);
+});
+
+test("a peer cannot make itself a member", () => {
+  const known = roll({}, [entry(BOB, 5, true)]);
+  for (const peer of [ANN, BOB]) known.takeEntries(peer, [entry(peer, 9)]);
+  expect(known.members()).toEqual([]);
+});
+
+test("entries travel in bounded parts without local fields, and malformed ones are rejected", () => {
+  const long = { ...entry(ANN, 1, true), keeps: Array<string>(2000).fill(BOB) };
+  const local = { ...long, by: HOST };
+  expect(toParts([local, local, local]).map(parseEntries)).toEqual([[long], [long], [long]]);
+  const wrong = [
+    { at: -1 },
+    { at: 1e99 },
+    { peer: [ANN] },
+    { label: [] },
+    { keeps: "" },
+    { key: 1 },
+    { vouchers: [{}] },
+  ];
+  for (const fields of wrong) expect(() => parseEntries([{ ...long, ...fields }])).toThrow(TypeError);
 });

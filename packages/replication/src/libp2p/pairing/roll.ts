@@ -1,9 +1,12 @@
-import { utf8ToBytes } from "../../bytes.ts";
+import { decodeJson, encodeJson } from "../../bytes.ts";
 import type { Introductions, Roll, RollEntry } from "../admission-types.ts";
+import { type Entry, after, compare, isPeerId, labelOf, merge, parseEntries, toParts } from "./entry.ts";
 
 /** A decision, and which member told of it; undefined for one that was made here. */
-export interface StoredEntry extends RollEntry {
+export interface StoredEntry extends Entry {
   readonly by?: string;
+  /** When this node took the decision, for display. Absent in records of releases up to 0.2.0, where `at` is a time. */
+  readonly since?: number;
   /** It ended a ban on a node that takes no introductions, and admits nobody there. */
   readonly isUnheeded?: true;
 }
@@ -18,15 +21,6 @@ export interface Reporter {
 const ENTRIES_MAX = 1000;
 /** Members named by others that a node which came by an invite admits. */
 const NAMED_MAX = 1000;
-/** How far ahead of this node's clock a decision may be. */
-const AHEAD_MS_MAX = 86_400_000;
-const PEER_ID = /^[1-9A-HJ-NP-Za-km-z]{40,70}$/;
-/** Of labels, and of names of members. */
-export const NAME_LENGTH_MAX = 100;
-
-export function isPeerId(text: string): boolean {
-  return PEER_ID.test(text);
-}
 
 /** Which members a node believes. */
 export interface Trust {
@@ -36,14 +30,23 @@ export interface Trust {
   readonly isNewcomer: boolean;
   /** Told of each decision of another node that counts here from now on. */
   readonly onTold?: (entry: StoredEntry) => void;
+  /** Told of each peer that this node removes because it entered through a removed one. */
+  readonly onExpelled?: (peer: string, through: string) => void;
 }
 
 /**
- * Whom invites or operators have let in on whatever node, and who was removed. The later decision counts, of two at once the
- * removal; a decision made here is always later than all that is known. So everybody comes to the same roll in whatever
- * order they hear of it, and a peer that was removed comes back by a new decision only.
+ * Whom invites or operators have admitted on any node, and who was removed. Entries merge in any order and regardless of
+ * clocks. An admission counts up from what is known, so it overrules only a removal that its maker knew.
  */
 export class AdmissionRoll implements Roll {
+  /** This node, which has no entry. Empty until its transport starts. */
+  self = "";
+  /** What a device says about itself: its key and vouchers, or that it leaves. Daemons say nothing. */
+  own: Entry | undefined;
+  /** Called when a member confirms that this device has left. */
+  onLeft: (() => void) | undefined;
+  /** The peers of a discarded roll. They are refused until they have an entry again, and no member is told. */
+  readonly discarded: Set<string> = new Set();
   #trust: Trust;
   readonly #entries = new Map<string, StoredEntry>();
   readonly #named = new Map<string, string>();
@@ -62,17 +65,39 @@ export class AdmissionRoll implements Roll {
     this.#save = save;
   }
 
+  get(peer: string): StoredEntry | undefined {
+    return this.#entries.get(peer);
+  }
+
   admits(peer: string): boolean {
-    const entry = this.#entries.get(peer);
-    return entry === undefined ? this.#named.has(peer) : !entry.isRemoved && entry.isUnheeded !== true;
+    const entry = this.get(peer);
+    return !this.isRemoved(peer) && (entry === undefined ? this.#named.has(peer) : entry.isUnheeded !== true);
   }
 
   isRemoved(peer: string): boolean {
-    return this.#entries.get(peer)?.isRemoved === true;
+    return this.get(peer)?.isRemoved ?? this.discarded.has(peer);
   }
 
   isBanned(peer: string): boolean {
-    return this.#entries.get(peer)?.isBanned === true;
+    return this.#entries.has(peer) ? this.get(peer)?.isBanned === true : this.discarded.has(peer);
+  }
+
+  /** All admitted peers. */
+  members(): string[] {
+    return [...new Set([...this.#entries.keys(), ...this.#named.keys()])].filter((peer) => this.admits(peer));
+  }
+
+  /** Forgets all decisions. */
+  discard(): void {
+    for (const peer of [...this.#entries.keys(), ...this.#named.keys()]) this.discarded.add(peer);
+    this.#entries.clear();
+    this.#named.clear();
+  }
+
+  /** Gives an entry to a member that older nodes and daemons know without one. Any decision overrules it. */
+  enlist(peer: string, by: string = this.#named.get(peer) ?? this.self): void {
+    if (this.#entries.has(peer) || this.isRemoved(peer) || this.#entries.size >= ENTRIES_MAX) return;
+    this.takeDecisions(by, [{ peer, at: 1, isRemoved: false, label: "" }]);
   }
 
   get takesIntroductions(): boolean {
@@ -102,16 +127,19 @@ export class AdmissionRoll implements Roll {
 
   /** Decides here; takes effect at once. Returns what takes it back, should it not be stored. */
   decide(peer: string, isRemoved: boolean, label: string, isBanned = false): () => void {
-    const known = this.#entries.get(peer);
-    const at = Math.max(Date.now(), (known?.at ?? 0) + 1);
-    // What is told must be well-formed.
-    this.#entries.set(peer, {
-      peer,
-      at,
-      isRemoved,
-      ...(isBanned && { isBanned }),
-      label: new TextDecoder("utf-8", { ignoreBOM: true }).decode(utf8ToBytes(label)),
-    });
+    const known = this.get(peer);
+    const entry = { peer, at: after(known), isRemoved, label: labelOf(label), vouchers: known?.vouchers };
+    if (isRemoved) {
+      // Only a device knows all members: those of a daemon may be in its settings.
+      const keeps = this.own && [this.self, ...this.members().filter((other) => other !== peer)];
+      // The time lets it overrule the admissions of older nodes that have not arrived yet.
+      const at = Math.max(Date.now(), entry.at);
+      const { inviter, key } = known ?? {};
+      this.#entries.set(peer, { ...entry, at, ...(isBanned && { isBanned }), inviter, key, keeps });
+    } else if (known?.isRemoved === false) {
+      const { isUnheeded: _, by: _by, ...rest } = known;
+      this.#entries.set(peer, { ...rest, label: entry.label || known.label });
+    } else this.#entries.set(peer, { ...entry, inviter: this.self || undefined, since: Date.now() });
     return () => {
       if (known === undefined) this.#entries.delete(peer);
       else this.#entries.set(peer, known);
@@ -125,6 +153,8 @@ export class AdmissionRoll implements Roll {
 
   introduce(by: string, told: Introductions): void {
     const { roll, members, own } = told;
+    // It may have been removed while its message was being read.
+    if (this.isBanned(by)) return;
     // A node that an operator has added knows as few as one that came by an invite.
     if (this.takesIntroductions && (this.#trust.isNewcomer || own?.isRemoved === false)) {
       for (const peer of members) if (isPeerId(peer)) remember(this.#named, peer, by);
@@ -134,7 +164,37 @@ export class AdmissionRoll implements Roll {
     else this.#reporter.hear(by, told);
   }
 
-  takeDecisions(by: string, roll: readonly RollEntry[]): void {
+  encodeDetails(entries: readonly RollEntry[]): Uint8Array[] {
+    return toParts(entries).map(encodeJson);
+  }
+
+  takeDetails(by: string, bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
+    const told = parseEntries(decodeJson(bytes));
+    const removals = told.filter(({ isRemoved }) => isRemoved);
+    // The confirmation of a leave must be sent before the removal ends the link.
+    for (const entry of removals) if (entry.peer === by) reply(encodeJson([entry]));
+    if (removals.some(({ peer }) => peer === this.self)) this.onLeft?.();
+    this.takeEntries(by, told);
+  }
+
+  /** Like `takeDecisions`, for a list that may include the sender's `own` entry. */
+  takeEntries(by: string, told: readonly Entry[]): void {
+    const others = told.filter(({ peer }) => peer !== by);
+    const [own, known] = [told.find(({ peer }) => peer === by), this.get(by)];
+    // A peer that only the options admit cannot make itself a member.
+    if (own !== undefined && known?.isRemoved === false) {
+      // A device has the last word on its own key.
+      if (own.key !== known.key) this.#entries.set(by, { ...known, key: undefined });
+      const at = own.isRemoved ? after(known) : Math.max(own.at, known.at);
+      const isSame = own.isRemoved || at === known.at;
+      const keeps = at === own.at ? own.keeps : undefined;
+      others.push({ ...own, at, label: known.label, inviter: isSame ? known.inviter : own.inviter, keeps });
+    }
+    this.takeDecisions(by, others);
+  }
+
+  takeDecisions(by: string, roll: readonly Entry[]): void {
+    if (this.isBanned(by)) return;
     if (this.takesIntroductions) return this.#take(by, roll);
     for (const { peer, isRemoved } of roll) if (!isRemoved) remember(this.#unheeded, peer, by);
     this.#take(
@@ -143,20 +203,79 @@ export class AdmissionRoll implements Roll {
     );
   }
 
-  #take(by: string, roll: readonly RollEntry[]): void {
-    const news = roll.filter((entry) => this.#isNews(entry));
+  #take(by: string, roll: readonly Entry[]): void {
+    const isNews = (told: Entry): boolean => merge(this.get(told.peer), told) !== this.get(told.peer);
+    let news = roll.filter((told) => isPeerId(told.peer) && told.peer !== this.self && isNews(told));
     if (news.length === 0) return;
+    const before = this.entries();
+    // Before the merge: what arrives together with a removal did not come from the removed device.
     for (const told of news) {
-      const { peer, isRemoved, label } = told;
-      if (this.#entries.size >= ENTRIES_MAX && !this.#entries.has(peer)) continue;
-      const isUnheeded = !isRemoved && !this.takesIntroductions;
-      const entry = { ...told, label: label.slice(0, NAME_LENGTH_MAX), by, ...(isUnheeded && { isUnheeded }) };
-      this.#entries.set(peer, entry);
-      this.#trust.onTold?.(entry);
+      const known = this.get(told.peer);
+      const order = known === undefined ? 1 : compare(told, known);
+      if (order > 0 || (order === 0 && told.isRemoved && known?.keeps === undefined)) this.#expel(told, true);
+      if (!this.isBanned(by)) continue;
+      news = [told];
+      break;
     }
+    for (const told of news) this.#merge(by, told);
+    for (const entry of new Set([...before, ...this.entries()])) if (entry.isRemoved) this.#uphold(entry);
     // It counts at once: should it not be stored, members tell it again after a restart.
     this.decided();
     void this.#save().catch(() => undefined);
+  }
+
+  #merge(by: string, told: Entry): void {
+    const { peer, isRemoved, label } = told;
+    const known = this.get(peer);
+    if (known === undefined && this.#entries.size >= ENTRIES_MAX) return;
+    const isUnheeded = !isRemoved && !this.takesIntroductions;
+    const local = { by: peer === by ? (known?.by ?? by) : by, since: Date.now(), ...(isUnheeded && { isUnheeded }) };
+    const entry = merge(known, { ...told, label: labelOf(label), ...local });
+    this.#entries.set(peer, entry);
+    if (known === undefined || compare(told, known) > 0) this.#trust.onTold?.(entry);
+  }
+
+  /** What a removed device and its guests have decided may arrive long after the removal, and overrule its entry. */
+  #uphold(removal: Entry): void {
+    const { peer, keeps } = removal;
+    const now = this.get(peer);
+    if (now === undefined || keeps === undefined) return;
+    // With another key, the device has been admitted again.
+    if (!now.isRemoved || now.key !== removal.key) {
+      const inviters = new Set([now.inviter]);
+      for (const one of inviters) if (one !== undefined && !keeps.includes(one)) inviters.add(this.get(one)?.inviter);
+      // That does not count if its own guest did it, without knowing this removal.
+      if (now.at === after(removal) || !inviters.has(peer)) return;
+      this.#entries.set(peer, { ...removal, at: after(now) });
+    }
+    this.#expel(removal, false);
+  }
+
+  /**
+   * Removes, transitively, the peers outside `keeps` that a removed device has paired with. When the removal is new, that
+   * includes those that this node has merely heard of from the device, which could have named another inviter.
+   */
+  #expel({ peer: removed, keeps }: Entry, isNew: boolean): void {
+    if (keeps === undefined) return;
+    const kept = new Set(keeps);
+    const suspects = new Set([removed]);
+    for (const through of suspects) {
+      for (const [peer, by] of this.#named) {
+        if (by !== through || kept.has(peer) || this.#entries.has(peer)) continue;
+        // No ban: the settings of a daemon may name it.
+        this.#entries.set(peer, { peer, at: 1, isRemoved: true, label: "", inviter: by });
+        this.#trust.onExpelled?.(peer, through);
+      }
+      for (const entry of this.#entries.values()) {
+        const { peer, inviter, by, isRemoved } = entry;
+        const isSuspect = inviter === through || (isNew && !isRemoved && by === through);
+        if (!isSuspect || kept.has(peer) || suspects.has(peer)) continue;
+        suspects.add(peer);
+        if (isRemoved) continue;
+        this.#entries.set(peer, { ...entry, at: after(entry), isRemoved: true, isBanned: true, keeps });
+        this.#trust.onExpelled?.(peer, through);
+      }
+    }
   }
 
   introducerOf(peer: string): string | undefined {
@@ -167,16 +286,8 @@ export class AdmissionRoll implements Roll {
     this.#watchers.add(fn);
     return () => void this.#watchers.delete(fn);
   }
-
-  #isNews({ peer, at, isRemoved, isBanned }: RollEntry): boolean {
-    if (!PEER_ID.test(peer) || at > Date.now() + AHEAD_MS_MAX) return false;
-    const known = this.#entries.get(peer);
-    if (known === undefined || at > known.at) return true;
-    // A node of an earlier version passes a ban on as a plain removal.
-    return at === known.at && ((isRemoved && !known.isRemoved) || (isBanned === true && known.isBanned !== true));
-  }
 }
 
 function remember(names: Map<string, string>, peer: string, by: string): void {
-  if (names.size < NAMED_MAX) names.set(peer, by);
+  if (names.size < NAMED_MAX && !names.has(peer)) names.set(peer, by);
 }

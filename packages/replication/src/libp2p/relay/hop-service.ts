@@ -1,6 +1,6 @@
 // The relay's side of circuit relay v2: reservations and circuits. docs/internals/decisions.md says why it is not the library's.
 import { abortable } from "@coppice/storage/basics";
-import type { Connection, Stream } from "@libp2p/interface";
+import type { Connection, PrivateKey, Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { toString } from "uint8arrays/to-string";
 import { unref } from "#platform";
@@ -17,27 +17,36 @@ import {
   Status,
   Stop,
   StopType,
+  decodeMessage,
   encodeMessage,
   innerField,
+  readBytes,
   readMessage,
   sendMessage,
 } from "./hop-message.ts";
 import type { RelayRefusal, RelayStatus } from "./relay-status.ts";
+import { signVoucher } from "./voucher.ts";
 
 /** For a whole request. */
 const REQUEST_MS_MAX = 10_000;
 /** How long a dial waits for a device that has not reserved yet, as after a start of that device or of the relay. */
 const ARRIVAL_MS_MAX = 3_000;
 
-const STATUS_OF: Readonly<Record<RelayRefusal, number>> = {
-  "not-allowed": Status.permissionDenied,
-  "reservations-full": Status.reservationRefused,
-  "circuits-full": Status.resourceLimitExceeded,
-  "no-reservation": Status.noReservation,
-  malformed: Status.malformedMessage,
-};
+/** Under which reason each status is counted. */
+const REASONS = {
+  reservationRefused: "reservations-full",
+  resourceLimitExceeded: "circuits-full",
+  permissionDenied: "not-allowed",
+  connectionFailed: "no-reservation",
+  noReservation: "no-reservation",
+  malformedMessage: "malformed",
+  unexpectedMessage: "malformed",
+} as const;
+
+type Failure = keyof typeof REASONS;
 
 export interface HopOptions {
+  readonly privateKey: PrivateKey;
   readonly reservationsMax: number;
   readonly reservationMs: number;
   readonly circuitsMax: number;
@@ -89,20 +98,21 @@ export class HopService {
   /** Handles one request. libp2p aborts the stream if this rejects. */
   async serve(stream: Stream, connection: Connection): Promise<void> {
     const signal = AbortSignal.timeout(REQUEST_MS_MAX);
-    const request = await readMessage(stream, signal);
-    const id = request.get(Hop.type) === HopType.connect ? innerField(request, Hop.peer, Peer.id) : undefined;
-    let refusal: RelayRefusal | undefined = "malformed";
-    if (request.get(Hop.type) === HopType.reserve) refusal = this.#reserve(stream, connection);
+    const { type, id } = parseRequest(await readBytes(stream, signal));
+    let failure: Failure | undefined = "malformedMessage";
+    if (type === HopType.reserve) failure = await this.#reserve(stream, connection);
+    else if (typeof type === "number" && type !== HopType.connect) failure = "unexpectedMessage";
     // The longest peer id has 44 bytes, and the cost of base 58 is quadratic.
-    else if (id instanceof Uint8Array && id.length <= 64) {
-      refusal = await this.#connect(stream, connection, toString(id, "base58btc"), signal);
-      if (refusal === undefined) return;
+    else if (type === HopType.connect && id instanceof Uint8Array && id.length > 0 && id.length <= 64) {
+      failure = await this.#connect(stream, connection, toString(id, "base58btc"), signal);
+      if (failure === undefined) return;
     }
-    if (refusal !== undefined) {
-      this.refused(refusal, connection.remotePeer.toString());
-      answer(stream, STATUS_OF[refusal]);
+    if (failure !== undefined) {
+      this.refused(REASONS[failure], connection.remotePeer.toString());
+      answer(stream, Status[failure]);
     }
-    await stream.close({ signal });
+    // A target that does not respond has used up the time of the request.
+    await stream.close({ signal: AbortSignal.timeout(REQUEST_MS_MAX) });
   }
 
   refused(reason: RelayRefusal, peer: PeerId): void {
@@ -118,15 +128,19 @@ export class HopService {
     this.#reservations.delete(peer);
   }
 
-  #reserve(stream: Stream, connection: Connection): RelayRefusal | undefined {
+  async #reserve(stream: Stream, connection: Connection): Promise<Failure | undefined> {
     const { allows, addresses, reservationsMax, reservationMs } = this.#options;
     const peer = connection.remotePeer.toString();
-    const former = this.#reservations.get(peer);
-    if (!allows(peer)) return "not-allowed";
-    if (former === undefined && this.#reservations.size >= reservationsMax) return "reservations-full";
+    if (!allows(peer)) return "permissionDenied";
     const expire = Math.floor((Date.now() + reservationMs) / 1000);
+    const voucher = await signVoucher(this.#options.privateKey, connection.remotePeer, expire);
+    const former = this.#reservations.get(peer);
+    if (former === undefined && this.#reservations.size >= reservationsMax) return "reservationRefused";
     const told = addresses().map((address): Field => [Reservation.address, multiaddr(address).bytes]);
-    answer(stream, Status.ok, [Hop.reservation, encodeMessage([Reservation.expire, expire], ...told)]);
+    answer(stream, Status.ok, [
+      Hop.reservation,
+      encodeMessage([Reservation.expire, expire], ...told, [Reservation.voucher, voucher]),
+    ]);
     clearTimeout(former?.expiry);
     // The device reserves again when it notices the closed connection.
     const expiry = setTimeout(() => abortQuietly(connection, new Error("the reservation has expired")), reservationMs);
@@ -139,30 +153,28 @@ export class HopService {
     return undefined;
   }
 
-  async #connect(
-    stream: Stream,
-    from: Connection,
-    target: PeerId,
-    signal: AbortSignal,
-  ): Promise<RelayRefusal | undefined> {
+  async #connect(stream: Stream, from: Connection, target: PeerId, signal: AbortSignal): Promise<Failure | undefined> {
     const { allows, circuitsMax, circuitsPerPeerMax } = this.#options;
-    if (!allows(target)) return "no-reservation";
+    if (!allows(target)) return "noReservation";
     const ends = [from.remotePeer.toString(), target];
     const isFull = ends.some((peer) => (this.#takenBy.get(peer) ?? 0) >= circuitsPerPeerMax);
-    if (isFull || this.#taken >= circuitsMax) return "circuits-full";
+    if (isFull || this.#taken >= circuitsMax) return "resourceLimitExceeded";
     this.#count(ends, 1);
+    let to: Connection | undefined;
     let onward: Stream | undefined;
     try {
-      const to = this.#reservations.get(target)?.connection ?? (await this.#arrival(target));
+      to = this.#reservations.get(target)?.connection ?? (await this.#arrival(target));
       onward = await to.newStream(STOP_PROTOCOL, { signal, maxOutboundStreams: circuitsPerPeerMax });
       const source = encodeMessage([Peer.id, from.remotePeer.toMultihash().bytes]);
       sendMessage(onward, [Stop.type, StopType.connect], [Stop.peer, source]);
-      if ((await readMessage(onward, signal)).get(Stop.status) !== Status.ok) throw new Error("the device refuses");
+      const reply = await readMessage(onward, signal);
+      if (reply.get(Stop.type) !== StopType.status || reply.get(Stop.status) !== Status.ok)
+        throw new Error("the device refuses");
       answer(stream, Status.ok);
     } catch (cause) {
       this.#count(ends, -1);
       if (onward !== undefined) abortQuietly(onward, new Error("the circuit was not opened", { cause }));
-      return "no-reservation";
+      return to === undefined ? "noReservation" : "connectionFailed";
     }
     const circuit: Circuit = new Circuit(stream, onward, {
       forwarded: (bytes) => void (this.#forwardedBytes += bytes),
@@ -196,6 +208,16 @@ export class HopService {
       if (count === 0) this.#takenBy.delete(peer);
       else this.#takenBy.set(peer, count);
     }
+  }
+}
+
+/** Returns an empty request for bytes that do not parse. */
+function parseRequest(bytes: Uint8Array): { type?: unknown; id?: unknown } {
+  try {
+    const request = decodeMessage(bytes);
+    return { type: request.get(Hop.type), id: innerField(request, Hop.peer, Peer.id) };
+  } catch {
+    return {};
   }
 }
 

@@ -6,18 +6,21 @@ function watched() {
   const calls: string[] = [];
   const maConn = new EventTarget();
   const connection = { muxer: { maConn, ping: async () => calls.push("ping") }, abort: () => calls.push("abort") };
-  const liveness = new Liveness(connection as unknown as Connection);
+  const liveness = new Liveness(connection as unknown as Connection, 3);
   return { calls, liveness, hear: () => maConn.dispatchEvent(new Event("message")) };
 }
 
-test("a connection is pinged after one silent interval, and aborted after two", () => {
+test.for([
+  { isInDoubt: true, silent: 1 },
+  { isInDoubt: false, silent: 3 },
+])("a connection is pinged after $silent silent intervals, and aborted after one more", ({ isInDoubt, silent }) => {
   const { calls, liveness, hear } = watched();
-  liveness.beat();
-  liveness.beat();
-  hear();
-  liveness.beat();
-  expect(calls).toEqual(["ping"]);
-  liveness.beat();
+  for (let round = 0; round < 2; round++) {
+    hear();
+    for (let beat = 0; beat < silent; beat++) liveness.beat(isInDoubt);
+    expect(calls).toHaveLength(round);
+    liveness.beat(isInDoubt);
+  }
   liveness.beat();
   expect(calls).toEqual(["ping", "ping", "abort"]);
 });

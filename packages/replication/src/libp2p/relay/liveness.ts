@@ -7,10 +7,8 @@ interface YamuxConnection {
   readonly muxer: { readonly maConn: MessageStream; ping(): Promise<number> };
 }
 
-/** Intervals without a byte at which a connection counts as dead. A ping follows the first. */
-const SILENT_INTERVALS_MAX = 2;
-/** After so long without a byte, as after sleep, the other side has hung up. Yamux itself pings every 30 s. */
-const SILENT_MS_MAX = 35_000;
+/** After so long without a byte or an interval, as after sleep, the other side has probably hung up. */
+const SLEEP_MS_MAX = 35_000;
 
 /** The encrypted byte stream below all streams of a connection. */
 export function carrierOf(connection: Connection): MessageStream {
@@ -20,28 +18,35 @@ export function carrierOf(connection: Connection): MessageStream {
 /** Uses the multiplexer's 12-byte ping. libp2p's connection monitor negotiates a new stream for each of its pings. */
 export class Liveness {
   readonly #connection: Connection;
-  #isHeard = true;
-  #silentIntervals = 0;
+  readonly #idleIntervalsMax: number;
+  #silentIntervals = -1;
+  #hasPinged = false;
   /** Wall-clock time, because the steady clock may stop during sleep. A clock that jumps costs one reconnect. */
-  #heardAtMs = Date.now();
+  #awakeAtMs = Date.now();
 
-  constructor(connection: Connection) {
+  /** A ping follows so many intervals without a byte. One interval later, the connection counts as dead. */
+  constructor(connection: Connection, idleIntervalsMax: number) {
     this.#connection = connection;
+    this.#idleIntervalsMax = idleIntervalsMax;
     // Any byte counts: on a slow line, the answer to a ping waits behind the data of the circuits.
     carrierOf(connection).addEventListener("message", () => {
-      this.#isHeard = true;
-      this.#heardAtMs = Date.now();
+      this.#silentIntervals = -1;
+      this.#hasPinged = false;
+      this.#awakeAtMs = Date.now();
     });
   }
 
-  /** Called at a fixed interval. It counts intervals, not time, so that a short pause of this process ends no connection. */
-  beat(): void {
-    this.#silentIntervals = this.#isHeard ? 0 : this.#silentIntervals + 1;
-    this.#isHeard = false;
-    if (this.#silentIntervals >= SILENT_INTERVALS_MAX || Date.now() - this.#heardAtMs > SILENT_MS_MAX) {
+  /**
+   * Called at a fixed interval. It counts intervals, not time, so that a short pause of this process ends no connection.
+   * With `isInDoubt`, one silent interval is enough for a ping.
+   */
+  beat(isInDoubt: boolean = false): void {
+    if (this.#hasPinged || Date.now() - this.#awakeAtMs > SLEEP_MS_MAX) {
       return abortQuietly(this.#connection, new Error("the other side does not respond"));
     }
-    if (this.#silentIntervals === 0) return;
+    this.#awakeAtMs = Date.now();
+    if (++this.#silentIntervals < (isInDoubt ? 1 : this.#idleIntervalsMax)) return;
+    this.#hasPinged = true;
     (this.#connection as Connection & YamuxConnection).muxer.ping().catch(() => undefined);
   }
 }

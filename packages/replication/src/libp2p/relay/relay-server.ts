@@ -35,7 +35,7 @@ export interface RelayOptions {
   readonly reservationsMax?: number;
   /** How long a reservation lasts unless the device renews it, in milliseconds. Default one hour. */
   readonly reservationMs?: number;
-  /** The maximum number of devices that can be dialled. Default 1000. */
+  /** The maximum number of circuits. Default 1000. */
   readonly circuitsMax?: number;
   /** Circuits from and to one device. Default 30. */
   readonly circuitsPerPeerMax?: number;
@@ -59,6 +59,8 @@ export interface Relay {
 /** The smallest window of yamux. It bounds what a circuit holds, and its throughput to this much for each round trip. */
 const WINDOW_BYTES = 256 * 1024;
 const HEARTBEAT_MS = 10_000;
+/** Silent heartbeats before a ping. A device pings sooner. */
+const IDLE_BEATS_MAX = 4;
 /** Heartbeats after which a connection without a reservation or a circuit is closed. */
 const UNUSED_BEATS_MAX = 3;
 /** Streams for requests, beyond those of the circuits. */
@@ -86,12 +88,14 @@ const OPTIONS: OptionNames<RelayOptions> = {
 export async function startRelay(options: RelayOptions): Promise<Relay> {
   const { listen, announce, networkKey, allows, limits } = checkOptions(options);
   const streamsMax = limits.circuitsPerPeerMax + SPARE_STREAMS;
+  const privateKey = await loadIdentity(secretsIn(options.data));
   const node = await createNode({
-    privateKey: await loadIdentity(secretsIn(options.data)),
+    privateKey,
     listen,
     announce,
     networkKey,
     connectionsMax: limits.reservationsMax + limits.circuitsMax + 100,
+    isQuiet: true,
     inboundConnectionsPerSecond: 100,
     streams: { countMax: streamsMax, windowBytes: WINDOW_BYTES },
     connectionGater: {
@@ -105,6 +109,7 @@ export async function startRelay(options: RelayOptions): Promise<Relay> {
   const addresses = (): readonly string[] => node.services.ownAddresses.list();
   const service: HopService = new HopService({
     ...limits,
+    privateKey,
     allows,
     addresses: () => addressesForOthers(addresses()),
     onRefusal: (reason, peer) => options.onRefusal?.(reason, peer),
@@ -139,7 +144,7 @@ function watchConnections(node: AddressedNode, service: HopService, queueBytesMa
   node.addEventListener("connection:open", ({ detail: connection }) => {
     // A device that keeps granting windows and never reads its socket gets past the back-pressure of the streams.
     carrierOf(connection).maxWriteBufferLength = queueBytesMax;
-    watched.set(connection, { liveness: new Liveness(connection), unusedBeats: 0 });
+    watched.set(connection, { liveness: new Liveness(connection, IDLE_BEATS_MAX), unusedBeats: 0 });
   });
   node.addEventListener("connection:close", ({ detail: connection }) => {
     watched.delete(connection);

@@ -274,9 +274,12 @@ describe("circuits", () => {
     const relay = await lab.relay();
     const connection = await (await lab.intruder()).node.dial(multiaddr(relay.addresses()[0]));
     for (const type of [HopType.connect, HopType.status, 99]) {
-      expect(await request(connection, [Hop.type, type])).toMatchObject({ status: Status.malformedMessage });
+      const status = type === HopType.connect ? Status.malformedMessage : Status.unexpectedMessage;
+      expect(await request(connection, [Hop.type, type])).toMatchObject({ status });
     }
-    await expect(request(connection, [Hop.type, HopType.connect], [Hop.peer, Uint8Array.of(255)])).rejects.toThrow(/./);
+    expect(await request(connection, [Hop.type, HopType.connect], [Hop.peer, Uint8Array.of(255)])).toMatchObject({
+      status: Status.malformedMessage,
+    });
     await expect(request(connection, [Hop.peer, new Uint8Array(20_000)])).rejects.toThrow(/./);
     await carries(...(await lab.pair(relay.addresses())));
   });

@@ -5,6 +5,7 @@ import { type CircuitRelayTransportComponents, circuitRelayTransport } from "@li
 import { type Connection, type Stream, type Transport, serviceDependencies } from "@libp2p/interface";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
 import type { Libp2p } from "libp2p";
+import { networkName } from "#platform";
 import { ReplicationError } from "../../error.ts";
 import { checkStrings } from "../../option-checks.ts";
 import type { PeerId } from "../../transport.ts";
@@ -26,12 +27,20 @@ const RETRY_MS_MAX = 4_000;
 const RETRY_MS_MAX_AFTER_REFUSAL = 30_000;
 /** A reservation that lasted less does not reset the delay between retries. */
 const SETTLED_MS = 5_000;
+/** Silent heartbeats before a ping: one more than a quiet link waits, whose probe serves both. */
+const IDLE_BEATS_MAX = 7;
+/** For so many heartbeats after a dial, a pause or a change of network, a silent relay is pinged. */
+const DOUBT_BEATS = 2;
+/** A longer time between two heartbeats counts as a pause. */
+const PAUSE_MS = 12_000;
 
 const HUNG_UP = "the relay closed the connection; it may not allow this node, as with --no-guests";
 
 /** The library reports the relay's answer to a dial only in the message of its error. */
 const DIAL_PROBLEMS = [
   ["NO_RESERVATION", "the peer is not connected to that relay: it is offline, or the relay does not allow it"],
+  ["CONNECTION_FAILED", "the peer is connected to that relay, but did not accept the connection"],
+  ["PERMISSION_DENIED", "the relay does not allow this connection"],
   ["RESOURCE_LIMIT_EXCEEDED", "the relay has reached its limit of circuits"],
 ] as const;
 
@@ -76,6 +85,9 @@ class Client implements RelayClient {
   /** What `stop` calls to end the running dials and delays. */
   readonly #cancels = new Set<() => void>();
   #node: Libp2p | undefined;
+  #network = networkName();
+  #beatAtMs = Date.now();
+  #doubtBeats = 0;
 
   constructor(configured: ReadonlyMap<PeerId, readonly Multiaddr[]>, events: RelayEvents) {
     this.#configured = configured;
@@ -90,6 +102,7 @@ class Client implements RelayClient {
     transport.listenFilter = () => [];
     const dial = transport.dial.bind(transport);
     transport.dial = async (address, options) => {
+      this.#doubtBeats = DOUBT_BEATS;
       const relay = relayOf(address);
       const id = peerOf(relay) ?? "";
       const connection = await abortable(this.#reach(id, [relay, ...(this.#configured.get(id) ?? [])]), options.signal);
@@ -117,8 +130,12 @@ class Client implements RelayClient {
     return streams.some(isCircuit) && this.#connected.has(remotePeer.toString());
   }
 
-  beat(): void {
-    for (const { liveness } of this.#connected.values()) liveness.beat();
+  beat(isOverdue: boolean): void {
+    const [network, now] = [networkName(), Date.now()];
+    if (network !== this.#network || now - this.#beatAtMs > PAUSE_MS) this.#doubtBeats = DOUBT_BEATS;
+    [this.#network, this.#beatAtMs] = [network, now];
+    const isInDoubt = this.#doubtBeats-- > 0 || isOverdue;
+    for (const { liveness } of this.#connected.values()) liveness.beat(isInDoubt);
   }
 
   stop(): void {
@@ -221,7 +238,7 @@ class Client implements RelayClient {
       return known;
     }
     if (connection.status !== "open") throw new Error(HUNG_UP);
-    this.#connected.set(id, { connection, liveness: new Liveness(connection) });
+    this.#connected.set(id, { connection, liveness: new Liveness(connection, IDLE_BEATS_MAX) });
     connection.addEventListener("close", () => this.#connected.delete(id), { once: true });
     return connection;
   }

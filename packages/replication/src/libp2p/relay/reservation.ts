@@ -7,6 +7,7 @@ import {
   HOP_PROTOCOL,
   Hop,
   HopType,
+  Limit,
   Reservation,
   Status,
   innerField,
@@ -34,8 +35,9 @@ export async function reserve(connection: Connection, self: string): Promise<num
     const answer = await readMessage(stream, signal);
     const status = answer.get(Hop.status);
     if (status !== Status.ok) throw new ReplicationError("DIAL_FAILED", explain(status, self));
-    const limit = answer.get(Hop.limit);
-    if (limit instanceof Uint8Array && limit.length > 0) throw relayLimited(connection.remoteAddr);
+    // A limit of 0 is none.
+    if (innerField(answer, Hop.limit, Limit.duration) || innerField(answer, Hop.limit, Limit.data))
+      throw relayLimited(connection.remoteAddr);
     const remainingMs = Number(innerField(answer, Hop.reservation, Reservation.expire)) * 1000 - Date.now();
     return remainingMs > 0 ? Math.max(RENEWAL_MS_MIN, Math.min(remainingMs / 3, RENEWAL_MS_MAX)) : RENEWAL_MS_MAX;
   } finally {
@@ -45,6 +47,7 @@ export async function reserve(connection: Connection, self: string): Promise<num
 
 function explain(status: unknown, self: string): string {
   if (status === Status.permissionDenied) return `it does not allow this node; add ${self} to the relay's --allow`;
-  if (status === Status.reservationRefused) return "it is full; raise its --reservations-max, or use another relay";
+  if (status === Status.reservationRefused || status === Status.resourceLimitExceeded)
+    return "it is full; raise its --reservations-max, or use another relay";
   return `it answered with status ${String(status)}`;
 }

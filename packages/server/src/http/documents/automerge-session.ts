@@ -208,6 +208,8 @@ export class AutomergeSession {
         // Only a new connection makes an idle client compare its copy with the restored document.
         if (desk.room?.isGone === true && restoredEpoch(node, group) !== undefined)
           return this.#socket.close(RECONNECT, "EPOCH_SUPERSEDED");
+        if (desk.room?.isGone === true && this.#environment.fleet !== undefined && node.group(group)?.epoch === 1)
+          return this.#socket.close(RECONNECT, "STORAGE_FAILED");
         this.#remove(documentId, desk);
         this.#send({ type: "doc-unavailable", documentId });
       },

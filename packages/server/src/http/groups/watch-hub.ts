@@ -56,6 +56,7 @@ export class WatchHub {
   constructor(context: RouteContext) {
     this.#context = context;
     context.closing.addEventListener("abort", () => void this.#endAll(), { once: true });
+    context.fleet?.onInterrupted(() => void this.#endAll());
   }
 
   /**

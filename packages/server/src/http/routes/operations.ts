@@ -265,7 +265,10 @@ async function mutate(
     await write;
     return { ...outcome, ...value };
   } catch (error) {
-    throw unacknowledged(error);
+    // A fleet has rolled the write back. With a cause, the database has failed, and an earlier attempt may have stored it.
+    const isRolledBack =
+      error instanceof ReplicationError && error.code === "STORAGE_FAILED" && error.cause === undefined;
+    throw isRolledBack && context.fleet !== undefined ? error : unacknowledged(error);
   }
 }
 

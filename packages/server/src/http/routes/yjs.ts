@@ -52,7 +52,7 @@ export function yjsRoutes(app: FastifyInstance, context: RouteContext, yjs: YjsL
 }
 
 async function serveEditor(
-  { node, userWrites }: RouteContext,
+  { node, userWrites, fleet }: RouteContext,
   socket: GuardedSocket,
   rooms: Rooms<YjsRoom>,
   grant: Grant,
@@ -62,12 +62,15 @@ async function serveEditor(
   grant.follow(id, () => {
     if (grant.isValid) socket.close(RECONNECT, "LEVEL_CHANGED");
   });
+  const epoch = node.group(id)?.epoch ?? 1;
+  // A fleet has rolled the document back, and nobody has deleted it.
+  const isReloaded = (): boolean => fleet !== undefined && node.group(id)?.epoch === epoch;
   const client: YjsClient = {
     send: (message) => socket.send(message),
     mayWrite: () => allows(grant.levelOf(id), "write"),
     edit: (replica, bytes, write) => userWrites.edit(grant.user, replica, bytes, write),
     gone: () =>
-      restoredEpoch(node, id) === undefined
+      restoredEpoch(node, id) === undefined && !isReloaded()
         ? socket.refuse(groupDeleted(id))
         : socket.close(RECONNECT, "EPOCH_SUPERSEDED"),
   };

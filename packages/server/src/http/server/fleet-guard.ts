@@ -4,6 +4,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import type { FleetServer } from "./fleet-server.ts";
+import { RECONNECT } from "./sockets.ts";
 
 /** By the path of a POST. */
 const REFUSED: ReadonlyMap<string, string> = new Map([
@@ -17,7 +18,11 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
 
 /** Add it after the guard. Its hook runs once the body has arrived, since a group stays current only for a moment. */
 export function addFleetGuard(app: FastifyInstance, fleet: FleetServer): void {
+  // A balancer leaves open connections alone, also those of a server that is not ready.
+  fleet.onInterrupted(() => app.websocketServer.clients.forEach((socket) => socket.close(RECONNECT, "STORAGE_FAILED")));
   app.addHook("preValidation", async (request) => {
+    if (request.ws && (await fleet.staysStalled()))
+      throw new ServerError("NOT_READY", "this server cannot use its database; connect to another");
     if ((request.grant as Grant | undefined) === undefined) return;
     const group = groupOf(request);
     await (group === undefined ? fleet.tryToCatchUp() : fleet.find(group));

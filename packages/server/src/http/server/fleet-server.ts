@@ -1,5 +1,6 @@
 // What the routes need of a fleet. A server knows only the groups that it follows, and a request must see all that any server
 // has acknowledged, so the routes find a group in the database before they look at it.
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, ReplicationError } from "@coppice/replication";
 import { type Fleet, type FleetStats, NodeInternals } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
@@ -12,6 +13,9 @@ import type { TokenStore } from "../../auth/token-store.ts";
 const WAIT_MS = 10_000;
 /** How long a request that needs no group waits for news of tokens. */
 const BRIEF_WAIT_MS = 2000;
+/** A new socket waits for a stalled server, because each refusal doubles the pause before its client tries again. */
+const STALL_WAIT_MS = 4000;
+const STALL_LOOK_MS = 200;
 /** A count that took longer than this is used again for a hundred times as long as it took. */
 const SLOW_COUNT_MS = 250;
 
@@ -20,7 +24,7 @@ export class FleetServer {
   readonly journal: SharedJournal;
   readonly tokens: SharedTokens;
   readonly sessions: SharedSessions;
-  readonly close: () => void;
+  readonly #stops: (() => void)[];
   readonly #fleet: Fleet;
   readonly #closed: AbortSignal;
   #counted: { readonly counts: ReadonlyMap<string, number>; readonly untilMs: number } | undefined;
@@ -30,7 +34,7 @@ export class FleetServer {
     this.journal = fleet.journal;
     this.tokens = new SharedTokens(fleet.journal, given);
     this.sessions = new SharedSessions(fleet.journal, this.tokens);
-    this.close = fleet.onKept(TOKEN_KIND, () => this.tokens.load());
+    this.#stops = [fleet.onKept(TOKEN_KIND, () => this.tokens.load())];
     this.#fleet = fleet;
     this.#closed = closed;
   }
@@ -80,6 +84,29 @@ export class FleetServer {
       // If this fails, the lock expires.
       await this.#within(BRIEF_WAIT_MS, (signal) => abortable(release(), signal)).catch(() => undefined);
     }
+  }
+
+  /** Calls `fn` when users must connect again, until the gateway has closed. */
+  onInterrupted(fn: () => void): void {
+    this.#stops.push(this.#fleet.onInterrupted(fn));
+  }
+
+  /** Whether this server is stalled, and does not recover within a few seconds. */
+  async staysStalled(): Promise<boolean> {
+    for (let waitedMs = 0; this.stats().isStalled; waitedMs += STALL_LOOK_MS) {
+      if (waitedMs >= STALL_WAIT_MS || this.#closed.aborted) return true;
+      await sleep(STALL_LOOK_MS);
+    }
+    return false;
+  }
+
+  /** Whether the node has stopped for good. */
+  get isLost(): boolean {
+    return this.#fleet.lost.aborted;
+  }
+
+  close(): void {
+    for (const stop of this.#stops) stop();
   }
 
   stats(): FleetStats {

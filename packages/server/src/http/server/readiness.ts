@@ -42,7 +42,9 @@ export class Readiness {
   }
 
   #reason(): string | undefined {
-    return this.#internals.isClockAhead ? "the node's clock is far ahead, so it refuses writes" : this.catchUp.look();
+    return this.#internals.isClockAhead
+      ? "the node's clock is far ahead or was reset, so it refuses writes"
+      : this.catchUp.look();
   }
 
   /** Fails unless writes reach the storage. */

@@ -1,8 +1,10 @@
 // One connection to PostgreSQL.
+import type { Socket } from "node:net";
 import type { Client, DatabaseError } from "pg";
 import { loadPg } from "../../platform/load-engine.ts";
+import { cancelStatement } from "./cancel.ts";
 import { logIn, type LoginOptions } from "./login.ts";
-import type { PostgresPlace } from "./options.ts";
+import type { PostgresPlace, Server } from "./options.ts";
 import type { Statement } from "./statements.ts";
 
 /** What every connection sets for itself: rows are always found by an index, however little the server knows of them. */
@@ -20,6 +22,11 @@ const SESSION_ENDS = /^(08|57P|25006)/;
 /** How long to wait for the server to confirm the end of a session. */
 const CLOSE_MS = 5000;
 
+/** The message of `pg`, which has no code. */
+const TIMEOUT_MESSAGE = "Query read timeout";
+
+export class StatementTimeout extends Error {}
+
 /** One connection to the server, until it is lost or closed. */
 export class Connection {
   readonly #client: Client;
@@ -27,6 +34,9 @@ export class Connection {
   #isLost = false;
   #isConfigured = false;
   #session = 0;
+  /** Whether the server may still be running a statement of `askWithin`. */
+  #isUnfinished = false;
+  #wasWaitCancelled = false;
   /** Resolves when the connection has ended, for whatever reason. */
   readonly ended: Promise<void>;
 
@@ -35,6 +45,8 @@ export class Connection {
     this.#client = client;
     client.on("error", () => this.destroy());
     client.on("end", () => (this.#isLost = true));
+    // Only a warning tells of this. Its text may be translated, and its code is that of any warning.
+    client.on("notice", ({ routine }) => (this.#wasWaitCancelled ||= routine === "SyncRepWaitForLSN"));
     this.ended = new Promise((resolve) => client.once("end", resolve));
   }
 
@@ -90,12 +102,51 @@ export class Connection {
     return (await this.#client.query<unknown[]>({ text, values, rowMode: "array" }).catch(this.#failed)).rows;
   }
 
+  /**
+   * As `ask`, but also rejects if a standby may lack the commit, and with `StatementTimeout` at either limit. After a failure,
+   * call {@link cancelUnfinished} and {@link destroy}.
+   */
+  async askWithin(
+    { timeoutMs, silenceMs }: { readonly timeoutMs: number; readonly silenceMs: number },
+    text: string,
+    values: readonly unknown[],
+  ): Promise<readonly (readonly unknown[])[]> {
+    const socket = this.#client.connection.stream as Socket;
+    const query = { text, values: [...values], rowMode: "array" as const, query_timeout: timeoutMs };
+    let silent = (): void => {};
+    this.#isUnfinished = true;
+    try {
+      const { rows } = await new Promise<{ rows: unknown[][] }>((resolve, reject) => {
+        silent = () => reject(new StatementTimeout(`the server has sent nothing for ${silenceMs} ms`));
+        socket.setTimeout(silenceMs, silent);
+        this.#client.query<unknown[]>(query).then(resolve, reject);
+      });
+      this.#isUnfinished = false;
+      if (this.#wasWaitCancelled) throw new Error("the wait for a synchronous standby was cancelled");
+      return rows;
+    } catch (error) {
+      if (error instanceof this.#ServerError) this.#isUnfinished = false;
+      throw isTimeout(error) ? new StatementTimeout(`a statement took more than ${timeoutMs} ms`) : error;
+    } finally {
+      socket.setTimeout(0, silent);
+    }
+  }
+
+  async cancelUnfinished(): Promise<void> {
+    if (this.#isUnfinished) await cancelStatement(this.#client);
+  }
+
+  isTo({ host, port }: Server): boolean {
+    return this.#client.host === host && this.#client.port === port;
+  }
+
   async execute(text: string): Promise<void> {
     await this.#client.query(text).catch(this.#failed);
   }
 
   /** After a timeout the statement may still run, and the state of the session is unknown: it is not used again. */
   readonly #failed = (error: unknown): never => {
+    if (isTimeout(error)) void cancelStatement(this.#client);
     if (!(error instanceof this.#ServerError) || SESSION_ENDS.test(error.code ?? "")) this.destroy();
     throw error;
   };
@@ -114,4 +165,8 @@ export class Connection {
     await this.#client.end().catch(() => undefined);
     clearTimeout(timer);
   }
+}
+
+function isTimeout(error: unknown): boolean {
+  return error instanceof Error && error.message === TIMEOUT_MESSAGE;
 }

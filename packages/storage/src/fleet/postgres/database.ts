@@ -1,50 +1,49 @@
-// Calls the functions of a fleet's schema within one era, and turns failures into `StorageError`s.
+// Runs statements in a fleet's database, and turns failures into `StorageError`s.
 import { setMaxListeners } from "node:events";
 import { hasCode } from "../../backend.ts";
+import { StatementTimeout } from "../../backends/postgres/connection.ts";
 import { explainError } from "../../backends/postgres/errors.ts";
 import type { PostgresPlace } from "../../backends/postgres/options.ts";
 import { StorageError, aborted, throwIfAborted } from "../../error.ts";
 import { abortable } from "../../waiting.ts";
+import { EraEnded, StatementFailed } from "../failures.ts";
 import { ANOTHER_ERA, CLAIM_LOST } from "./functions.ts";
 import { Pool } from "./pool.ts";
-import { joinFleet } from "./schema.ts";
+import { type Joined, joinFleet } from "./schema.ts";
 
 export type Rows = readonly (readonly unknown[])[];
 
-/** These have connections of their own, so that a burst of claims or a large snapshot does not delay replication. */
-const URGENT: ReadonlySet<string> = new Set(["append", "poll", "read"]);
-/** Strings that need no escaping between quotes, whatever the settings of the session are. */
-const PLAIN = /^[\w:,-]+$/;
-const SWEEP_MS = 60_000;
-const SWEEP_CALLS_MAX = 1000;
+/** A connection that is silent for this long during a statement is given up, unless `timeoutMs` is above its default. */
+const SILENCE_MS = 10_000;
+/** A schema, table, column or function is missing, as during a restore. */
+const MISSING = ["3F000", "42P01", "42703", "42883"];
+/** Errors that the groups of a statement can cause: bad data, memory, limits, locks, timeouts, I/O, triggers and corruption. */
+const OF_STATEMENT = /^(22|23|53200|54|55P03|57014|58|P0|XX)/;
 
 export class Database {
+  readonly schema: string;
   readonly #place: PostgresPlace;
   readonly #stop = new AbortController();
   readonly #urgent: Pool;
   readonly #other: Pool;
-  #era = "";
-  #sweptAt = performance.now();
-  /** A standby that is promoted and demoted again must not bring the old era back. */
-  #eraEnded: StorageError | undefined;
+  readonly #silenceMs: number;
 
   constructor(place: PostgresPlace) {
+    this.schema = place.schema;
     this.#place = place;
+    this.#silenceMs = Math.min(place.timeoutMs, Math.max(SILENCE_MS, Math.ceil(place.timeoutMs / 3)));
     setMaxListeners(0, this.#stop.signal);
-    this.#urgent = new Pool(place, 3, this.#stop.signal);
-    this.#other = new Pool(place, 2, this.#stop.signal);
+    const login = { ...place, servers: [...place.servers], timeoutMs: this.#silenceMs };
+    this.#urgent = new Pool(login, 3, this.#stop.signal);
+    this.#other = new Pool(login, 2, this.#stop.signal);
   }
 
-  /** Returns the id of the fleet. Nothing stays open after a failure. */
-  async open(create: boolean, signal: AbortSignal | undefined): Promise<string> {
+  async join(create: boolean, signal?: AbortSignal): Promise<Joined> {
     throwIfAborted(signal);
     try {
       const joining = this.#urgent.use((connection) => joinFleet(connection, this.#place, create));
-      const { id, era } = await abortable(joining, signal, aborted);
-      this.#era = era;
-      return id;
+      return await abortable(joining, signal, aborted);
     } catch (error) {
-      await this.close();
       throw this.#explain(error);
     }
   }
@@ -54,44 +53,37 @@ export class Database {
     await Promise.all([this.#urgent.close(), this.#other.close()]);
   }
 
-  async call(name: string, ...values: unknown[]): Promise<Rows> {
-    if (this.#eraEnded !== undefined) throw this.#eraEnded;
-    const all = [this.#era, ...values];
-    // A statement without parameters is one message instead of five, and a server polls all the time.
-    const isInline = name === "poll" && all.every((value) => typeof value === "string" && PLAIN.test(value));
-    const list = isInline ? `'${all.join("', '")}'` : all.map((_, index) => `$${index + 1}`).join(", ");
-    const text = `SELECT * FROM ${this.#place.schema}.${name}(${list})`;
+  async ask(
+    text: string,
+    values: readonly unknown[],
+    { isUrgent, isSlow }: { readonly isUrgent: boolean; readonly isSlow: boolean },
+  ): Promise<Rows> {
+    const { name, parameters } = this.#place;
+    const timeoutMs = Number(parameters["query_timeout"]) || this.#place.timeoutMs;
+    const limits = { timeoutMs, silenceMs: isSlow ? timeoutMs : this.#silenceMs };
     try {
-      const pool = URGENT.has(name) ? this.#urgent : this.#other;
-      const rows = await pool.use((connection) => (isInline ? connection.ask(text) : connection.ask(text, ...all)));
-      if (performance.now() - this.#sweptAt > SWEEP_MS) void this.#sweep();
-      return rows;
+      return await (isUrgent ? this.#urgent : this.#other).use((connection) =>
+        connection.askWithin(limits, text, values),
+      );
     } catch (error) {
-      throw this.#explain(error);
-    }
-  }
-
-  /** Follows other calls instead of a timer, so that an idle server sends nothing. The next sweep makes up for a failed one. */
-  async #sweep(): Promise<void> {
-    for (let calls = 0; calls < SWEEP_CALLS_MAX; calls++) {
-      this.#sweptAt = performance.now();
-      const rows = await this.call("sweep").catch((): Rows => []);
-      if (rows[0]?.[0] !== true) return;
+      // What has silenced one connection has often silenced all, and each would take as long to show it.
+      if (error instanceof StatementTimeout) for (const pool of [this.#urgent, this.#other]) pool.dropIdle();
+      throw [ANOTHER_ERA, ...MISSING].some((code) => hasCode(error, code))
+        ? new EraEnded(name, error)
+        : this.#explain(error);
     }
   }
 
   #explain(cause: unknown): StorageError {
     const { name } = this.#place;
     if (cause instanceof StorageError) return cause;
-    if (hasCode(cause, ANOTHER_ERA)) {
-      const reason = "has crashed, failed over or been restored, and may have lost commits; restart this server";
-      return (this.#eraEnded ??= new StorageError("LOCKED", `${name} ${reason}`, { cause }));
-    }
     if (hasCode(cause, CLAIM_LOST)) {
-      const reason = "another server has taken over a claim of this one, which was stalled; restart this server";
+      const reason = "another server has taken over a claim of this one, which was stalled";
       return new StorageError("LOCKED", `${name}: ${reason}`, { cause });
     }
     const message = cause instanceof Error ? cause.message : String(cause);
+    if (cause instanceof StatementTimeout || OF_STATEMENT.test(String((cause as { code?: unknown }).code)))
+      return new StatementFailed(`${name}: ${message}`, cause);
     return explainError(name, cause) ?? new StorageError("IO", `${name}: ${message}`, { cause });
   }
 }

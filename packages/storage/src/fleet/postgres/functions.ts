@@ -8,12 +8,12 @@ export const ANOTHER_ERA = "CP001";
 export const CLAIM_LOST = "CP002";
 
 /** Plans are made once, often while the tables are still empty, and must use the indexes all the same. */
-const PLANS = `LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET jit = off
+export const PLANS = `LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET jit = off
   SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off`;
 /** An acknowledged write must be durable, whatever the default of the database is. Stricter settings stay. */
-const DURABLY = `IF current_setting('synchronous_commit') = 'off' THEN PERFORM set_config('synchronous_commit', 'on', true); END IF;`;
-/** A crash that loses a claim also begins another era, which stops its owner. One that loses a compaction keeps the entries. */
-const WITHOUT_FLUSH = `PERFORM set_config('synchronous_commit', 'off', true);`;
+export const DURABLY = `IF current_setting('synchronous_commit') = 'off' THEN PERFORM set_config('synchronous_commit', 'on', true); END IF;`;
+/** A crash that loses a claim also begins another era, in which its owner checks it. One that loses a compaction keeps the entries. */
+export const WITHOUT_FLUSH = `PERFORM set_config('synchronous_commit', 'off', true);`;
 const until = (ms: string): string => `coalesce(now() + ${ms} * interval '1 millisecond', 'infinity')`;
 /** Keys and names are printable ASCII. */
 const inRange = (column: string): string =>
@@ -21,9 +21,12 @@ const inRange = (column: string): string =>
 
 /** `s` is the quoted name of the schema. */
 export function createFunctions(s: string): string {
-  const check = `IF NOT EXISTS (SELECT FROM ${s}.era e WHERE e.one AND e.id = my_era AND e.xmin = e.writer::xid) THEN
+  return [eras, appends, reads, snapshots, kept, sweeps].map((part) => part(s, eraCheck(s))).join("\n");
+}
+
+export function eraCheck(s: string): string {
+  return `IF NOT EXISTS (SELECT FROM ${s}.era e WHERE e.one AND e.id = my_era AND e.xmin = e.writer::xid) THEN
     RAISE 'another era' USING ERRCODE = '${ANOTHER_ERA}'; END IF;`;
-  return [eras, appends, reads, snapshots, kept, sweeps].map((part) => part(s, check)).join("\n");
 }
 
 function eras(s: string): string {

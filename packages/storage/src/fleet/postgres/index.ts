@@ -5,20 +5,12 @@ import { type PostgresOptions, type PostgresPlace, postgresPlace } from "../../b
 import { checkOptions } from "../../check-options.ts";
 import { StorageError } from "../../error.ts";
 import { decodeGroupKey, domainOf } from "../../group-id.ts";
+import type { Interest } from "../interest.ts";
 import type * as Shared from "../shared-journal.ts";
-import { Database, type Rows } from "./database.ts";
-import {
-  arrayOf,
-  asBuffer,
-  asBytes,
-  decodeNotes,
-  encodeClaims,
-  encodeNotes,
-  groupsOf,
-  rowOf,
-  slices,
-  wordsOf,
-} from "./values.ts";
+import { Database } from "./database.ts";
+import { Era } from "./era.ts";
+import { Feed } from "./feed.ts";
+import { arrayOf, asBuffer, asBytes, encodeClaims, encodeNotes, groupsOf, rowOf, slices, wordsOf } from "./values.ts";
 
 export interface PostgresFleetOptions extends Pick<PostgresOptions, "timeoutMs" | "password"> {
   /** The schema that holds the fleet. Default: the parameter `schema` of the address, then `coppice_fleet`. */
@@ -66,9 +58,9 @@ class PostgresJournal implements Shared.SharedJournal {
   readonly name: string;
   readonly #place: PostgresPlace;
   readonly #create: boolean;
-  /** Marks this handle's rows in the feed. */
-  readonly #me = randomUUID().slice(-12);
+  readonly #feed = new Feed();
   #database: Database | undefined;
+  #joined: { readonly id: string; readonly era: Era } | undefined;
 
   constructor(place: PostgresPlace, create: boolean) {
     this.name = place.name;
@@ -82,116 +74,158 @@ class PostgresJournal implements Shared.SharedJournal {
     }
     const database = (this.#database = new Database(this.#place));
     try {
-      return { id: await database.open(this.#create, signal) };
+      const joined = await database.join(this.#create, signal);
+      this.#joined = { id: joined.id, era: new Era(database, joined) };
+      return { id: joined.id };
     } catch (error) {
-      this.#database = undefined;
+      await this.close();
       throw error;
     }
   }
 
+  async rejoin(): Promise<void> {
+    const [database, id] = [this.#database, this.#joined?.id];
+    if (database === undefined) throw this.#notOpen();
+    const joined = await database.join(false);
+    if (joined.id !== id)
+      throw new StorageError("IO", `${this.name} holds another fleet now: restore this one, or restart the server`);
+    if (database === this.#database) this.#joined = { id, era: new Era(database, joined) };
+  }
+
   async close(): Promise<void> {
     const database = this.#database;
-    this.#database = undefined;
+    this.#database = this.#joined = undefined;
     await database?.close();
   }
 
-  async #call(name: string, ...values: unknown[]): Promise<Rows> {
-    if (this.#database === undefined) throw new StorageError("NOT_OPEN", `${this.name} is not open`);
-    return await this.#database.call(name, ...values);
+  /** A method with several statements reads this once, so that all of them run in the same era. */
+  get #era(): Era {
+    if (this.#joined === undefined) throw this.#notOpen();
+    return this.#joined.era;
   }
 
-  async #value(name: string, ...values: unknown[]): Promise<unknown> {
-    return (await this.#call(name, ...values))[0]?.[0];
+  #notOpen(): StorageError {
+    return new StorageError("NOT_OPEN", `${this.name} is not open`);
   }
 
-  async append({ parts = [], notes = [], claims = [] }: Shared.SharedAppend): Promise<ReadonlyMap<string, number>> {
+  async confirm(): Promise<void> {
+    await this.#era.confirm();
+  }
+
+  async #durably(name: string, ...values: unknown[]): Promise<unknown> {
+    const era = this.#era;
+    const value = await era.value(name, ...values);
+    await era.owe().confirm();
+    return value;
+  }
+
+  async append({
+    parts = [],
+    notes = [],
+    claims = [],
+    ...options
+  }: Shared.SharedAppend): Promise<ReadonlyMap<string, number>> {
+    const [era, { me }] = [this.#era, this.#feed];
+    if (parts.length + claims.length === 0 && notes.length > 0) {
+      const keys = arrayOf(notes.map(({ key }) => key));
+      await era.call("tell", me, keys, ...slices(notes.map((note) => encodeNotes([note]))));
+      return new Map();
+    }
     const imported = parts.map(({ key, snapshot }) => snapshot && partsOf(key, snapshot));
-    await this.#stage(imported.flatMap((list) => list ?? []));
+    await this.#stage(
+      era,
+      imported.flatMap((list) => list ?? []),
+    );
     const [starts, lengths, bytes] = slices(parts.map(({ entry }) => entry));
     const rows = [parts.map(({ key }) => key), parts.map(({ type }) => type), parts.map(({ epoch }) => epoch)];
     const ids = imported.map((list) => list?.[0]?.id);
     const rest = [starts, lengths, ids, bytes, encodeNotes(notes), encodeClaims(claims)];
-    const words = wordsOf(await this.#value("append", this.#me, ...rows, ...rest));
+    const words = wordsOf(await era.append([me, ...rows, ...rest], options));
     const heads = new Map<string, number>();
     for (let at = 0; at < words.length; at += 2) heads.set(words[at] ?? "", Number(words[at + 1]));
     return heads;
   }
 
   /** Sends about one full part with each call. */
-  async #stage(parts: readonly SnapshotPart[]): Promise<void> {
+  async #stage(era: Era, parts: readonly SnapshotPart[]): Promise<void> {
     let [first, bytes] = [0, 0];
     for (const [at, { body }] of parts.entries()) {
       bytes += body.length;
       if (bytes < PART_BYTES && at + 1 < parts.length) continue;
       const batch = parts.slice(first, at + 1);
       const columns = (["key", "id", "index", "meta"] as const).map((name) => batch.map((part) => part[name]));
-      await this.#call("stage", ...columns, ...slices(batch.map((part) => part.body)));
+      await era.call("stage", ...columns, ...slices(batch.map((part) => part.body)));
       [first, bytes] = [at + 1, 0];
     }
   }
 
-  /** A cursor is a snapshot of PostgreSQL, and the number of sweeps of the feed before it. */
-  async poll(cursor: string | undefined): Promise<Shared.SharedChanges> {
-    const [since, sweptThen] = wordsOf(cursor);
-    const [[taken, swept, keys, kinds, notes] = []] = await this.#call("poll", this.#me, since);
-    return {
-      cursor: `${taken as string} ${swept as number}`,
-      hasGap: cursor === undefined || (swept as number) > Number(sweptThen) + 1,
-      keys: wordsOf(keys),
-      kinds: wordsOf(kinds),
-      notes: decodeNotes(notes),
-    };
+  async poll(cursor: string | undefined, interest?: Interest): Promise<Shared.SharedChanges> {
+    return await this.#feed.poll(this.#era, cursor, interest);
   }
 
-  async read(reads: readonly Shared.SharedRead[]): Promise<readonly Shared.SharedGroup[]> {
+  async read(reads: readonly Shared.SharedRead[], bytesMax?: number): Promise<readonly Shared.SharedGroup[]> {
+    const era = this.#era;
     const olders = reads.map(({ older = false }) => older);
     const [keys, afters] = [reads.map(({ key }) => key), reads.map(({ after }) => after)];
-    return groupsOf(await this.#call("read", arrayOf(keys), arrayOf(afters), arrayOf(olders)));
+    const values = [arrayOf(keys), arrayOf(afters), arrayOf(olders)];
+    // A single group may have a gigabyte.
+    const isSlow = reads.length === 1 && afters[0] === -1;
+    const rows = await (bytesMax === undefined
+      ? era.call("read", ...values)
+      : era.run("read_some", [...values, bytesMax], { isSlow }));
+    const groups = groupsOf(rows, (xid) => era.isDurable(xid));
+    if (groups.some(({ isUnconfirmed }) => isUnconfirmed)) era.owe();
+    return groups;
   }
 
   async compact({ key, epoch, position, snapshot }: Shared.SharedCompaction): Promise<boolean> {
     const [first, ...rest] = partsOf(key, snapshot);
-    await this.#stage(rest);
-    return (await this.#value("compact", key, epoch, position, first?.id, first?.meta, first?.body)) === true;
+    const era = this.#era;
+    await this.#stage(era, rest);
+    return (await era.value("compact", key, epoch, position, first?.id, first?.meta, first?.body)) === true;
   }
 
   async list(range: Parameters<Shared.SharedJournal["list"]>[0]): Promise<readonly Shared.ListedRow[]> {
-    const rows = await this.#call("list", ...rangeOf(range), range.deleted === true);
+    const rows = await this.#era.call("list", ...rangeOf(range), range.deleted === true);
+    if (rows.some((row) => rowOf(row).epoch % 2 === 0)) this.#era.owe();
     return rows.map((row) => ({ ...rowOf(row), meta: row[6] === null ? undefined : asBytes(row[6]) }));
   }
 
   async countByDomain(): Promise<ReadonlyMap<string, number>> {
-    const rows = await this.#call("count_by_domain");
+    const rows = await this.#era.call("count_by_domain");
     return new Map(rows.map(([key, count]) => [domainOf(decodeGroupKey(key as string)), count as number]));
   }
 
   async readKept(kind: string, name: string): Promise<Uint8Array | undefined> {
-    const body = await this.#value("read_kept", kind, name);
+    const body = await this.#era.value("read_kept", kind, name);
     return body === null ? undefined : asBytes(body);
   }
 
   async listKept(kind: string, range: Shared.SharedRange): Promise<readonly Shared.KeptRecord[]> {
-    const rows = await this.#call("list_kept", kind, ...rangeOf(range));
+    const rows = await this.#era.call("list_kept", kind, ...rangeOf(range));
     return rows.map(([name, body]) => ({ kind, name: name as string, body: asBytes(body) }));
   }
 
   async keep({ kind, name, body }: Shared.KeptRecord, options: Shared.KeepOptions = {}): Promise<boolean> {
     const { lifetimeMs, ifAbsent = false, announce = false } = options;
-    return (await this.#value("keep", kind, name, asBuffer(body), lifetimeMs, ifAbsent, announce)) === true;
+    return (await this.#durably("keep", kind, name, asBuffer(body), lifetimeMs, ifAbsent, announce)) === true;
   }
 
   async removeKept(kind: string, name: string, options: Pick<Shared.KeepOptions, "announce"> = {}): Promise<boolean> {
-    return (await this.#value("remove_kept", kind, name, options.announce === true)) === true;
+    return (await this.#durably("remove_kept", kind, name, options.announce === true)) === true;
   }
 
   async claim({ kind, name, owner, lifetimeMs }: Shared.SharedClaim): Promise<Shared.ClaimAnswer> {
-    const [[isClaimed, body] = []] = await this.#call("claim", kind, name, owner, lifetimeMs);
+    const era = this.#era;
+    const [[isClaimed, body] = []] = await era.call("claim", kind, name, owner, lifetimeMs);
     if (isClaimed === true) return "claimed";
-    return body === null ? "busy" : asBytes(body);
+    if (body === null) return "busy";
+    await era.owe().confirm();
+    return asBytes(body);
   }
 
   async release({ kind, name, owner }: Omit<Shared.SharedClaim, "lifetimeMs">): Promise<void> {
-    await this.#call("release", kind, name, owner);
+    await this.#era.call("release", kind, name, owner);
   }
 }
 

@@ -1,9 +1,12 @@
 // A few connections, each lent for one call. `pg.Pool` cannot log in as `login.ts` does, with several hosts and TLS fallbacks.
 import { Connection } from "../../backends/postgres/connection.ts";
-import type { PostgresPlace } from "../../backends/postgres/options.ts";
+import type { PostgresPlace, Server } from "../../backends/postgres/options.ts";
+
+/** The pools of a handle share the order of its hosts. */
+type Place = PostgresPlace & { readonly servers: Server[] };
 
 export class Pool {
-  readonly #place: PostgresPlace;
+  readonly #place: Place;
   readonly #signal: AbortSignal;
   readonly #idle: Connection[] = [];
   readonly #busy = new Set<Connection>();
@@ -11,7 +14,7 @@ export class Pool {
   #free: number;
 
   /** @param signal is aborted before {@link close} */
-  constructor(place: PostgresPlace, size: number, signal: AbortSignal) {
+  constructor(place: Place, size: number, signal: AbortSignal) {
     this.#place = place;
     this.#free = size;
     this.#signal = signal;
@@ -40,6 +43,7 @@ export class Pool {
       this.#idle.push(connection);
       return result;
     } catch (error) {
+      await connection.cancelUnfinished();
       // Its server may have become a standby, and the next login looks for the primary.
       connection.destroy();
       throw error;
@@ -54,12 +58,25 @@ export class Pool {
     return connection;
   }
 
-  #connect(): Promise<Connection> {
-    return Connection.open(this.#place, { pipeline: false, signal: this.#signal });
+  /** The next login begins with the same host, because a former primary may take a whole timeout to fail. */
+  async #connect(): Promise<Connection> {
+    const connection = await Connection.open(this.#place, { pipeline: false, signal: this.#signal });
+    const { servers } = this.#place;
+    servers.push(
+      ...servers.splice(
+        0,
+        servers.findIndex((server) => connection.isTo(server)),
+      ),
+    );
+    return connection;
+  }
+
+  dropIdle(): void {
+    for (const connection of this.#idle.splice(0)) connection.destroy();
   }
 
   async close(): Promise<void> {
-    for (const connection of this.#busy) connection.destroy();
-    await Promise.all(this.#idle.splice(0).map((connection) => connection.close()));
+    const ending = [...this.#busy].map((connection) => connection.cancelUnfinished().then(() => connection.destroy()));
+    await Promise.all([...ending, ...this.#idle.splice(0).map((connection) => connection.close())]);
   }
 }

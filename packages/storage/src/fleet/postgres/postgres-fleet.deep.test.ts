@@ -14,6 +14,8 @@ import {
 import { postgresStorage } from "../../backends/postgres/index.ts";
 import { encodeGroupId } from "../../group-id.ts";
 import { journalSuite } from "../../testing/journal-suite.ts";
+import { EraEnded, StatementFailed } from "../failures.ts";
+import { Interest } from "../interest.ts";
 import type { SharedJournal, SharedPart } from "../shared-journal.ts";
 import { postgresFleet } from "./index.ts";
 
@@ -49,6 +51,14 @@ function suiteAt(name: string, address: () => Promise<string>): void {
 
 function program(name: string, ...args: string[]): Promise<unknown> {
   return run(cluster.psql.replace(/psql$/, name), args, cluster.asOwner);
+}
+
+async function session(statements: string): Promise<Client> {
+  const client = new Client(cluster.address);
+  await client.connect();
+  onTestFinished(() => client.end());
+  await client.query(statements);
+  return client;
 }
 
 describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () => {
@@ -123,7 +133,93 @@ describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () =
     await sql("UPDATE tidy.era SET marked = '2000-01-01', writer = DEFAULT");
     await sql("SELECT tidy.sweep((SELECT id FROM tidy.era))");
     const left = await sql("SELECT key FROM tidy.snapshots UNION ALL SELECT key FROM tidy.journal");
-    expect([left, await count("tidy.kept")]).toEqual([[{ key: "y" }, { key: "y" }], 0]);
+    expect([left, await count("tidy.kept WHERE kind <> 'confirm'")]).toEqual([[{ key: "y" }, { key: "y" }], 0]);
+  });
+
+  it("a poll returns only the keys and notes of its interest, also after its list was removed", async () => {
+    const [a, b, interest] = [await opened("chosen"), await opened("chosen"), new Interest()];
+    const keys = ["x", "xy", "p!1", "q!1"];
+    let { cursor } = await b.poll(undefined, interest);
+    const heard = async (): Promise<string[]> => {
+      await a.append({ parts: keys.map((key) => part(key)) });
+      await a.append({ notes: ["", ...keys].map((key) => ({ key, body: new Uint8Array(99) })) });
+      const changes = await b.poll(cursor, interest);
+      cursor = changes.cursor;
+      return [changes.keys.toSorted().join(), changes.notes.map(({ key }) => key).join()];
+    };
+    interest.set("x", false, true);
+    interest.set("p!", true, true);
+    expect(await heard()).toEqual(["p!1,x", ",x,p!1"]);
+    interest.set("x", false, false);
+    expect(await heard()).toEqual(["p!1", ",p!1"]);
+    await sql("TRUNCATE chosen.interests");
+    expect(await heard()).toEqual(["p!1", ",p!1"]);
+  });
+
+  it("a bounded read defers the largest groups, and tells what is not confirmed", async () => {
+    const [a, b] = [await opened("bounded"), await opened("bounded")];
+    await a.append({ parts: [3000, 10, 2000].map((bytes) => ({ ...part(`${bytes}`), snapshot: snapshot(bytes) })) });
+    const read = async () =>
+      (
+        await b.read(
+          ["3000", "10", "2000"].map((key) => ({ key, after: -1 })),
+          1000,
+        )
+      ).map(
+        (group) =>
+          `${group.snapshot?.body.length ?? group.isDeferred} ${group.entries.length} ${group.isUnconfirmed ?? false}`,
+      );
+    expect(await read()).toEqual(["10 1 true", "2000 1 true", "true 0 false"]);
+    await b.confirm?.();
+    expect(await read()).toEqual(["10 1 false", "2000 1 false", "true 0 false"]);
+  });
+
+  it.each(hasPgBouncer ? ["directly", "pooled"] : ["directly"])(
+    "a statement that times out is cancelled: %s",
+    async (way) => {
+      await opened(way);
+      const journal = await opened(
+        way,
+        `${way === "pooled" ? `${await pooled()}?` : `${cluster.address}&`}timeoutMs=3000`,
+      );
+      await session(`BEGIN; LOCK ${way}.journal IN SHARE MODE`);
+      await expect(journal.append({ parts: [part("x")], lockMs: 1 })).rejects.toThrow("lock timeout");
+      await expect(journal.append({ parts: [part("x")] })).rejects.toBeInstanceOf(StatementFailed);
+      await expect.poll(() => count("pg_stat_activity WHERE wait_event_type = 'Lock'")).toBe(0);
+    },
+  );
+
+  it("commits wait for the standby without locking a contended group, and fail if that wait is cancelled", async () => {
+    const address = `${cluster.address}&options=-c%20client_min_messages%3Derror`;
+    const [a, b] = [await opened("waiting", address), await opened("waiting", address)];
+    const standbys = (names: string) =>
+      sql(`ALTER SYSTEM SET synchronous_standby_names = '${names}'`)
+        .then(() => cluster.stop())
+        .then(() => cluster.start());
+    await standbys("absent");
+    onTestFinished(() => standbys(""));
+    await Promise.all([a.rejoin?.(), b.rejoin?.()]);
+    const calls = [
+      ...[a, b].map((each) => each.append({ parts: [part("x")], isContended: true })),
+      a.append({ parts: [part("y")] }),
+      a.removeKept("token", "gone"),
+    ];
+    const outcomes = Promise.all(calls.map((call) => call.then(() => "acknowledged", String)));
+    const waiting = "pg_stat_activity WHERE wait_event = 'SyncRep' AND application_name = 'coppice'";
+    await expect.poll(() => count(waiting)).toBe(4);
+    await sql(`SELECT pg_cancel_backend(pid) FROM ${waiting}`);
+    expect(await outcomes).toEqual(calls.map(() => expect.stringContaining("standby was cancelled")));
+  });
+
+  it("a handle rejoins neither a schema that is half restored nor another fleet", async () => {
+    const journal = await opened("replaced");
+    await sql("ALTER TABLE replaced.journal DROP CONSTRAINT journal_pkey");
+    await expect(journal.rejoin?.()).rejects.toThrow("until its restore has ended");
+    await sql("DROP SCHEMA replaced CASCADE");
+    await expect(journal.poll(undefined)).rejects.toBeInstanceOf(EraEnded);
+    await expect(journal.rejoin?.()).rejects.toThrow("there is no fleet");
+    await opened("replaced");
+    await expect(journal.rejoin?.()).rejects.toThrow("another fleet");
   });
 
   it("counts the groups of each domain", async () => {
@@ -133,7 +229,7 @@ describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () =
     expect(Object.fromEntries((await journal.countByDomain?.()) ?? [])).toEqual({ a: 2, ab: 1, "": 2 });
   });
 
-  it("a clean restart keeps the era, and a restored dump does not", async () => {
+  it("a restart ends the era, as does a restored dump", async () => {
     const journal = await opened("dumped");
     await journal.append({ parts: [part("x")] });
     const file = `${cluster.directory}/dump`;
@@ -141,6 +237,8 @@ describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () =
     await cluster.stop();
     await expect(journal.poll(undefined)).rejects.toMatchObject({ code: "IO" });
     await cluster.start();
+    await expect(journal.poll(undefined)).rejects.toBeInstanceOf(EraEnded);
+    await journal.rejoin?.();
     expect(await journal.append({ parts: [part("x")] })).toEqual(new Map([["x", 2]]));
     await program("pg_restore", "--clean", "-d", cluster.address, file);
     await expect(journal.append({ parts: [part("x")] })).rejects.toMatchObject({ code: "LOCKED" });

@@ -1,19 +1,31 @@
 // Creates the schema of a fleet once, however many servers start at the same time, and checks its version.
+import { hasCode } from "../../backend.ts";
 import type { Connection } from "../../backends/postgres/connection.ts";
 import type { PostgresPlace } from "../../backends/postgres/options.ts";
 import { StorageError } from "../../error.ts";
+import { createAdditions } from "./additions.ts";
 import { createFunctions } from "./functions.ts";
 import { SCHEMA_VERSION, createTables } from "./tables.ts";
 
 /** `pg_current_snapshot` and `gen_random_uuid` came with version 13. */
 const SERVER_VERSION_MIN = 130_000;
 
-/** Returns the id of the fleet and its present era. Rejects with `INVALID_OPTIONS` or `UNSUPPORTED_FORMAT`. */
+const TABLES = ["fleet", "groups", "journal", "snapshots", "kept", "feed", "era"];
+
+export interface Joined {
+  /** The id of the fleet. */
+  readonly id: string;
+  readonly era: string;
+  /** When the database server was started, in ISO 8601. */
+  readonly startedAt: string;
+}
+
+/** Rejects with `INVALID_OPTIONS` or `UNSUPPORTED_FORMAT`. */
 export async function joinFleet(
   connection: Connection,
   { schema, name }: PostgresPlace,
   create: boolean,
-): Promise<{ readonly id: string; readonly era: string }> {
+): Promise<Joined> {
   const refuse = (reason: string): StorageError => new StorageError("INVALID_OPTIONS", `${name}: ${reason}`);
   const [[serverVersion, isolation, readOnly, hasFleet, hasNode] = []] = await connection.ask(
     `SELECT current_setting('server_version_num')::int, current_setting('transaction_isolation'),
@@ -29,13 +41,46 @@ export async function joinFleet(
     if (!create) throw refuse("there is no fleet here: check the database and the schema");
     await connection.execute(createSchema(schema));
   }
+  const [[isComplete, isExtended] = []] = await connection.ask(`SELECT ${hasKeys(schema)}, ${hasAdditions(schema)}`);
+  if (isComplete !== true)
+    throw new StorageError("IO", `${name} lacks tables or their keys: wait until its restore has ended`);
   const [[version, id] = []] = await connection.ask(`SELECT version, id FROM ${schema}.fleet`);
   if (version !== SCHEMA_VERSION) {
     const message = `${name} has version ${String(version)} of a fleet's schema, not ${SCHEMA_VERSION}: upgrade Coppice`;
     throw new StorageError("UNSUPPORTED_FORMAT", message);
   }
-  const [[era] = []] = await connection.ask(`SELECT ${schema}.join_era()`);
-  return { id: id as string, era: era as string };
+  if (isExtended !== true) {
+    await connection.execute(extendSchema(schema)).catch((error: unknown) => {
+      if (!hasCode(error, "42501")) throw error;
+      throw refuse(
+        'this release adds to the schema: run "coppice check --fleet" once as its owner, and grant this user the table interests',
+      );
+    });
+  }
+  const [[era, startedAt] = []] = await connection.ask(
+    `SELECT ${schema}.join_era(), to_json(pg_postmaster_start_time())`,
+  );
+  return { id, era, startedAt } as Joined;
+}
+
+/** A restore of a dump adds the primary key of a table after its rows. */
+function hasKeys(schema: string): string {
+  return `(SELECT count(*) = ${TABLES.length} FROM pg_index JOIN pg_class c ON c.oid = indrelid
+    WHERE indisprimary AND relnamespace = '${schema}'::regnamespace AND relname IN ('${TABLES.join("', '")}'))`;
+}
+
+function hasAdditions(schema: string): string {
+  return `EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('${schema}.feed') AND attname = 'note_keys')`;
+}
+
+/** Running servers wait behind a request for the lock of the feed, which a dump may hold for long. */
+function extendSchema(schema: string): string {
+  return `DO $extend$ BEGIN
+    PERFORM pg_advisory_xact_lock(hashtextextended('coppice fleet ${schema}', 0));
+    IF ${hasAdditions(schema)} THEN RETURN; END IF;
+    SET LOCAL lock_timeout = '3s';
+    ${createAdditions(schema)}
+  END $extend$`;
 }
 
 /** `schema` has only letters, digits and `_`. Unlike `to_regclass`, this sees what was created while a lock was awaited. */
@@ -51,5 +96,6 @@ function createSchema(schema: string): string {
     IF NOT EXISTS (SELECT FROM pg_namespace WHERE nspname = '${schema.slice(1, -1)}') THEN CREATE SCHEMA ${schema}; END IF;
     ${createTables(schema)}
     ${createFunctions(schema)}
+    ${createAdditions(schema)}
   END $create$`;
 }

@@ -1,6 +1,6 @@
 // Converts between the values of a `SharedJournal` and the arguments and rows of the functions in its schema.
 import { Reader, Writer } from "@coppice/crdt";
-import type { SharedAppend, SharedGroup, SharedNote, SharedRow, SharedSnapshot } from "../shared-journal.ts";
+import type { SharedAppend, SharedGroup, SharedNote, SharedRow } from "../shared-journal.ts";
 import type { Rows } from "./database.ts";
 
 /** The arguments `starts` and `lengths`, and the bytes. `pg` sends one buffer as it is, but an array of them in hexadecimal. */
@@ -30,7 +30,7 @@ export function arrayOf(items: readonly (string | number | boolean)[]): string {
 }
 
 export function wordsOf(value: unknown): string[] {
-  return typeof value === "string" ? value.split(" ") : [];
+  return typeof value === "string" && value !== "" ? value.split(" ") : [];
 }
 
 /** The notes of several commits can be concatenated. */
@@ -65,8 +65,11 @@ export function rowOf(row: readonly unknown[]): SharedRow {
 }
 
 /** `read` returns one row for each part of a snapshot and for each entry, or one for a group that has neither. */
-export function groupsOf(rows: Rows): SharedGroup[] {
-  const groups = new Map<unknown, SharedGroup & { snapshot: SharedSnapshot | undefined; entries: Uint8Array[] }>();
+export function groupsOf(rows: Rows, isDurable: (xid: number) => boolean): SharedGroup[] {
+  const groups = new Map<
+    unknown,
+    { -readonly [Name in keyof SharedGroup]: SharedGroup[Name] } & { entries: Uint8Array[] }
+  >();
   const snapshots = new Map<unknown, { meta?: Uint8Array; parts: Buffer[] }>();
   for (const row of rows) {
     let group = groups.get(row[0]);
@@ -74,6 +77,8 @@ export function groupsOf(rows: Rows): SharedGroup[] {
       // No spread, which would cost more than all the rest of this function.
       const { key, type, epoch, head, base, cut } = rowOf(row);
       groups.set(key, (group = { key, type, epoch, head, base, cut, snapshot: undefined, entries: [] }));
+      if (row[10] === false) group.isDeferred = true;
+      else if (row[9] !== undefined && !isDurable(Number(row[9]))) group.isUnconfirmed = true;
     }
     const [isEntry, meta, bytes] = [row[6], row[7], row[8]];
     if (isEntry === true) group.entries.push(asBytes(bytes));

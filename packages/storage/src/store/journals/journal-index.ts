@@ -1,6 +1,6 @@
 import type { Op, StorageBackend } from "../../backend.ts";
 import { endOfEntry } from "../formats/journal-entry.ts";
-import { LogEnds } from "./log-ends.ts";
+import { createLogEnds, type LogEnds } from "./log-ends.ts";
 
 /**
  * The logs that have entries, with their last sequence number, so that nothing is read where there is nothing. Filled
@@ -29,7 +29,7 @@ export class JournalIndex {
 
   /** Nothing is stored yet, so there is nothing to list. */
   begin(): void {
-    this.#last = new LogEnds();
+    this.#last = createLogEnds();
   }
 
   get isReady(): boolean {
@@ -75,7 +75,7 @@ export class JournalIndex {
   }
 
   async #fill(): Promise<void> {
-    const last = new LogEnds();
+    const last = createLogEnds();
     const { signal } = this.#stop;
     this.#meanwhile = [];
     for await (const page of this.#backend.listLogs({ signal })) {

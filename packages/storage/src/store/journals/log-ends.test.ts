@@ -1,9 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { LogEnds } from "./log-ends.ts";
+import { PackedLogEnds, plainLogEnds } from "./log-ends.ts";
 
-describe("the ends of logs", () => {
+describe.for([
+  { form: "packed", create: () => new PackedLogEnds() },
+  { form: "plain", create: plainLogEnds },
+])("the ends of logs, $form,", ({ create }) => {
   it("are what a Map would hold, however many there are and whatever was done to them", () => {
-    const [ends, model] = [new LogEnds(), new Map<string, number>()];
+    const [ends, model] = [create(), new Map<string, number>()];
     let state = 1;
     for (let step = 0; step < 40_000; step++) {
       state = (Math.imul(state, 1103515245) + 12345) >>> 0;
@@ -21,7 +24,7 @@ describe("the ends of logs", () => {
   });
 
   it("may be at 0, and far beyond 32 bits", () => {
-    const ends = new LogEnds();
+    const ends = create();
     ends.set("a", 0);
     ends.set("b", 2 ** 45);
     expect([ends.get("a"), ends.get("b"), ends.get("c")]).toEqual([0, 2 ** 45, -1]);

@@ -1,15 +1,39 @@
+import { PACKS_TABLES } from "#platform";
 import { hashText } from "../../hash-text.ts";
 import type { Digest } from "../storage-types.ts";
 
 /** Rows that are full before the table doubles. */
 const LOAD_MAX = 0.75;
 
+/** The last sequence number of each log, and a position there, by name. */
+export interface LogEnds {
+  /** -1 for a log that is not known. */
+  get(log: string): number;
+  /** What was set with the log's last entry; 0 when that is not known. */
+  position(log: string): number;
+  /** @param last -1 when the log has no entries any more */
+  set(log: string, last: number, position?: number): void;
+}
+
+export function createLogEnds(): LogEnds {
+  return PACKS_TABLES ? new PackedLogEnds() : plainLogEnds();
+}
+
+export function plainLogEnds(): LogEnds {
+  const ends = new Map<string, readonly [last: number, position: number]>();
+  return {
+    get: (log) => ends.get(log)?.[0] ?? -1,
+    position: (log) => ends.get(log)?.[1] ?? 0,
+    set: (log, last, position = 0) => void (last < 0 ? ends.delete(log) : ends.set(log, [last, position])),
+  };
+}
+
 /**
- * The last sequence number of each of very many logs, and a position there, by name: 24 bytes a log in an open-addressed
+ * For very many logs: 24 bytes a log in an open-addressed
  * table, where a `Map` would take ten times as much. Names are kept as 64 bits of their hash: two of a million logs share them with a chance
  * of 3 in 10^8.
  */
-export class LogEnds {
+export class PackedLogEnds implements LogEnds {
   #hashes = new Uint32Array(2 * 64);
   /** Last + 1 of the log at the same place; 0 is free. One that has ended again is 0.5. */
   #ends = new Float64Array(64);
@@ -23,18 +47,15 @@ export class LogEnds {
     return this.#latest.hash;
   }
 
-  /** -1 for a log that is not known. */
   get(log: string): number {
     const end = this.#ends[this.#place(this.#hash(log))] as number;
     return end < 1 ? -1 : end - 1;
   }
 
-  /** What was set with the log's last entry; 0 when that is not known. */
   position(log: string): number {
     return this.#positions[this.#place(this.#hash(log))] as number;
   }
 
-  /** @param last -1 when the log has no entries any more */
   set(log: string, last: number, position = 0): void {
     const hash = this.#hash(log);
     let at = this.#place(hash);

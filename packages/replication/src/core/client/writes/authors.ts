@@ -32,6 +32,7 @@ export class Authors {
   constructor(outbox: Outbox, groups: () => readonly Group[]) {
     this.#outbox = outbox;
     this.#groups = groups;
+    for (const [claim, user] of outbox.record.assumed?.splice(0) ?? []) this.#rename(claim, user);
   }
 
   get expectsLogin(): boolean {
@@ -51,10 +52,17 @@ export class Authors {
     // This ends the open runs, which are the former user's.
     for (const { engine } of this.#groups()) engine?.ownRuns();
     const claim = this.hasUnknownClaim && this.#ofNextLogin?.size !== 0 ? this.#claim : undefined;
+    const { record } = this.#outbox;
+    // So far these writes were taken for the last user's. They need a label, so that the server's answer can correct that.
+    if (claim !== undefined && record.pending === undefined && record.user !== undefined) {
+      (record.assumed ??= []).push([claim, record.user]);
+      this.#setPending(claim);
+    }
     this.#ofNextLogin = new Set();
     this.#claim = undefined;
     if (claim === undefined) return undefined;
-    return (user = this.#outbox.record.user ?? this.#claim ?? claim) => this.#rename(claim, user);
+    const last = record.user;
+    return (user = last ?? this.#claim ?? claim) => this.#rename(claim, user);
   }
 
   /** Takes a new run, or the key of a group that was just deleted. */
@@ -177,11 +185,12 @@ export class Authors {
 
   /** Drops the labels of a group of which no event is left that could be sent. */
   sweep(group: Group, owesEpoch: boolean): void {
-    const { author, deleter, authors, isGuest } = this.#outbox.notesOf(group) ?? {};
+    const { author, deleter, authors, isGuest, lackedMs } = this.#outbox.notesOf(group) ?? {};
     if (group.hasJournalTail) return;
     if (author !== undefined && !owesEpoch) delete this.#outbox.edit(group).author;
     if (deleter !== undefined && !owesEpoch) delete this.#outbox.edit(group).deleter;
-    if (isGuest && !owesEpoch && !group.engine?.ownRuns().length) delete this.#outbox.edit(group).isGuest;
+    if (isGuest && !owesEpoch && lackedMs === undefined && !group.engine?.ownRuns().length)
+      delete this.#outbox.edit(group).isGuest;
     if (authors !== undefined && group.engine === undefined) delete this.#outbox.edit(group).authors;
   }
 }

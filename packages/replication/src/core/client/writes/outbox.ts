@@ -30,6 +30,10 @@ export interface OutboxRecord {
   pending?: string | undefined;
   /** That login had an opaque credential with a lifetime, from a function. So the same user will bring another one. */
   expires?: boolean;
+  /** Claims that pass to a user at the next start, because their credentials can then no longer be presented. */
+  assumed?: [claim: string, user: string][];
+  /** See `RebaseRequest.guest`. */
+  guest?: string;
   /** When the last review of closed groups ended, and the last key that the present one has finished. See `ClosedGroups`. */
   review?: readonly [number, string];
   /** See `ServerClock`. */

@@ -193,7 +193,7 @@ export class OwnWrites {
       this.records.of(group).plan = undefined;
       this.uploads.retry(group);
       if (step === "wait-for-author")
-        this.#reportWaiting(group, "another user wrote them; use a storage for each user");
+        this.#reportWaiting(group, "another user wrote them; use a storage for each user, and the option user");
       if (facts.mayRead) this.#environment.antiEntropy.ask(server, group);
     } else if (step === "plan") this.plan(server, group);
     else if (step === "set-aside") this.#replace(group, ref);
@@ -401,10 +401,15 @@ export class OwnWrites {
       const message = `group ${formatGroupId(group.id)}: the server lacks earlier writes that this client holds; it was restored, or is behind another member`;
       this.#core.notice("NOT_REPLICATED", message, { group: group.id });
     }
-    // A document loses nothing by a rebase, so it need not wait for a server that is only behind.
-    const isHarmless = answers === DOCUMENT_ANSWERS && theirs !== undefined && group.engine?.isDocument === true;
+    // A document and a guest lose nothing by a rebase, so they need not wait for a server that is only behind.
+    const isHarmless =
+      answers === DOCUMENT_ANSWERS && theirs !== undefined && (group.engine?.isDocument || this.#guestOf(group));
     if (this.#isOverdue(group) || (isHarmless && this.#mayWrite(group))) this.plan(server, group);
     return false;
+  }
+
+  #guestOf(group: Group): string | undefined {
+    return this.authors.isGuest(group) && this.#mayWrite(group) ? this.#link.outbox.record.guest : undefined;
   }
 
   #isOverdue(group: Group): boolean {
@@ -440,6 +445,10 @@ export class OwnWrites {
       this.uploads.checkClock(group, false);
     }
     if (step !== "rebase" && step !== "replace" && step !== "set-aside") return false;
+    // Another member may hold the originals, which would later take the place of their copies without an acknowledgement.
+    for (const run of step === "rebase" ? (group.engine?.ownRuns() ?? []) : [])
+      if (!this.#sent.isUnsent(group, { actor: run.actor, seq: run.firstSeq }, server))
+        this.#link.retention.retain(group, run);
     this.#replace(group, ref, state, rebase);
     this.#environment.antiEntropy.ask(server, group);
     return true;
@@ -460,6 +469,7 @@ export class OwnWrites {
       base,
       runs,
       mayWrite: this.#mayWrite(group),
+      guest: this.#guestOf(group),
       shift: this.#link.clock.shiftFor(
         runs,
         toleranceMs,
@@ -470,6 +480,7 @@ export class OwnWrites {
       refusalOf: ({ actor, seq }) => invalid?.get(actor + seq),
       notes: this.#core.notes.in(group),
       mirrors: (undo, step) => this.#core.notes.mirrors(undo, step),
+      isForeign: (event) => this.authors.isForeign(group, event),
       isExcluded: (event) =>
         rebasedBefore.has(event.actor) ||
         this.authors.isForeign(group, event) ||

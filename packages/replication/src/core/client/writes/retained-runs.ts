@@ -88,7 +88,9 @@ export class RetainedRuns {
     last.fresh.push(run);
     last.bytes += run.bytes.length;
     retained.rests = false;
-    while (batches.reduce((sum, { bytes }) => sum + bytes, 0) > GROUP_BYTES_MAX) removeOldest(retained);
+    // Without any batch the group would not be compared with a restored server.
+    while (batches.length > 1 && batches.reduce((sum, { bytes }) => sum + bytes, 0) > GROUP_BYTES_MAX)
+      removeOldest(retained);
   }
 
   /** The batches of a loaded group with their runs; undefined if they are being read, after which `then` is called. */

@@ -55,10 +55,15 @@ export class Retention {
     this.runs = new RetainedRuns(core, client);
   }
 
-  confirmed(group: Group, run: Run): void {
+  /** A run is taken back only once the group has its events as confirmed ones. */
+  retain(group: Group, run: Run): void {
     // The first heartbeat may have been lost.
     const now = Math.floor(this.#link.clock.heardAt || this.#core.wallNow());
     this.runs.add(group, run, this.#userOf(group, run), now);
+  }
+
+  confirmed(group: Group, run: Run): void {
+    this.retain(group, run);
     this.#served.get(group.key)?.merge(new VersionVector([[run.actor, run.lastSeq]]));
   }
 

@@ -1,0 +1,46 @@
+// Decides whether coercion may have a date that the importer cannot read without an option, or not at all.
+import { isRecord } from "../copy-of.ts";
+import { type DateOrder, dayOf, orderShown } from "./cell-date.ts";
+import type { FileStyle } from "./cell-readings.ts";
+
+/** A date anywhere in a text, with any of the marks that JavaScript accepts. */
+const YEAR_LAST = /(?<![\d:/.-])([0-3]?\d)([-/. ]+)([0-3]?\d)\2(\d{4}|\d\d)(?![\d:])/g;
+const MONTH_NAME = /\b(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i;
+const CLOCK = /\d\d?:\d\d?[\d:.]*\s*(?:[AP]M)?\s*(?:UTC?|GMT)?(?:[+-]\d[\d:]*)?/i;
+
+function orderOf([, first, , second, year]: RegExpMatchArray): DateOrder | undefined {
+  return orderShown(`${first}/${second}/${year}`);
+}
+
+/** Collects the orders that the strings of a value show, at any depth. */
+export function noteOrders(value: unknown, seen: Set<DateOrder>): void {
+  if (Array.isArray(value) || isRecord(value)) for (const part of Object.values(value)) noteOrders(part, seen);
+  if (typeof value !== "string" || value.search(YEAR_LAST) < 0) return;
+  for (const order of Array.from(value.matchAll(YEAR_LAST), orderOf)) if (order !== undefined) seen.add(order);
+}
+
+/** Whether a date has a year and the name of a month, which leaves no doubt about the day. */
+export function isSpelledOut(text: string): boolean {
+  return /\d{4}/.test(text) && MONTH_NAME.test(text);
+}
+
+/** JavaScript invents a missing year, moves 30 February, takes the month first and knows no option. */
+export function isCoercible(text: string, field: string, style: FileStyle): boolean {
+  const day = text.replace(CLOCK, " ");
+  if (day !== text && style.timeZone !== undefined) return false;
+  const [first = "", second = "", third] = day.match(/\d+/g) ?? [];
+  if (MONTH_NAME.test(day))
+    return first.length === 4 || (second.length > 1 && new Date(day).getDate() === Number(first));
+  if (third === undefined) return /^\d{4}[-/.]\d\d?$/.test(day);
+  if (first.length === 4) return dayOf(Number(first), Number(second), Number(third)) !== undefined;
+  const [date] = day.matchAll(YEAR_LAST);
+  if (date === undefined || dayOf(Number(third), Number(first), Number(second)) === undefined) return false;
+  return Number(first) === Number(second) || isMonthFirst(date, field, style);
+}
+
+function isMonthFirst(date: RegExpMatchArray, field: string, { orders, seenOrders, isWhole }: FileStyle): boolean {
+  if (orders.contradicts(field, "mdy")) return false;
+  const isPresumed = date[2]?.includes(".") === false && !seenOrders.has("dmy") && (isWhole || seenOrders.has("mdy"));
+  const inferred = orders.trial(() => orders.choose(field, isPresumed ? "mdy" : undefined));
+  return (orders.given ?? orderOf(date) ?? inferred) === "mdy";
+}

@@ -1,0 +1,57 @@
+// Recovers operations from a state whose events a snapshot has replaced.
+import type { Actor } from "../actor.ts";
+import { Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
+import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_MAP } from "../kernel/kinds.ts";
+import { reveal } from "../kernel/register.ts";
+import type { KernelState } from "../kernel/state.ts";
+import { type MapStore, type Store, type Stored, inChain, isLiveRow } from "../kernel/store.ts";
+import type { Stamp } from "../type.ts";
+import { rowOf } from "../types/row-version.ts";
+import { dotsOf } from "./overwrites.ts";
+
+const ROOT: Path = { keys: [], kinds: [] };
+
+/** What is still visible of one event. */
+export interface Remains extends Stamp {
+  readonly operations: Operations;
+}
+
+/** The remains of the events of one node, the oldest first. */
+export function remainsOf({ root, actors }: KernelState, node: string, now: number, isRows: boolean): Remains[] {
+  const events = new Map<string, Remains>();
+  /** The oldest event under each top-level key. */
+  const oldest = new Map<string, Remains>();
+  const sums: (() => void)[] = [];
+  const visit = (store: Store, path: Path, key: string, kind: number): void => {
+    const top = path.keys[0] ?? key;
+    const add = (at: Stamp, value: Stored, amount = 0): void => {
+      const event = events.get(at.actor + at.seq) ?? { ...at, operations: new Operations() };
+      events.set(at.actor + at.seq, event);
+      event.operations.add(path, key, kind, value, { ...PLAIN, amount });
+      if (at.time < (oldest.get(top)?.time ?? Infinity)) oldest.set(top, event);
+    };
+    const nameOf = (entry: { readonly actor: number }): Actor => actors.name(entry.actor);
+    for (const dot of dotsOf(store))
+      if (nameOf(dot).startsWith(node)) add({ actor: nameOf(dot), seq: dot.seq, time: dot.time }, dot.value);
+    // A sum has no time. It joins the first write of its row, so that a check sees both together.
+    for (const row of store.shape === SHAPE_COUNTER ? store.rows.filter(isLiveRow) : [])
+      if (nameOf(row).startsWith(node))
+        sums.push(() =>
+          add(oldest.get(top) ?? { actor: nameOf(row), seq: row.last, time: now }, undefined, row.total - row.baseline),
+        );
+    if (store.shape !== SHAPE_MAP) return;
+    const inner = kind < 0 ? path : { keys: [...path.keys, key], kinds: [...path.kinds, kind] };
+    for (const [name, first] of store.children)
+      for (let child: Store | undefined = first; child !== undefined; child = child.sibling)
+        visit(child, inner, name, child.kind);
+  };
+  visit(root, ROOT, "", -1);
+  for (const add of sums) add();
+  // A check refuses the merged fields of an absent row. If an update has replaced the insertion, fields of time 0 stand in for it.
+  for (const [key, { time, operations }] of isRows ? oldest : []) {
+    const [version] = dotsOf(inChain((root as MapStore).children.get(key), KIND_MVREGISTER));
+    const row = version?.time === time ? undefined : rowOf(reveal(version?.value));
+    if (row !== undefined) operations.add(ROOT, key, KIND_MVREGISTER, [row, 0], PLAIN);
+  }
+  return [...events.values()].sort((a, b) => a.time - b.time);
+}

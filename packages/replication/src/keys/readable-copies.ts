@@ -1,0 +1,58 @@
+// Sets aside what a device can read of a group when a checkpoint that it cannot decrypt replaces it. The replicated state
+// cannot keep those boxes, since it must be equal on all nodes.
+import { type AnyCrdtType, type SealedState, sealedLog, sealedState } from "@coppice/crdt";
+import { formatGroupId } from "@coppice/storage";
+import type { Group } from "../core/directory/group.ts";
+import type { Driver } from "../node/driver.ts";
+import { removeSuperseded } from "../node/remove-superseded.ts";
+
+/** The serials of copies are from this up to its double. Other states have a count, 32 bits of a digest, or a date. */
+const FIRST_SERIAL = 2 ** 33;
+
+export class ReadableCopies {
+  readonly #driver: Driver;
+  readonly #readers: (key: string) => AnyCrdtType[] | undefined;
+
+  constructor(driver: Driver, readers: (key: string) => AnyCrdtType[] | undefined) {
+    this.#driver = driver;
+    this.#readers = readers;
+  }
+
+  /** Watches a group for as long as it is loaded. */
+  guard(group: Group): void {
+    const { engine, id, key } = group;
+    if (engine?.typeName !== sealedLog.name) return;
+    let serial: number | undefined;
+    sealedState.guard(engine.state as SealedState, {
+      readers: () => this.#readers(key),
+      opened: () => this.dropNeedless(group),
+      keep: (body) => {
+        const message = `group ${formatGroupId(id)} cannot be decrypted any more; add the newest key, or see superseded()`;
+        // An open group reports its locked writes itself.
+        if (group.handles === 0) this.#driver.notice("NO_KEY", message, { group: id });
+        // Tabs arrive at the same serial, and so store one copy.
+        serial ??= FIRST_SERIAL + engine.vector.total();
+        this.#driver.core.pipeline.supersede({ ...engine.meta(), journalPosition: 0, body, serial });
+      },
+    });
+  }
+
+  /** Removes the copies of a group that is readable again. After a failure, the next `open` does so. */
+  dropNeedless(group: Group): void {
+    this.#drop(group).catch(() => {});
+  }
+
+  async #drop({ id, engine }: Group): Promise<void> {
+    const driver = this.#driver;
+    const state = engine?.state as SealedState;
+    if (state.checkpoints.length === 0) return;
+    for await (const page of (await driver.committed()).listSuperseded({ id })) {
+      for (const { epoch, serial = 0, body } of page) {
+        const isCopy = epoch === engine?.epoch && Math.floor(serial / FIRST_SERIAL) === 1;
+        if (!isCopy || !sealedState.supersedes(state, body)) continue;
+        await removeSuperseded(driver, id, epoch, serial);
+        driver.tellTick();
+      }
+    }
+  }
+}

@@ -1,0 +1,75 @@
+// Fetches what the peers have of encrypted groups, writes it under the newest key, and checks the result.
+import { CrdtError, type SealedState, sealedState } from "@coppice/crdt";
+import { domainOf, formatGroupId } from "@coppice/storage";
+import { ReplicationError } from "../error.ts";
+import { type BaseNode, openRole } from "../node/base-node.ts";
+import type { LocalRole } from "../node/local-role.ts";
+import type { SignalOptions } from "../option-checks.ts";
+import { type Layered, isLayered } from "../replica/layer.ts";
+import { Replica } from "../replica/replica.ts";
+import type { MutateOptions } from "../replica/write.ts";
+import { checkTimeout, waitFor } from "../waiting.ts";
+import { DeviceKeys } from "./device-keys.ts";
+
+type AnyReplica = Replica<unknown, unknown>;
+type Table = Required<Layered> & { synced?(options?: SignalOptions): Promise<void> };
+
+/** `replicas` returns those that `source` has open. */
+export async function resealGroups(
+  source: unknown,
+  replicas: () => AnyReplica[],
+  { allowLocked, ...options }: MutateOptions & { readonly allowLocked?: boolean },
+): Promise<void> {
+  for (const replica of replicas()) {
+    Replica.host(replica).checkWritable();
+    Replica.host(replica).checkAck(options);
+  }
+  if (isLayered(source)) await findPartitions(source, options);
+  await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
+}
+
+/** `synced` also resolves offline, so it counts only with a link before and after it. */
+async function findPartitions(table: Table, { ack, timeoutMs, signal }: MutateOptions): Promise<void> {
+  const role = openRole(table["~layer"].node as BaseNode);
+  const isLinked = (): boolean => role.peers().length > 0;
+  const roster = role.driver.options.rosters.get(domainOf(table["~layer"].id));
+  const needsPeer = typeof ack === "object" && (typeof ack.replicas === "number" || roster?.length !== 1);
+  if (!needsPeer && !isLinked()) return;
+  const late = (): Error => new ReplicationError("TIMEOUT", "the table was not resealed: no peer is linked");
+  const begin = (done: () => void): (() => void) => role.driver.subscriptions.ticks.add(() => isLinked() && done());
+  do {
+    if (!isLinked())
+      await waitFor({ environment: role.driver, timeoutMs: checkTimeout(timeoutMs), signal, begin, late });
+    await table.synced?.(signal && { signal });
+  } while (!isLinked());
+}
+
+async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLocked?: boolean): Promise<void> {
+  const host = Replica.host(replica);
+  const role = host.environment as LocalRole;
+  const { driver } = role;
+  const [{ ack, ...wait }, { key }, device] = [options, host.engine(), DeviceKeys.of(driver)];
+  const group = driver.core.groups.get(key);
+  // The core of a tab has no peers.
+  const peers = group === undefined || "holder" in driver ? role.peers() : driver.core.peersOf(group);
+  const from = typeof ack === "object" ? ack.replicas : Math.min(1, peers.length);
+  if (from !== 0) await replica.readBarrier({ ...wait, from });
+  device.refresh(key);
+  const state = host.engine().state as SealedState;
+  // Release 0.2.0, which has only lists, promises that a stranger's writes under a wrong key stop nobody.
+  const isExcused = allowsLocked ?? (!device.hasRing(key) && sealedState.hasOnlyStrays(state));
+  const locked = isExcused ? 0 : sealedState.locked(state);
+  const failure = `group ${formatGroupId(replica.id)} was not resealed`;
+  if (locked > 0) {
+    const remedy = "add their key, or pass allowLocked";
+    throw new CrdtError("NO_KEY", `${failure}: ${locked} of its writes cannot be decrypted; ${remedy}`);
+  }
+  const write = replica.mutate(() => sealedState.reseal(state), options);
+  write.result();
+  await write;
+  if (write.result(host.loaded?.state as SealedState | undefined)) return;
+  throw new ReplicationError(
+    "WRITE_REFUSED",
+    `${failure}: the server has refused a write; keep the old keys, and try again`,
+  );
+}

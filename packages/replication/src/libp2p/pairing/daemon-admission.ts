@@ -1,0 +1,53 @@
+import type { AdmittingTransport, Attachment } from "../admission-types.ts";
+import type { AdmissionRecord, AdmittedPeer } from "./admission-record.ts";
+import { AdmissionStore } from "./admission-store.ts";
+import { decodeGreeting, encodeGreeting } from "./greeting.ts";
+import type { Trust } from "./roll.ts";
+
+/** The store of a daemon. It forwards vouchers but accepts none, and never discards its roll, which is the operator's. */
+export class DaemonAdmission extends AdmissionStore {
+  #answersUntil: number;
+
+  constructor(record: AdmissionRecord, write: (record: AdmissionRecord) => Promise<void>, trust?: Trust) {
+    super(record, (changed) => write({ ...changed, answersUntil: this.#answersUntil }), trust);
+    this.#answersUntil = record.answersUntil ?? 0;
+  }
+
+  async attach({ self }: AdmittingTransport): Promise<Attachment> {
+    this.roll.self = self;
+    return { started: () => undefined, linkUp: () => undefined, detach: () => this.saved() };
+  }
+
+  /** A used or revoked invite gets an answer until it expires: to hang up would look like a broken connection. */
+  override isListening(): boolean {
+    return super.isListening() && (Date.now() < this.#answersUntil || this.invites().length > 0);
+  }
+
+  override invite(label: string, expiresAt: number): ReturnType<AdmissionStore["invite"]> {
+    this.#answersUntil = Math.max(this.#answersUntil, expiresAt);
+    return super.invite(label, expiresAt);
+  }
+
+  async answer(peer: string, code: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
+    const told = decodeGreeting(greeting);
+    if (this.mustReset(peer, code, told)) return encodeGreeting(this.roll, peer, true);
+    if (code.length === 0 || !(await this.redeem(peer, code))) return undefined;
+    this.roll.takeEntries(peer, told.roll);
+    return encodeGreeting(this.roll, peer);
+  }
+
+  /** With the time at which this node admitted each. */
+  admitted(): AdmittedPeer[] {
+    return this.roll
+      .entries()
+      .flatMap(({ at, since = at, isRemoved, ...rest }) => (isRemoved ? [] : { ...rest, admittedAt: since }));
+  }
+
+  /** Admits a peer no longer, here and on the members that hear of it; whether it was admitted by an invite. */
+  async forget(peer: string): Promise<boolean> {
+    const entry = this.roll.get(peer);
+    if (entry === undefined || entry.isRemoved) return false;
+    await this.commit(this.roll.decide(peer, true, entry.label));
+    return true;
+  }
+}

@@ -1,0 +1,91 @@
+// An entry of the roll with all its fields: its JSON form, and the merge of two entries about one peer.
+import { encodeJson } from "../../bytes.ts";
+import type { RollEntry } from "../admission-types.ts";
+
+/** Releases up to 0.2.0 pass on only the fields of `RollEntry`. */
+export interface Entry extends RollEntry {
+  /** The member that paired with the peer. */
+  readonly inviter?: string | undefined;
+  /** The members that the peer's last remover knew, itself included. */
+  readonly keeps?: readonly string[] | undefined;
+  /** The peer's public key for vouchers. */
+  readonly key?: string | undefined;
+  /** The vouchers that the peer has signed. They outlast its removal, for devices that have not heard of that. */
+  readonly vouchers?: readonly string[] | undefined;
+}
+
+/** Of labels, and of names of members. */
+export const NAME_LENGTH_MAX = 100;
+/** These limits keep one entry below `PART_BYTES_MAX`. */
+const VOUCHERS_MAX = 200;
+const KEEPS_MAX = 2100;
+const PART_BYTES_MAX = 220_000;
+const PEER_ID = /^[1-9A-HJ-NP-Za-km-z]{40,70}$/;
+const KEY_OR_VOUCHER = /^[\w .-]{1,310}$/;
+
+export function isPeerId(text: string): boolean {
+  return PEER_ID.test(text);
+}
+
+/** The least `at` that overrules an entry. A stored record with an unsafe integer would be rejected. */
+export function after(known: RollEntry | undefined): number {
+  return Math.min((known?.at ?? 0) + 1, Number.MAX_SAFE_INTEGER);
+}
+
+/** Truncates a label, and replaces lone surrogates, which the binary form cannot hold. */
+export function labelOf(text: string): string {
+  return text.slice(0, NAME_LENGTH_MAX).replaceAll(/\p{Cs}/gu, "\uFFFD");
+}
+
+/** The higher `at` wins, then a removal, then a ban, which older nodes pass on as a plain removal. */
+export function compare(one: RollEntry, other: RollEntry): number {
+  const rank = ({ isRemoved, isBanned }: RollEntry): number => (isBanned === true ? 2 : Number(isRemoved));
+  return one.at - other.at || rank(one) - rank(other);
+}
+
+/** Returns `known` itself if `told` adds nothing. Fields are only ever added, so forwarding ends. */
+export function merge<Stored extends Entry>(known: Stored | undefined, told: Stored): Stored {
+  if (known === undefined) return told;
+  const order = compare(told, known);
+  const all = [...new Set([...(known.vouchers ?? []), ...(told.vouchers ?? [])])].slice(0, VOUCHERS_MAX);
+  const vouchers = all.length > 0 ? all : undefined;
+  if (order > 0) return { ...told, vouchers };
+  const same = order === 0 ? told : known;
+  const { inviter = same.inviter, keeps = same.keeps, key = same.key } = known;
+  const merged = { ...known, label: known.label || same.label, inviter, keeps, key, vouchers };
+  return JSON.stringify(merged) === JSON.stringify(known) ? known : merged;
+}
+
+/** Drops local and unknown fields. */
+function shared({ peer, at, isRemoved, isBanned, label, inviter, keeps, key, vouchers }: Entry): Entry {
+  const ban = isRemoved && isBanned === true && { isBanned };
+  return { peer, at, isRemoved, ...ban, label: labelOf(label), inviter, keeps, key, vouchers };
+}
+
+/** Splits entries, in their order, into lists whose JSON fits into a message. */
+export function toParts(entries: readonly Entry[]): Entry[][] {
+  const all = entries.map(shared);
+  if (all.length < 2 || encodeJson(all).length <= PART_BYTES_MAX) return [all];
+  return [all.splice(0, all.length / 2), all].flatMap(toParts);
+}
+
+/** Throws unless parsed JSON is a list of entries. */
+export function parseEntries(json: unknown): Entry[] {
+  return (json as Entry[]).map((entry) => {
+    const { peer, at, isRemoved, inviter = peer, keeps = [], key = "-", vouchers = [] } = entry;
+    const isWhole =
+      Number.isSafeInteger(at) &&
+      at >= 0 &&
+      typeof isRemoved === "boolean" &&
+      areTexts([peer, inviter], 2, PEER_ID) &&
+      areTexts(keeps, KEEPS_MAX, PEER_ID) &&
+      areTexts([key], 1, KEY_OR_VOUCHER) &&
+      areTexts(vouchers, VOUCHERS_MAX, KEY_OR_VOUCHER);
+    if (!isWhole) throw new TypeError("a malformed entry");
+    return shared(entry);
+  });
+}
+
+function areTexts(list: readonly unknown[], countMax: number, form: RegExp): boolean {
+  return list.length <= countMax && list.every((text) => typeof text === "string" && form.test(text));
+}

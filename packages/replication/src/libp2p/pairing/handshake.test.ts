@@ -1,0 +1,133 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { encodeJson } from "../../bytes.ts";
+import { takeVouched } from "./vouchers.ts";
+import { World } from "./world.test-support.ts";
+
+async function three() {
+  const world = new World();
+  const [laptop, phone, tablet] = [await world.add(), await world.add(), await world.add()];
+  const used = await world.invite(laptop);
+  await world.pair(laptop, phone, used);
+  await world.pair(tablet, laptop);
+  await world.settle();
+  return { world, laptop, phone, tablet, used, all: [laptop, phone, tablet] };
+}
+
+test.for([
+  ["joins", 0],
+  ["joins", 1],
+  ["invites", 0],
+] as const)("a removed device that %s brings no decisions if answer %i is lost", async ([role, answersLeft]) => {
+  const { world, laptop, phone, tablet, all } = await three();
+  await world.remove(laptop, phone);
+  await world.settle();
+  await world.remove(phone, tablet);
+  await world.pair(phone, await world.add());
+  const spare = await world.invite(phone);
+  const [host, joiner] = role === "joins" ? [laptop, phone] : [phone, laptop];
+  const code = await world.invite(host);
+  world.answersLeft = answersLeft;
+  await expect(world.pair(host, joiner, code)).rejects.toThrow("lost");
+  await world.restart(phone);
+  await world.settle();
+  await world.pair(host, joiner, code);
+  await world.settle();
+  expect(all.map((peer) => world.view(peer))).toEqual([all, all, all]);
+  expect(world.notices).toEqual([expect.stringContaining(`its removal of ${tablet} no longer counts`)]);
+  expect(world.at(phone).store.isValid(spare)).toBe(false);
+});
+
+test("of two devices that removed each other, the one without members starts over", async () => {
+  const { world, laptop, phone, tablet, all } = await three();
+  await world.remove(laptop, phone);
+  for (const peer of [laptop, tablet]) await world.remove(phone, peer);
+  await world.pair(phone, laptop);
+  await world.settle();
+  expect(all.map((peer) => world.view(peer))).toEqual([all, all, all]);
+});
+
+test("a used code neither makes its host start over nor readmits", async () => {
+  const { world, laptop, phone, used, all } = await three();
+  await world.remove(phone, laptop);
+  await expect(world.pair(laptop, phone, used)).rejects.toThrow("refused");
+  expect(world.view(laptop)).toEqual(all);
+  await world.remove(laptop, phone);
+  await expect(world.pair(laptop, phone, used)).rejects.toThrow("refused");
+});
+
+test("a chain of vouchers admits a newcomer, even if its inviter has since been removed", async () => {
+  const { world, laptop, phone, tablet } = await three();
+  const [second, third] = [await world.add(), await world.add()];
+  await world.pair(laptop, second);
+  await world.pair(third, second);
+  await world.remove(third, laptop);
+  await world.meet(third, phone);
+  expect(world.view(phone)).toEqual([phone, tablet, second, third]);
+});
+
+test("a voucher is void if it is altered, another's, or by or for a removed device", async () => {
+  const { world, laptop, phone, tablet, all } = await three();
+  const [guest, other] = [await world.add(), await world.add()];
+  await world.pair(phone, guest);
+  const told = world.roll(guest).entries();
+  await takeVouched(world.roll(tablet), other, told);
+  await takeVouched(
+    world.roll(tablet),
+    other,
+    JSON.parse(JSON.stringify(told).replaceAll(guest, other)) as typeof told,
+  );
+  expect(world.view(tablet)).toEqual(all);
+  await world.remove(tablet, phone);
+  for (const peer of [guest, phone]) await world.meet(peer, tablet);
+  expect(world.view(tablet)).toEqual([laptop, tablet]);
+  // The device has a new key when it returns.
+  await world.pair(tablet, phone);
+  await world.meet(guest, tablet);
+  expect(world.view(tablet)).toEqual(all);
+});
+
+test("a stranger is removed although the first device that accepted it stays offline", async () => {
+  const { world, laptop, phone, tablet } = await three();
+  const [desktop, stranger] = [await world.add(), await world.add()];
+  await world.pair(laptop, desktop);
+  await world.settle();
+  await world.remove(laptop, phone);
+  await world.pair(phone, stranger);
+  await world.meet(phone, tablet);
+  await world.meet(tablet, desktop);
+  expect(world.view(desktop)).toContain(stranger);
+  await world.meet(desktop, laptop);
+  for (const peer of [laptop, desktop]) expect(world.view(peer)).toEqual([laptop, tablet, desktop]);
+  expect(world.notices).toContain(`removed ${stranger}, which entered through the removed device ${phone}`);
+});
+
+test("a record of release 0.2.0 keeps its dates, and gives the first device an entry", async () => {
+  const { world, laptop, phone, tablet } = await three();
+  const admitted = [{ peer: tablet, label: "tablet", admittedAt: 4e12 }];
+  const devices = [{ peer: laptop, label: "laptop", addresses: [] }];
+  world.secrets.set(phone, encodeJson({ version: 1, invites: [], joined: [], admitted, devices }));
+  await world.restart(phone);
+  expect(world.roll(phone).entries()).toMatchObject([
+    { peer: tablet, at: 4e12 },
+    { peer: laptop, at: 1 },
+  ]);
+  expect(world.at(phone).list()).toMatchObject([{ label: "laptop" }, { label: "tablet" }]);
+});
+
+test.for([false, true])(
+  "a guest cannot overrule its inviter's removal with a later one (pairing again: %s)",
+  async (pairsAgain) => {
+    const { world, laptop, phone, tablet } = await three();
+    const guest = await world.add();
+    await world.remove(laptop, phone);
+    await world.pair(phone, guest);
+    vi.setSystemTime(Date.now() + 60_000);
+    onTestFinished(() => void vi.useRealTimers());
+    await world.remove(guest, phone);
+    if (pairsAgain) await world.pair(guest, phone);
+    await world.meet(pairsAgain ? phone : guest, tablet);
+    expect(world.view(tablet)).toContain(guest);
+    await world.settle();
+    for (const peer of [laptop, tablet]) expect(world.view(peer)).toEqual([laptop, tablet]);
+  },
+);

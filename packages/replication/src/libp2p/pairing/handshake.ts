@@ -1,0 +1,108 @@
+/**
+ * How a device pairs, and how it proves a pairing to a device that missed it.
+ *
+ * A device that the other side has removed discards its roll, and stores that, before it is admitted again. A connection that
+ * breaks at any point therefore cannot bring in what the device decided while it was no member.
+ */
+import { ReplicationError } from "../../error.ts";
+import type { PeerId } from "../../transport.ts";
+import type { AdmittingTransport, Invitation } from "../admission-types.ts";
+import type { AdmissionStore } from "./admission-store.ts";
+import { type Entry, after, merge } from "./entry.ts";
+import { type Greeting, decodeGreeting, encodeGreeting } from "./greeting.ts";
+import { type SigningKey, createSigningKey, publicKeyOf, signVoucher, takeVouched } from "./vouchers.ts";
+
+export class Handshake {
+  readonly #store: AdmissionStore;
+  readonly #transport: AdmittingTransport;
+  signingKey: SigningKey | undefined;
+
+  constructor(store: AdmissionStore, transport: AdmittingTransport) {
+    this.#store = store;
+    this.#transport = transport;
+  }
+
+  /** Replaces the signing key, which invalidates this device's vouchers. */
+  useKey(key: SigningKey | undefined, removal?: Entry, inviter?: PeerId): void {
+    const { roll } = this.#store;
+    this.signingKey = key;
+    // `keeps` is for the devices that hear of the return without having heard of the removal.
+    const details = { key: publicKeyOf(key), keeps: removal?.keeps, inviter };
+    roll.own = { peer: roll.self, at: after(removal), isRemoved: false, label: "", ...details };
+  }
+
+  /** The joiner's side. */
+  async join(host: PeerId, invitation: Invitation, signal: AbortSignal): Promise<void> {
+    const store = this.#store;
+    const greet = async (reset: boolean): Promise<Greeting | undefined> => {
+      const answer = await this.#transport.greet(invitation, encodeGreeting(store.roll, host, reset), signal);
+      return answer && decodeGreeting(answer);
+    };
+    const wasRemoved = store.roll.isRemoved(host);
+    let told = await greet(false);
+    if (told?.reset === true) {
+      this.#startOver(host, told, await createSigningKey());
+      await store.save();
+      told = await greet(true);
+    }
+    // The host has not discarded its roll for a removal that arrived meanwhile.
+    if (!wasRemoved && store.roll.isRemoved(host)) {
+      throw new ReplicationError("NOT_ADMITTED", `${host} has just been removed; ask it for a new code`);
+    }
+    await store.add(host, undefined);
+    await this.#finish(host, told?.roll ?? []);
+  }
+
+  /** The host's side; see `Admission.answer`. */
+  async answer(peer: PeerId, code: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
+    const store = this.#store;
+    const { roll } = store;
+    const told = decodeGreeting(greeting);
+    if (code.length === 0) {
+      await takeVouched(roll, peer, told.roll);
+      return roll.admits(peer) ? encodeGreeting(roll, peer) : undefined;
+    }
+    const removal = this.#removalIn(told);
+    if (removal !== undefined) {
+      const key = await createSigningKey();
+      const isAlone = roll.members().length === 0 && told.roll.some((entry) => !entry.isRemoved && entry.peer !== peer);
+      if (!store.isValid(code)) {
+        // A used code only repeats an answer that was lost.
+        if (roll.own?.at !== after(removal)) return undefined;
+      } else if (roll.get(peer)?.isRemoved !== true || isAlone) this.#startOver(peer, told, key, code);
+    }
+    if (store.mustReset(peer, code, told)) return encodeGreeting(roll, peer, true);
+    if (!(await store.redeem(peer, code))) return undefined;
+    await this.#finish(peer, told.roll);
+    return encodeGreeting(roll, peer);
+  }
+
+  #removalIn(told: Greeting): Entry | undefined {
+    return told.roll.find(({ peer, isRemoved }) => peer === this.#transport.self && isRemoved);
+  }
+
+  #startOver(other: PeerId, told: Greeting, key: SigningKey | undefined, code?: Uint8Array): void {
+    const { roll } = this.#store;
+    const removed = roll.entries().flatMap(({ peer, isRemoved }) => (isRemoved && peer !== other ? peer : []));
+    this.#store.reset(code);
+    this.useKey(key, this.#removalIn(told), other);
+    roll.decide(other, false, "");
+    roll.takeEntries(other, told.roll);
+    roll.decided();
+    const undone = removed.filter((peer) => roll.get(peer)?.isRemoved !== true).join(", ");
+    const message = `this device had been removed, and now has the list of ${other}`;
+    this.#transport.notice("MEMBERS_CHANGED", message + (undone && `; its removal of ${undone} no longer counts`));
+  }
+
+  async #finish(other: PeerId, told: readonly Entry[]): Promise<void> {
+    const { roll } = this.#store;
+    roll.takeEntries(other, told);
+    const entry = roll.get(other);
+    if (entry?.key !== undefined && !entry.isRemoved && this.signingKey !== undefined) {
+      const vouchers = [await signVoucher(this.signingKey, entry)];
+      roll.own &&= merge(roll.own, { ...roll.own, vouchers });
+    }
+    await this.#store.save();
+    roll.decided();
+  }
+}

@@ -1,0 +1,90 @@
+// Random histories of devices whose clocks jump between 1970 and the far future.
+import fc from "fast-check";
+import { afterEach, expect, test, vi } from "vitest";
+import { World } from "./world.test-support.ts";
+
+const RUNS = { numRuns: process.env["COPPICE_TEST_DEPTH"] === "quick" ? 8 : 60 };
+afterEach(() => void vi.useRealTimers());
+
+function histories<const Kind extends string>(...kinds: Kind[]) {
+  const clock = fc.constantFrom(0, 1000, 1.8e12, 1.8e12 + 1, 1.9e12, 8e15);
+  const step = fc.record({ kind: fc.constantFrom(...kinds), x: fc.nat(59), y: fc.nat(59), clock });
+  return fc.array(fc.noBias(step), { maxLength: 36, size: "max" });
+}
+
+function pick(peers: Iterable<string>, index: number): string {
+  const all = [...peers];
+  return all[index % all.length] ?? "";
+}
+
+test("linked devices agree, whatever any of them did", async () => {
+  const steps = histories("pair", "pair", "broken", "meet", "meet", "remove", "remove", "restart", "leave");
+  const property = fc.asyncProperty(steps, async (history) => {
+    const world = new World();
+    const peers: string[] = [];
+    while (peers.length < 6) peers.push(await world.add());
+    for (const { kind, x, y, clock } of history) {
+      vi.setSystemTime(clock);
+      const [one, other] = [pick(peers, x), pick(peers, y)];
+      if (one === other) continue;
+      world.answersLeft = kind === "broken" ? Number(x > y) : Infinity;
+      if (kind === "restart") await world.restart(one);
+      else if (kind === "leave") await world.at(one).leave();
+      else if (kind === "broken") await world.pair(one, other).catch(() => {});
+      else await world[kind](one, other);
+    }
+    await world.settle();
+    const links = peers.flatMap((one) =>
+      peers.filter((other) => world.areLinked(one, other)).map((other) => ({ one, other })),
+    );
+    for (const { one, other } of links) expect(world.view(one)).toEqual(world.view(other));
+  });
+  await fc.assert(property, RUNS);
+});
+
+test("the members are those that the owner paired and did not remove", async () => {
+  const steps = histories("add", "add", "meet", "meet", "meet", "lose", "stranger", "sneak", "return", "restart");
+  const property = fc.asyncProperty(steps, async (history) => {
+    const world = new World();
+    const members = new Set([await world.add()]);
+    const outsiders = new Set<string>();
+    const lost = new Set<string>();
+    for (const { kind, x, y, clock } of history) {
+      vi.setSystemTime(clock);
+      const pair = (one: string, other: string) => (x > y ? world.pair(one, other) : world.pair(other, one));
+      const [member, other, phone] = [pick(members, x), pick(members, y), pick(lost, y)];
+      if (kind === "restart") await world.restart(member);
+      else if (kind === "meet") await world.meet(pick([...members, ...outsiders], y), member);
+      else if (kind === "add" && members.size < 5) {
+        const added = await world.add();
+        await pair(member, added);
+        members.add(added);
+        // A member that first heard of it from a lost device would remove it.
+        if (lost.size > 0) await world.settle([...members]);
+      } else if (kind === "lose" && member !== other) {
+        await world.settle([...members]);
+        await world.remove(member, other);
+        members.delete(other);
+        outsiders.add(other);
+        lost.add(other);
+      } else if (phone === "") continue;
+      else if (kind === "stranger") {
+        const stranger = await world.add();
+        await pair(pick(outsiders, y), stranger);
+        outsiders.add(stranger);
+      } else if (kind === "sneak" && world.areLinked(member, phone)) await pair(member, phone);
+      else if (kind === "return") {
+        // It clears its list first. Some members may not even have heard of its removal.
+        for (const peer of world.roll(phone).members()) await world.remove(phone, peer);
+        const host = [...members].find((peer) => world.roll(peer).isRemoved(phone)) ?? "";
+        await world.pair(host, phone);
+        lost.delete(phone);
+        outsiders.delete(phone);
+        members.add(phone);
+      }
+    }
+    await world.settle();
+    for (const member of members) expect(world.view(member)).toEqual([...members].toSorted());
+  });
+  await fc.assert(property, RUNS);
+});

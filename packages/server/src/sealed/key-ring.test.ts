@@ -1,0 +1,226 @@
+import { hkdfSync } from "node:crypto";
+import { describe, expect, it, vi } from "vitest";
+import { defineTable, openTable, transact, unchecked } from "../collections/index.ts";
+import { type Node, createNode, lwwMap, memoryStorage } from "../index.ts";
+import { cipher } from "./cipher.ts";
+import { type KeyRing, createKey, createKeyRing, reseal, sealStatus, sealed } from "./index.ts";
+import { ID, Keeper, until } from "./keeper.test-support.ts";
+
+const map = lwwMap<string>();
+const [K1, K2] = [createKey(), createKey()];
+const NO_KEY = { code: "NO_KEY" };
+const SENT = { ack: { replicas: 1 }, timeoutMs: 120_000 } as const;
+
+async function ringOf(...keys: (string | Uint8Array)[]): Promise<KeyRing> {
+  const ring = createKeyRing();
+  await ring.add(...keys);
+  return ring;
+}
+
+const users = (keys: Parameters<typeof sealed>[1]) =>
+  defineTable({
+    name: "users",
+    key: ["team", "id"],
+    partitionBy: "team",
+    schema: unchecked<{ team: string; id: number }>(),
+    wrap: (type) => sealed(type, keys),
+  });
+
+it("derives keys as HKDF-SHA-256 does, and decrypts into buffers of their own", () => {
+  for (let length = 0; length < 200; length++) {
+    const [key, purpose] = [new Uint8Array(32).map((_, at) => at * length), new Uint8Array(length).fill(length)];
+    expect(new Uint8Array(cipher.derive(key, purpose))).toEqual(
+      new Uint8Array(hkdfSync("sha256", key, "", purpose, 32)),
+    );
+    expect(cipher.decrypt(key, cipher.encrypt(key, purpose, K1), K1)?.buffer.byteLength).toBe(length);
+  }
+});
+
+describe("a key ring", () => {
+  it("has one order on all devices, also after concurrent rotations", async () => {
+    const [a, b] = [await ringOf(K1), await ringOf(K1)];
+    await expect(a.add(K2)).rejects.toThrow(/have no order/);
+    await Promise.all([a.rotate(), a.rotate(), b.rotate(), b.rotate()]);
+    await a.add(...b.export().reverse());
+    await b.add(...a.export());
+    expect(a.keys().map(({ generation }) => generation)).toEqual([2, 2, 1, 1, 0]);
+    expect(b.export()).toEqual(a.export());
+  });
+
+  it("refuses a text with any wrong or missing character, without showing it", async () => {
+    const text = `key-7-${"0123456789abcdef".repeat(4)}4503b7db`;
+    const ring = createKeyRing();
+    for (let at = 0; at < text.length; at++) {
+      for (const other of ["", text[at] === "1" ? "2" : "1"])
+        await expect(ring.add(K1, text.slice(0, at) + other + text.slice(at + 1))).rejects.toThrow(
+          /^key 1 is mistyped\D*32 bytes$/,
+        );
+    }
+    await ring.add(` ${text.toUpperCase()}\n`);
+    expect(ring.keys()).toEqual([{ id: "4503b7db", generation: 7 }]);
+  });
+
+  it("is stored only on request, and uses no key that it failed to store", async () => {
+    await using keeper = await Keeper.start();
+    const [stored, unstored, first] = [await ringOf(K1), await ringOf(K2), await keeper.offline("a", keeper.disk("a"))];
+    await stored.attach(first, { store: true });
+    await expect(stored.attach(keeper.node)).rejects.toThrow(/attached already/);
+    await expect(unstored.attach(first)).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
+    await unstored.attach(first, { name: "other" });
+    await stored.rotate();
+    await first.close();
+    await expect(stored.rotate()).rejects.toMatchObject({ code: "CLOSED" });
+    const [again, other, second] = [createKeyRing(), createKeyRing(), await keeper.offline("a", keeper.disk("a"))];
+    await again.attach(second, { store: true });
+    await other.attach(second, { store: true, name: "other" });
+    expect([again.export(), again.keys().length, other.keys()]).toEqual([stored.export(), 2, []]);
+
+    const storage = memoryStorage();
+    await stored.attach(await keeper.offline("full", { storage }), { store: true });
+    vi.spyOn(storage, "writeSecret").mockRejectedValueOnce(new Error("full"));
+    await expect(stored.rotate()).rejects.toThrow("full");
+    expect(stored.keys()).toHaveLength(2);
+  });
+
+  it("hides all later writes, presence and broadcasts of open handles from the old key", async () => {
+    await using keeper = await Keeper.start();
+    const [ours, theirs] = [await ringOf(K1), await ringOf(K1)];
+    const node = await keeper.client("a");
+    const [a, listed] = [await node.open(ID, sealed(map, ours)), await node.open(ID, sealed(map, [K1]))];
+    const b = await (
+      await keeper.client("b")
+    ).open(
+      ID,
+      sealed(map, () => theirs),
+    );
+    const lost = await (await keeper.client("lost")).open(ID, sealed(map, [K1]));
+    await a.mutate((m) => m.set("before", "1"), SENT);
+    await until(() => lost.value()).toEqual({ before: "1" });
+    const text = await ours.rotate();
+    expect(sealStatus(a).underOldKeys).toBe(1);
+    await listed.mutate((m) => m.set("after", "1"), SENT);
+    expect(sealStatus(a).underOldKeys).toBe(0);
+    await until(() => sealStatus(b).locked).toBe(1);
+    await theirs.add(text);
+    expect(b.value()).toEqual({ before: "1", after: "1" });
+    const heard: string[] = [];
+    lost.onBroadcast(() => heard.push("lost"));
+    b.onBroadcast(() => heard.push("b"));
+    listed.presence.set("here");
+    listed.broadcast(Uint8Array.of(1));
+    await until(() => [heard, b.presence.states().size]).toEqual([["b"], 1]);
+    await lost.readBarrier({ from: 1, timeoutMs: 120_000 });
+    expect([heard, lost.presence.states().size, lost.value()]).toEqual([["b"], 0, { before: "1" }]);
+  });
+
+  it("reaches a group that is being opened, and one that is deleted under its handle", async () => {
+    await using keeper = await Keeper.start();
+    const [ring, node] = [await ringOf(K1), await keeper.member("a")];
+    const [replica, first] = await Promise.all([node.open(ID, sealed(map, ring)), ring.rotate()]);
+    await replica.mutate((m) => m.set("a", "1"), SENT);
+    (await keeper.node.open(ID, sealed(map, await ringOf(first)))).close();
+    await node.delete(ID);
+    const second = await ring.rotate();
+    await until(() => keeper.node.group(ID)?.phase).toBe("deleted");
+    const again = await keeper.node.open(ID, sealed(map, await ringOf(second)), { recreate: true });
+    await again.mutate((m) => m.set("b", "1"), SENT);
+    await replica.mutate((m) => m.set("c", "1"), SENT);
+    expect([replica.value(), again.value()]).toEqual([
+      { b: "1", c: "1" },
+      { b: "1", c: "1" },
+    ]);
+  });
+});
+
+describe("reseal", () => {
+  it("waits for a server, and includes the partitions that only it has", async () => {
+    await using keeper = await Keeper.start();
+    const written = await openTable(await keeper.client("a"), users([K1]));
+    await transact(() => ["red", "blue"].map((team) => written.put({ team, id: 1 })), SENT);
+    const [ring, node] = [await ringOf(K1), await keeper.offline("b")];
+    const table = await openTable(node, users(ring));
+    const text = await ring.rotate();
+    for (const source of [table, await node.open(ID, sealed(map, ring))])
+      await expect(reseal(source as typeof table, { ...SENT, timeoutMs: 1 })).rejects.toMatchObject({
+        code: "TIMEOUT",
+      });
+    await Promise.all([reseal(table, SENT), keeper.link(node)]);
+    const fresh = await openTable(await keeper.client("c"), users(await ringOf(text)));
+    await fresh.synced();
+    expect([fresh.size, sealStatus(fresh).locked, sealStatus(table).underOldKeys]).toEqual([2, 0, 0]);
+  });
+
+  it("rejects if writes stay locked", async () => {
+    await using keeper = await Keeper.start();
+    const ours = await (await keeper.client("a")).open(ID, sealed(map, await ringOf(K1)));
+    const listed = await (await keeper.client("b")).open(ID, sealed(map, [K1]));
+    const other = await (await keeper.client("c")).open(ID, sealed(map, [K2]));
+    for (const replica of [ours, other]) await replica.mutate((m) => m.set("a", "1"), SENT);
+    await expect(reseal(ours, SENT)).rejects.toMatchObject(NO_KEY);
+    await reseal(other, { ...SENT, allowLocked: true });
+    await expect(reseal(listed, SENT)).rejects.toMatchObject(NO_KEY);
+  });
+
+  it("is not needed for a further handle of a table to bring its keys", async () => {
+    await using node = await createNode({});
+    let keys = [K1];
+    const definition = users(() => keys);
+    const first = await openTable(node, definition);
+    first.put({ team: "red", id: 1 });
+    keys = [K2, K1];
+    (await openTable(node, definition)).close();
+    first.put({ team: "red", id: 2 });
+    first.close();
+    expect((await openTable(node, users([K2]))).size).toBe(2);
+  });
+});
+
+describe("a checkpoint under an unknown key", () => {
+  const copies = async (node: Node): Promise<unknown[]> =>
+    Promise.all(
+      (await node.superseded()).map(
+        async ({ serial }) => (await node.readSuperseded(ID, 1, serial, sealed(map, [K1])))?.value,
+      ),
+    );
+
+  it.for(["open", "closed", "restarted", "restarted before its keys"])(
+    "leaves a copy until the key arrives: %s",
+    async (how) => {
+      await using keeper = await Keeper.start();
+      let node = await keeper.member("a", keeper.disk("a"));
+      const replica = await node.open(ID, sealed(map, [K1]));
+      await replica.mutate((m) => m.set("a", "1"), SENT);
+      if (how !== "open") replica.close();
+      if (how.startsWith("restarted")) {
+        await node.close();
+        const ring = how === "restarted" ? await ringOf(K1) : createKeyRing();
+        node = await keeper.member("a", { ...keeper.disk("a"), types: [sealed(map, ring)] });
+      }
+      const other = await (await keeper.client("b")).open(ID, sealed(map, [K2, K1]));
+      await reseal(other, SENT);
+      await keeper.level([node]);
+      if (how === "open") await replica.mutate((m) => m.set("a", "2"), SENT);
+      await reseal(other, SENT);
+      await keeper.level([node]);
+      expect(await copies(node)).toEqual([other.value()]);
+      expect(await keeper.node.superseded()).toEqual([]);
+      await node.open(ID, sealed(map, [K1]), { allowLocked: true });
+      await node.close();
+      node = await keeper.member("a", keeper.disk("a"));
+      expect(await copies(node)).toEqual([other.value()]);
+      await node.open(ID, sealed(map, [K2, K1]));
+      await until(() => node.superseded()).toEqual([]);
+    },
+  );
+
+  it("leaves no copy if the ring has got the key since the group was closed", async () => {
+    await using keeper = await Keeper.start();
+    const [node, ring] = [await keeper.member("a"), await ringOf(K1)];
+    const replica = await node.open(ID, sealed(map, ring));
+    await replica.mutate((m) => m.set("a", "1"), SENT);
+    replica.close();
+    await reseal(await (await keeper.client("b")).open(ID, sealed(map, await ringOf(K1, await ring.rotate()))), SENT);
+    await keeper.level([node]);
+    expect(await node.superseded()).toEqual([]);
+  });
+});
