@@ -95,6 +95,9 @@ importers:
       level:
         specifier: ^10.0.0
         version: 10.0.0
+      lib0:
+        specifier: ^0.2.120
+        version: 0.2.120
       libp2p:
         specifier: 3.2.0
         version: 3.2.0
@@ -489,6 +492,9 @@ importers:
       '@multiformats/multiaddr':
         specifier: ^13.0.3
         version: 13.0.3
+      lib0:
+        specifier: ^0.2.120
+        version: 0.2.120
       libp2p:
         specifier: 3.2.0
         version: 3.2.0
