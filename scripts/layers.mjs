@@ -54,7 +54,9 @@ export const LAYERS = {
     "client member": ["node"],
     "create-client.ts": ["client"],
     fleet: ["member"],
-    "create-node.ts": ["client", "fleet"],
+    feeds: ["fleet"],
+    "fleet/load-fleet.ts": ["feeds"],
+    "create-node.ts": ["client", "fleet/load-fleet.ts"],
     "tabs erase-client.ts": ["node", "create-client.ts"],
     keys: ["tabs"],
     "index.ts internal.ts testing": ["*"],
@@ -67,7 +69,7 @@ export const LAYERS = {
     "index.ts": ["*"],
   },
   server: {
-    ". admission auth members sealed": [],
+    ". admission auth feeds members sealed": [],
     doctor: ["members"],
     "http/server": ["auth", "members", "http/api.ts"],
     "http/groups": ["http/server"],
@@ -76,7 +78,7 @@ export const LAYERS = {
     http: ["http/routes", "http/dashboard"],
     "http-client": ["http/api.ts", "http/server/problem.ts"],
     yjs: ["http/documents"],
-    daemon: ["http"],
+    daemon: ["http", "feeds"],
     "migration relay": ["daemon"],
     cli: ["migration", "relay", "http-client"],
     // Entry points that only export from the packages below.

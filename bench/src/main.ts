@@ -28,6 +28,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["fan-out", "one write to 1 000 and 10 000 watchers beside a bare broadcast: two minutes"],
   ["yjs-writers", "a remote update where up to 4 000 clients have written, beside Yjs: ten seconds"],
   ["sealed", "encrypted groups beside plain ones: half a minute"],
+  ["feeds", "a write with a change feed beside one without, delay and backlog; starts PostgreSQL: two minutes"],
   ["restarts", "outcomes of writes while daemons restart in turn: a minute"],
   ["cluster", "five daemons: creating and verifying 90 000 groups, a kill, a join: some minutes"],
   ["fleet", "servers on one PostgreSQL, which it starts: scaling, a million groups, deploys: five minutes"],

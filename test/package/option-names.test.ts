@@ -11,6 +11,7 @@ import { overLibp2p } from "coppice/libp2p-own";
 import { lmdbStorage } from "coppice/lmdb";
 import { postgresFleet, postgresStorage } from "coppice/postgres";
 import { openStorage } from "coppice/registry";
+import { changeFeed, removeFeed } from "coppice/feeds";
 import { startRelay } from "coppice/relay";
 import { s3Storage } from "coppice/s3";
 import { createKeyRing, reseal } from "coppice/sealed";
@@ -80,6 +81,10 @@ const THROWING: Calls = {
   "ListGroupsOptions listGroups": (odd) => node.listGroups(odd),
   "RecheckOptions recheckAccess": (odd) => node.recheckAccess(odd),
   "MutateOptions mutate": (odd) => views.mutate(() => {}, odd),
+  "FeedOptions changeFeed": (odd) => changeFeed(odd),
+  "GroupFeedOptions changeFeed": (odd) => changeFeed(odd),
+  "TableFeedOptions changeFeed": (odd) => changeFeed(odd),
+  "SignalOptions removeFeed": (odd) => removeFeed(node, "old", odd),
   "ResealOptions reseal": (odd) => reseal(views, odd),
   "KeyRingOptions attach": (odd) => createKeyRing().attach(node, odd),
   "MutateOptions batch": (odd) => views.batch(() => {}, odd),

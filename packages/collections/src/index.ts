@@ -59,3 +59,4 @@ export {
 export type { RowChange } from "./table/table-rows.ts";
 export type { TableUndoManager, TableUndoStep } from "./table/table-undo.ts";
 export { type TableWrite, transact } from "./table/transaction.ts";
+export { keyOfText, rowsOfGroup } from "./table/group-rows.ts";

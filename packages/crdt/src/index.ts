@@ -87,3 +87,4 @@ export { sealedState } from "./sealed/sealed-state.ts";
 export { type Sealing, sealedType } from "./sealed/sealed-type.ts";
 export type { Encryption, MessageCipher } from "./type.ts";
 export { type Stepwise, stepwise } from "./stepwise/stepwise.ts";
+export { keyCollector } from "./types/changed-keys.ts";

@@ -1,6 +1,6 @@
 // `createNode`: chooses the role of a node, and adds what members, servers and operators need.
 import { type GroupStorage, createMemberStore } from "@coppice/storage";
-import { startFleetNode } from "#fleet";
+import { startServer } from "#fleet";
 // For the order, see `index.ts`.
 import { NodeServices } from "./member/node-services.ts";
 import { validateWriteOptions } from "./access/checks.ts";
@@ -29,7 +29,7 @@ export async function createNode(options: NodeOptions, starting: SignalOptions =
   checkNodeOptions(options);
   validateWriteOptions(options.access);
   const signal = checkSignal("createNode's second argument", starting);
-  if (options.fleet !== undefined) return await startFleetNode(options, options.fleet, signal);
+  if (options.fleet !== undefined || options.feeds !== undefined) return await startServer(options, signal);
   return await startAnywhere(KIND, { ...options, storage: await resolveStorage(options.storage) }, signal);
 }
 

@@ -12,6 +12,8 @@ export { type Identity, Rights } from "./core/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";
+export type { FeedSink } from "./node/feed.ts";
+export { forgetFeed } from "#fleet";
 export { checkFunction } from "./error.ts";
 export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";
 export { KeyStore } from "./keys/key-store.ts";

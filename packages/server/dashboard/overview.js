@@ -1,4 +1,5 @@
 import { h, setText, svg } from "./dom.js";
+import { feedList } from "./feeds.js";
 import { ago, bytes, count, ends, rate } from "./format.js";
 import { groupsCard } from "./groups.js";
 import { memberList } from "./members.js";
@@ -9,6 +10,7 @@ export function overviewPage(app) {
   const peers = h("div", {});
   const notices = h("div", {});
   const members = h("section", { class: "card", "aria-labelledby": "members", hidden: "" });
+  const feeds = h("section", { class: "card", "aria-labelledby": "feeds", hidden: "" });
   const [users, refusals] = [h("div", {}), h("div", {})];
   const access = h(
     "div",
@@ -36,6 +38,7 @@ export function overviewPage(app) {
     fleet,
     tiles.element,
     members,
+    feeds,
     h(
       "div",
       { class: "columns" },
@@ -54,6 +57,8 @@ export function overviewPage(app) {
       if (!fleet.hidden) setText(fleet, fleetNote(overview));
       members.hidden = overview.members.length < 2 && overview.rosterProblems.length === 0;
       members.replaceChildren(...memberList(overview));
+      feeds.hidden = overview.feeds.length === 0;
+      feeds.replaceChildren(...feedList(overview));
       peers.replaceChildren(peerTable(overview));
       notices.replaceChildren(noticeList(overview));
       access.hidden = overview.userCount + overview.refusals.length === 0;

@@ -1,6 +1,15 @@
-// Loads the code of a fleet server on demand. Browsers get `start-fleet-browser.ts` instead, so their bundles have no dynamic
+// Loads the code of fleets and feeds on demand. Browsers get `start-fleet-browser.ts` instead, so their bundles have no dynamic
 // import, for which a bundler would wrap every module that both sides share.
-import type { startFleetNode as start } from "./start-fleet.ts";
+import type { Node } from "../member/node.ts";
+import type { NodeOptions } from "../node/node-options.ts";
 
-export const startFleetNode: typeof start = async (options, journal, signal) =>
-  await (await import("./start-fleet.ts")).startFleetNode(options, journal, signal);
+export async function startServer(options: NodeOptions, signal: AbortSignal | undefined): Promise<Node> {
+  return options.feeds === undefined && options.fleet !== undefined
+    ? await (await import("./start-fleet.ts")).startFleetNode(options, options.fleet, signal)
+    : await (await import("../feeds/start-feeds.ts")).startFeedNode(options, signal);
+}
+
+/** See `removeFeed` in `coppice/feeds`. */
+export async function forgetFeed(node: Node, name: string): Promise<void> {
+  await (await import("../feeds/remove-feed.ts")).forgetFeed(node, name);
+}

@@ -29,6 +29,7 @@ export async function startFleetNode(
   options: NodeOptions,
   journal: SharedJournal,
   signal: AbortSignal | undefined,
+  assembled?: (node: Node, services: NodeServices<FleetRole>) => void,
 ): Promise<Node> {
   const { fleetPollMs = 20 } = options;
   if (typeof journal?.poll !== "function") throw invalid("fleet must be a shared journal, such as postgresFleet(url)");
@@ -50,7 +51,9 @@ export async function startFleetNode(
       const { fleet } = services.role;
       services.fleet = fleet;
       fleet.onInterrupted(renew);
-      return { node: new FleetNode(services, new MemberInquiries(services), fleet.committer), role: services.role };
+      const node = new FleetNode(services, new MemberInquiries(services), fleet.committer);
+      assembled?.(node, services);
+      return { node, role: services.role };
     },
     signal,
   );

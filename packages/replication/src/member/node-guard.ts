@@ -3,29 +3,37 @@ import type { Dot } from "@coppice/crdt";
 import { callBack } from "../callbacks.ts";
 import type { UserWrite } from "../core/permissions/check.ts";
 import type { Group } from "../core/directory/group.ts";
-import { WriteGuard } from "../core/serving/write-guard.ts";
+import { WriteGuard, type WriteGuardEnvironment } from "../core/serving/write-guard.ts";
 import type { Driver } from "../node/driver.ts";
 
-export function createGuard(driver: Driver): WriteGuard {
+const ATTEMPTS = 3;
+const RETRY_MS = 1000;
+
+export function createGuard(driver: Driver, wrote?: WriteGuardEnvironment["wrote"]): WriteGuard {
   const { access, limits, now } = driver.options;
   return new WriteGuard({
     checks: access?.checks ?? [],
     groupBytesMax: limits.userGroupBytesMax,
-    wrote: access?.onWrite === undefined ? undefined : (...what) => reportWhenStored(driver, ...what),
+    wrote: wrote ?? (access?.onWrite && ((...what) => reportWhenStored(driver, ...what))),
     now,
     notice: (code, message, group) => driver.notice(code, message, { group }),
   });
 }
 
-function reportWhenStored(driver: Driver, group: Group, write: UserWrite, event?: Dot): void {
+export function reportWhenStored(driver: Driver, group: Group, write: UserWrite, event?: Dot): void {
   const { pipeline } = driver.core;
   const { engine } = group;
+  let attempts = 0;
   // The application may call the node, which it must not do from within the core.
   const report = (): void =>
     queueMicrotask(() =>
       callBack(
         () => driver.options.access?.onWrite?.(write),
-        (error) => driver.notice("SUBSCRIBER_FAILED", `access.onWrite threw: ${String(error)}`, { group: group.id }),
+        (error) => {
+          if (attempts === 0)
+            driver.notice("SUBSCRIBER_FAILED", `access.onWrite threw: ${String(error)}`, { group: group.id });
+          if (++attempts < ATTEMPTS) setTimeout(() => driver.isStopped || report(), attempts * RETRY_MS);
+        },
       ),
     );
   const stored = (): void => {

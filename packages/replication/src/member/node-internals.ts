@@ -13,6 +13,7 @@ import type { MutateOptions } from "../replica/write.ts";
 import type { PeerId } from "../transport.ts";
 import type { Limits } from "../core/limits.ts";
 import type { Driver } from "../node/driver.ts";
+import type { FeedStatus } from "../node/feed.ts";
 import { known } from "../node/groups.ts";
 import { type CompareOptions, type ComparedContents, compareContents } from "./compare-contents.ts";
 import type { Fleet } from "./fleet.ts";
@@ -96,6 +97,10 @@ export class NodeInternals {
   newGroupRate(): UserRate {
     return (this.#services.newGroupRate ??=
       this.#services.members.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax));
+  }
+
+  feeds(): readonly FeedStatus[] {
+    return this.#services.feedStatus?.() ?? [];
   }
 
   backlog(): Backlog {

@@ -14,6 +14,7 @@ import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol } from "../core/member-protocol.ts";
 import type { WriteGuard } from "../core/serving/write-guard.ts";
 import type { Driver } from "../node/driver.ts";
+import type { FeedStatus } from "../node/feed.ts";
 import { lagsOf, withLags } from "../node/node-reports.ts";
 import type { NodeHooks, Role } from "../node/role.ts";
 import type { Fleet } from "./fleet.ts";
@@ -34,7 +35,9 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly members: MemberProtocol;
   declare readonly checksums: ContentChecksums;
   declare readonly access: AccessControl;
-  declare readonly guard: WriteGuard;
+  /** A node with feeds sets these two before the role starts. */
+  declare guard: WriteGuard;
+  declare feedStatus?: () => readonly FeedStatus[];
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
   receipts: Receipts | undefined;
   userWrites: UserWrites | undefined;

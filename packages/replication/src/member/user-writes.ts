@@ -1,6 +1,7 @@
 // The writes that a gateway makes for users: over HTTP, and from editors.
 import type { AnyCrdtType, Transaction } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
+import type { Group } from "../core/directory/group.ts";
 import type { User } from "../core/permissions/rules.ts";
 import { type Objection, type WriteGuard, type WrittenEvent, retried } from "../core/serving/write-guard.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -9,6 +10,7 @@ import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { known } from "../node/groups.ts";
 import { Replica } from "../replica/replica.ts";
+import { reportWhenStored } from "./node-guard.ts";
 
 type AnyReplica = Replica<unknown, unknown, unknown>;
 
@@ -17,6 +19,8 @@ const NOTICES_BURST = 20;
 /** Without a user, as for the tokens of operators, nothing is checked or reported. Refusals throw `WRITE_REFUSED`. */
 export class UserWrites {
   readonly guard: WriteGuard;
+  /** Set by a node with feeds. */
+  onDeleting: ((group: Group, user: User) => void) | undefined;
   readonly #driver: Driver;
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
 
@@ -81,10 +85,28 @@ export class UserWrites {
       this.#raise(user, replica.id, this.guard.judgeDeletion(user, Replica.host(replica).engine()));
   }
 
-  /** Reports the deletion of a group. */
+  /** Calls `remove`, and tells feeds of the deletion in the tick in which it happens, so that one commit stores both. */
+  async delete(user: User | undefined, id: GroupId, remove: () => Promise<void>): Promise<void> {
+    const { changeListeners, groups } = this.#driver.core.table;
+    const key = encodeGroupId(id);
+    const listener = (changed: string): void => {
+      if (changed !== key || groups.get(key)?.phase !== "deleted") return;
+      changeListeners.delete(listener);
+      if (user !== undefined) this.onDeleting?.(groups.get(key) as Group, user);
+    };
+    if (this.onDeleting !== undefined) changeListeners.add(listener);
+    try {
+      await remove();
+    } finally {
+      changeListeners.delete(listener);
+    }
+  }
+
+  /** Reports the stored deletion of a group to `onWrite`. */
   deleted(user: User | undefined, id: GroupId): void {
     const group = this.#driver.core.groups.get(encodeGroupId(id));
-    if (user !== undefined && group !== undefined) this.guard.recordDeletion(user, group);
+    if (user !== undefined && group !== undefined && this.#driver.options.access?.onWrite !== undefined)
+      reportWhenStored(this.#driver, group, { user, group: group.id, keys: [], isDeletion: true });
   }
 
   #raise(user: User, group: GroupId, objection: Objection | undefined): void {

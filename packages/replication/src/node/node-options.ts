@@ -11,6 +11,7 @@ import {
 import type { SharedJournal } from "@coppice/storage/fleet";
 import type { Durability, Publish } from "../core/lifecycle/commit-pipeline.ts";
 import { DEFAULT_LIMITS, type Limits } from "../core/limits.ts";
+import type { Feed } from "./feed.ts";
 import { type Logger, silentLogger, checkLogger } from "../logger.ts";
 import { type OptionNames, checkInterval, checkNames, checkStrings, invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
@@ -94,6 +95,8 @@ export interface NodeOptions {
   readonly fleet?: SharedJournal;
   /** How often a server of a fleet asks the database for changes while it has groups or clients, in milliseconds. Default 20. */
   readonly fleetPollMs?: number;
+  /** Results of `changeFeed` in `coppice/feeds`, which receive each stored change at least once. Not for clients or browsers. Default: none. */
+  readonly feeds?: readonly Feed[];
   /**
    * In a browser, `sharedTabs()` from `coppice/tabs` shares the storage among tabs. By default, a second tab gets
    * `LOCKED`.
@@ -188,6 +191,7 @@ export interface NodeOptions {
 
 /** The options that `createClient` lacks. */
 export type OfMembers =
+  | "feeds"
   | "fleet"
   | "fleetPollMs"
   | "access"
@@ -236,6 +240,7 @@ export function checkNodeOptions(options: NodeOptions): void {
     soleMember: true,
     redialKnownPeers: true,
     peerExchange: true,
+    feeds: true,
     fleet: true,
     fleetPollMs: true,
   };

@@ -22,6 +22,7 @@ import type { DaemonAccess } from "./access.ts";
 import type { AccessOptions } from "./access-settings.ts";
 import { openTokens } from "./admin-token.ts";
 import type { DomainSettings } from "./domain-settings.ts";
+import { type DaemonFeeds, loadFeeds } from "./feed-module.ts";
 import type { HttpOptions } from "./http-settings.ts";
 import {
   type Layout,
@@ -81,6 +82,8 @@ export interface DaemonOptions {
   readonly adminToken: string | undefined;
   /** Modules that export `views`: paths or package names. */
   readonly views: readonly string[];
+  /** A module that exports `feeds`. */
+  readonly feeds?: string | undefined;
   /** Undefined: none are scheduled. */
   readonly backups: BackupOptions | undefined;
   /** Undefined: no users. */
@@ -103,13 +106,14 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
   const types = await availableTypes();
   checkDomainTypes(options.domains, types);
   const views = http === undefined ? [] : await loadViews(options.views);
+  const feeds = await loadFeeds(options.feeds);
   const notices = new NoticeLog();
   const lost = new AbortController();
   const storage = await openLayout(options, notices, log, (error) => lost.abort(error));
   const membership = await openMembership(options, log);
   const listen = await withFormerPorts(options.data, options.listen);
   const node = await openNode(
-    { options: { ...options, listen }, access, types, storage, membership, notices },
+    { options: { ...options, listen }, access, feeds, types, storage, membership, notices },
     log,
     stop,
   ).catch(async (error: unknown) => {
@@ -117,6 +121,7 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
   });
   try {
     await membership.keep();
+    await feeds?.start(node);
     await writeLayout(options.data, options.layout);
     // What is announced says nothing of the ports that the node has got.
     if (options.announce.length === 0) await keepPorts(options.data, options.listen, node.addresses());
@@ -198,11 +203,12 @@ interface NodeEnvironment {
   readonly types: readonly AnyCrdtType[];
   readonly storage: GroupStorage;
   readonly membership: Membership;
+  readonly feeds: DaemonFeeds | undefined;
   readonly notices: NoticeLog;
 }
 
 async function openNode(
-  { options, access, types, storage, membership, notices }: NodeEnvironment,
+  { options, access, feeds, types, storage, membership, notices }: NodeEnvironment,
   log: Log,
   signal: AbortSignal,
 ): Promise<Node> {
@@ -226,6 +232,7 @@ async function openNode(
       storage,
       transport,
       ...access?.nodeOptions,
+      ...feeds?.nodeOptions,
       durability,
       policies: policiesOf(options.domains),
       rosters: rostersOf(options.domains),

@@ -9,6 +9,7 @@ import type { GatewayDomain } from "../http/groups/domains.ts";
 import { checkBind } from "../http/server/address.ts";
 import { NoticeLog } from "../notice-log.ts";
 import { VERSION } from "../version.ts";
+import { loadFeeds } from "./feed-module.ts";
 import type { FleetOptions } from "./fleet-settings.ts";
 import type { Log } from "./log.ts";
 import { followRenewals, limitsOf, logFailures, logStopping, nodeLogger, policiesOf } from "./serving.ts";
@@ -26,6 +27,7 @@ export async function runFleetServer(options: FleetOptions, log: Log, stop: Abor
   const types = await availableTypes();
   checkDomainTypes(options.domains, types);
   const views = await loadViews(options.views);
+  const feeds = await loadFeeds(options.feeds);
   const notices = new NoticeLog();
   const tokens = TokenStore.of(new Map());
   await tokens.addAdmin(options.adminToken);
@@ -35,6 +37,7 @@ export async function runFleetServer(options: FleetOptions, log: Log, stop: Abor
       types,
       fleet,
       ...access?.nodeOptions,
+      ...feeds?.nodeOptions,
       policies: policiesOf(domains),
       snapshotIntervalMs,
       limits: limitsOf(options),
@@ -45,6 +48,7 @@ export async function runFleetServer(options: FleetOptions, log: Log, stop: Abor
   );
   const { id, lost = new AbortController().signal } = new NodeInternals(node).fleet ?? {};
   try {
+    await feeds?.start(node);
     const describeDomain = (name: string): GatewayDomain => domainIn(options, name);
     await using gateway = await startGateway({
       ...listening,

@@ -9,7 +9,7 @@ import { type Resolved, SETTINGS, type SettingName, settingsOf } from "./setting
 
 export interface FleetOptions extends Pick<
   DaemonOptions,
-  "domains" | "snapshotIntervalMs" | "groupsMax" | "newActorsMax" | "views" | "access"
+  "domains" | "snapshotIntervalMs" | "groupsMax" | "newActorsMax" | "views" | "feeds" | "access"
 > {
   /** The connection string of PostgreSQL. */
   readonly fleet: string;
@@ -83,6 +83,7 @@ export async function fleetOptions(
     groupsMax,
     newActorsMax,
     views,
+    feeds: settings.feeds,
     access: await accessOptions(settings),
   };
 }

@@ -65,6 +65,7 @@ export interface Settings extends AccessSettings, BackupSettings, HttpSettings {
   readonly groupsMax?: number;
   readonly newActorsMax?: number;
   readonly views: readonly string[];
+  readonly feeds?: string;
   readonly logFormat?: "text" | "json";
   readonly logLevel: LogLevel;
 }
@@ -224,6 +225,12 @@ export const SETTINGS: readonly Setting[] = [
     option: "--views <module...>",
     description: "modules whose views to serve",
     fallback: [],
+  },
+  {
+    name: "feeds",
+    kind: "text",
+    option: "--feeds <module>",
+    description: "a module that exports a list feeds: webhooks and other change feeds",
   },
   {
     name: "logFormat",

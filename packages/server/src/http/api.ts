@@ -1,5 +1,5 @@
 /** The bodies of requests and responses, as the server sends and the client reads them. */
-import type { AckLevel, GroupStatus, PeerStatus, Verdict } from "@coppice/replication";
+import type { AckLevel, FeedStatus, GroupStatus, PeerStatus, Verdict } from "@coppice/replication";
 import { formatGroupId } from "@coppice/storage";
 import type { Scope } from "../auth/grant.ts";
 import type { Operation } from "./groups/operations.ts";
@@ -20,6 +20,8 @@ export interface StatusBody {
   readonly missing?: readonly string[];
   /** Only in a fleet, where `groups` counts those of all servers, and `groupsHere` those in this server's memory. */
   readonly fleet?: { readonly id: string; readonly groupsHere: number };
+  /** For tokens of all domains, where the node has change feeds. */
+  readonly feeds?: readonly FeedStatus[];
   readonly types: readonly string[];
 }
 

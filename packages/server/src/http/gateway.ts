@@ -27,6 +27,7 @@ import { type HttpLimits, checkLimits } from "./server/limits.ts";
 import { Readiness } from "./server/readiness.ts";
 import { ConcurrencyLimit } from "./server/concurrency-limit.ts";
 import { addFleetGuard } from "./server/fleet-guard.ts";
+import { feedMetrics } from "./server/feed-metrics.ts";
 import { fleetMetrics } from "./server/fleet-metrics.ts";
 import { FleetServer } from "./server/fleet-server.ts";
 import { type GuardOptions, addGuard } from "./server/guard.ts";
@@ -391,6 +392,7 @@ function addRoutes(
   metrics.observe(app);
   backupMetrics(metrics.registry, options.backups);
   fleetMetrics(metrics.registry, context.fleet);
+  feedMetrics(metrics.registry, context.node);
   const document = collectOpenApi(app);
   app.get(
     "/v1/openapi.json",

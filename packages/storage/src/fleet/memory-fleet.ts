@@ -151,6 +151,10 @@ class MemoryJournal implements SharedJournal {
     this.#contents = contents;
   }
 
+  get era(): string | undefined {
+    return this.#era?.toString();
+  }
+
   get #checked(): Contents {
     if (this.#era === undefined) throw new StorageError("NOT_OPEN", "the fleet's journal is not open");
     if (this.#era === this.#contents.era) return this.#contents;
@@ -170,7 +174,7 @@ class MemoryJournal implements SharedJournal {
     this.#era = undefined;
   }
 
-  async append({ parts = [], notes = [], claims = [] }: SharedAppend): Promise<ReadonlyMap<string, number>> {
+  async append({ parts = [], notes = [], claims = [], records }: SharedAppend): Promise<ReadonlyMap<string, number>> {
     const contents = this.#checked;
     if (claims.some(({ kind, name, owner }) => contents.kept(kind).get(name)?.owner !== owner))
       throw new StorageError("LOCKED", "another server has taken over a claim of this one");
@@ -184,6 +188,11 @@ class MemoryJournal implements SharedJournal {
     for (const { kind, name, owner, part } of claims)
       if (part !== undefined && !heads.has(part))
         contents.kept(kind).set(name, { owner, body: undefined, until: contents.now() + 30_000 });
+    for (const { name, body, part } of records?.changes ?? []) {
+      const kept = contents.kept(records?.kind ?? "");
+      if (body === undefined) kept.delete(name);
+      else if (part === undefined || heads.has(part)) kept.set(name, { body, until: Infinity });
+    }
     if (heads.size + notes.length > 0) contents.announce(this, [...heads.keys()], notes, []);
     return heads;
   }

@@ -76,6 +76,18 @@ export interface SharedAppend {
   /** At most one for each key. */
   readonly parts?: readonly SharedPart[];
   readonly notes?: readonly SharedNote[];
+  /**
+   * Kept records that never expire, at most one change for each name. Without `body` the record is removed. With `part` it is stored
+   * only if the part with that key is accepted.
+   */
+  readonly records?: {
+    readonly kind: string;
+    readonly changes: readonly {
+      readonly name: string;
+      readonly body: Uint8Array | undefined;
+      readonly part?: string | undefined;
+    }[];
+  };
   /** The append may fail once it has waited this long for a lock. */
   readonly lockMs?: number;
   /** Whether other handles write these groups too. The append may then become visible before it is durable, so that they need not wait. */
@@ -156,6 +168,8 @@ export interface ListedRow extends SharedRow {
 export interface SharedJournal {
   /** For messages, such as `postgres://host/database`. Contains no password. */
   readonly name: string;
+  /** Names the era that this handle has joined; the same for all handles in it. */
+  readonly era?: string | undefined;
   /** Creates the journal if it does not exist, and notes the era. Returns the id of the fleet: 32 hexadecimal digits that never change. */
   open(options?: { signal?: AbortSignal }): Promise<{ readonly id: string }>;
   /** Continues in the present era of the same fleet. Cursors and positions of the former era mean nothing in it. */

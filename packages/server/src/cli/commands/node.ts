@@ -1,5 +1,6 @@
 /** Commands about the node as a whole and its peers. */
 import type { Command } from "commander";
+import type { FeedStatus } from "@coppice/replication";
 import type { StoredReport } from "../../daemon/offline.ts";
 import type {
   DomainsBody,
@@ -78,9 +79,15 @@ function describeStatus(status: StatusBody, url: string, unready: Error | undefi
     fleet === undefined ? ["peers", String(status.peers)] : ["fleet", fleet.id],
     ...(name === "" ? [] : [["name", name]]),
     ...(members === undefined ? [] : [["members", `${members}, ${absent}`]]),
+    ...(status.feeds ?? []).map((feed) => ["feed", describeFeed(feed)]),
     ["ready", unready === undefined ? "yes" : `no: ${unready.message}`],
   ];
   return rows.map(([key = "", value = ""]) => `${key.padEnd(13)}${printable(value)}\n`).join("");
+}
+
+function describeFeed({ name, isActive, pending, failing, lagMs, error }: FeedStatus): string {
+  const backlog = `${pending} pending, ${failing} failing, ${(lagMs / 1000).toFixed(1)} s behind`;
+  return `${name}: ${isActive ? backlog : "not active here"}${error === undefined ? "" : `; ${error}`}`;
 }
 
 function typesCommand(program: Command, { streams }: CliContext): void {

@@ -152,6 +152,7 @@ export async function daemonOptions(settings: Settings): Promise<DaemonOptions> 
     newActorsMax: settings.newActorsMax,
     adminToken: adminToken(),
     views: settings.views,
+    feeds: settings.feeds,
     backups: await backupOptions(settings),
     access: await accessOptions(settings),
     http: await httpOptions(settings),

@@ -1,4 +1,5 @@
 /** What a person wants to see of a node at a glance. */
+import type { FeedStatus } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import type { MembersBody } from "../../members/member.ts";
 import { VERSION } from "../../version.ts";
@@ -22,6 +23,7 @@ export interface Overview extends Sums, MembersBody, UsersOverview {
   readonly isClockAhead: boolean;
   readonly watchers: number;
   readonly peers: readonly PeerBody[];
+  readonly feeds: readonly FeedStatus[];
   readonly notices: readonly LoggedNotice[];
   /** Events a second, oldest first; each is the mean since the one before. */
   readonly rates: readonly number[];
@@ -104,6 +106,7 @@ export class OverviewFeed {
       members: members?.list() ?? [],
       rosterProblems: members?.rosterProblems() ?? [],
       ...usersOverview(node, this.#context.userWrites),
+      feeds: this.#internals.feeds(),
       notices: this.#notices.latest(NOTICES),
       rates: this.#rates,
     };

@@ -128,7 +128,9 @@ async function deleteGroup(
   const { id } = status;
   const remove = (digest: string): Promise<void> => {
     checkConditions(conditions, digest);
-    return withDeadline(context, context.waitMsMax, (signal) => node.delete(id, { signal }));
+    return withDeadline(context, context.waitMsMax, (signal) =>
+      userWrites.delete(user, id, () => node.delete(id, { signal })),
+    );
   };
   if (userWrites.isChecked(user, id)) {
     await withReplica(context, status, (replica) => {

@@ -1,4 +1,5 @@
 import type { FastifyInstance } from "fastify";
+import { NodeInternals } from "@coppice/replication/internal";
 import type { Grant } from "../../auth/grant.ts";
 import { displayName, isMissing } from "../../members/member.ts";
 import { VERSION } from "../../version.ts";
@@ -30,6 +31,25 @@ const statusSchema = {
       additionalProperties: false,
       properties: { id: { type: "string" }, groupsHere: { type: "integer", description: "In this server's memory" } },
     },
+    feeds: {
+      type: "array",
+      description: "For tokens of all domains, where the node has change feeds",
+      items: {
+        type: "object",
+        required: ["name", "isActive", "pending", "failing", "lagMs", "delivered", "failures"],
+        additionalProperties: false,
+        properties: {
+          name: { type: "string" },
+          isActive: { type: "boolean", description: "Whether this node delivers the feed" },
+          pending: { type: "integer" },
+          failing: { type: "integer" },
+          lagMs: { type: "integer" },
+          delivered: { type: "integer" },
+          failures: { type: "integer" },
+          error: { type: "string" },
+        },
+      },
+    },
     types: { type: "array", items: { type: "string" } },
   },
 } as const;
@@ -54,9 +74,15 @@ export function statusRoutes(app: FastifyInstance, context: RouteContext): void 
       peers: node.peers().length,
       ...membersOf(context, grant),
       ...(fleet && { fleet: { id: fleet.id, groupsHere: sumFor(grant, node.countGroups()) } }),
+      ...feedsOf(context, grant),
       types: types.names,
     }),
   );
+}
+
+function feedsOf({ node }: RouteContext, grant: Grant): Pick<StatusBody, "feeds"> {
+  const feeds = grant.isUnlimited ? new NodeInternals(node).feeds() : [];
+  return feeds.length === 0 ? {} : { feeds };
 }
 
 function membersOf({ members }: RouteContext, grant: Grant): Pick<StatusBody, "name" | "members" | "missing"> {

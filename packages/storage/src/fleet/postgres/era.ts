@@ -2,6 +2,7 @@
 import { EraEnded } from "../failures.ts";
 import type { SharedAppend } from "../shared-journal.ts";
 import type { Database, Rows } from "./database.ts";
+import { type RecordChanges, withRecords } from "./record-changes.ts";
 import type { Joined } from "./schema.ts";
 
 /** These have connections of their own, so that a burst of claims or a large snapshot does not delay replication. */
@@ -23,6 +24,7 @@ const SWEEP_MS = 60_000;
 const SWEEP_CALLS_MAX = 1000;
 
 export class Era {
+  readonly name: string;
   readonly #database: Database;
   /** An expression that is NULL after a restart: files that were copied after a clean stop have the same row in `era`. */
   readonly #id: string;
@@ -39,6 +41,7 @@ export class Era {
 
   constructor(database: Database, { era, startedAt }: Joined) {
     this.#database = database;
+    this.name = `${era} ${Date.parse(startedAt)}`;
     this.#id = `CASE WHEN pg_postmaster_start_time() = '${startedAt}' THEN '${era.replaceAll(/[^\w-]/g, "")}' END`;
   }
 
@@ -57,7 +60,13 @@ export class Era {
       isSlow = false,
       lockMs,
       confirms = false,
-    }: { readonly isSlow?: boolean; readonly confirms?: boolean; readonly lockMs?: number | undefined },
+      records,
+    }: {
+      readonly isSlow?: boolean;
+      readonly confirms?: boolean;
+      readonly lockMs?: number | undefined;
+      readonly records?: RecordChanges | undefined;
+    },
   ): Promise<Rows> {
     if (this.#ended !== undefined) throw this.#ended;
     // A statement without parameters is one message instead of five, and a server polls all the time.
@@ -66,9 +75,15 @@ export class Era {
     // Arguments are evaluated before the function, and the select list after it.
     const before = lockMs === undefined ? "" : ` || left(set_config('lock_timeout', '${Math.ceil(lockMs)}', true), 0)`;
     const after = confirms ? CONFIRMING : UNFLUSHED.has(name) ? WITHOUT_WAIT : "";
-    const text = `SELECT *${after} FROM ${this.#database.schema}.${name}(${[this.#id + before, ...list].join(", ")}) r`;
+    const call = `${this.#database.schema}.${name}(${[this.#id + before, ...list].join(", ")})`;
+    const [clause, further = []] =
+      records === undefined ? [] : withRecords(this.#database.schema, call, values.length, records);
+    const text = clause === undefined ? `SELECT *${after} FROM ${call} r` : `${clause} SELECT *${after} FROM r`;
     try {
-      const rows = await this.#database.ask(text, isInline ? [] : values, { isUrgent: URGENT.has(name), isSlow });
+      const rows = await this.#database.ask(text, isInline ? [] : [...values, ...further], {
+        isUrgent: URGENT.has(name),
+        isSlow,
+      });
       if (performance.now() - this.#sweptAt > SWEEP_MS) void this.#sweep();
       return rows;
     } catch (error) {
@@ -78,12 +93,14 @@ export class Era {
   }
 
   /** Returns the heads once the append is durable. That takes one statement, unless others would wait for its locks. */
-  async append(values: readonly unknown[], { lockMs, isContended }: SharedAppend): Promise<unknown> {
+  async append(values: readonly unknown[], { lockMs, isContended, records }: SharedAppend): Promise<unknown> {
     const [met, startedAt] = [this.#met, performance.now()];
     const confirms = this.#appendMs < (isContended === true ? FAST_COMMIT_MS : SLOW_COMMIT_MS);
     try {
-      const [[heads, snapshot] = []] = await this.run("append", values, { lockMs, confirms });
-      if (confirms && heads !== null) this.#note(met, snapshot as string);
+      const [[heads, snapshot] = []] = await this.run("append", values, { lockMs, confirms, records });
+      const hasWritten =
+        heads !== null || records?.changes.some(({ body, part }) => body && part === undefined) === true;
+      if (confirms && hasWritten) this.#note(met, snapshot as string);
       else await this.owe().confirm();
       return heads;
     } finally {

@@ -98,6 +98,10 @@ class PostgresJournal implements Shared.SharedJournal {
     await database?.close();
   }
 
+  get era(): string | undefined {
+    return this.#joined?.era.name;
+  }
+
   /** A method with several statements reads this once, so that all of them run in the same era. */
   get #era(): Era {
     if (this.#joined === undefined) throw this.#notOpen();
@@ -126,7 +130,7 @@ class PostgresJournal implements Shared.SharedJournal {
     ...options
   }: Shared.SharedAppend): Promise<ReadonlyMap<string, number>> {
     const [era, { me }] = [this.#era, this.#feed];
-    if (parts.length + claims.length === 0 && notes.length > 0) {
+    if (parts.length + claims.length === 0 && notes.length > 0 && options.records === undefined) {
       const keys = arrayOf(notes.map(({ key }) => key));
       await era.call("tell", me, keys, ...slices(notes.map((note) => encodeNotes([note]))));
       return new Map();

@@ -1,0 +1,71 @@
+// Remembers who has written, until the commit of the write stores that.
+import type { Dot } from "@coppice/crdt";
+import type { Core } from "../core/core.ts";
+import type { Group } from "../core/directory/group.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
+import type { UserWrite } from "../core/permissions/check.ts";
+import type { Feed } from "../node/feed.ts";
+import { USERS, type UserNote, foldNotes, newTag } from "./records.ts";
+import type { UserRecord } from "./source.ts";
+
+interface Waiting {
+  /** The same for each attempt of the commit. */
+  readonly tag: string;
+  readonly groups: Map<string, { readonly note: UserNote; readonly engine: GroupEngine | undefined }[]>;
+}
+
+export class Authors {
+  readonly #core: Core;
+  readonly #feeds: readonly Feed[];
+  /** By the ticket of the commit. */
+  readonly #waiting = new Map<number, Waiting>();
+
+  constructor(core: Core, feeds: readonly Feed[]) {
+    this.#core = core;
+    this.#feeds = feeds;
+  }
+
+  /** Call in the tick of the write. */
+  wrote(group: Group, { user, keys, isDeletion }: UserWrite, event: Dot | undefined): void {
+    const { key, engine } = group;
+    if (!this.#feeds.some((feed) => key.startsWith(feed["~sink"].selection))) return;
+    const { pipeline } = this.#core;
+    // A storage in memory would otherwise get no commit.
+    const ticket = pipeline.ticket(this.#core.durabilityOf(group) === "snapshot");
+    let waiting = this.#waiting.get(ticket);
+    if (waiting === undefined) {
+      this.#waiting.set(ticket, (waiting = { tag: newTag(), groups: new Map() }));
+      const drop = (): void => void this.#waiting.delete(ticket);
+      pipeline.whenCommitted(ticket, drop, drop);
+    }
+    const note: UserNote = {
+      id: user.id,
+      // The keys of an encrypted group must not be stored in the clear.
+      keys: isDeletion || (keys.length > 0 && group.typeName !== "sealed") ? keys : undefined,
+      isDeletion,
+      epoch: group.epoch - (isDeletion ? group.epoch % 2 : 0),
+      event: event && { actor: event.actor, seq: event.seq },
+    };
+    const writes = waiting.groups.get(key);
+    if (writes === undefined) waiting.groups.set(key, [{ note, engine }]);
+    else writes.push({ note, engine });
+  }
+
+  /** The notes for a commit, without refused writes. `epochOf` gives the epoch that it stores of a group, or 0. */
+  recordsOf(ticket: number, epochOf: (key: string) => number): UserRecord[] {
+    const { tag = "", groups = [] } = this.#waiting.get(ticket) ?? {};
+    const { refusalOf } = this.#core.pipeline;
+    const records: UserRecord[] = [];
+    for (const [key, writes] of groups) {
+      const counted = writes.filter(
+        ({ note: { epoch, event }, engine }) =>
+          epoch <= epochOf(key) && !(engine && event && refusalOf?.(engine, [event])),
+      );
+      if (counted.length === 0) continue;
+      const body = foldNotes(counted.map(({ note }) => note));
+      for (const { name, "~sink": sink } of this.#feeds)
+        if (key.startsWith(sink.selection)) records.push({ feed: name, kind: USERS, key, tag, body });
+    }
+    return records;
+  }
+}

@@ -1,0 +1,263 @@
+// Competes for the claim of one feed, and delivers while it has it.
+import { decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
+import { abortable, withTimeout } from "@coppice/storage/basics";
+import { Bucket } from "../core/peers/peer-meter.ts";
+import { closed } from "../error.ts";
+import type { FeedStatus, FeedVersion } from "../node/feed.ts";
+import type { FeedEnvironment } from "./capture.ts";
+import { Delivery } from "./delivery.ts";
+import { Ledger, writeAll } from "./ledger.ts";
+import { USERS, doubtOf, newTag } from "./records.ts";
+import { LEASE_MS } from "./source.ts";
+
+const TICK_MS = 1000;
+/** After a failover or restore, other servers let the last consumer go first: it knows what the sink has. */
+const YIELD_MS = 3000;
+/** Doubts of other servers are rare, and the list may be long. */
+const DOUBTS_PER_MS = 1;
+const NOTICES_BURST = 5;
+
+/** The time for which this node has the claim. */
+interface Term {
+  readonly ledger: Ledger;
+  readonly delivery: Delivery;
+  readonly end: AbortController;
+  claimedAt: number;
+  doubtsReadAt: number;
+  needsScan: boolean;
+  isScanned: boolean;
+  isBusy: boolean;
+}
+
+export class Consumer {
+  readonly #environment: FeedEnvironment;
+  readonly #notices = new Bucket(1 / 10_000, NOTICES_BURST);
+  /** Doubts that are not stored yet. */
+  readonly #doubts = new Set<string>();
+  #owner = newTag();
+  #term: Term | undefined;
+  /** The ledger of this server's last term, until another has begun; and whether this generation was compared with it. */
+  #witness: Ledger | undefined;
+  #isCompared = true;
+  #generation = 0;
+  #position = 0;
+  #yieldsUntil = 0;
+  #timer: ReturnType<typeof setInterval> | undefined;
+  #isTicking = false;
+  #isStopped = false;
+  #delivered = 0;
+  #failures = 0;
+  #error: { readonly message: string; readonly at: number } | undefined;
+
+  constructor(environment: FeedEnvironment) {
+    this.#environment = environment;
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => void this.#tick(), TICK_MS);
+    this.#timer.unref?.();
+    void this.#tick();
+  }
+
+  /** Does not wait for the handler, whose batch is delivered again. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    clearInterval(this.#timer);
+    await this.#resign();
+  }
+
+  changed(key: string): void {
+    this.#term?.delivery.add(key);
+  }
+
+  missed(): void {
+    if (this.#term !== undefined) this.#term.needsScan = true;
+  }
+
+  status(): FeedStatus {
+    const now = performance.now();
+    const all = this.#term?.delivery.backlog.all;
+    let [oldest, failing] = [now, 0];
+    for (const { since, failures } of all?.values() ?? []) {
+      oldest = Math.min(oldest, since);
+      if (failures > 0) failing++;
+    }
+    const error = this.#error;
+    return {
+      name: this.#environment.name,
+      isActive: this.#term?.isScanned === true,
+      pending: all?.size ?? 0,
+      failing,
+      lagMs: Math.round(now - oldest),
+      delivered: this.#delivered,
+      failures: this.#failures,
+      ...(error &&
+        (failing > 0 || this.#term?.isScanned === false || now - error.at < 2 * TICK_MS) && { error: error.message }),
+    };
+  }
+
+  async #tick(): Promise<void> {
+    if (this.#isTicking) return;
+    this.#isTicking = true;
+    try {
+      await this.#claim();
+      if (this.#term?.isBusy === false) void this.#maintain(this.#term);
+    } catch (error) {
+      this.#failed(error);
+    } finally {
+      this.#isTicking = false;
+    }
+  }
+
+  async #claim(): Promise<void> {
+    const { name, source, sink } = this.#environment;
+    if (this.#generation !== source.generation) {
+      this.#generation = source.generation;
+      this.#isCompared = false;
+      await this.#resign();
+      if (this.#witness === undefined) this.#yieldsUntil = performance.now() + YIELD_MS;
+    }
+    if (!this.#isCompared) for (const key of (await this.#witness?.forgotten()) ?? []) this.#doubts.add(key);
+    this.#isCompared = true;
+    await this.#storeDoubts();
+    const [startedAt, owner] = [performance.now(), this.#owner];
+    if (startedAt < this.#yieldsUntil || this.#isStopped) return;
+    const answer = await source.claim(name, owner, sink.selection);
+    if (this.#isStopped) return await source.release(name, owner);
+    if (this.#generation !== source.generation) return;
+    // After an expiry, another server may have had a whole term in between.
+    if (answer !== "claimed" || (this.#term !== undefined && !this.#isClaimed(this.#term))) {
+      await this.#resign();
+      if (answer === "busy") this.#witness = undefined;
+      return;
+    }
+    this.#term ??= this.#begin();
+    this.#term.claimedAt = startedAt;
+  }
+
+  #isClaimed({ claimedAt }: Term): boolean {
+    return this.#environment.source.isExclusive || performance.now() - claimedAt < LEASE_MS;
+  }
+
+  async #storeDoubts(): Promise<void> {
+    const { name, source } = this.#environment;
+    const keys = [...this.#doubts];
+    this.#doubts.clear();
+    try {
+      await writeAll(
+        source,
+        keys.map((key) => doubtOf(name, key)),
+      );
+    } catch (error) {
+      for (const key of keys) this.#doubts.add(key);
+      throw error;
+    }
+  }
+
+  #begin(): Term {
+    const { name, source } = this.#environment;
+    const [ledger, end, { generation }] = [new Ledger(name, source, this.#owner), new AbortController(), source];
+    const delivery = new Delivery({
+      ...this.#environment,
+      ledger,
+      ended: end.signal,
+      isClaimed: () => generation === source.generation && this.#isClaimed(term),
+      succeeded: (changes) => void (this.#delivered += changes),
+      failed: (error, key) => generation === source.generation && this.#failed(error, key),
+      doubt: (keys) => keys.forEach((key) => this.#doubts.add(key)),
+    });
+    const progress = { claimedAt: 0, doubtsReadAt: 0, needsScan: true, isScanned: false, isBusy: false };
+    const term: Term = { ledger, delivery, end, ...progress };
+    return term;
+  }
+
+  async #resign(): Promise<void> {
+    const [term, owner] = [this.#term, this.#owner];
+    if (term === undefined) return;
+    [this.#term, this.#owner] = [undefined, newTag()];
+    this.#position = Math.max(this.#position, term.ledger.position);
+    if (term.ledger.isComplete) this.#witness = term.ledger;
+    term.end.abort(this.#isStopped ? closed() : new Error("this server no longer delivers the feed"));
+    // Otherwise it expires.
+    await this.#environment.source.release(this.#environment.name, owner).catch(() => {});
+  }
+
+  /** Runs beside the renewals, because it may take longer than a claim lasts. */
+  async #maintain(term: Term): Promise<void> {
+    const { ledger, delivery } = term;
+    term.isBusy = true;
+    try {
+      await delivery.fold();
+      if (!ledger.isComplete) await this.#load(term);
+      if (term.needsScan) await this.#scan(term);
+      if (performance.now() - term.doubtsReadAt < ledger.doubts.size / DOUBTS_PER_MS) return;
+      for (const key of await ledger.readDoubts()) delivery.add(key);
+      term.doubtsReadAt = performance.now();
+    } catch (error) {
+      if (!term.end.signal.aborted) this.#failed(error);
+    } finally {
+      term.isBusy = false;
+    }
+  }
+
+  async #load({ ledger, delivery, end }: Term): Promise<void> {
+    const { name, source, driver } = this.#environment;
+    for (const { key } of await source.list(name, USERS)) delivery.add(key);
+    const held = await this.#askSink(end.signal);
+    await ledger.load(
+      Math.max(this.#position, Math.floor(driver.options.now()) * 1000),
+      held,
+      this.#witness !== undefined,
+    );
+    end.signal.throwIfAborted();
+    this.#witness = undefined;
+    for (const key of ledger.doubts.keys()) delivery.add(key);
+    delivery.wake();
+  }
+
+  async #askSink(ended: AbortSignal): Promise<FeedVersion[] | undefined> {
+    const { versions, timeoutMs, selection } = this.#environment.sink;
+    if (versions === undefined) return undefined;
+    const late = (): Error => new Error(`versions gave no answer within ${timeoutMs} ms (timeoutMs)`);
+    const held = [
+      ...(await withTimeout(timeoutMs, late, [ended], (signal) =>
+        abortable(Promise.resolve(versions(signal)), signal),
+      )),
+    ];
+    if (held.some(({ version, position }) => typeof version !== "string" || !Number.isSafeInteger(position)))
+      throw new TypeError(
+        "versions must return { group, version, position } as they were delivered; position is a number",
+      );
+    return held.filter(({ group }) => encodeGroupId(group).startsWith(selection));
+  }
+
+  async #scan(term: Term): Promise<void> {
+    const { source, sink } = this.#environment;
+    const { ledger, delivery } = term;
+    const vanished = new Set(ledger.delivered.keys());
+    term.needsScan = false;
+    try {
+      await source.scan(sink.selection, ledger.delivered, (key, isSame) => {
+        vanished.delete(key);
+        if (!isSame) delivery.add(key);
+      });
+    } catch (error) {
+      term.needsScan = true;
+      throw error;
+    }
+    for (const key of vanished) delivery.add(key);
+    term.isScanned = true;
+  }
+
+  #failed(error: unknown, key?: string): void {
+    if (this.#isStopped) return;
+    const { name, driver } = this.#environment;
+    const group = key === undefined ? undefined : decodeGroupKey(key);
+    const reason = error instanceof Error ? error.message : String(error);
+    const message = group === undefined ? reason : `group ${formatGroupId(group)}: ${reason}`;
+    this.#failures++;
+    this.#error = { message, at: performance.now() };
+    if (this.#notices.take(1, performance.now()))
+      driver.notice("FEED_FAILED", `the feed ${name} will try again: ${message}`, group === undefined ? {} : { group });
+  }
+}

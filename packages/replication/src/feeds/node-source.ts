@@ -1,0 +1,111 @@
+// Keeps the records of feeds as notes of their groups, named kind + the feed's name in hexadecimal + `.` + tag.
+import { type GroupNote, decodeGroupKey, encodeGroupId } from "@coppice/storage";
+import { nextTurn } from "@coppice/storage/basics";
+import { bytesToHex, encodeJson, utf8ToBytes } from "../bytes.ts";
+import type { Driver } from "../node/driver.ts";
+import type { Authors } from "./authors.ts";
+import { type FeedRecord, type RecordKind, USERS, decodeBody } from "./records.ts";
+import type { FeedSource, SourceEvents, UserRecord } from "./source.ts";
+import { versionOf } from "./versions.ts";
+
+const SLICE_GROUPS = 2000;
+const MARK = { head: 0, holds: (): boolean => true };
+
+export class NodeSource implements FeedSource {
+  readonly isExclusive: boolean = true;
+  readonly generation: number = 0;
+  readonly era: undefined = undefined;
+  readonly #driver: Driver;
+  /** A copy of the stored notes of users, by feed and group, and then by tag. It saves a scan for each delivery. */
+  readonly #users = new Map<string, Map<string, UserRecord>>();
+  readonly #hexNames = new Map<string, string>();
+
+  constructor(driver: Driver) {
+    this.#driver = driver;
+  }
+
+  /** Adds the notes of users to each commit, and reports changes. */
+  attach(authors: Authors, events: SourceEvents): void {
+    const { table, role, pipeline } = this.#driver.core;
+    table.changeListeners.add((key) => events.changed(key));
+    const former = role.committing?.bind(role);
+    role.committing = (commit) => {
+      former?.(commit);
+      const records = authors.recordsOf(pipeline.ticket(false), () => Infinity);
+      if (records.length === 0) return;
+      for (const record of records) commit.changes.notes.push(this.#noteOf(record));
+      commit.changes.afterwards.push(() => {
+        this.#copy(records);
+        for (const { key } of records) events.changed(key);
+      });
+    };
+  }
+
+  /** The lock of the storage excludes other consumers. */
+  async claim(): Promise<"claimed"> {
+    return "claimed";
+  }
+
+  async release(): Promise<void> {}
+
+  async list<Body>(feed: string, kind: RecordKind): Promise<FeedRecord<Body>[]> {
+    const prefix = this.#prefixOf(feed, kind);
+    const records = (await this.#driver.listNotes(kind))
+      .filter(({ name }) => name.startsWith(prefix))
+      .map(({ id, name, bytes }) => {
+        return { feed, kind, key: encodeGroupId(id), tag: name.slice(prefix.length), body: decodeBody(bytes) as Body };
+      });
+    this.#copy(records);
+    return records;
+  }
+
+  async users(feed: string, keys: readonly string[]): Promise<UserRecord[]> {
+    return keys.flatMap((key) => [...(this.#users.get(`${feed} ${key}`)?.values() ?? [])]);
+  }
+
+  async write(records: readonly FeedRecord[]): Promise<void> {
+    await this.#driver.storage.commit({ notes: records.map((record) => this.#noteOf(record)) });
+    this.#copy(records);
+  }
+
+  async scan(...[selection, delivered, found]: Parameters<FeedSource["scan"]>): Promise<void> {
+    const { groups } = this.#driver.core;
+    for (const [index, key] of [...groups.keys()].filter((each) => each.startsWith(selection)).entries()) {
+      const group = groups.view(key);
+      found(key, group?.hasJournalTail === false && versionOf(group) === delivered.get(key)?.version);
+      if (index % SLICE_GROUPS === SLICE_GROUPS - 1) await nextTurn();
+    }
+  }
+
+  find<Result>(_key: string, _signal: AbortSignal, use: () => Promise<Result>): Promise<Result> {
+    return use();
+  }
+
+  mark(): ReturnType<FeedSource["mark"]> {
+    return MARK;
+  }
+
+  async sync(): Promise<void> {
+    await this.#driver.storage.sync();
+  }
+
+  #copy(records: readonly FeedRecord[]): void {
+    for (const record of records) {
+      if (record.kind !== USERS) continue;
+      const place = `${record.feed} ${record.key}`;
+      const tags = this.#users.get(place) ?? new Map<string, UserRecord>();
+      if (record.body !== undefined) this.#users.set(place, tags.set(record.tag, record as UserRecord));
+      else if (tags.delete(record.tag) && tags.size === 0) this.#users.delete(place);
+    }
+  }
+
+  #prefixOf(feed: string, kind: RecordKind): string {
+    if (!this.#hexNames.has(feed)) this.#hexNames.set(feed, bytesToHex(utf8ToBytes(feed)));
+    return `${kind}${this.#hexNames.get(feed)}.`;
+  }
+
+  #noteOf({ feed, kind, key, tag, body }: FeedRecord): GroupNote {
+    const bytes = body === undefined ? undefined : encodeJson(body);
+    return { id: decodeGroupKey(key), name: this.#prefixOf(feed, kind) + tag, bytes };
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * What a feed stores. Bodies are JSON.
+ *
+ * | kind | one for each     | body                                                         |
+ * |------|------------------|--------------------------------------------------------------|
+ * | `d`  | group            | `Delivered`: the state that the sink has acknowledged        |
+ * | `u`  | group and commit | a list of `UserNote`s                                        |
+ * | `x`  | doubt            | `true`: the sink may hold anything of the group              |
+ * | `f`  | feed             | `FeedState`                                                  |
+ */
+import type { Dot } from "@coppice/crdt";
+import { bytesToHex, randomBytes } from "../bytes.ts";
+import type { FeedUser } from "../node/feed.ts";
+
+export const DELIVERED: RecordKind = "d";
+export const USERS: RecordKind = "u";
+export const DOUBT: RecordKind = "x";
+export const STATE: RecordKind = "f";
+export type RecordKind = "d" | "u" | "x" | "f";
+const USER_KEYS_MAX = 1000;
+
+export interface FeedRecord<Body = unknown> {
+  readonly feed: string;
+  readonly kind: RecordKind;
+  /** The key of a group. */
+  readonly key: string;
+  /** Distinguishes the records of one group. Records with a tag never change. */
+  readonly tag: string;
+  /** Undefined removes the record. */
+  readonly body: Body;
+}
+
+export interface Delivered {
+  readonly version: string;
+  /** In a fleet, that version includes the journal up to here. */
+  readonly head: number;
+}
+
+export interface FeedState {
+  /** No position that was delivered is higher. */
+  readonly ceiling: number;
+  /** The era of the fleet's database in which the sink was last known not to be ahead. */
+  readonly era: string | undefined;
+}
+
+export interface UserNote extends FeedUser {
+  /** The user's last write, or the epoch of the deletion. */
+  readonly epoch: number;
+  readonly event: Dot | undefined;
+}
+
+const PROCESS = bytesToHex(randomBytes(8));
+let tags = 0;
+
+export function newTag(): string {
+  return PROCESS + (tags++).toString(36).padStart(8, "0");
+}
+
+export function removal(record: FeedRecord): FeedRecord {
+  return { ...record, body: undefined };
+}
+
+export function doubtOf(feed: string, key: string): FeedRecord {
+  return { feed, kind: DOUBT, key, tag: newTag(), body: true };
+}
+
+const decoder = new TextDecoder();
+
+export function decodeBody(bytes: Uint8Array | undefined): unknown {
+  return JSON.parse(decoder.decode(bytes));
+}
+
+/** One note for each user. */
+export function foldNotes(notes: readonly UserNote[]): UserNote[] {
+  const users = new Map<string, { last: UserNote; keys: Set<string> | undefined; isDeletion: boolean }>();
+  for (const note of notes) {
+    const user = users.get(note.id) ?? { last: note, keys: new Set<string>(), isDeletion: false };
+    users.set(note.id, user);
+    user.last = note;
+    user.isDeletion ||= note.isDeletion;
+    for (const key of note.keys ?? []) user.keys?.add(key);
+    if (note.keys === undefined || (user.keys?.size ?? 0) > USER_KEYS_MAX) user.keys = undefined;
+  }
+  return Array.from(users.values(), ({ last, keys, isDeletion }) => ({ ...last, keys: keys && [...keys], isDeletion }));
+}

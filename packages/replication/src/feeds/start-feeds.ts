@@ -1,0 +1,122 @@
+// `createNode` with the option `feeds`.
+import { createMemberStore, encodeGroupPrefix } from "@coppice/storage";
+import { abortable } from "@coppice/storage/basics";
+import type { SharedJournal } from "@coppice/storage/fleet";
+import { startFleetNode } from "../fleet/start-fleet.ts";
+import { MemberInquiries } from "../member/member-inquiries.ts";
+import { MemberRole } from "../member/member-role.ts";
+import { createGuard, reportWhenStored } from "../member/node-guard.ts";
+import { NodeServices } from "../member/node-services.ts";
+import { Node } from "../member/node.ts";
+import { UserWrites } from "../member/user-writes.ts";
+import type { Feed } from "../node/feed.ts";
+import type { LocalRole } from "../node/local-role.ts";
+import { type NodeOptions, resolveOptions } from "../node/node-options.ts";
+import { resolveStorage } from "../node/node-storage.ts";
+import { startNode } from "../node/start-node.ts";
+import { invalid } from "../option-checks.ts";
+import { Authors } from "./authors.ts";
+import { Consumer } from "./consumer.ts";
+import { FleetSource } from "./fleet-source.ts";
+import { NodeSource } from "./node-source.ts";
+import type { FeedSource, SourceEvents } from "./source.ts";
+
+/** How long a closing server waits to hand its feeds over. */
+const RELEASE_MS = 1000;
+
+export async function startFeedNode(options: NodeOptions, signal: AbortSignal | undefined): Promise<Node> {
+  const feeds = checkFeeds(options);
+  const consumers: Consumer[] = [];
+  const events: SourceEvents = {
+    changed: (key) => consumers.forEach((consumer) => consumer.changed(key)),
+    missed: () => consumers.forEach((consumer) => consumer.missed()),
+  };
+  const attach = (node: Node, services: NodeServices<LocalRole>, source: FeedSource): Authors => {
+    const { driver } = services.role;
+    for (const { name, "~sink": sink } of feeds) {
+      if (sink.type !== undefined) driver.core.register(sink.type);
+      consumers.push(new Consumer({ name, sink, node, driver, source }));
+    }
+    return connect(services, feeds, consumers);
+  };
+  const { fleet } = options;
+  const own: Partial<SharedJournal> = {};
+  const started = await (fleet === undefined
+    ? startNode(
+        { ...options, storage: await resolveStorage(options.storage) },
+        createMemberStore,
+        async (parts) => {
+          if (parts.storage.listNotes === undefined) throw invalid("feeds need a storage that has listNotes");
+          const services = new NodeServices(parts.storage, (hooks, all) => new MemberRole(parts, hooks, all));
+          const [node, source] = [
+            new Node(services, new MemberInquiries(services)),
+            new NodeSource(services.role.driver),
+          ];
+          source.attach(attach(node, services, source), events);
+          return { node, role: services.role };
+        },
+        signal,
+      )
+    : startFleetNode(options, overlay(fleet, own), signal, (node, services) => {
+        const source = new FleetSource(services.role.driver, services.role.fleet);
+        Object.assign(own, source.observe(fleet, attach(node, services, source), events));
+      }));
+  for (const consumer of consumers) consumer.start();
+  return started;
+}
+
+/** Call before the role starts, so that no user's write is missed. */
+function connect(services: NodeServices<LocalRole>, feeds: readonly Feed[], consumers: readonly Consumer[]): Authors {
+  const { role } = services;
+  const { driver } = role;
+  const authors = new Authors(driver.core, feeds);
+  services.feedStatus = () => consumers.map((consumer) => consumer.status());
+  services.guard = createGuard(driver, (group, write, event) => {
+    authors.wrote(group, write, event);
+    if (driver.options.access?.onWrite !== undefined) reportWhenStored(driver, group, write, event);
+  });
+  services.userWrites = new UserWrites(driver, services.guard);
+  services.userWrites.onDeleting = (group, user) =>
+    authors.wrote(group, { user, group: group.id, keys: [], isDeletion: true }, undefined);
+  let released: Promise<unknown> = Promise.resolve();
+  driver.onStop(() => void (released = Promise.all(consumers.map((consumer) => consumer.stop()))));
+  const leave = role.leave.bind(role);
+  role.leave = (isClean) =>
+    leave(isClean).finally(() => abortable(released, AbortSignal.timeout(RELEASE_MS)).catch(() => {}));
+  return authors;
+}
+
+function overlay(journal: SharedJournal, own: Partial<SharedJournal>): SharedJournal {
+  return new Proxy(Object(journal) as SharedJournal, {
+    get(target, name) {
+      const member: unknown = Reflect.get(own, name) ?? Reflect.get(target, name);
+      return typeof member === "function" ? (member.bind(target) as unknown) : member;
+    },
+  });
+}
+
+function checkFeeds(options: NodeOptions): readonly Feed[] {
+  const { feeds } = options;
+  if (!Array.isArray(feeds) || feeds.some((feed?: Feed) => feed?.["~sink"] === undefined))
+    throw invalid("feeds must be a list of results of changeFeed");
+  if (options.credential !== undefined || options.tabs !== undefined)
+    throw invalid("feeds cannot be combined with credential or tabs: give them to the server");
+  const { policy, policies, groupPolicies } = resolveOptions(options);
+  const domains = [...policies].map(([name, own]) => [name === "" ? "s" : encodeGroupPrefix([name]), own] as const);
+  const layers = [["", policy] as const, ...domains, ...groupPolicies].toSorted(([a], [b]) => a.length - b.length);
+  const names = new Set<string>();
+  for (const {
+    name,
+    "~sink": { selection },
+  } of feeds as readonly Feed[]) {
+    if (names.has(name)) throw invalid(`two feeds have the name ${name}`);
+    names.add(name);
+    const nearest = layers.findLast(([start]) => selection.startsWith(start));
+    const below = layers.filter(([start]) => start.startsWith(selection) && start !== selection);
+    if ([nearest, ...below].some((layer) => layer?.[1].durability === "snapshot"))
+      throw invalid(
+        `the feed ${name} covers groups with durability "snapshot", whose writes a crash can undo; use "log"`,
+      );
+  }
+  return feeds as readonly Feed[];
+}

@@ -1,0 +1,79 @@
+// What a node needs of a change feed. The code is in `feeds/`, which only nodes with feeds load.
+import type { AnyCrdtType } from "@coppice/crdt";
+import type { GroupId } from "@coppice/storage";
+import type { BaseNode } from "./base-node.ts";
+
+/** What one user has done to a group through this node or fleet. */
+export interface FeedUser<Key = string> {
+  readonly id: string;
+  /** The keys that the user has written or removed. Undefined if they are unknown, or more than 1 000. */
+  readonly keys: readonly Key[] | undefined;
+  /** Whether the user has deleted the group. */
+  readonly isDeletion: boolean;
+}
+
+/** The state of a group that a sink holds. */
+export interface FeedVersion {
+  readonly group: GroupId;
+  /** Equal for equal contents of the group. It has no order. */
+  readonly version: string;
+  /** A safe integer that rises with each change of a feed. A sink ignores a change with a lower position than it has for the group. */
+  readonly position: number;
+}
+
+/** How a group differs from the last change that was acknowledged. */
+export interface FeedChange<Key = string> extends FeedVersion {
+  /** Odd while the group exists, otherwise even. A restore can lower it. */
+  readonly epoch: number;
+  /** The keys that may have changed or been removed. If undefined, replace everything of this group. */
+  readonly keys: readonly Key[] | undefined;
+  /** Whether the group was deleted, or has vanished in a restore. `keys` is undefined then. */
+  readonly isDeletion: boolean;
+  /** The users who have written. Writes of the program itself and of other members have none. */
+  readonly users: readonly FeedUser<Key>[];
+}
+
+/** The progress of a feed at one node. Counts begin with the process. */
+export interface FeedStatus {
+  readonly name: string;
+  /** Whether this node delivers. In a fleet one server does, and the others report no backlog. */
+  readonly isActive: boolean;
+  /** Groups that wait for delivery. */
+  readonly pending: number;
+  /** Those of them whose last delivery failed. */
+  readonly failing: number;
+  /** How long the oldest of them has waited at this node, in milliseconds. */
+  readonly lagMs: number;
+  /** Acknowledged changes. */
+  readonly delivered: number;
+  /** Failed attempts. */
+  readonly failures: number;
+  /** The last failure, until nothing fails any more. */
+  readonly error?: string;
+}
+
+/** A result of `changeFeed` in `coppice/feeds`, for the option `feeds`. */
+export interface Feed {
+  readonly name: string;
+  /** @internal For the other packages of this project. */
+  readonly "~sink": FeedSink;
+}
+
+/** @internal For the other packages of this project. */
+export interface FeedSink {
+  /** How the keys of its groups begin. */
+  readonly selection: string;
+  /** The type with which groups are opened; by default they are only loaded. */
+  readonly type: AnyCrdtType | undefined;
+  readonly timeoutMs: number;
+  /** The limit for one call of `deliver`. */
+  readonly callMs: number;
+  readonly batchSize: number;
+  readonly versions: ((signal: AbortSignal) => Iterable<FeedVersion> | Promise<Iterable<FeedVersion>>) | undefined;
+  /** Copies what is to be delivered, while the state is that of the change. The users are known only later. */
+  read(
+    change: Omit<FeedChange, "users">,
+    content: { readonly type: AnyCrdtType; readonly state: unknown; readonly isReadable: boolean } | undefined,
+  ): (users: readonly FeedUser[]) => unknown;
+  deliver(changes: unknown[], node: BaseNode, signal: AbortSignal): unknown;
+}

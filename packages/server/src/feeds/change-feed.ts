@@ -1,0 +1,112 @@
+// Defines feeds, and asks a node about them.
+import type { CompleteRow, TableDefinition } from "@coppice/collections";
+import type { StructFields } from "@coppice/crdt";
+import {
+  type Feed,
+  type FeedChange,
+  type FeedStatus,
+  type Node,
+  ReplicationError,
+  type SignalOptions,
+} from "@coppice/replication";
+import { type FeedSink, NodeInternals, forgetFeed } from "@coppice/replication/internal";
+import { type GroupId, encodeGroupPrefix } from "@coppice/storage";
+import { abortable, checkNames } from "@coppice/storage/basics";
+import type { FeedOptions, GroupFeedOptions, TableFeedOptions } from "./options.ts";
+import { tableReader } from "./table-changes.ts";
+import { type Outgoing, groupOutgoing, tableOutgoing } from "./webhook-bodies.ts";
+import { webhook } from "./webhook.ts";
+
+type AnyOptions = FeedOptions<never> & { readonly table?: TableDefinition; readonly prefix?: GroupId };
+
+const OPTIONS: Record<keyof AnyOptions, true> = {
+  name: true,
+  table: true,
+  prefix: true,
+  handle: true,
+  url: true,
+  secret: true,
+  bodyBytesMax: true,
+  versions: true,
+  timeoutMs: true,
+  batchSize: true,
+};
+
+/**
+ * Defines a feed of a table for the option `feeds` of `createNode`. Each stored change reaches the feed at least once, also
+ * after a crash. Intermediate states may be skipped. Throws `INVALID_OPTIONS`.
+ */
+export function changeFeed<Input, Row, Key, Fields extends StructFields, IndexName extends string, Last>(
+  options: TableFeedOptions<TableDefinition<Input, Row, Key, Fields, IndexName, Last>, CompleteRow<Row, Fields>, Key>,
+): Feed;
+/** Defines a feed of the groups below a prefix. Throws `INVALID_OPTIONS` or `INVALID_GROUP_ID`. */
+export function changeFeed(options: GroupFeedOptions): Feed;
+export function changeFeed(options: AnyOptions): Feed {
+  checkNames("changeFeed", options, OPTIONS, invalid);
+  const { name, table, prefix, handle, url, secret, versions } = options;
+  const { timeoutMs = 15_000, batchSize = 100, bodyBytesMax = 100_000 } = options;
+  checkName(name);
+  const refuse = (reason: string): Error => invalid(`the feed ${name}: ${reason}`);
+  if ((table === undefined) === (prefix === undefined)) throw refuse("give either table or prefix");
+  if (table !== undefined && typeof table?.type?.apply !== "function")
+    throw refuse("table must be a result of defineTable");
+  if (
+    url === undefined
+      ? typeof handle !== "function" || (secret ?? options.bodyBytesMax) !== undefined
+      : handle !== undefined
+  )
+    throw refuse("give either a function handle, or url and secret");
+  if (versions !== undefined && typeof versions !== "function") throw refuse("versions must be a function");
+  for (const [option, value, min, max] of [
+    ["timeoutMs", timeoutMs, 1, 2 ** 31 - 1],
+    ["batchSize", batchSize, 1, 1000],
+    ["bodyBytesMax", bodyBytesMax, 16_384, 2 ** 28],
+  ] as const) {
+    if (!Number.isInteger(value) || value < min || value > max)
+      throw refuse(`${option} must be an integer from ${min} to ${max}, not ${JSON.stringify(value)}`);
+  }
+  const below = table === undefined ? (prefix as GroupId) : [table.name];
+  const selection = Array.isArray(below) && below.length === 0 ? "" : encodeGroupPrefix(below);
+  const common = { selection, type: table?.type, timeoutMs, batchSize, versions };
+  if (url !== undefined) {
+    const post = webhook({ name, url, secret, timeoutMs, bodyBytesMax }, refuse);
+    const deliver: FeedSink["deliver"] = (changes, _, signal) => post(changes as Outgoing[], signal);
+    // Each request has its own timeout, and a large group takes many.
+    return {
+      name,
+      "~sink": { ...common, callMs: Infinity, read: table ? tableOutgoing(table) : groupOutgoing, deliver },
+    };
+  }
+  const read: FeedSink["read"] = table
+    ? tableReader(table)
+    : (change) =>
+        (users): FeedChange => ({ ...change, users });
+  return { name, "~sink": { ...common, callMs: timeoutMs, read, deliver: handle as unknown as FeedSink["deliver"] } };
+}
+
+/** Returns the backlog and the failures of each feed of a node. Throws `CLOSED`. */
+export function feedStatus(node: Node): readonly FeedStatus[] {
+  return new NodeInternals(node).feeds();
+}
+
+/**
+ * Forgets what a feed has delivered. If the node has that feed, it then receives every group again. Otherwise its records are
+ * removed; in a fleet, first take it out of every server's options.
+ *
+ * Rejects with `INVALID_OPTIONS`, `CLOSED`, the storage's error, or the signal's reason.
+ */
+export async function removeFeed(node: Node, name: string, options: SignalOptions = {}): Promise<void> {
+  checkNames("removeFeed", options, { signal: true }, invalid);
+  checkName(name);
+  options.signal?.throwIfAborted();
+  await abortable(forgetFeed(node, name), options.signal);
+}
+
+function checkName(name: unknown): void {
+  if (typeof name !== "string" || !/^[\w-]{1,64}$/.test(name))
+    throw invalid(`the name of a feed must have 1 to 64 letters, digits, "-" and "_", not ${JSON.stringify(name)}`);
+}
+
+function invalid(message: string): ReplicationError {
+  return new ReplicationError("INVALID_OPTIONS", message);
+}

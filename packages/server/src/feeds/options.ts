@@ -1,0 +1,47 @@
+// The options of `changeFeed`.
+import type { FeedChange, FeedVersion, Node } from "@coppice/replication";
+import type { GroupId } from "@coppice/storage";
+
+/** A change of one group of a table. */
+export interface TableChange<Row, Key> extends FeedChange<Key> {
+  /** The rows of `keys` that exist; the others were deleted. Without `keys`, all rows of the group. */
+  readonly rows: readonly Row[];
+}
+
+/** The options of every feed. Give either `handle`, or `url` and `secret`. */
+export interface FeedOptions<Change> {
+  /** Up to 64 letters, digits, `-` and `_`. Progress is stored under it, and a new name receives every group. */
+  readonly name: string;
+  /**
+   * Receives at most one change for each group. Resolving acknowledges them; after a rejection each group is tried again alone.
+   * `signal` aborts after `timeoutMs`, and when this node stops delivering.
+   */
+  readonly handle?: (changes: readonly Change[], node: Node, signal: AbortSignal) => unknown;
+  /** Where to POST the changes as Standard Webhooks. A status from 200 to 299 acknowledges them. */
+  readonly url?: string;
+  /** `whsec_` and 24 to 64 random bytes in base64. With a list, each request has one signature for each secret. */
+  readonly secret?: string | readonly string[];
+  /** The largest body of a webhook, at least 16 384 bytes. Larger changes take several requests. Default 100 000. */
+  readonly bodyBytesMax?: number;
+  /**
+   * Returns the last change that the sink has stored of each group. It is called whenever a node begins to deliver, and groups
+   * that differ are sent whole. That corrects the sink after a restore of either side. Default: the sink is not asked.
+   */
+  readonly versions?: (signal: AbortSignal) => Iterable<FeedVersion> | Promise<Iterable<FeedVersion>>;
+  /** How long one call or request may take, in milliseconds. Default 15 000. */
+  readonly timeoutMs?: number;
+  /** The most changes in one call, from 1 to 1 000. Default 100. */
+  readonly batchSize?: number;
+}
+
+/** Options of a feed of a table. */
+export interface TableFeedOptions<Table, Row, Key> extends FeedOptions<TableChange<Row, Key>> {
+  /** A result of `defineTable`. The feed covers all of its partitions. */
+  readonly table: Table;
+}
+
+/** Options of a feed of groups of any type. */
+export interface GroupFeedOptions extends FeedOptions<FeedChange> {
+  /** The groups at or below a tuple, or those whose string ids start with a string. `[]` covers all groups. */
+  readonly prefix: GroupId;
+}

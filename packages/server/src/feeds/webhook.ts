@@ -1,0 +1,92 @@
+// Signs and sends requests as https://www.standardwebhooks.com specifies.
+import { createHmac, randomUUID } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
+import { abortable, backoffMs, withTimeout } from "@coppice/storage/basics";
+import { type Outgoing, listsOf } from "./webhook-bodies.ts";
+
+/** Room for what surrounds the changes in a body. */
+const ENVELOPE_BYTES = 192;
+/** A large group takes many requests, and should not start over for one that fails. */
+const ATTEMPTS = 3;
+const RETRY_MS = 100;
+const RETRY_AFTER_MS_MAX = 300_000;
+
+export interface WebhookOptions {
+  readonly name: string;
+  readonly url: string;
+  readonly secret: string | readonly string[] | undefined;
+  readonly timeoutMs: number;
+  readonly bodyBytesMax: number;
+}
+
+/** No message quotes the URL, whose path is often a secret. */
+export function webhook(
+  { name, url, secret, timeoutMs, bodyBytesMax }: WebhookOptions,
+  refuse: (reason: string) => Error,
+): (changes: readonly Outgoing[], signal: AbortSignal) => Promise<void> {
+  const target = URL.canParse(url) ? new URL(url) : undefined;
+  if (target === undefined || !/^https?:$/.test(target.protocol) || target.username + target.password !== "")
+    throw refuse("url must begin with https:// or http://, and have no user or password");
+  const keys = [secret]
+    .flat()
+    .map((text) => Buffer.from(/^whsec_([A-Za-z\d+/]+=*)$/.exec(text ?? "")?.[1] ?? "", "base64"));
+  if (keys.length === 0 || keys.some(({ length }) => length < 24 || length > 64))
+    throw refuse(
+      'secret must be "whsec_" and 24 to 64 bytes in base64, as from: echo whsec_$(openssl rand -base64 32)',
+    );
+  const late = (): Error => new Error(`the webhook did not answer within ${timeoutMs} ms (timeoutMs)`);
+  let quietUntil = 0;
+
+  const send = async (body: string, signal: AbortSignal): Promise<void> => {
+    const id = `msg_${randomUUID()}`;
+    for (let attempt = 0; ; attempt++) {
+      const waitMs = Math.max(
+        quietUntil - performance.now(),
+        attempt === 0 ? 0 : backoffMs(attempt - 1, RETRY_MS, Infinity),
+      );
+      if (waitMs > 0) await abortable(delay(waitMs, undefined, { signal }), signal);
+      const failure = await withTimeout(timeoutMs, late, [signal], (own) => post(target, keys, id, body, own));
+      if (failure === undefined) return;
+      quietUntil = Math.max(quietUntil, performance.now() + failure.waitMs);
+      if (attempt + 1 === ATTEMPTS || failure.waitMs > 0) throw new Error(`the webhook ${failure.reason}`);
+    }
+  };
+
+  return async (changes, signal) => {
+    const head = `"type":"coppice.changes","timestamp":"${new Date().toISOString()}"`;
+    for (const list of listsOf(changes, bodyBytesMax - ENVELOPE_BYTES))
+      await send(`{${head},"data":{"feed":"${name}","changes":[${list}]}}`, signal);
+  };
+}
+
+/** Resolves with the failure, if any. Rejects only on abort. */
+async function post(
+  url: URL,
+  keys: readonly Buffer[],
+  id: string,
+  body: string,
+  signal: AbortSignal,
+): Promise<{ readonly reason: string; readonly waitMs: number } | undefined> {
+  const timestamp = String(Math.floor(Date.now() / 1000));
+  const sign = (key: Buffer): string =>
+    `v1,${createHmac("sha256", key).update(`${id}.${timestamp}.${body}`).digest("base64")}`;
+  const headers = {
+    "content-type": "application/json",
+    "webhook-id": id,
+    "webhook-timestamp": timestamp,
+    "webhook-signature": keys.map(sign).join(" "),
+  };
+  try {
+    const response = await fetch(url, { method: "POST", headers, body, redirect: "manual", signal });
+    await response.body?.cancel();
+    if (response.ok) return undefined;
+    const after = response.headers.get("retry-after") ?? "";
+    const waitMs = (/^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now()) || 0;
+    const hint = response.status < 400 ? "; redirects are not followed" : "";
+    return { reason: `answered with status ${response.status}${hint}`, waitMs: Math.min(waitMs, RETRY_AFTER_MS_MAX) };
+  } catch (error) {
+    signal.throwIfAborted();
+    const { code, message = "no connection" } = (error as { cause?: { code?: string; message?: string } }).cause ?? {};
+    return { reason: `cannot be reached: ${code ?? message}`, waitMs: 0 };
+  }
+}

@@ -1,0 +1,212 @@
+import { memoryFleet } from "@coppice/storage/fleet";
+import { type NodeOptions, createMemoryNetwork, createNode, gCounter, lwwMap } from "coppice";
+import { defineTable, keyOfText, openTable, transact } from "coppice/collections";
+import { type FeedChange, changeFeed, feedStatus, removeFeed } from "coppice/feeds";
+import { levelStorage } from "coppice/level";
+import { postgresFleet } from "coppice/postgres";
+import { createKey, sealed } from "coppice/sealed";
+import { describe, expect, test } from "vitest";
+import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
+import { hasPostgres, postgresUrl } from "../support/postgres-server.ts";
+import { ACK, SHAPE, Sink, WAIT, card, cards, database, expectStatus, serve, start } from "./sink.test-support.ts";
+
+const DEEP = { tags: "deep" };
+const down = (): never => {
+  throw new Error("down");
+};
+const PLACES: Record<string, () => Promise<() => NodeOptions>> = {
+  "a node": () => temporaryDirectory().then((path) => () => ({ storage: levelStorage(path) })),
+  "a fleet": () => Promise.resolve(memoryFleet()).then((fleet) => () => ({ fleet: fleet.journal() })),
+  ...(hasPostgres && {
+    PostgreSQL: () =>
+      database().then(({ port }) => () => ({ fleet: postgresFleet(postgresUrl(port)) })),
+  }),
+};
+
+describe.each(Object.entries(PLACES))("a feed on %s", (name, create) => {
+  const tags = name === "PostgreSQL" ? DEEP : {};
+
+  test("gets earlier groups, keys, moves, deletions and re-creations", tags, async () => {
+    const [place, sink] = [await create(), new Sink()];
+    const plain = await start(place());
+    await (await openTable(plain, cards)).putAll([card("a", 1), card("a", 2)]);
+    await plain.close();
+    const node = await start({ ...place(), feeds: [sink.feed()] });
+    await sink.expectRows(card("a", 1), card("a", 2));
+    const table = await openTable(node, cards);
+    await transact(() => [table.delete(["a", 1]), table.put(card("b", 1))]);
+    await sink.expectRows(card("b", 1), card("a", 2));
+    expect(sink.changes.findLast(({ group }) => group[1] === "a")).toMatchObject({ keys: [["a", 1]], rows: [] });
+    await node.delete(["cards", "b"]);
+    await node.delete(["cards", "a"]);
+    await (await openTable(node, cards, { partition: "a", recreate: true })).put(card("a", 3));
+    await sink.expectRows(card("a", 3));
+    await expectStatus(node);
+    await node.close();
+    const { length } = sink.changes;
+    await expectStatus(await start({ ...place(), feeds: [sink.feed()] }));
+    expect(sink.changes).toHaveLength(length);
+  });
+
+  test("names users across a restart, but not for refused writes", tags, async () => {
+    const [place, sink] = [await create(), new Sink()];
+    sink.before = down;
+    const [node, connect] = await serve({ ...place(), feeds: [sink.feed()] });
+    const eve = await connect("eve");
+    const [ann, bob] = [await openTable(await connect("ann"), cards), await openTable(await connect("bob"), cards)];
+    await transact(() => [ann.put(card("a", 1)), ann.put(card("b", 1))], ACK);
+    await transact(() => bob.put(card("a", 2)), ACK);
+    await expect(transact(() => bob.put(card("a", 3, "bad")), ACK)).rejects.toMatchObject({ code: "WRITE_REFUSED" });
+    await (await openTable(eve, cards)).synced();
+    await eve.delete(["cards", "b"]);
+    await expect.poll(() => node.find(["cards", "b"]), WAIT).toBe(false);
+    await node.close();
+    sink.before = () => {};
+    await expectStatus(await start({ ...place(), feeds: [sink.feed()] }));
+    await sink.expectRows(card("a", 1), card("a", 2));
+    expect(sink.trail()).toEqual(["ann a1", "ann b1", "bob a2"]);
+    expect(sink.changes.flatMap(({ users }) => users)).toContainEqual({ id: "eve", keys: [], isDeletion: true });
+  });
+});
+
+test("a group that always fails does not hold back the others", async () => {
+  const sink = new Sink();
+  sink.before = (changes) => changes.some(({ group }) => group[1] === "a") && down();
+  const [node, connect] = await serve({ feeds: [sink.feed()] });
+  await (await openTable(await connect("ann"), cards)).putAll([card("a", 1), card("b", 1), card("c", 1)]);
+  await sink.expectRows(card("b", 1), card("c", 1));
+  await expectStatus(node, { pending: 1, failing: 1, error: "group cards/a: down" });
+  sink.before = () => {};
+  await expect.poll(() => sink.trail(), WAIT).toEqual(["ann a1", "ann b1", "ann c1"]);
+});
+
+test("a call that ends after its timeout is corrected, and removeFeed sends all again", DEEP, async () => {
+  const sink = new Sink();
+  let finish: (value?: unknown) => void = down;
+  sink.before = () => ((sink.before = () => {}), new Promise((resolve) => (finish = resolve)));
+  const node = await start({ feeds: [sink.feed({ timeoutMs: 50 })] });
+  const table = await openTable(node, cards);
+  for (const title of ["old", "new"]) {
+    await table.put(card("a", 1, title));
+    await sink.expectRows(card("a", 1, title));
+  }
+  finish();
+  await expect.poll(() => sink.changes.map(({ rows }) => rows[0]?.title), WAIT).toEqual(["old", "new", "old", "new"]);
+  await removeFeed(node, "copy");
+  await expect.poll(() => sink.changes[4], WAIT).toMatchObject({ keys: undefined });
+});
+
+test("a member gets the keys of its peers' writes, and a cleared map whole", async () => {
+  const [network, type, changes] = [createMemoryNetwork(), lwwMap<number>(), [] as FeedChange[]];
+  const feeds = [changeFeed({ name: "all", prefix: ["in"], handle: (batch) => changes.push(...batch) })];
+  await start({ types: [type], transport: network.transport("a"), feeds });
+  const peer = await start({ transport: network.transport("b") });
+  await peer.connect("memory:/a");
+  await (await peer.open(["inner"], gCounter)).mutate((counter) => counter.increment());
+  const map = await peer.open(["in", 1], type);
+  for (const [at, key] of ["first", "$schema", "", undefined].entries()) {
+    await map.mutate((entries) => (key === undefined ? entries.clear() : entries.set(key, 1)));
+    await expect.poll(() => changes, WAIT).toHaveLength(at + 1);
+  }
+  expect(changes.map(({ keys }) => keys)).toEqual([undefined, ["$schema"], [""], undefined]);
+});
+
+test("an encrypted table is delivered only while the feed has every key", async () => {
+  const [sink, fleet, first, second] = [new Sink(), memoryFleet(), createKey(), createKey()];
+  const withKeys = (...keys: Uint8Array[]): typeof cards =>
+    defineTable({ ...SHAPE, wrap: (type) => sealed(type, keys) });
+  const put = async (id: number, ...keys: Uint8Array[]): Promise<unknown> =>
+    (await openTable(await start({ fleet: fleet.journal() }), withKeys(...keys))).put(card("a", id));
+  const node = await start({ fleet: fleet.journal(), feeds: [sink.feed({ table: withKeys(first) })] });
+  await put(1, first);
+  await sink.expectRows(card("a", 1));
+  await put(2, second, first);
+  await expectStatus(node, { failing: 1 });
+  await node.close();
+  await start({ fleet: fleet.journal(), feeds: [sink.feed({ table: withKeys(second, first) })] });
+  await sink.expectRows(card("a", 1), card("a", 2));
+});
+
+describe("in a fleet", DEEP, () => {
+  test.each(["running", "stopped"])("a restore under %s servers takes the sink back", async (state) => {
+    const [sink, fleet] = [new Sink(), memoryFleet()];
+    const node = await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
+    const table = await openTable(node, cards);
+    await table.putAll([card("a", 1), card("same", 1)]);
+    await expectStatus(node, { delivered: 2 });
+    const restore = fleet.backUp();
+    const lost = [card("a", 2), ...(state === "running" ? [card("new", 1)] : [])];
+    await table.putAll(lost);
+    await sink.expectRows(card("a", 1), card("same", 1), ...lost);
+    await expectStatus(node);
+    if (state === "stopped") await node.close();
+    restore();
+    // The journal of the group reaches the same position with another event.
+    await (await openTable(await start({ fleet: fleet.journal() }), cards)).put(card("a", 3));
+    if (state === "stopped") await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
+    await sink.expectRows(card("a", 1), card("same", 1), card("a", 3));
+    const positions = (board: string): number[] =>
+      sink.changes.filter(({ group }) => group[1] === board).map(({ position }) => position);
+    expect(positions("a")).toEqual(positions("a").toSorted((a, b) => a - b));
+    await expect.poll(() => positions("same"), WAIT).toHaveLength(state === "running" ? 1 : 2);
+  });
+
+  test("one server delivers, notes are folded while it hangs, and the next takes over", async () => {
+    const [sink, fleet] = [new Sink(), memoryFleet()];
+    const hanging = new Promise((resolve) => (sink.before = () => new Promise(() => resolve(undefined))));
+    const first = await start({ fleet: fleet.journal(), feeds: [sink.feed({ timeoutMs: 600_000 })] });
+    await expectStatus(first);
+    const [second, connect] = await serve({ fleet: fleet.journal(), feeds: [sink.feed()] });
+    await (await openTable(first, cards)).put(card("z", 1));
+    await hanging;
+    const ann = await openTable(await connect("ann"), cards);
+    for (let step = 0; step < 150; step++) await transact(() => ann.put(card("a", step % 2, `t${step}`)), ACK);
+    const journal = fleet.journal();
+    await journal.open();
+    const stored = async (prefix: string): Promise<number> =>
+      (await journal.listKept("feed", { prefix, limit: 1000 })).length;
+    await expect.poll(() => stored("copy/u"), WAIT).toBe(1);
+    expect(feedStatus(second)[0]?.isActive).toBe(false);
+    sink.before = () => {};
+    await first.close();
+    await sink.expectRows(card("z", 1), card("a", 0, "t148"), card("a", 1, "t149"));
+    expect(sink.trail()).toEqual(["ann a0", "ann a1"]);
+    await expect.poll(() => stored("copy/u"), WAIT).toBe(0);
+    await second.close();
+    await removeFeed(await start({ fleet: fleet.journal() }), "copy");
+    expect(await stored("")).toBe(0);
+  });
+});
+
+test("onWrite is repeated, and keyOfText decodes its keys", DEEP, async () => {
+  const calls: unknown[] = [];
+  const [, connect] = await serve({
+    access: {
+      identify: (id) => ({ id, rules: { write: [["cards"]] } }),
+      onWrite: ({ keys }) => calls.push(keyOfText(cards, keys[0] ?? "")) === 1 && down(),
+    },
+  });
+  await (await openTable(await connect("ann"), cards)).put(card("a", 7));
+  await expect.poll(() => calls[1], WAIT).toEqual(["a", 7]);
+});
+
+test("bad options are refused with their cause", async () => {
+  const feed = new Sink().feed();
+  for (const [options, message] of [
+    [{ feeds: [feed, feed] }, "two feeds"],
+    [{ feeds: [{}] }, "results of changeFeed"],
+    [{ feeds: [feed], durability: "snapshot" }, "durability"],
+    [{ feeds: [feed], policies: { cards: { durability: "snapshot" } } }, "durability"],
+  ] as const)
+    await expect(createNode(options as NodeOptions)).rejects.toThrow(message);
+  await start({ feeds: [feed], policies: { other: { durability: "snapshot" } } });
+  for (const [options, message] of [
+    [{ name: "a/b" }, "name of a feed"],
+    [{}, "either a function handle"],
+    [{ table: cards }, "either table or prefix"],
+    [{ handle: down, batchSize: 0 }, "batchSize"],
+    [{ url: "nowhere" }, "url must"],
+    [{ url: "http://127.0.0.1/", secret: "short" }, "secret must"],
+  ] as const)
+    expect(() => changeFeed({ name: "a", prefix: [], ...options })).toThrow(message);
+});

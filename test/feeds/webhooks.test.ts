@@ -1,0 +1,125 @@
+import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { type ServerResponse, createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import { lwwMap } from "coppice";
+import { openTable } from "coppice/collections";
+import { changeFeed } from "coppice/feeds";
+import { createKey, sealed } from "coppice/sealed";
+import { Webhook } from "standardwebhooks";
+import { expect, onTestFinished, test } from "vitest";
+import { Daemon, coppice, temporaryDirectory } from "../daemon/daemon.test-support.ts";
+import { TOKEN, call, users } from "../daemon/fleet.test-support.ts";
+import { hasPostgres, postgresUrl } from "../support/postgres-server.ts";
+import { WAIT, card, cards, database, expectStatus, start } from "./sink.test-support.ts";
+
+const [secret = "", former = ""] = [1, 2].map((byte) => `whsec_${Buffer.alloc(32, byte).toString("base64")}`);
+
+interface Change {
+  readonly replaces: boolean;
+  readonly version: string;
+  readonly entries: readonly unknown[];
+}
+
+class Receiver {
+  readonly changes: Change[] = [];
+  readonly requests: { path: unknown; id: unknown; bytes: number }[] = [];
+  refuse: ((response: ServerResponse) => void) | undefined;
+
+  async listen(): Promise<string> {
+    const server = createServer((request, response) => {
+      const take = (body: string): void => {
+        const { data } = new Webhook(secret).verify(body, request.headers as Record<string, string>) as {
+          data: { changes: Change[] };
+        };
+        this.requests.push({ path: request.url, id: request.headers["webhook-id"], bytes: Buffer.byteLength(body) });
+        if (this.refuse !== undefined) return this.refuse(response);
+        this.changes.push(...data.changes);
+        response.writeHead(204).end();
+      };
+      void text(request).then(take, () => {});
+    }).listen(0, "127.0.0.1");
+    onTestFinished(() => server.close().closeAllConnections());
+    await once(server, "listening");
+    return `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook`;
+  }
+}
+
+test("a large group arrives in bounded, signed pieces", async () => {
+  const receiver = new Receiver();
+  const options = { url: await receiver.listen(), secret: [former, secret], bodyBytesMax: 16_384 };
+  const node = await start({ feeds: [changeFeed({ name: "hook", table: cards, ...options })] });
+  const rows = Array.from({ length: 50 }, (_, id) => card("a", id, "é".repeat(id === 7 ? 9000 : 500)));
+  const table = await openTable(node, cards);
+  await Promise.all(rows.map((row) => table.put(row)));
+  await expectStatus(node, { delivered: 1 });
+  const { changes, requests } = receiver;
+  const entries = rows.map((value) => ({
+    key: ["a", value.id],
+    ...(value.id === 7 ? { isOmitted: true } : { value }),
+  }));
+  expect(changes.flatMap((change) => change.entries)).toEqual(entries);
+  expect(changes.map(({ replaces }) => replaces)).toEqual([true, false, false, false]);
+  expect(changes.map(({ version }) => version !== "")).toEqual([false, false, false, true]);
+  expect(Math.max(...requests.map(({ bytes }) => bytes))).toBeLessThanOrEqual(16_384);
+});
+
+test(
+  "redirects and silence are failures, and a prefix sends nothing of an encrypted group",
+  { tags: "deep" },
+  async () => {
+    const receiver = new Receiver();
+    const feed = changeFeed({ name: "hook", prefix: [], url: await receiver.listen(), secret, timeoutMs: 1000 });
+    receiver.refuse = (response) => response.writeHead(307, { location: "/other" }).end();
+    const node = await start({ feeds: [feed] });
+    await (
+      await node.open("diary", sealed(lwwMap<string>(), [createKey()]))
+    ).mutate((map) => map.set("private", "text"));
+    await expectStatus(node, {
+      error: "group diary: the webhook answered with status 307; redirects are not followed",
+    });
+    expect(new Set(receiver.requests.map(({ id }) => id)).size).toBeLessThan(receiver.requests.length);
+    receiver.refuse = () => {};
+    await expectStatus(node, { error: "group diary: the webhook did not answer within 1000 ms (timeoutMs)" });
+    receiver.refuse = undefined;
+    await expectStatus(node);
+    expect(receiver.changes[0]?.entries).toEqual([{ isOmitted: true }]);
+    expect(new Set(receiver.requests.map(({ path }) => path))).toEqual(new Set(["/hook"]));
+  },
+);
+
+test.each(["--data", ...(hasPostgres ? ["--fleet"] : [])])(
+  "a daemon with %s reports failures, and delivers after a kill",
+  { tags: "deep" },
+  async (flag) => {
+    const [receiver, work, { flags, sign }] = [new Receiver(), await temporaryDirectory(), await users()];
+    const feed = { name: "hook", prefix: ["notes"], url: await receiver.listen(), secret };
+    await writeFile(`${work}/feeds.mjs`, `export const feeds = [${JSON.stringify(feed)}], removed = ["old"];`);
+    const place =
+      flag === "--data" ? [`${work}/data`, "--listen", "/ip4/127.0.0.1/tcp/0"] : [postgresUrl((await database()).port)];
+    const all = [flag, ...place, "--feeds", `${work}/feeds.mjs`, ...flags, "--access-delete", "notes/"];
+    receiver.refuse = (response) => response.writeHead(500).end();
+    const daemon = await Daemon.startWith({ COPPICE_TOKEN: TOKEN }, ...all);
+    const ann = { authorization: `Bearer ${await sign("ann")}` };
+    const write = { type: "lwwmap", operations: [{ op: "set", args: ["k", 1] }] };
+    for (const id of "ab")
+      expect(await call(daemon, `POST /v1/groups/notes%2F${id}/operations`, write, ann)).toMatchObject({ status: 200 });
+    const metrics = async (): Promise<unknown> => (await call(daemon, "GET /v1/metrics")).body["text"];
+    await expect.poll(metrics, WAIT).toContain('coppice_feed_failing_groups{feed="hook"} 2');
+    const { out } = await coppice(["status", "--url", daemon.ready.url ?? ""], { COPPICE_TOKEN: TOKEN });
+    expect(out).toMatch(/feed +hook: 2 pending, 2 failing, .* status 500/);
+    expect((await call(daemon, "GET /v1/status", undefined, ann)).body).not.toHaveProperty("feeds");
+    expect((await call(daemon, "DELETE /v1/groups/notes%2Fb", undefined, ann)).status).toBe(204);
+    await daemon.stop("SIGKILL");
+    receiver.refuse = undefined;
+    await Daemon.startWith({ COPPICE_TOKEN: TOKEN }, ...all);
+    for (const [id, isDeletion, entries] of [
+      ["a", false, [{ key: "k", value: 1 }]],
+      ["b", true, []],
+    ] as const) {
+      const change = { group: ["notes", id], isDeletion, entries, users: [{ id: "ann", keys: ["k"], isDeletion }] };
+      await expect.poll(() => receiver.changes, WAIT).toContainEqual(expect.objectContaining(change));
+    }
+  },
+);
