@@ -109,5 +109,9 @@ async function measure(measures: Figure["measures"], address: string): Promise<v
 }
 
 const path = await mkdtemp(join(tmpdir(), "coppice-feeds-"));
-await measure("mode log", `${path}/`).finally(() => rm(path, { recursive: true, force: true }));
+try {
+  await measure("mode log", `${path}/`);
+} finally {
+  await rm(path, { recursive: true, force: true });
+}
 await withPostgres(({ url }) => measure("fleet: PostgreSQL", `${url}${url.includes("?") ? "&" : "?"}schema=`));

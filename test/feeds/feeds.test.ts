@@ -129,7 +129,8 @@ test("an encrypted table is delivered only while the feed has every key", async 
 
 describe("in a fleet", DEEP, () => {
   test.each(["running", "stopped"])("a restore under %s servers takes the sink back", async (state) => {
-    const [sink, fleet] = [new Sink(), memoryFleet()];
+    let aheadMs = 0;
+    const [sink, fleet] = [new Sink(), memoryFleet(() => Date.now() + aheadMs)];
     const node = await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
     const table = await openTable(node, cards);
     await table.putAll([card("a", 1), card("same", 1)]);
@@ -141,6 +142,8 @@ describe("in a fleet", DEEP, () => {
     await expectStatus(node);
     if (state === "stopped") await node.close();
     restore();
+    // The restored claim has expired.
+    aheadMs = 60_000;
     // The journal of the group reaches the same position with another event.
     await (await openTable(await start({ fleet: fleet.journal() }), cards)).put(card("a", 3));
     if (state === "stopped") await start({ fleet: fleet.journal(), feeds: [sink.feed()] });

@@ -11,6 +11,7 @@ export const PROGRAM_PAGES: readonly string[] = [
   "guides/consistency.md",
   "guides/access.md",
   "guides/validation.md",
+  "guides/feeds.md",
   "guides/tables.md",
   "reference/files.md",
   "guides/maps.md",

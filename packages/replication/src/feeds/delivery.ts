@@ -10,7 +10,7 @@ import { UserNotes, isFolded } from "./user-notes.ts";
 import { ABSENT } from "./versions.ts";
 
 /** Each batch costs a sync and a commit, so batches that are not full begin at most this often. */
-const BATCH_MS = 100;
+const BATCH_MS = 150;
 /** The longest pause between calls while all of them fail. */
 const PAUSE_MS_MAX = 1000;
 const FOLD_AFTER_MS = 500;

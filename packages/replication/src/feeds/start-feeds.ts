@@ -81,8 +81,10 @@ function connect(services: NodeServices<LocalRole>, feeds: readonly Feed[], cons
   let released: Promise<unknown> = Promise.resolve();
   driver.onStop(() => void (released = Promise.all(consumers.map((consumer) => consumer.stop()))));
   const leave = role.leave.bind(role);
-  role.leave = (isClean) =>
-    leave(isClean).finally(() => abortable(released, AbortSignal.timeout(RELEASE_MS)).catch(() => {}));
+  role.leave = async (isClean) => {
+    await leave(isClean);
+    await abortable(released, AbortSignal.timeout(RELEASE_MS)).catch(() => {});
+  };
   return authors;
 }
 

@@ -6,13 +6,14 @@ import { type KeptRun, unpack } from "../core/events/kept-run.ts";
 import { RunWalk } from "../core/events/run.ts";
 import { addDigest, entryHash, equalDigest, formatDigest, groupSeed, subtractDigest } from "../core/group/digest.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
+import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 
 /** The version of a group that was never written. */
 export const ABSENT = "0";
 
-/** An epoch without events is not stored, so it counts as the deletion before it. */
+/** An epoch without events is not stored, so it counts as the deletion before it. No deletion precedes that of a restore. */
 export function epochOf(group: GroupView | undefined): number {
-  return group === undefined ? 0 : group.epoch - (group.isEmpty ? group.epoch % 2 : 0);
+  return group === undefined ? 0 : group.epoch - (group.isEmpty && !isRestoredEpoch(group.epoch) ? group.epoch % 2 : 0);
 }
 
 export function versionOf(group: GroupView | undefined): string {

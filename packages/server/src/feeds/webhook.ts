@@ -80,7 +80,7 @@ async function post(
     const response = await fetch(url, { method: "POST", headers, body, redirect: "manual", signal });
     await response.body?.cancel();
     if (response.ok) return undefined;
-    const after = response.headers.get("retry-after") ?? "";
+    const after = [429, 503].includes(response.status) ? (response.headers.get("retry-after") ?? "") : "";
     const waitMs = (/^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now()) || 0;
     const hint = response.status < 400 ? "; redirects are not followed" : "";
     return { reason: `answered with status ${response.status}${hint}`, waitMs: Math.min(waitMs, RETRY_AFTER_MS_MAX) };

@@ -14,7 +14,7 @@
  * | `q` G kind E rest `!` C | a damaged record as it was found: kind `c`, `s`, `p` or `j`; C tells contents apart |
  * | `q` `n` key `!` C      | a damaged node record, or a damaged key                                             |
  * | `o` G E                | a superseded state that was kept                                                    |
- * | `m` letter G rest      | a note of a client (see group-note.ts)                                              |
+ * | `m` letter G rest      | a note of a client or a feed (see group-note.ts)                                    |
  * | `r` day name           | a receipt (see receipt-store.ts)                                                    |
  * | `na`, `nb`             | node record                                                                         |
  * | `j`                    | no journal goes on behind its group's newest record (see journal-tails.ts)          |
