@@ -24,7 +24,7 @@ const PLACES: Record<string, () => Promise<() => NodeOptions>> = {
 };
 
 describe.each(Object.entries(PLACES))("a feed on %s", (name, create) => {
-  const tags = name === "PostgreSQL" ? DEEP : {};
+  const tags = name === "a node" ? {} : DEEP;
 
   test("gets earlier groups, keys, moves, deletions and re-creations", tags, async () => {
     const [place, sink] = [await create(), new Sink()];

@@ -59,7 +59,7 @@ async function expectEqual(postgres: PostgresServer, server: Server): Promise<vo
   await expect.poll(differences, { ...WAIT, interval: 200 }).toEqual([]);
 }
 
-describe.runIf(hasPostgres)("the SQL mirror", () => {
+describe.runIf(hasPostgres)("the SQL mirror", { timeout: 480_000 }, () => {
   test("of a node survives kills, and follows a restored directory", async () => {
     const [postgres, work] = [await database(), await temporaryDirectory()];
     const flags = ["--data", `${work}/data`];

@@ -3,8 +3,8 @@ import { writeFile } from "node:fs/promises";
 import { type ServerResponse, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { lwwMap } from "coppice";
-import { openTable } from "coppice/collections";
+import { gCounter, lwwMap, lwwRegister, orMap } from "coppice";
+import { defineTable, openTable, unchecked } from "coppice/collections";
 import { changeFeed } from "coppice/feeds";
 import { createKey, sealed } from "coppice/sealed";
 import { Webhook } from "standardwebhooks";
@@ -45,6 +45,26 @@ class Receiver {
     return `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook`;
   }
 }
+
+test("a prefix sends the values of maps with different declarations, and of other types", async () => {
+  const receiver = new Receiver();
+  const node = await start({ feeds: [changeFeed({ name: "hook", prefix: [], url: await receiver.listen(), secret })] });
+  await (await node.open("a", orMap(gCounter))).mutate((map) => map.at("n").increment());
+  await (await node.open("b", orMap(lwwRegister<string>()))).mutate((map) => map.at("t").set("x"));
+  await (await node.open("c", gCounter)).mutate((counter) => counter.increment(2));
+  const entries = (): Set<unknown> => new Set(receiver.changes.flatMap((change) => change.entries));
+  await expect.poll(entries, WAIT).toEqual(new Set([{ key: "n", value: 1 }, { key: "t", value: "x" }, { value: 2 }]));
+  const table = await openTable(
+    node,
+    defineTable({ name: "t", key: "id", schema: unchecked<{ id: string }>(), fields: { n: gCounter } }),
+  );
+  await table.put({ id: "r" });
+  await expect.poll(() => receiver.changes, WAIT).toHaveLength(4);
+  await table.change("r", ({ n }) => n.increment());
+  await expect
+    .poll(() => receiver.changes[4], WAIT)
+    .toMatchObject({ replaces: false, entries: [{ key: "r", value: { id: "r", n: 1 } }] });
+});
 
 test("a large group arrives in bounded, signed pieces", async () => {
   const receiver = new Receiver();

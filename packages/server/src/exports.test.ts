@@ -46,6 +46,7 @@ const INTERNAL = new Set([
   "onlyRemoves",
   "parseExactJson",
   "placeBetween",
+  "keyCollector",
   "rebaserOf",
   "recount",
   "retime",

@@ -62,6 +62,9 @@ function read({ driver, source, sink }: FeedEnvironment, ledger: Ledger, key: st
   const group = driver.core.groups.get(key);
   if (group !== undefined && group.engine === undefined && group.phase !== "deleted" && group.isStored)
     throw new Error("it was unloaded while it was read");
+  // The sink may have the only copy.
+  if (group?.isDegraded === true && group.isEmpty)
+    throw new Error("its content was lost in storage; restore or delete it");
   group?.engine?.settleType();
   const [epoch, version] = [epochOf(group), versionOf(group)];
   const engine = epoch % 2 === 1 ? group?.engine : undefined;

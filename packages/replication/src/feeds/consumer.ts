@@ -34,6 +34,8 @@ export class Consumer {
   readonly #notices = new Bucket(1 / 10_000, NOTICES_BURST);
   /** Doubts that are not stored yet. */
   readonly #doubts = new Set<string>();
+  /** What the comparisons have found. A second restore may remove the stored doubts before any server has read them. */
+  readonly #forgotten = new Set<string>();
   #owner = newTag();
   #term: Term | undefined;
   /** The ledger of this server's last term, until another has begun; and whether this generation was compared with it. */
@@ -117,7 +119,10 @@ export class Consumer {
       await this.#resign();
       if (this.#witness === undefined) this.#yieldsUntil = performance.now() + YIELD_MS;
     }
-    if (!this.#isCompared) for (const key of (await this.#witness?.forgotten()) ?? []) this.#doubts.add(key);
+    if (!this.#isCompared) {
+      for (const key of (await this.#witness?.forgotten()) ?? []) this.#forgotten.add(key);
+      for (const key of this.#forgotten) this.#doubts.add(key);
+    }
     this.#isCompared = true;
     await this.#storeDoubts();
     const [startedAt, owner] = [performance.now(), this.#owner];
@@ -211,6 +216,7 @@ export class Consumer {
     );
     end.signal.throwIfAborted();
     this.#witness = undefined;
+    this.#forgotten.clear();
     for (const key of ledger.doubts.keys()) delivery.add(key);
     delivery.wake();
   }

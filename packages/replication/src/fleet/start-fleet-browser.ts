@@ -2,7 +2,7 @@
 import { invalid } from "../option-checks.ts";
 
 export function startServer(): never {
-  throw invalid("a browser cannot have the option fleet or feeds; use createClient");
+  throw invalid("fleet and feeds need Node.js");
 }
 
 export { startServer as forgetFeed };

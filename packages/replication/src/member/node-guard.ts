@@ -7,7 +7,7 @@ import { WriteGuard, type WriteGuardEnvironment } from "../core/serving/write-gu
 import type { Driver } from "../node/driver.ts";
 
 const ATTEMPTS = 3;
-const RETRY_MS = 1000;
+const RETRY_MS = 2000;
 
 export function createGuard(driver: Driver, wrote?: WriteGuardEnvironment["wrote"]): WriteGuard {
   const { access, limits, now } = driver.options;
@@ -30,9 +30,9 @@ export function reportWhenStored(driver: Driver, group: Group, write: UserWrite,
       callBack(
         () => driver.options.access?.onWrite?.(write),
         (error) => {
-          if (attempts === 0)
+          if (attempts++ === 0)
             driver.notice("SUBSCRIBER_FAILED", `access.onWrite threw: ${String(error)}`, { group: group.id });
-          if (++attempts < ATTEMPTS) setTimeout(() => driver.isStopped || report(), attempts * RETRY_MS);
+          if (attempts < ATTEMPTS) setTimeout(() => driver.isStopped || report(), RETRY_MS);
         },
       ),
     );

@@ -39,11 +39,11 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare guard: WriteGuard;
   declare feedStatus?: () => readonly FeedStatus[];
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
-  receipts: Receipts | undefined;
-  userWrites: UserWrites | undefined;
-  newGroupRate: UserRate | undefined;
+  declare receipts: Receipts | undefined;
+  declare userWrites: UserWrites | undefined;
+  declare newGroupRate: UserRate | undefined;
   /** Of a server in a fleet; set before the role starts. */
-  fleet: Fleet | undefined;
+  declare fleet: Fleet | undefined;
   readonly #driver: Driver;
   readonly #recorders: Recorder[] = [];
   #loads = 0;

@@ -1,6 +1,6 @@
 // The JSON of changes in webhooks, in pieces of a bounded size.
 import { type TableDefinition, keyOfText } from "@coppice/collections";
-import { keyCollector, valueToJson } from "@coppice/crdt";
+import { builtinTypes, keyCollector, valueToJson } from "@coppice/crdt";
 import type { FeedChange, FeedUser } from "@coppice/replication";
 import type { FeedSink } from "@coppice/replication/internal";
 import { rowsOf, usersOf } from "./table-changes.ts";
@@ -36,7 +36,9 @@ export const groupOutgoing: FeedSink["read"] = (change, content) => {
 
 function entriesOf(...[{ keys }, content]: Parameters<FeedSink["read"]>): Entry[] {
   if (content === undefined) return [];
-  const { type, state, isReadable } = content;
+  const { type: own, state, isReadable } = content;
+  // A node keeps one type of each name, which may declare other fields than this group has.
+  const type = builtinTypes.find((each) => each.name === own.name && each.apply === own.apply) ?? own;
   if (!isReadable) return [{ isOmitted: true }];
   if (keyCollector(type, state, new Set()) === undefined) return [{ value: type.value(state) ?? null }];
   if (keys !== undefined && (type.name === "lwwmap" || type.name === "rowmap")) {
