@@ -16,6 +16,8 @@ export interface RightsEnvironment {
     groups: readonly GroupId[],
     done: (levels: readonly Level[] | undefined, yields?: boolean) => void,
   ): void;
+  /** Whether another credential is being identified. `renew` follows, or else `select` for each group. */
+  isRenewing?(): boolean;
   /** An answer has come: the levels of these groups may have changed; without keys, anything may have. */
   answered(keys?: readonly string[]): void;
 }
@@ -200,17 +202,25 @@ export class Rights {
       if (purpose === "batch") this.#wanted.delete(key);
       else if (purpose === "part" && failure) failure.size = Math.min(failure.size, half(call.size));
     }
+    const credential = this.#credential;
     this.#environment.decide(this.user, keys.map(decodeGroupKey), (levels, yields = false) => {
       this.#calls.delete(call);
-      // The end of a recheck asks again about every group without a decision.
-      if (levels !== undefined) this.#accept(call, keys, levels, yields && this.isRechecking);
+      const isReplaced = credential !== this.#credential || this.#environment.isRenewing?.() === true;
+      // The end of a renewal or recheck asks again about every group without a decision.
+      const defers = (level: Level): boolean => isReplaced || (level === "none" && yields && this.isRechecking);
+      if (levels !== undefined) this.#accept(call, keys, levels, defers);
       else this.#fail(call);
       this.#environment.answered(keys);
     });
     return true;
   }
 
-  #accept({ kind, serial, open }: Call, keys: readonly string[], levels: readonly Level[], defers: boolean): void {
+  #accept(
+    { kind, serial, open }: Call,
+    keys: readonly string[],
+    levels: readonly Level[],
+    defers: (level: Level) => boolean,
+  ): void {
     for (const [index, level] of levels.entries()) {
       const key = keys[index] ?? "";
       if (!open.has(key) || !this.#environment.selected.has(key)) continue;
@@ -221,7 +231,7 @@ export class Rights {
         else if (isNews && other.open.delete(key)) this.#wanted.add(key);
       // A call that began before the failed batch may have missed its recheck.
       if (serial > (this.#failed.get(key)?.serial ?? 0)) this.#failed.delete(key);
-      if (!defers || level !== "none" || this.#decided.has(key)) this.#decided.set(key, level);
+      if (!defers(level) || this.#decided.has(key)) this.#decided.set(key, level);
     }
     // If an isolated group has recovered, the others probably have too.
     if (kind.endsWith("isolated")) for (const each of this.#failed.values()) each.size ||= half(this.#failed.size);

@@ -1,19 +1,20 @@
 import { encodeGroupId } from "@coppice/storage";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { Identity } from "../permissions/rights.ts";
+import type { Identity, RightsEnvironment } from "../permissions/rights.ts";
 import { Login } from "./login.ts";
 
 const WRITER: Identity = { id: "ann", rules: { write: ["a"] } };
 const READER: Identity = { id: "ann", rules: { read: ["a"] } };
 
 /** A link whose first credential is being identified. `answer` ends the latest call. */
-function connect() {
+function connect(selected: readonly string[] = []) {
   const calls: { done: (identity: Identity) => void; read?: Identity }[] = [];
+  const decides: Parameters<RightsEnvironment["decide"]>[2][] = [];
   const login = new Login({
-    selected: new Set(),
+    selected: new Set(selected.map((id) => encodeGroupId(id))),
     identify: (_credential, done) => void calls.push({ done }),
-    decide: () => {},
+    decide: (_user, _groups, done) => void decides.push(done),
     answered: () => {},
   });
   let serial = 0;
@@ -21,7 +22,9 @@ function connect() {
   const ask = () => login.rights[0]?.ask();
   present();
   return {
+    login,
     calls,
+    decides,
     present,
     ask,
     answer: (identity: Identity) => calls.pop()?.done(identity),
@@ -87,4 +90,28 @@ test("no order of renewals, rechecks and answers undoes a revocation or loses it
     expect([calls.length, level()]).toEqual([0, isRefusal ? undefined : "read"]);
   });
   fc.assert(property, { numRuns: 1000 });
+});
+
+test.for(["precedes", "follows", "fails after"])("a first decision is repeated if a renewal %s it", (order) => {
+  const { answer, ask, decides, present, level } = connect(["a"]);
+  answer({ id: "ann" });
+  ask();
+  present();
+  if (order === "precedes") answer({ id: "ann" });
+  decides.pop()?.(["read"]);
+  answer(order === "follows" ? { id: "ann" } : "unavailable");
+  expect(level()).toBeUndefined();
+  ask();
+  decides.pop()?.(["write"]);
+  expect(level()).toBe("write");
+});
+
+test.for<Identity>([WRITER, "refused", "unavailable"])("a repetition ends with the answer %j", (identity) => {
+  const { login, answer, recheck } = connect();
+  recheck();
+  expect(login.isRepeating).toBe(false);
+  answer(WRITER);
+  expect(login.isRepeating).toBe(true);
+  answer(identity);
+  expect(login.isRepeating).toBe(false);
 });

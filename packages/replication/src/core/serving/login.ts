@@ -17,6 +17,8 @@ export class Login {
   /** When the first of the credentials ends, in Unix milliseconds. */
   expiresAt: number = Number.POSITIVE_INFINITY;
   isExpired = false;
+  /** Whether valid credentials are being identified again, which is not the client's delay. */
+  isRepeating = false;
   /** The latest presentation, until it counts or has failed. */
   #presented: Credential | undefined;
   /** The users of the rechecks that came while that was being identified; "" stands for all. */
@@ -35,6 +37,7 @@ export class Login {
           if (this.#held === undefined) done(identity);
           else this.#held.push(() => done(identity));
         }),
+      isRenewing: () => this.#presented !== undefined,
       answered: (keys) => {
         if (keys === undefined) {
           this.#isOvertaken = true;
@@ -114,7 +117,8 @@ export class Login {
       (user) =>
         typeof user !== "string" && (this.#isOvertaken || this.#rechecked.has("") || this.#rechecked.has(user.id)),
     );
-    if (isStale && repeats > 0) return this.#identify(latest, repeats - 1);
+    this.isRepeating = isStale && repeats > 0;
+    if (this.isRepeating) return this.#identify(latest, repeats - 1);
     const held = this.#held ?? [];
     this.#held = undefined;
     if (latest === presented) this.#accept(presented, identities);
@@ -124,8 +128,12 @@ export class Login {
 
   #accept(presented: Credential, identities: readonly Identity[]): void {
     this.#presented = undefined;
-    // Without an answer the client presents them again.
-    if (identities.includes("unavailable")) return;
+    this.isRepeating = false;
+    if (identities.includes("unavailable")) {
+      // The client presents them again. Until then the former ones decide about the groups that have waited.
+      for (const rights of this.#rights) for (const key of this.#environment.selected) rights.select(key);
+      return this.#environment.answered([]);
+    }
     const former = new Map(this.#rights.map((rights) => [rights.user.id, rights]));
     this.#rights = identities.flatMap((user, index) => {
       if (typeof user === "string") return [];

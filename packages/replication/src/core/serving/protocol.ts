@@ -363,7 +363,7 @@ export class ClientProtocol {
     this.#expireTransfers();
     for (const client of this.#clients.values()) {
       this.#checkExpiry(client);
-      if (now >= client.endsAt) this.drop(client.id);
+      if (now >= client.endsAt && !client.login.isRepeating) this.drop(client.id);
       else this.#tickClient(client, now);
     }
   }
