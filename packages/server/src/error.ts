@@ -1,5 +1,7 @@
 /** Codes of {@link ServerError}; `docs/reference/errors.md` has the remedy for each. */
 export type ServerErrorCode =
+  /** A stream has lost its rule, and `access.decide` has failed to replace it. */
+  | "ACCESS_UNAVAILABLE"
   /** The address to serve HTTP on is taken, or is none of this machine's. */
   | "ADDRESS_IN_USE"
   /** A scheduled backup could not be written, or not be restored on trial. */

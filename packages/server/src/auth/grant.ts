@@ -92,8 +92,8 @@ export class Grant {
     return this.info.scope === "read" ? "read" : "delete";
   }
 
-  /** Has the level of a group decided, and calls back when it changes. */
-  follow(_group: GroupId, _onChange: () => void): Following {
+  /** Has the level of a group decided, and calls back when it changes. With `waits`, `ready` outlasts failures. */
+  follow(_group: GroupId, _onChange: () => void, _waits?: boolean): Following {
     return FIXED;
   }
 

@@ -175,6 +175,14 @@ describe.for([
     },
   );
 
+  test("a failing group does not fail those that are opened with it", async () => {
+    const server = await start();
+    server.app.levels = { a: "read" };
+    const entrance = await watching(server);
+    await expect.poll(() => entrance.seen("a")).toBe(1);
+    await expect.poll(() => entrance.seen("b")).toBe(enter === link ? undefined : "ACCESS_UNAVAILABLE");
+  });
+
   test("a first decide that times out grants nothing", { tags: "deep" }, async () => {
     const server = await start({ timeoutMs: 50 });
     const release = hold(server.app, "afterDecide");
@@ -312,4 +320,13 @@ test("a request is not answered by rules that a recheck has outdated meanwhile",
   });
   const { status } = await server.call("POST", "/v1/groups/a/operations", { token: "ann", body: INCREMENT });
   expect([status, (await server.node.open("a", gCounter)).value()]).toEqual([403, 1]);
+});
+
+test("a link outlasts its deadline while rechecks have its login repeated", { tags: "deep" }, async () => {
+  const server = await start({ timeoutMs: 60_000 });
+  server.app.beforeIdentify = () => (server.node.recheckAccess(), new Promise((resolve) => setTimeout(resolve, 3000)));
+  const transport = webSocketTransport([`${server.ws}/v1/link`]);
+  const node = await createNode({ transport, credential: "ann", onNotice: () => {} });
+  onTestFinished(() => node.close());
+  await expect.poll(() => node.login, { timeout: 50_000 }).toBe("accepted");
 });

@@ -2,10 +2,13 @@
 import type { AccessControl, Level, User } from "@coppice/replication";
 import { type Identity, Rights } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
+import { ServerError } from "../error.ts";
 import { type Following, Grant } from "./grant.ts";
 
 /** After the application has failed to answer. */
 const RETRY_MS = 2000;
+/** How long a new group waits for the retries of a call that another group may have made fail. */
+const PATIENCE_MS = 10_000;
 /** No key begins with this. */
 const NO_GROUPS = "\0";
 
@@ -82,9 +85,10 @@ export class UserGrant extends Grant {
     return this.isValid ? (this.#decisions.get(encodeGroupId(group))?.level ?? "none") : "none";
   }
 
-  override follow(group: GroupId, onChange: () => void): Following {
+  override follow(group: GroupId, onChange: () => void, waits: boolean = false): Following {
     const key = encodeGroupId(group);
     const decision = this.#decisions.get(key) ?? new Decision();
+    if (waits) decision.reject = () => {};
     if (decision.listeners.size === 0) {
       this.#decisions.set(key, decision);
       this.#update([key]);
@@ -144,7 +148,7 @@ export class UserGrant extends Grant {
     this.#ask();
   }
 
-  /** A failure ends the wait for a first level. Other groups are retried at once, until one fails alone. */
+  /** Groups are retried at once, until one fails alone. That ends its wait for a first level. */
   async #decide(groups: readonly GroupId[], done: (levels: readonly Level[] | undefined) => void): Promise<void> {
     const asked = groups.map(encodeGroupId).map((key) => [key, this.#decisions.get(key)] as const);
     const first = asked.filter(([, decision]) => decision?.level === undefined);
@@ -154,14 +158,19 @@ export class UserGrant extends Grant {
       done(await this.#environment.access.decide(this.user, groups));
     } catch (error) {
       done(undefined);
-      for (const [key, decision] of first) {
-        // Another call may have answered meanwhile.
-        if (this.#decisions.get(key) === decision && decision?.level === undefined) this.#rights.deselect(key);
-        decision?.reject(error);
-      }
+      const giveUp = (): void => first.forEach(([, decision]) => decision?.reject(error));
+      if (groups.length === 1) giveUp();
+      else if (first.length > 0) setTimeout(giveUp, PATIENCE_MS).unref();
+      if (asked.some(([key]) => this.#hasLostRule(key)))
+        this.revoke(new ServerError("ACCESS_UNAVAILABLE", "permissions cannot be checked now; try again"));
       if (groups.length > 1 && !this.#isClosed) this.#rights.retryGroups();
       this.#retryLater();
     }
+  }
+
+  /** Whether a level rests only on a withdrawn rule. A link pauses such a group, which a stream cannot do. */
+  #hasLostRule(key: string): boolean {
+    return this.#decisions.get(key)?.level !== undefined && this.#rights.levelOf(key) === undefined;
   }
 
   #retryLater(): void {

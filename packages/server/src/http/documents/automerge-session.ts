@@ -225,7 +225,8 @@ export class AutomergeSession {
       room: undefined,
       client,
       early: [],
-      following: this.#grant.follow(group, () => this.#levelChanged(documentId, desk)),
+      // The protocol has no error for one document, and the client would not ask again.
+      following: this.#grant.follow(group, () => this.#levelChanged(documentId, desk), true),
       isDecided: false,
       hasHeads: false,
       isOpening: false,

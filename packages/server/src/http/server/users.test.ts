@@ -242,6 +242,47 @@ test("for automerge-repo a document without a right is unavailable, as one that 
   expect(await closed).toBe("4503 LEVEL_CHANGED");
 });
 
+test("an automerge-repo document for which decide throws waits, and the others go on", async () => {
+  const [good, bad] = ["g".repeat(28), "b".repeat(28)];
+  let isBroken = true;
+  const decide: Access["decide"] = (_user, groups) => {
+    if (isBroken && String(groups).includes(bad)) throw new Error("no such document");
+    return groups.map(() => "write");
+  };
+  const { ws, node } = await start({}, { decide });
+  const { socket } = await connect(`${ws}/v1/automerge-repo`, (data) => decode(data));
+  const own = A.from({ n: 1 });
+  const data = A.encodeSyncMessage({ heads: A.getHeads(own), need: [], have: [], changes: A.getAllChanges(own) });
+  socket.send(encode({ type: "join", senderId: "c" }));
+  for (const documentId of [good, bad]) socket.send(encode({ type: "sync", senderId: "c", documentId, data }));
+  const events = () => [good, bad].map((id) => node.group(["automerge", id])?.events);
+  await expect.poll(events).toEqual([1, undefined]);
+  isBroken = false;
+  node.recheckAccess();
+  await expect.poll(events).toEqual([1, 1]);
+});
+
+test("a failing decide does not keep a withdrawn rule in force", async () => {
+  const { ws, node, accounts, database } = await start({ rules: { write: ["doc"] } });
+  const { closed } = await connect(`${ws}/v1/yjs/doc`, String);
+  accounts.set(token, { id: "ann" });
+  database.isDown = true;
+  node.recheckAccess();
+  expect(await closed).toBe("1008 ACCESS_UNAVAILABLE");
+});
+
+test.for([1, 2, 3])("a list ignores %i answers that rechecks have overlapped", async (overlapped) => {
+  let calls = 0;
+  const identify = (): User => {
+    if (++calls > overlapped) return { id: "ann" };
+    node.recheckAccess();
+    return { id: "ann", rules: { read: ["a"] } };
+  };
+  const { node, call, increment } = await start({}, { identify });
+  await increment("a");
+  expect((await call("GET", "/v1/groups", { token })).body).toEqual({ groups: [], next: null });
+});
+
 test("the idempotency key of one user does not swallow the write of another", async () => {
   const { call } = await start({}, { identify: (id) => ({ id, rules: { write: [["n"]] } }) });
   for (const user of ["ann", "bob", "ann"]) {

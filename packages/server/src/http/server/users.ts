@@ -7,6 +7,9 @@ import { type Grant, forbidden } from "../../auth/grant.ts";
 import { UserGrant } from "../../auth/user-grant.ts";
 import { rateLimited } from "./rate-limited.ts";
 
+/** As on a link: rechecks that come faster than `identify` answers must not hold a request back for ever. */
+const REPEATS_MAX = 3;
+
 /** The grants of the requests that are open, so that `recheckAccess` reaches them. */
 export class Users {
   readonly #access: AccessControl;
@@ -27,7 +30,7 @@ export class Users {
   }
 
   /** A grant that lasts as long as the response; undefined for a refused credential. Rejects with `ACCESS_UNAVAILABLE`. */
-  async identify(credential: string, reply: FastifyReply, mayRepeat: boolean = true): Promise<Grant | undefined> {
+  async identify(credential: string, reply: FastifyReply, repeats: number = REPEATS_MAX): Promise<Grant | undefined> {
     const { socket } = reply.request.raw;
     const rechecked = new Set<string>();
     const stop = this.#access.onRecheck((id) => void rechecked.add(id));
@@ -40,7 +43,7 @@ export class Users {
     if (user === undefined) return undefined;
     // The answer may predate a revocation, and a list of groups relies on its rules alone.
     const isStale = rechecked.has("") || rechecked.has(user.id);
-    if (isStale && mayRepeat) return await this.identify(credential, reply, false);
+    if (isStale && repeats > 0) return await this.identify(credential, reply, repeats - 1);
     const grant: UserGrant = new UserGrant(credential, user, {
       access: this.#access,
       isConnected: () => !socket.destroyed,
