@@ -36,6 +36,7 @@ test.for<[string, object, string]>([
     { row: (line: Line) => (line["My note"] ? JSON.parse("{") : base(line)) },
     "mine,mine",
   ],
+  ["changes its line", { row: (line: Line) => optional(Object.assign(line, { "My note": "set" })) }, "set,set"],
   ["comes with keepOmitted", { keepOmitted: true }, "mine,mine"],
   ["comes without replace", { replace: false }, "mine,mine"],
 ])("empty cells under a function that %s", async ([, options, notes]) => {
@@ -48,6 +49,18 @@ test("the last line of a key decides, and a required field stays", async () => {
 
 test("a cell that a short line lacks removes nothing", async () => {
   expect(await notesAfter("1,A\n2,B,new", { onBad: () => {} })).toBe("mine,new");
+});
+
+test("a field stays that a function sets because of earlier lines", async () => {
+  let last: unknown;
+  const row = (line: Line) => ({ ...base(line), ...filled("myNote", (last = line["My note"] || last)) });
+  expect(await notesAfter("1,A,\n2,B,new", { row })).toBe("mine,new");
+});
+
+test("a field stays if the function skips keys that it has seen", async () => {
+  const seen = new Set();
+  const row = (line: Line) => (seen.has(line["id"]) ? undefined : (seen.add(line["id"]), optional(line)));
+  expect(await notesAfter("1,A,\n2,B,new", { row })).toBe("mine,new");
 });
 
 test("a function that numbers its rows gets all lines before any repetition", async () => {

@@ -17,7 +17,7 @@ import type { FileStyle } from "./cell-readings.ts";
 import { CellError, CellValues, type LineValues, type ReadLine } from "./cell-values.ts";
 import { noteOrders } from "./coerced-dates.ts";
 import { CsvTrouble } from "./csv-cells.ts";
-import { type OmittedField, followsCell, withEmptyCell } from "./emptied-fields.ts";
+import { type OmittedField, followsCell, watchEmptyCells, withEmptyCell } from "./emptied-fields.ts";
 import type { FileLine } from "./file-line.ts";
 import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, formatOf } from "./format.ts";
@@ -88,7 +88,10 @@ export interface ImportOptions<Input> extends DateOptions, LoadOptions {
    * `row` leaves out, are then removed, and the cells that a short line lacks are empty. Default false.
    */
   readonly wholeRows?: boolean;
-  /** Whether, with `replace`, a field stays that `row` leaves out because its cell is empty. Default false. */
+  /**
+   * Whether, with `replace`, a field stays that `row` leaves out because its cell is empty. `row` is then called only
+   * once for each line. Default false.
+   */
   readonly keepOmitted?: boolean;
   /**
    * Whether the first form of a cell that the schema accepts is final, so that `z.coerce` and `.catch()` receive the
@@ -239,6 +242,7 @@ class Import {
         }
       }
       this.#checkFooter();
+      this.#file.load?.finish();
       // Only now, because `row` may count its calls.
       for (const checked of omitting.values()) this.#removeEmptied(replacement, checked);
     };
@@ -319,7 +323,7 @@ class Import {
       isFirst = false;
       if (isCsv && this.#style.isWhole) this.#style.presumedMarks &&= /[.,]/;
       const lines = found.flatMap((line) =>
-        this.#mapped(wholeRows ? { ...line, missing: undefined, cut: undefined } : line),
+        this.#mapped(wholeRows ? { ...line, missing: undefined, cut: undefined } : line, isCsv && !wholeRows),
       );
       if (isCsv) values.learn(lines.filter(isRead));
       for (const { row } of lines) noteOrders(row, this.#style.seenOrders);
@@ -351,12 +355,13 @@ class Import {
   }
 
   /** Applies the option `row`. */
-  #mapped(found: FileLine): FileLine | [] {
+  #mapped(found: FileLine, isPart: boolean): FileLine | [] {
     const { row: make, replace = false, keepOmitted = false } = this.#options;
     const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
     const doubt = found.cut ?? found.doubt;
     if (make === undefined || !isRead(found)) return doubt === undefined ? found : refused(doubt);
-    const cells = replace && !keepOmitted && found.missing === undefined ? { ...found.row } : undefined;
+    const cells =
+      isPart && replace && !keepOmitted && found.missing === undefined ? watchEmptyCells(found.row) : undefined;
     let row: AnyRow | undefined;
     try {
       const made = make(found.row, { file: this.#file.name, line: found.line });
@@ -389,7 +394,7 @@ class Import {
       if (found.missing !== undefined) this.#checkShortLine(found.missing, read);
       const isPart = isCsv && this.#options.wholeRows !== true;
       const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
-      const omitted = part && found.cells ? withEmptyCell(found.cells, this.#omitted(part)) : [];
+      const omitted = part && found.cells?.read.size ? withEmptyCell(found.cells, this.#omitted(part)) : [];
       if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues)
         return { line, row: given, key, part, omitted, load: undefined };
       const onIgnored = (field: string): void => void this.#ignored.add(field);

@@ -114,6 +114,14 @@ it.for<[string, Load, Load, number]>([
     [HEAD.replace("\n7,,,", "\n7,,1,2"), { ...column("west"), replace: true }],
     2,
   ],
+  ["that without and with replace", [HEAD, { ...column("east"), replace: true }], [HEAD, column("east")], 1],
+  ["that with replace", [HEAD, { ...column("east"), replace: true }], [HEAD, { ...column("east"), replace: true }], 1],
+  [
+    "two columns that agree for a batch",
+    [`${HEAD}last,,1,2\n`, { ...column("east"), replace: true }],
+    [`${HEAD}last,,1,2\n`, { ...column("west"), replace: true }],
+    2,
+  ],
   [
     "two columns in which a repeated key is 0 at first",
     [`${HEAD.replace("home,1,1,1", "home,0,0,0")}home,,1,2\n`, column("east")],

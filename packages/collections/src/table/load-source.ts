@@ -16,7 +16,8 @@ export interface LoadOptions {
 
 /** Where the initial values of one row come from. */
 export interface LoadMark {
-  readonly source: string;
+  /** The id when the row was read, and a different one that `finish` adds. */
+  readonly sources: string[];
   /** How many earlier lines of the source have given values to the same key. */
   readonly repeats: number;
 }
@@ -48,9 +49,14 @@ export class LoadSource {
   /** The id may change from batch to batch. A key keeps that of its first values, after which another member may stop. */
   mark(key: string, merged: object): LoadMark {
     const last = this.#marks.get(key);
-    const mark = { source: last?.source ?? this.id, repeats: last === undefined ? 0 : last.repeats + 1 };
+    const mark = { sources: last?.sources ?? [this.id], repeats: last === undefined ? 0 : last.repeats + 1 };
     if (Object.values(merged).some(Boolean)) this.#marks.set(key, mark);
     return mark;
+  }
+
+  /** Adds the final id to marks that are not yet written. It tells apart loads that only begin alike. */
+  finish(): void {
+    for (const { sources } of this.#marks.values()) if (sources[0] !== this.id) sources.push(this.id);
   }
 
   addBytes(bytes: Uint8Array): void {
