@@ -9,8 +9,6 @@ import type { UserRecord } from "./source.ts";
 import { UserNotes, isFolded } from "./user-notes.ts";
 import { ABSENT } from "./versions.ts";
 
-/** Each batch costs a sync and a commit, so batches that are not full begin at most this often. */
-const BATCH_MS = 150;
 /** The longest pause between calls while all of them fail. */
 const PAUSE_MS_MAX = 1000;
 const FOLD_AFTER_MS = 500;
@@ -65,7 +63,7 @@ export class Delivery {
   }
 
   async #run(lane: ReadonlySet<Pending>): Promise<void> {
-    const { ended, sink } = this.#environment;
+    const { ended, sink, source } = this.#environment;
     const isFresh = lane === this.backlog.fresh;
     const size = isFresh ? sink.batchSize : 1;
     this.#running.add(lane);
@@ -78,7 +76,7 @@ export class Delivery {
       this.wake();
       if (hasFailed) await pause(backoffMs(this.#failures++, 10, PAUSE_MS_MAX), ended);
       else if (batch.length < size || (isFresh && this.#repeats(startedAt)))
-        await pause(Math.max(0, startedAt + BATCH_MS - performance.now()), ended);
+        await pause(Math.max(0, startedAt + source.batchMs - performance.now()), ended);
       else await nextTurn();
     }
     this.#running.delete(lane);

@@ -13,6 +13,8 @@ const PAGE = 1000;
 const NO_GROUP = "~";
 
 export class FleetSource implements FeedSource {
+  /** Less than on a node, because polls and reads add to the delay. */
+  readonly batchMs: number = 100;
   readonly isExclusive: boolean = false;
   readonly #driver: Driver;
   readonly #fleet: FleetServer;

@@ -12,6 +12,7 @@ const SLICE_GROUPS = 2000;
 const MARK = { head: 0, holds: (): boolean => true };
 
 export class NodeSource implements FeedSource {
+  readonly batchMs: number = 150;
   readonly isExclusive: boolean = true;
   readonly generation: number = 0;
   readonly era: undefined = undefined;

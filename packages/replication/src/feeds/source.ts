@@ -11,6 +11,8 @@ export interface SourceEvents {
 }
 
 export interface FeedSource {
+  /** Each batch costs a sync and a commit, so batches that are not full begin at most this often. */
+  readonly batchMs: number;
   /** Whether no other process can deliver, so that claims do not expire. */
   readonly isExclusive: boolean;
   /** Changes whenever the storage may have lost commits. */

@@ -2,7 +2,7 @@
 import { invalid } from "../option-checks.ts";
 
 export function startServer(): never {
-  throw invalid("fleet and feeds need Node.js");
+  throw invalid("a browser cannot have the option fleet or feeds");
 }
 
 export { startServer as forgetFeed };
