@@ -9,7 +9,10 @@ const URGENT: ReadonlySet<string> = new Set(["append", "confirm", "follow", "pol
 /** These may work for long before they send anything. */
 const SLOW: ReadonlySet<string> = new Set(["count_by_domain", "list", "read", "sweep"]);
 /** A commit keeps its locks while it waits for the disk and the standby. So these do not wait, and `confirm` follows them. */
-const UNFLUSHED: ReadonlySet<string> = new Set(["append", "keep", "remove_kept", "stage", "sweep"]);
+const UNFLUSHED: ReadonlySet<string> = new Set(["append", "claim", "keep", "remove_kept", "stage", "sweep"]);
+/** Without this setting, these confirm what they have read, as release 0.2.0 needs. */
+const SHARED_WITH_RELEASE: ReadonlySet<string> = new Set(["list", "read", "remove_kept"]);
+const CONFIRMS_ITSELF = " || left(set_config('coppice.confirms', 'on', true), 0)";
 const WITHOUT_WAIT = ", set_config('synchronous_commit', 'off', true)";
 /** What `confirm` does, for a statement that writes to the log itself. */
 const CONFIRMING = ", pg_current_snapshot(), set_config('client_min_messages', 'warning', true)";
@@ -64,7 +67,8 @@ export class Era {
     const isInline = name === "poll_list" && values.every((value) => typeof value === "string" && PLAIN.test(value));
     const list = values.map((value, index) => (isInline ? `'${value as string}'` : `$${index + 1}`));
     // Arguments are evaluated before the function, and the select list after it.
-    const before = lockMs === undefined ? "" : ` || left(set_config('lock_timeout', '${Math.ceil(lockMs)}', true), 0)`;
+    const limit = lockMs === undefined ? "" : ` || left(set_config('lock_timeout', '${Math.ceil(lockMs)}', true), 0)`;
+    const before = SHARED_WITH_RELEASE.has(name) ? CONFIRMS_ITSELF : limit;
     const after = confirms ? CONFIRMING : UNFLUSHED.has(name) ? WITHOUT_WAIT : "";
     const text = `SELECT *${after} FROM ${this.#database.schema}.${name}(${[this.#id + before, ...list].join(", ")}) r`;
     try {

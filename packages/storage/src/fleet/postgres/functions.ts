@@ -29,13 +29,29 @@ export function eraCheck(s: string): string {
     RAISE 'another era' USING ERRCODE = '${ANOTHER_ERA}'; END IF;`;
 }
 
+/**
+ * Release 0.2.0 takes all that it can see for durable, but newer servers make commits visible before that. So in a database that
+ * they use, its calls wait for the standby. Newer callers set `coppice.confirms`, and wait only when they must.
+ */
+function confirmForRelease(s: string): string {
+  return `IF current_setting('coppice.confirms', true) IS DISTINCT FROM 'on' AND EXISTS (SELECT FROM ${s}.interests) THEN
+    PERFORM ${s}.confirm(my_era); END IF;`;
+}
+
 function eras(s: string): string {
   return `
 CREATE FUNCTION ${s}.join_era() RETURNS text ${PLANS} AS $f$ BEGIN
   DELETE FROM ${s}.era WHERE xmin <> writer::xid;
   INSERT INTO ${s}.era DEFAULT VALUES ON CONFLICT DO NOTHING;
-  -- Restored rows have the transaction ids of another cluster.
-  IF FOUND THEN DELETE FROM ${s}.feed; END IF;
+  IF FOUND THEN
+    ${WITHOUT_FLUSH}
+    -- Restored rows have the transaction ids of another cluster.
+    DELETE FROM ${s}.feed;
+    -- The release of a claim may be among the lost commits. An owner that still needs its claim renews it when it joins.
+    UPDATE ${s}.kept SET until = now() + interval '3 seconds' WHERE (kind, name) IN (
+      SELECT kind, name FROM ${s}.kept WHERE until BETWEEN now() + interval '3 seconds' AND now() + interval '1 minute'
+      AND body IS NULL AND kind IN ('lock', 'receipt') FOR UPDATE SKIP LOCKED);
+  END IF;
   RETURN (SELECT id FROM ${s}.era);
 END $f$;`;
 }
@@ -111,7 +127,7 @@ CREATE FUNCTION ${s}.poll(my_era text, me text, since pg_snapshot,
 END $f$;
 
 CREATE FUNCTION ${s}.read(my_era text, ks text[], afters bigint[], olders boolean[])
-RETURNS TABLE (k text, t text, e float8, h float8, b float8, c float8, is_entry boolean, m bytea, bytes bytea) STABLE ${PLANS} AS $f$ BEGIN
+RETURNS TABLE (k text, t text, e float8, h float8, b float8, c float8, is_entry boolean, m bytea, bytes bytea) ${PLANS} AS $f$ BEGIN
   ${check}
   RETURN QUERY SELECT g.key, g.type, g.epoch::float8, g.head::float8, g.base::float8, g.cut::float8, r.is_entry, r.meta, r.body
   FROM unnest(ks, afters, olders) n(key, after, older) JOIN ${s}.groups g ON g.key = n.key
@@ -121,14 +137,16 @@ RETURNS TABLE (k text, t text, e float8, h float8, b float8, c float8, is_entry 
     UNION ALL SELECT true, j.position, NULL, j.entry FROM ${s}.journal j
     WHERE j.key = g.key AND j.position > CASE WHEN n.after >= g.cut THEN n.after WHEN n.older THEN g.cut ELSE g.base END
     ORDER BY 1, 2) r ON true;
+  IF FOUND THEN ${confirmForRelease(s)} END IF;
 END $f$;
 
 CREATE FUNCTION ${s}.list(my_era text, prefix text, after text, most int, deleted boolean)
-RETURNS TABLE (k text, t text, e float8, h float8, b float8, c float8, m bytea) STABLE ${PLANS} AS $f$ BEGIN
+RETURNS TABLE (k text, t text, e float8, h float8, b float8, c float8, m bytea) ${PLANS} AS $f$ BEGIN
   ${check}
   RETURN QUERY SELECT g.key, g.type, g.epoch::float8, g.head::float8, g.base::float8, g.cut::float8,
     (SELECT p.meta FROM ${s}.snapshots p WHERE g.head = g.base AND p.key = g.key AND p.id = g.newest AND p.part = 0)
   FROM ${s}.groups g WHERE ${inRange("g.key")} AND (deleted OR g.epoch % 2 = 1) ORDER BY g.key LIMIT most;
+  IF FOUND THEN ${confirmForRelease(s)} END IF;
 END $f$;
 
 CREATE FUNCTION ${s}.count_by_domain(my_era text) RETURNS TABLE (k text, n float8) STABLE LANGUAGE plpgsql AS $f$ BEGIN
@@ -190,18 +208,20 @@ END $f$;
 CREATE FUNCTION ${s}.remove_kept(my_era text, k text, n text, announce boolean) RETURNS boolean ${PLANS} AS $f$ BEGIN
   ${check} ${DURABLY}
   DELETE FROM ${s}.kept WHERE ${record} AND name = n;
-  IF NOT FOUND THEN RETURN false; END IF;
+  IF NOT FOUND THEN ${confirmForRelease(s)} RETURN false; END IF;
   ${announce}
   RETURN true;
 END $f$;
 
 CREATE FUNCTION ${s}.claim(my_era text, k text, n text, o text, ms float8, OUT claimed boolean, OUT b bytea) ${PLANS} AS $f$ BEGIN
-  ${check} ${WITHOUT_FLUSH}
+  ${check}
   INSERT INTO ${s}.kept AS r VALUES (k, n, o, ${until("ms")}, NULL)
   ON CONFLICT (kind, name) DO UPDATE SET owner = o, until = excluded.until, body = NULL
   WHERE r.until <= now() OR (r.owner = o AND r.body IS NULL);
   claimed := FOUND;
   IF NOT claimed THEN SELECT body INTO b FROM ${s}.kept WHERE kind = k AND name = n; END IF;
+  -- A receipt acknowledges its write. The lock of its row is in the log, so this commit waits for the standby.
+  IF b IS NULL THEN ${WITHOUT_FLUSH} ELSE ${DURABLY} END IF;
 END $f$;
 
 CREATE FUNCTION ${s}.release(my_era text, k text, n text, o text) RETURNS void ${PLANS} AS $f$ BEGIN

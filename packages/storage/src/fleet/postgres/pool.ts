@@ -1,6 +1,9 @@
 // A few connections, each lent for one call. `pg.Pool` cannot log in as `login.ts` does, with several hosts and TLS fallbacks.
+import { hasCode } from "../../backend.ts";
 import { Connection } from "../../backends/postgres/connection.ts";
 import type { PostgresPlace, Server } from "../../backends/postgres/options.ts";
+
+const LOCK_TIMEOUT = "55P03";
 
 /** The pools of a handle share the order of its hosts. */
 type Place = PostgresPlace & { readonly servers: Server[] };
@@ -44,8 +47,9 @@ export class Pool {
       return result;
     } catch (error) {
       await connection.cancelUnfinished();
-      // Its server may have become a standby, and the next login looks for the primary.
-      connection.destroy();
+      // After other errors its server may have become a standby, and the next login looks for the primary.
+      if (hasCode(error, LOCK_TIMEOUT) && !this.#signal.aborted) this.#idle.push(connection);
+      else connection.destroy();
       throw error;
     } finally {
       this.#busy.delete(connection);

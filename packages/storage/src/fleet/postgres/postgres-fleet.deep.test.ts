@@ -53,6 +53,12 @@ function program(name: string, ...args: string[]): Promise<unknown> {
   return run(cluster.psql.replace(/psql$/, name), args, cluster.asOwner);
 }
 
+async function standbys(names: string): Promise<void> {
+  await sql(`ALTER SYSTEM SET synchronous_standby_names = '${names}'`);
+  await cluster.stop();
+  await cluster.start();
+}
+
 async function session(statements: string): Promise<Client> {
   const client = new Client(cluster.address);
   await client.connect();
@@ -192,10 +198,6 @@ describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () =
   it("commits wait for the standby without locking a contended group, and fail if that wait is cancelled", async () => {
     const address = `${cluster.address}&options=-c%20client_min_messages%3Derror`;
     const [a, b] = [await opened("waiting", address), await opened("waiting", address)];
-    const standbys = (names: string) =>
-      sql(`ALTER SYSTEM SET synchronous_standby_names = '${names}'`)
-        .then(() => cluster.stop())
-        .then(() => cluster.start());
     await standbys("absent");
     onTestFinished(() => standbys(""));
     await Promise.all([a.rejoin?.(), b.rejoin?.()]);
@@ -209,6 +211,49 @@ describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () =
     await expect.poll(() => count(waiting)).toBe(4);
     await sql(`SELECT pg_cancel_backend(pid) FROM ${waiting}`);
     expect(await outcomes).toEqual(calls.map(() => expect.stringContaining("standby was cancelled")));
+  });
+
+  it("release 0.2.0 gets no answer from what the standby may lack, unless no newer server uses the database", async () => {
+    const journal = await opened("mixed");
+    await journal.append({ parts: [part("x")] });
+    await journal.keep({ kind: "receipt", name: "r", body: Uint8Array.of(1) });
+    await standbys("absent");
+    onTestFinished(() => standbys(""));
+    await journal.rejoin?.();
+    const call = (text: string) => sql(`SELECT * FROM mixed.${text.replace("(", "(mixed.join_era(), ")}`);
+    const reads = ["read('{x}', '{-1}', '{f}')", "list('', '', 9, true)", "remove_kept('token', 'gone', true)"];
+    await Promise.all(reads.map(call));
+    await journal.poll(undefined, new Interest());
+    await Promise.all([journal.read([{ key: "x", after: -1 }]), journal.list({ limit: 9 })]);
+    await call("claim('receipt', 'free', 'me', 9)");
+    const calls = Promise.all([...reads, "claim('receipt', 'r', 'me', 9)"].map(call));
+    const waiting = "pg_stat_activity WHERE wait_event = 'SyncRep' AND query LIKE '%mixed.join_era%'";
+    await expect.poll(() => count(waiting)).toBe(4);
+    await sql(`SELECT pg_cancel_backend(pid) FROM ${waiting}`);
+    await calls;
+  });
+
+  it("a new era shortens claims, whose release it may have lost, but not receipts", async () => {
+    const journal = await opened("freed");
+    for (const kind of ["lock", "receipt"]) await journal.claim({ kind, name: "x", owner: "a", lifetimeMs: 60_000 });
+    await journal.keep({ kind: "receipt", name: "done", body: Uint8Array.of(1) }, { lifetimeMs: 60_000 });
+    await sql("TRUNCATE freed.era");
+    await journal.rejoin?.();
+    const shortened = await sql("SELECT name FROM freed.kept, freed.era WHERE until = marked + interval '3 seconds'");
+    expect(shortened).toEqual([{ name: "x" }, { name: "x" }]);
+  });
+
+  it("the additions to a released schema are granted to the roles that use it", async () => {
+    await opened("granted");
+    await sql(`DROP TABLE granted.interests; ALTER TABLE granted.feed DROP note_keys; CREATE ROLE "Server";
+      REVOKE ALL ON FUNCTION granted.confirm FROM PUBLIC;
+      GRANT USAGE ON SCHEMA granted TO "Server"; GRANT ALL ON ALL TABLES IN SCHEMA granted TO "Server"`);
+    const address = `${cluster.address}&options=-c%20role%3DServer`;
+    await expect(opened("granted", address)).rejects.toThrow("once as its owner");
+    await opened("granted");
+    const journal = await opened("granted", address);
+    await journal.poll(undefined, new Interest());
+    expect(await journal.removeKept("token", "gone")).toBe(false);
   });
 
   it("a handle rejoins neither a schema that is half restored nor another fleet", async () => {

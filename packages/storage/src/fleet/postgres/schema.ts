@@ -52,9 +52,7 @@ export async function joinFleet(
   if (isExtended !== true) {
     await connection.execute(extendSchema(schema)).catch((error: unknown) => {
       if (!hasCode(error, "42501")) throw error;
-      throw refuse(
-        'this release adds to the schema: run "coppice check --fleet" once as its owner, and grant this user the table interests',
-      );
+      throw refuse('this release adds to the schema: run "coppice check --fleet" once as its owner');
     });
   }
   const [[era, startedAt] = []] = await connection.ask(
@@ -75,11 +73,18 @@ function hasAdditions(schema: string): string {
 
 /** Running servers wait behind a request for the lock of the feed, which a dump may hold for long. */
 function extendSchema(schema: string): string {
-  return `DO $extend$ BEGIN
+  return `DO $extend$ DECLARE given record; BEGIN
     PERFORM pg_advisory_xact_lock(hashtextextended('coppice fleet ${schema}', 0));
     IF ${hasAdditions(schema)} THEN RETURN; END IF;
     SET LOCAL lock_timeout = '3s';
+    ${createFunctions(schema).replaceAll("CREATE FUNCTION", "CREATE OR REPLACE FUNCTION")}
     ${createAdditions(schema)}
+    -- Running servers may have another role, and need the additions at once.
+    FOR given IN SELECT privilege_type, coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC') AS role
+    FROM pg_class, aclexplode(coalesce(relacl, acldefault('r', relowner))) WHERE oid = '${schema}.feed'::regclass LOOP
+      EXECUTE format('GRANT %s ON ${schema}.interests TO %s', given.privilege_type, given.role);
+      IF given.privilege_type = 'INSERT' THEN EXECUTE 'GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA ${schema} TO ' || given.role; END IF;
+    END LOOP;
   END $extend$`;
 }
 
