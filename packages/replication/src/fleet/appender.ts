@@ -10,9 +10,9 @@ import { splitting } from "./splitting.ts";
 const APPEND_BYTES = 2 * 1024 * 1024;
 /** Stands for the work of a group's row. */
 const PART_BYTES = 256;
-/** A locked group would otherwise hold up all others. */
+/** A group gets the long wait once, and alone: a waiting statement keeps its other groups locked for all servers. */
 const LOCK_MS = 2000;
-const LOCK_AGAIN_MS = 100;
+const BRIEF_LOCK_MS = 250;
 /** The search for a failing group counts as progress, but not for ever: all groups may be failing. */
 const PROBES_MAX = 6;
 /** A group counts as contended for this long after another server has written it. */
@@ -59,7 +59,7 @@ export class Appender {
       if (this.#follower.suspects.size > 0) await this.#rollback.settle(parts);
       else if (parts.size + receipts.size > 0) {
         await splitting(this.#nextUnits(backlog), {
-          attempt: (units) => this.#append(units.flat(), backlog),
+          attempt: (units, isRepeat) => this.#append(units.flat(), backlog, units.length === 1 && !isRepeat),
           probe: () =>
             journal.append({ lockMs: LOCK_MS }).then(() => ++probes > PROBES_MAX || health.progress("commits")),
           giveUp: (keys, cause, tookMs) => {
@@ -87,7 +87,7 @@ export class Appender {
   }
 
   /** Leaves the groups in the backlog if something must be rolled back first. */
-  async #append(keys: readonly string[], backlog: Backlog): Promise<void> {
+  async #append(keys: readonly string[], backlog: Backlog, mayWait: boolean): Promise<void> {
     const { journal, counts, eras, health } = this.#environment;
     const parts = keys.flatMap((key) => backlog.parts.get(key) ?? []);
     const clients = this.#rollback.claimsOf(parts);
@@ -96,7 +96,7 @@ export class Appender {
     const known = new Map(parts.map(({ key, followed }) => [key, followed.head]));
     for (const part of parts) part.sentIn ??= eras.count;
     const isContended = parts.some(({ followed }) => performance.now() - followed.sharedAt < CONTENDED_MS);
-    const lockMs = parts.some(({ followed }) => followed.failures > 0) ? LOCK_AGAIN_MS : LOCK_MS;
+    const lockMs = mayWait && parts.every(({ followed }) => followed.failures === 0) ? LOCK_MS : BRIEF_LOCK_MS;
     counts.appends++;
     let heads: ReadonlyMap<string, number>;
     try {

@@ -14,7 +14,7 @@ const RECEIPT_MS = 24 * 3_600_000;
 /** How long a request waits for another one with the same idempotency key. */
 const RECEIPT_WAIT_MS = 2000;
 const RETRY_MS_MAX = 100;
-const RELEASE_TRIES = 5;
+const CLOSING_RELEASE_TRIES = 5;
 
 interface Held {
   readonly claim: SharedClaim;
@@ -47,6 +47,7 @@ export class Claims {
   /** Appends in progress, which may depend on a lock. */
   readonly #appends = new Set<Promise<unknown>>();
   readonly #releases = new Set<Promise<void>>();
+  #isClosing = false;
 
   /** `lost` is called with the key of a group whose claim another server has taken over. */
   constructor(environment: FleetEnvironment, lost: (key: string) => void) {
@@ -211,6 +212,7 @@ export class Claims {
 
   /** Frees what this server still holds, so that others need not wait for it to expire. */
   async releaseAll(): Promise<void> {
+    this.#isClosing = true;
     for (const held of this.#held) void this.free(held);
     this.#receipts.clear();
     await Promise.all(this.#releases);
@@ -242,16 +244,19 @@ export class Claims {
     return releasing;
   }
 
-  /** A claim that cannot be released expires. */
+  /** Tries until the claim has expired, or it would block its name long after a short outage. */
   async #tryToRelease(claim: SharedClaim): Promise<void> {
-    const { journal, ended } = this.#environment;
-    for (let tries = 0; tries < RELEASE_TRIES; tries++) {
+    const { journal, ended, health } = this.#environment;
+    const expiresAt = performance.now() + CLAIM_MS;
+    for (let tries = 0; this.#isClosing ? tries < CLOSING_RELEASE_TRIES : performance.now() < expiresAt; tries++) {
       try {
-        return await journal.release(claim);
+        // Each request in an outage leaves a release, so they wait for the rounds instead of all dialling the database.
+        if (health.stall === undefined || tries === 0) return await journal.release(claim);
       } catch (error) {
-        if (isFatal(error) || ended.aborted) return;
-        await pause(backoffMs(tries, 50, 1000), ended);
+        if (isFatal(error)) return;
       }
+      await pause(backoffMs(tries, 50, 1000), ended);
+      if (ended.aborted) return;
     }
   }
 }

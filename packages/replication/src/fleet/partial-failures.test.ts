@@ -75,6 +75,32 @@ test.each(["append", "read"] as const)("only the writes of a group whose %s fail
   expect([counters[1]?.value(), await values(await lab.fleetServer("b"))]).toEqual([2, [3, 2, 3, 3]]);
 });
 
+test("a locked group gets one long wait, in which no other group is locked", async () => {
+  await using lab = new FleetLab();
+  const longWaits: string[][] = [];
+  const a = await lab.fleetServer("a", {}, (journal) => ({
+    async append(append) {
+      const keys = append.parts?.map(({ key }) => key) ?? [];
+      if (!hasBad(keys)) return await journal.append(append);
+      if ((append.lockMs ?? Number.POSITIVE_INFINITY) > 250) longWaits.push(keys);
+      throw new StatementFailed("lock timeout");
+    },
+  }));
+  expect(await incrementAll(await openAll(a))).toEqual(["counts", UNAVAILABLE, "counts", "counts"]);
+  expect(longWaits).toEqual([[encodeGroupId(["bad"])]]);
+});
+
+test("a lock is released after an outage", { tags: "deep" }, async () => {
+  await using lab = new FleetLab();
+  let outage = 6;
+  const a = await lab.fleetServer("a", {}, (journal) => ({
+    release: (claim) => (outage-- > 0 ? Promise.reject(new Error("no connection")) : journal.release(claim)),
+  }));
+  const release = await fleetOf(a).lock("name");
+  await release();
+  expect(outage).toBe(-1);
+});
+
 test("a transaction is not divided", async () => {
   await using lab = new FleetLab();
   const counters = await openAll(await serverWith(lab, { append: hasBad }));

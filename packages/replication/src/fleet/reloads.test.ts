@@ -183,3 +183,27 @@ test("what a server has only read reaches no client, and counts for no write, un
   expect(await unchanged).toContain("does not count");
   await lab.expectAll([ofA, ofB, ofAnn], {});
 });
+
+test.each(["read", "own"])("a client that opens a group gets no unconfirmed write: %s", async (kind) => {
+  await using lab = new StallLab();
+  let confirmed = Promise.resolve();
+  const a = await lab.fleetServer("a");
+  const b = await lab.fleetServer("b", {}, (journal) => ({
+    confirm: async () => await confirmed,
+    append: (append) => journal.append(append).then((heads) => confirmed.then(() => heads)),
+  }));
+  lab.users.set("ann", { id: "ann", rules: { read: [[]] } });
+  const [ofA, ofB, ann] = [await openStock(a), await openStock(b), await lab.client("ann", {}, ["b"])];
+  await put(ofB, "old");
+  const standby = gate();
+  confirmed = standby.opened;
+  void put(kind === "own" ? ofB : ofA, "lamp");
+  await expect.poll(() => ofB.value()["lamp"], SOON).toBe(1);
+  const opening = openStock(ann);
+  const { polls } = fleetOf(b).stats();
+  await expect.poll(() => fleetOf(b).stats().polls, SOON).toBeGreaterThan(polls + 50);
+  const events = ann.group(STOCK)?.events ?? 0;
+  standby.open();
+  expect(events).toBeLessThan(2);
+  await lab.expectAll([await opening], { old: 1, lamp: 1 });
+});

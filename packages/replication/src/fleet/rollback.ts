@@ -20,7 +20,7 @@ const RESTORING_MS = 10;
 const REASONS = {
   lost: "the database has lost it, or a write that it followed",
   claim: "another server has taken over an idempotency key or a lock of that group, or of its transaction",
-  client: "it followed an unconfirmed write of a client that has moved to another server",
+  client: "it followed an unconfirmed write of a client that had to connect again",
 };
 
 /** A suspect group beside its journal. */

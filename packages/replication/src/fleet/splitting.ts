@@ -4,7 +4,7 @@ import { StatementFailed } from "@coppice/storage/fleet";
 const TRIES_ALONE = 3;
 
 export interface Splittable<Item> {
-  attempt(items: readonly Item[]): Promise<void>;
+  attempt(items: readonly Item[], isRepeat: boolean): Promise<void>;
   /** The same statement without items. If this rejects, the fault is the database's, and no item is blamed. */
   probe(): Promise<unknown>;
   /** `tookMs` is how long the item alone has held up the others. */
@@ -15,7 +15,7 @@ export async function splitting<Item>(items: readonly Item[], work: Splittable<I
   const startedAt = performance.now();
   for (let tries = 1; ; tries++) {
     try {
-      return await work.attempt(items);
+      return await work.attempt(items, tries > 1);
     } catch (error) {
       if (!(error instanceof StatementFailed)) throw error;
       await work.probe();

@@ -33,7 +33,8 @@ export function webSocketTransport(addresses: readonly string[], options: WebSoc
 }
 
 const RETRY_MS_MIN = 200;
-const RETRY_MS_MAX = 10_000;
+/** With the login, writes continue within five seconds of the end of an outage. */
+const RETRY_MS_MAX = 4000;
 /** A link that ends sooner counts as a failed dial, so that a client whom nodes refuse slows down. */
 const STABLE_MS = 15_000;
 /** An upload on a shorter link does not count as progress: a proxy may reset each link at the first large frame. */
