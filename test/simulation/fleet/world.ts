@@ -52,6 +52,7 @@ export class FleetWorld {
   /** All that were started. */
   readonly #fleets: (Fleet | undefined)[] = [];
   #visitors = 0;
+  #rejections = 0;
   isOver = false;
 
   constructor(seed: number, trace: ((line: string) => void) | undefined) {
@@ -89,6 +90,7 @@ export class FleetWorld {
     const connection = new Connection(this.#database);
     const onNotice = ({ code, message }: Notice): void => {
       this.#count(code);
+      if (code === "MOVED_ASIDE" && !message.includes("too late")) this.#rejections++;
       if (!HARMLESS.has(code)) this.ledger.violate("notices", `${code}: ${message}`);
     };
     const options: NodeOptions = {
@@ -218,9 +220,9 @@ export class FleetWorld {
     if (events !== bits)
       ledger.violate("once", `${group} has ${events} events for the writes ${stored.value.toString(2)}`);
     const isOfServers = group === KEYED || group === LOCKED;
-    // A process takes another actor after each reload and rollback, as it would after a restart.
+    // A process takes another actor after each reload, and after it has set its own writes aside: others may hold their ids.
     const stats = this.#fleets.flatMap((fleet) => fleet?.stats() ?? []);
-    const starts = stats.reduce((sum, { reloads, rollbacks }) => sum + 1 + reloads + rollbacks, 0);
+    const starts = stats.reduce((sum, { reloads }) => sum + 1 + reloads, this.#rejections);
     if (isOfServers && Object.keys(vector).length > starts)
       ledger.violate("actors", `${group} has ${Object.keys(vector).length} actors after ${starts} starts`);
   }
