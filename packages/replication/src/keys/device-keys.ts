@@ -1,5 +1,6 @@
 // The keys that a node was given, and the groups that use them. Only `coppice/sealed` loads this folder.
 import { type AnyCrdtType, sealedLog } from "@coppice/crdt";
+import { equals } from "uint8arrays/equals";
 import type { Group } from "../core/directory/group.ts";
 import type { Driver } from "../node/driver.ts";
 import { ReadableCopies } from "./readable-copies.ts";
@@ -15,7 +16,7 @@ export interface ChangingKeys {
 }
 
 interface Use {
-  readonly type: AnyCrdtType;
+  type(): AnyCrdtType;
   readonly ring: ChangingKeys | undefined;
 }
 
@@ -23,7 +24,7 @@ const devices = new WeakMap<object, DeviceKeys>();
 
 export class DeviceKeys {
   /** Those of the attached rings, by name. */
-  readonly stores: Map<string, { readonly isClosed: boolean }> = new Map();
+  readonly stores: Map<string, { readonly isClosed: boolean; readonly ring: ChangingKeys }> = new Map();
   readonly #driver: Driver;
   readonly #copies: ReadableCopies;
   readonly #rings = new Set<ChangingKeys>();
@@ -56,11 +57,21 @@ export class DeviceKeys {
   }
 
   /** A group is about to be opened, or is open now. */
-  use(key: string, use: Use, isOpen: boolean): void {
+  use(key: string, use: Use, isOpen: boolean, keys: readonly Uint8Array[]): void {
     const [known, group] = [this.#uses.get(key), this.#driver.core.groups.get(key)];
     // A further handle with a list must not stop the group from following its ring.
     if (!known || (isOpen && (use.ring || !known.ring || group?.handles === 1))) this.#uses.set(key, use);
-    if (isOpen && group) this.#unlocked(group);
+    if (!isOpen || !group) return;
+    // A ring overrules the order of a list, and may have changed while the group was loaded.
+    if (use.ring?.list !== keys && this.#rings.size > 0) this.refresh(key);
+    else this.#unlocked(group);
+  }
+
+  /** An attached ring that has the first key of a list knows better which key is the newest. */
+  order(list: readonly [Uint8Array, ...Uint8Array[]]): readonly Uint8Array[] {
+    for (const { ring } of this.stores.values())
+      if (ring.list.some((key) => equals(key, list[0]))) return [...ring.list, ...list];
+    return list;
   }
 
   hasRing(key: string): boolean {
@@ -71,7 +82,7 @@ export class DeviceKeys {
   refresh(key: string): void {
     const { groups, table } = this.#driver.core;
     const group = groups.get(key);
-    const type = group?.handles && this.#uses.get(key)?.type.forGroup?.(key);
+    const type = group?.handles && this.#uses.get(key)?.type().forGroup?.(key);
     if (!type) return;
     // A group that is deleted under its handles gets the keys when it is loaded again.
     if (group.engine?.typeName !== type.name) return void this.#stale.add(group);
@@ -80,7 +91,7 @@ export class DeviceKeys {
   }
 
   changed(ring: ChangingKeys): void {
-    for (const [key, use] of this.#uses) if (use.ring === ring) this.#tryRefresh(key);
+    for (const [key, use] of this.#uses) if ((use.ring ?? ring) === ring) this.#tryRefresh(key);
   }
 
   #tryRefresh(key: string): void {
@@ -93,7 +104,7 @@ export class DeviceKeys {
   }
 
   #readers(key: string): AnyCrdtType[] | undefined {
-    const [rings, used] = [[...this.#rings], this.#uses.get(key)?.type];
+    const [rings, used] = [[...this.#rings], this.#uses.get(key)?.type()];
     if (!used && rings.some(({ list }) => list.length === 0)) return undefined;
     const types = new Set([used, ...this.#driver.options.types, ...rings.flatMap((ring) => [...ring.types.values()])]);
     return [...types].flatMap((type) => {

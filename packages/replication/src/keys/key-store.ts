@@ -7,6 +7,7 @@ import { onPageCache, openChannel, takeLock } from "../tabs/browser.ts";
 import { type ChangingKeys, DeviceKeys } from "./device-keys.ts";
 
 export class KeyStore {
+  declare readonly ring: ChangingKeys;
   readonly #driver: Driver;
   readonly #name: string;
   readonly #isStored: boolean;
@@ -32,7 +33,9 @@ export class KeyStore {
     if (device.stores.get(name)?.isClosed === false)
       throw invalid("this node has a key ring already: give another name");
     device.stores.set(name, this);
+    this.ring = ring;
     device.follow(ring);
+    device.changed(ring);
     this.#driver = driver;
     this.#name = `ring-${name}`;
     this.#isStored = store;

@@ -26,7 +26,7 @@ export { type KeyInfo, type KeyRing, type KeyRingOptions, createKeyRing } from "
 
 /**
  * Keys of 32 bytes each, the newest first; or a function that returns those of a group, which is called at each `open` and
- * `reseal`. The first key encrypts, and all of them decrypt. A {@link KeyRing} keeps the order by itself.
+ * `reseal`. The first key encrypts, and all of them decrypt. If the node's {@link KeyRing} has that key, its newest encrypts.
  */
 export type SealKeys = readonly Uint8Array[] | ((group: GroupId) => readonly Uint8Array[] | undefined);
 
@@ -76,9 +76,9 @@ export function sealed<Value, Mutator extends View, View>(
     const [device, ring] = [DeviceKeys.of(driver), rings.get(use?.keys ?? keys)];
     if (ring !== undefined) device.follow(ring);
     if (use === undefined) return;
-    device.use(use.group, { type: result, ring }, use.isOpen);
-    // The ring has changed while the group was loaded.
-    if (use.isOpen && ring !== undefined && ring.list !== use.keys) device.refresh(use.group);
+    const ordered = (group: string) => device.order(keysOf(group)) as [Uint8Array];
+    const current = (): AnyCrdtType => (ring ? result : sealedType(type, { cipher, keysOf: ordered, nameOf }));
+    device.use(use.group, { type: current, ring }, use.isOpen, use.keys);
   };
   const result = sealedType(type, { cipher, keysOf, nameOf, attend });
   rings.get(keys)?.types.set(type.name, result);

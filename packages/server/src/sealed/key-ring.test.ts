@@ -1,4 +1,4 @@
-import { hkdfSync } from "node:crypto";
+import { createHash, hkdfSync } from "node:crypto";
 import { describe, expect, it, vi } from "vitest";
 import { defineTable, openTable, transact, unchecked } from "../collections/index.ts";
 import { type Node, createNode, lwwMap, memoryStorage } from "../index.ts";
@@ -58,6 +58,38 @@ describe("a key ring", () => {
     }
     await ring.add(` ${text.toUpperCase()}\n`);
     expect(ring.keys()).toEqual([{ id: "4503b7db", generation: 7 }]);
+  });
+
+  it.for(["beside a ring's handle", "after the rotation", "before the rotation", "before attach"])(
+    "overrules a list that begins with an old key and is opened %s",
+    async (when) => {
+      await using keeper = await Keeper.start();
+      const [node, ring] = [await keeper.client("a"), await ringOf(K1)];
+      const early = when.startsWith("before") ? await node.open(ID, sealed(map, [K1])) : undefined;
+      if (when.endsWith("rotation")) await ring.attach(node);
+      const newest = new Uint8Array(Buffer.from((await ring.rotate()).slice(-72, -8), "hex"));
+      if (when.endsWith("attach")) await ring.attach(node);
+      if (when.startsWith("beside")) await node.open(ID, sealed(map, ring));
+      const replica = early ?? (await node.open(ID, sealed(map, [K1, newest])));
+      const unrelated = await node.open(["notes", "other"], sealed(map, [K2]));
+      for (const [written, key] of [
+        [replica, newest],
+        [unrelated, K2],
+      ] as const) {
+        await written.mutate((m) => m.set("a", "1"), SENT);
+        expect((await keeper.node.open(written.id, sealed(map, [key]))).value()).toEqual({ a: "1" });
+      }
+    },
+  );
+
+  it("stays usable when a rotation would pass the highest generation", async () => {
+    await using node = await createNode({});
+    const start = `key-${"9".repeat(15)}-${"0".repeat(64)}`;
+    const ring = await ringOf(start + createHash("sha256").update(start).digest("hex").slice(0, 8));
+    await ring.attach(node, { store: true });
+    await expect(ring.rotate()).rejects.toThrow(/damaged/);
+    await ring.add(K1);
+    expect(ring.keys()).toHaveLength(2);
   });
 
   it("is stored only on request, and uses no key that it failed to store", async () => {

@@ -57,7 +57,8 @@ export function createKeyRing(): KeyRing {
   const extend = (more: (known: RingKey[]) => RingKey[], told = -1): Promise<string[]> => {
     const change = (stored: string[]): string[] => {
       const known = inOrder([...keys, ...stored.map(parseKey)]);
-      return inOrder([...known, ...more(known)]).map(({ text }) => text);
+      // A text that cannot be read back, as after the highest generation, would make all stored keys unusable.
+      return inOrder([...known, ...more(known)]).map(({ text }) => parseKey(text, 0).text);
     };
     const done = queue.then(async () => {
       const texts = (await store?.update(change)) ?? change([]);
