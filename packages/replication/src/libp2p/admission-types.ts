@@ -73,6 +73,8 @@ export interface AdmittingTransport extends Pick<TransportContext, "readSecret" 
   keep(peer: PeerId, addresses: readonly string[]): void;
   /** Sends addresses of other peers to `Attachment.heard` of a linked peer. Earlier versions receive nothing. */
   share(link: Link, peers: readonly PeerAddresses[]): void;
+  /** Sends less than 256 KiB to `Attachment.received` of a linked peer. Releases up to 0.2.0 receive nothing. */
+  send?(link: Link, message: Uint8Array): void;
   /** Reports a notice to the node. */
   notice(code: string, message: string): void;
 }
@@ -91,6 +93,8 @@ export interface Attachment {
   linkUp(link: Link): void;
   /** What a linked peer has passed to `share`, without the addresses that are invalid or of no use on this machine. */
   heard?(link: Link, peers: readonly PeerAddresses[]): void;
+  /** What a linked peer has passed to `send`. */
+  received?(link: Link, message: Uint8Array): void;
   /** Called when a dialled peer appears not to admit this node. */
   refused?(peer: PeerId, address: string): void;
   /** The transport stops, or has failed to start. */

@@ -132,6 +132,7 @@ export class LinkTransport implements Transport {
       greet: (invitation, greeting, signal) => this.#present(host, invitation, signal, greeting),
       renewIdentity: host.renewIdentity,
       share: (link, peers) => this.#members?.share(link, peers),
+      send: (link, message) => this.#members?.send(link, message),
       keep: (peer, addresses) => {
         const { dialler, table } = this.#running ?? {};
         if (table?.linkTo(peer) !== undefined) return dialler?.adopt(addresses, "lasting");
@@ -329,6 +330,7 @@ export class LinkTransport implements Transport {
         table,
         admits,
         heard: (link, peers) => this.#attachment?.heard?.(link, peers),
+        received: (link, message) => this.#attachment?.received?.(link, message),
         introduceTo: (peer) => introducer?.tell(peer),
       });
     const dialler: Dialler = new Dialler({

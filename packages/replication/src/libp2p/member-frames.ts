@@ -8,9 +8,10 @@
  * | 2 addresses | uint n, n * (string peer, uint m, m * string address)    |
  * | 3 details   | a message of `Roll.encodeDetails`                        |
  * | 4 copied    | nothing: another process uses the receiver's identity    |
+ * | 5 message   | bytes of the program, which are never forwarded          |
  *
  * A link begins with the whole roll; each later decision follows immediately. Frames with another first byte are ignored,
- * as 3 and 4 are by release 0.2.0.
+ * as 3 to 5 are by release 0.2.0.
  */
 import { Reader, Writer } from "@coppice/crdt";
 import type { Link, PeerId } from "../transport.ts";
@@ -24,6 +25,7 @@ import { FrameType, WireError } from "./wire.ts";
 const DECISIONS = 1;
 const ADDRESSES = 2;
 const DETAILS = 3;
+const MESSAGE = 5;
 /** These limits keep a frame below 256 KiB. */
 const DECISIONS_PER_FRAME = 200;
 const PEERS_PER_FRAME = 5;
@@ -38,6 +40,7 @@ export interface MemberFramesOptions {
   readonly table: LinkTable;
   admits(peer: PeerId): boolean;
   heard(link: Link, peers: readonly PeerAddresses[]): void;
+  received(link: Link, message: Uint8Array): void;
   /** Sends the roll without delay on a separate stream, for a peer whose link has no MEMBERS frames. */
   introduceTo(peer: PeerId): void;
 }
@@ -76,12 +79,17 @@ export class MemberFrames {
     for (const part of partsOf(peers, PEERS_PER_FRAME)) this.#send(link, ADDRESSES, encodeAddresses(part));
   }
 
+  send(link: Link, message: Uint8Array): void {
+    this.#send(link, MESSAGE, message);
+  }
+
   /** Throws `WireError` for a malformed frame. */
   receive(link: Link, body: Uint8Array): void {
     const { self, roll, admits, heard } = this.#options;
     if (!admits(link.peer)) return;
     const isOther = ({ peer }: { readonly peer: PeerId }): boolean => peer !== self && peer !== link.peer;
     if (body[0] === DECISIONS) roll.takeDecisions?.(link.peer, decoded(body, decodeIntroductions).roll.filter(isOther));
+    if (body[0] === MESSAGE) this.#options.received(link, body.subarray(1));
     if (body[0] === DETAILS) {
       decoded(body, (bytes) => roll.takeDetails?.(link.peer, bytes, (reply) => this.#send(link, DETAILS, reply)));
     }

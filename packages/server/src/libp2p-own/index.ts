@@ -4,11 +4,13 @@
  * @module
  */
 export {
+  type DirectMessages,
   type Invite,
   type InviteOptions,
   type JoinOptions,
   type Libp2pNode,
   type OverLibp2pOptions,
+  directMessages,
   overLibp2p,
   type PairedDevice,
   type Pairing,

@@ -23,6 +23,8 @@ export class Devices implements Attachment {
   readonly transport: AdmittingTransport;
   readonly store: AdmissionStore;
   readonly handshake: Handshake;
+  /** Set by `directMessages`. */
+  declare received?: (link: Link, message: Uint8Array) => void;
   readonly #refusals = new Map<PeerId, number>();
   #isCopy: boolean | undefined;
   readonly #devices: Map<PeerId, PairedDevice>;
@@ -41,7 +43,14 @@ export class Devices implements Attachment {
     };
     const onExpelled = (peer: PeerId, through: PeerId): void =>
       transport.notice("MEMBERS_CHANGED", `removed ${peer}, which entered through the removed device ${through}`);
-    this.store = new AdmissionStore(record, write, { takesIntroductions: true, isNewcomer: false, onExpelled });
+    const onReturned = (peer: PeerId): void =>
+      transport.notice("MEMBERS_CHANGED", `the removed device ${peer} was paired again on another device`);
+    this.store = new AdmissionStore(record, write, {
+      takesIntroductions: true,
+      isNewcomer: false,
+      onExpelled,
+      onReturned,
+    });
     this.handshake = new Handshake(this.store, transport);
     const { roll } = this.store;
     roll.self = transport.self;

@@ -131,3 +131,36 @@ test.for([false, true])(
     for (const peer of [laptop, tablet]) expect(world.view(peer)).toEqual([laptop, tablet]);
   },
 );
+
+// A has removed D, of which B and C know nothing. Each step is a pairing (+), a removal (-) or a meeting (=).
+test.for(["G+F G+E E-F E+F G+D G-D F=G D+F D=B", "E+D F+E F-D D+F F=B F-D D+F", "G+D G-D G+E E-G E=C E+G G-E"])(
+  "guests that readmit each other stay out: %s",
+  async (steps) => {
+    const { world, laptop, all } = await three();
+    for (let count = 0; count < 4; count++) await world.add();
+    await world.pair(laptop, "D".repeat(44));
+    await world.settle();
+    await world.remove(laptop, "D".repeat(44));
+    onTestFinished(() => void vi.useRealTimers());
+    vi.setSystemTime(Date.now() + 1000);
+    for (const [one = "", sign, other = ""] of steps.split(" ")) {
+      await world[sign === "+" ? "pair" : sign === "-" ? "remove" : "meet"](one.repeat(44), other.repeat(44));
+    }
+    await world.settle();
+    expect(all.map((peer) => world.view(peer))).toEqual([all, all, all]);
+  },
+);
+
+test("a device whose clock is behind reports that a pairing which it had missed overrules its removal", async () => {
+  const { world, laptop, phone, tablet } = await three();
+  await world.remove(laptop, phone);
+  await world.pair(laptop, phone);
+  vi.setSystemTime(0);
+  onTestFinished(() => void vi.useRealTimers());
+  await world.remove(tablet, phone);
+  await world.settle();
+  expect(world.notices.slice(1)).toEqual([`the removed device ${phone} was paired again on another device`]);
+  await world.remove(tablet, phone);
+  await world.settle();
+  expect(world.view(laptop)).toEqual([laptop, tablet]);
+});

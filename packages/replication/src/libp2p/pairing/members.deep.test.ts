@@ -10,6 +10,7 @@ import { relays } from "../relay/relays.ts";
 import { EMPTY_ADMISSION } from "./admission-record.ts";
 import { AdmissionStore } from "./admission-store.ts";
 import { DaemonAdmission } from "./daemon-admission.ts";
+import { directMessages } from "./direct-messages.ts";
 import { formatInvite, parseInvite } from "./invite-text.ts";
 import { type Pairing, pairing } from "./pairing.ts";
 
@@ -61,6 +62,31 @@ test("a removal takes effect before the data that follows it", async () => {
   await a.devices.remove(c.peer.id);
   a.peer.transport.send(a.peer.linkTo(b.peer), Uint8Array.of(1));
   expect(await isLinked).toBe(false);
+});
+
+test("a direct message reaches one device, after the removals before it", async () => {
+  const [a, b, c] = await triangle();
+  const received: unknown[] = [];
+  for (const { devices, peer } of [b, c]) {
+    directMessages(devices, (from, message) => {
+      if (message.length === 0) throw new Error("it is empty");
+      received.push([from, peer.id, message.buffer.byteLength, devices.list().length]);
+    });
+  }
+  directMessages(a.devices, () => {}).close();
+  const messages = directMessages(a.devices, () => {});
+  expect(() => directMessages(a.devices, () => {})).toThrow("has a receiver");
+  expect(() => messages.send(b.peer.id, new Uint8Array(131_073))).toThrow("at most 131072");
+  for (const length of [0, 131_072]) messages.send(b.peer.id, new Uint8Array(length));
+  await a.devices.remove(c.peer.id);
+  expect([b, c].map(({ peer }) => messages.send(peer.id, Uint8Array.of(1)))).toEqual([true, false]);
+  await expect
+    .poll(() => received)
+    .toEqual([
+      [a.peer.id, b.peer.id, 131_072, 2],
+      [a.peer.id, b.peer.id, 1, 1],
+    ]);
+  expect(noticed(b.peer, "SUBSCRIBER_FAILED")).toContain("it is empty");
 });
 
 test("a removal stays ahead of data that is forwarded", async () => {

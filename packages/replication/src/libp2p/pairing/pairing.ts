@@ -75,11 +75,15 @@ export function pairing(): Pairing {
 const INVITE_OPTIONS: OptionNames<InviteOptions> = { label: true, expiresInSeconds: true, domains: true };
 const JOIN_OPTIONS: OptionNames<JoinOptions> = { label: true, signal: true };
 
-class DevicePairing implements Pairing {
+export class DevicePairing implements Pairing {
   readonly advice = "to pair the two devices, call `invite` on one and `join` on the other";
   #devices: Devices | undefined;
   #isOpening = false;
   #leaving: Promise<boolean> | undefined;
+
+  static devicesOf(own: DevicePairing): Devices {
+    return own.#running();
+  }
 
   async attach(transport: AdmittingTransport): Promise<Attachment> {
     if (this.#isOpening || this.#devices?.signal.aborted === false) {

@@ -5,6 +5,8 @@ import { type Entry, after, compare, isPeerId, labelOf, merge, parseEntries, toP
 /** A decision, and which member told of it; undefined for one that was made here. */
 export interface StoredEntry extends Entry {
   readonly by?: string;
+  /** The member that first told of the peer. Unlike `by` and `inviter`, later decisions do not change it. */
+  readonly via?: string | undefined;
   /** When this node took the decision, for display. Absent in records of releases up to 0.2.0, where `at` is a time. */
   readonly since?: number;
   /** It ended a ban on a node that takes no introductions, and admits nobody there. */
@@ -32,6 +34,8 @@ export interface Trust {
   readonly onTold?: (entry: StoredEntry) => void;
   /** Told of each peer that this node removes because it entered through a removed one. */
   readonly onExpelled?: (peer: string, through: string) => void;
+  /** Told when another node's pairing overrules a removal made here. With a wrong clock, that pairing can be the earlier one. */
+  readonly onReturned?: (peer: string) => void;
 }
 
 /**
@@ -207,7 +211,6 @@ export class AdmissionRoll implements Roll {
     const isNews = (told: Entry): boolean => merge(this.get(told.peer), told) !== this.get(told.peer);
     let news = roll.filter((told) => isPeerId(told.peer) && told.peer !== this.self && isNews(told));
     if (news.length === 0) return;
-    const before = this.entries();
     // Before the merge: what arrives together with a removal did not come from the removed device.
     for (const told of news) {
       const known = this.get(told.peer);
@@ -217,6 +220,7 @@ export class AdmissionRoll implements Roll {
       news = [told];
       break;
     }
+    const before = this.entries();
     for (const told of news) this.#merge(by, told);
     for (const entry of new Set([...before, ...this.entries()])) if (entry.isRemoved) this.#uphold(entry);
     // It counts at once: should it not be stored, members tell it again after a restart.
@@ -230,25 +234,31 @@ export class AdmissionRoll implements Roll {
     if (known === undefined && this.#entries.size >= ENTRIES_MAX) return;
     const isUnheeded = !isRemoved && !this.takesIntroductions;
     const local = { by: peer === by ? (known?.by ?? by) : by, since: Date.now(), ...(isUnheeded && { isUnheeded }) };
-    const entry = merge(known, { ...told, label: labelOf(label), ...local });
+    const entry = merge(known, { ...told, label: labelOf(label), ...local, via: known?.via ?? by });
     this.#entries.set(peer, entry);
     if (known === undefined || compare(told, known) > 0) this.#trust.onTold?.(entry);
   }
 
   /** What a removed device and its guests have decided may arrive long after the removal, and overrule its entry. */
-  #uphold(removal: Entry): void {
+  #uphold(removal: StoredEntry): void {
     const { peer, keeps } = removal;
     const now = this.get(peer);
     if (now === undefined || keeps === undefined) return;
     // With another key, the device has been admitted again.
-    if (!now.isRemoved || now.key !== removal.key) {
-      const inviters = new Set([now.inviter]);
-      for (const one of inviters) if (one !== undefined && !keeps.includes(one)) inviters.add(this.get(one)?.inviter);
-      // That does not count if its own guest did it, without knowing this removal.
-      if (now.at === after(removal) || !inviters.has(peer)) return;
-      this.#entries.set(peer, { ...removal, at: after(now) });
-    }
+    const hasReturned = !now.isRemoved || now.key !== removal.key;
+    const maker = now.isRemoved ? now.keeps?.[0] : now.inviter;
+    // A return names the remover that it answers. The next removal always counts, so that two cannot overrule each other forever.
+    const follows = now.at <= after(removal) && (now.isRemoved || (now.keeps ?? keeps)[0] === keeps[0]);
+    if (!follows && !this.#descends(maker, peer, keeps)) this.#entries.set(peer, { ...removal, at: after(now) });
+    else if (hasReturned) return now.isRemoved || removal.by ? undefined : this.#trust.onReturned?.(peer);
     this.#expel(removal, false);
+  }
+
+  /** Whether the inviters of a peer lead to a kept member, and not through the removed one. Older nodes name no peer. */
+  #descends(peer: string | undefined, removed: string, keeps: readonly string[]): boolean {
+    const inviters = new Set([peer]);
+    for (const one of inviters) if (one !== undefined && one !== removed) inviters.add(this.get(one)?.inviter);
+    return peer === undefined || [this.self, ...keeps].some((kept) => inviters.has(kept));
   }
 
   /**
@@ -267,13 +277,14 @@ export class AdmissionRoll implements Roll {
         this.#trust.onExpelled?.(peer, through);
       }
       for (const entry of this.#entries.values()) {
-        const { peer, inviter, by, isRemoved } = entry;
-        const isSuspect = inviter === through || (isNew && !isRemoved && by === through);
+        const { peer, inviter, by, via, isRemoved } = entry;
+        const isSuspect = inviter === through || (isNew && (via === through || (!isRemoved && by === through)));
         if (!isSuspect || kept.has(peer) || suspects.has(peer)) continue;
         suspects.add(peer);
-        if (isRemoved) continue;
-        this.#entries.set(peer, { ...entry, at: after(entry), isRemoved: true, isBanned: true, keeps });
-        this.#trust.onExpelled?.(peer, through);
+        // A guest's removal of another is replaced, or that guest could undo it.
+        if (isRemoved && (!isNew || kept.has(entry.keeps?.[0] ?? this.self))) continue;
+        this.#entries.set(peer, { ...entry, at: after(entry), isRemoved: true, isBanned: true, keeps, via: undefined });
+        if (!isRemoved) this.#trust.onExpelled?.(peer, through);
       }
     }
   }
