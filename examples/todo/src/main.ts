@@ -4,12 +4,12 @@ import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { createNode, lwwMap } from "coppice";
 import { levelStorage } from "coppice/level";
-import type { Pairing } from "coppice/libp2p";
-import { type KeyRing, createKeyRing, reseal, sealed } from "coppice/sealed";
+import { type KeyRing, createKeyRing, reseal, sealStatus, sealed } from "coppice/sealed";
+import { KEEPER, handOverKeys } from "./handover.ts";
 import { keep } from "./keeper.ts";
 import { loadKeys, splitCode, withKeys } from "./key.ts";
-import { KEEPER, exchangeKeys } from "./mailbox.ts";
 import { startNetwork } from "./network.ts";
+import { Removals } from "./removals.ts";
 
 const HELP =
   "Type an item to add it. Commands: /done N, /delete N, /invite, /keeper, /devices, /unpair N, /rotate, /leave, /quit";
@@ -31,9 +31,9 @@ function report(error: unknown): void {
 }
 
 /** Each code names a folder of its own, so that any number of devices can run on one machine. */
-async function invite(devices: Pairing, ring: KeyRing): Promise<void> {
+async function invite(removals: Removals, ring: KeyRing): Promise<void> {
   const label = `device-${randomUUID().slice(0, 6)}`;
-  const code = withKeys(await devices.invite({ label, expiresInSeconds: 3600 }), ring);
+  const code = withKeys(await removals.invite(label), ring);
   print(`On the other device, run: npm run todo -- --data todo-data/${label} --join ${code}`);
 }
 
@@ -48,7 +48,9 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   node.onPeer((event, peer) => print(`Device ${peer.slice(-6)} is ${event === "join" ? "online" : "offline"}.`));
   await loadKeys(ring, node, data, joining?.keys ?? []);
   ring.subscribe(() => print(`Using key ${ring.keys()[0]?.generation}.`));
-  await exchangeKeys(node, devices, ring, data, report);
+  if (joining !== undefined) await devices.join(joining.invite);
+  const removals = new Removals(devices, ring, data);
+  const updateKeys = handOverKeys(node, devices, ring, removals, report);
 
   // The list may arrive before its new key does.
   const list = await node.open(["todo", "items"], type, { allowLocked: true });
@@ -56,12 +58,13 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   const show = (): void => {
     print(`To do (${items().length}):`);
     items().forEach(([, item], index) => print(`  ${index + 1}. [${item.done ? "x" : " "}] ${item.text}`));
+    if (sealStatus(list).locked > 0) print("Waiting for a new key. Keep this device and another online together.");
   };
   list.subscribe(show);
 
-  const rotate = async (): Promise<void> => {
-    await ring.rotate();
-    await reseal(list);
+  const encryptAgain = async (): Promise<void> => {
+    await updateKeys();
+    await reseal(list, { allowLocked: true });
     print("The list is encrypted with a new key.");
   };
   const commands: Record<string, (number: string) => unknown> = {
@@ -70,27 +73,26 @@ async function runDevice(data: string, relay: string | undefined, code: string |
       return list.mutate((map) => map.set(id, { ...item, done: !item.done }));
     },
     "/delete": (number) => list.mutate((map) => map.delete(pick(items(), number)[0])),
-    "/invite": () => invite(devices, ring),
+    "/invite": () => invite(removals, ring),
     "/keeper": async () => {
-      const code = await devices.invite({ label: KEEPER, expiresInSeconds: 3600 });
+      const code = await removals.invite(KEEPER);
       print(`On an always-on machine, run: npm run todo -- --keeper --join ${code}`);
     },
     "/devices": () => devices.list().forEach(({ peer, label }, index) => print(`  ${index + 1}. ${peer} ${label}`)),
-    // In this order, or the removed device would be sent the new key.
-    "/unpair": (number) => devices.remove(pick(devices.list(), number).peer).then(rotate),
-    "/rotate": rotate,
-    "/leave": async () =>
-      print(`This device has left. Type ${(await devices.leave()) ? "/rotate" : "/unpair"} on another.`),
+    "/unpair": (number) => devices.remove(pick(devices.list(), number).peer).then(encryptAgain),
+    "/rotate": () => ring.rotate().then(encryptAgain),
+    "/leave": async () => print(`This device has left.${(await devices.leave()) ? "" : " Type /unpair on another."}`),
   };
   const run = async (line: string): Promise<unknown> => {
     const [command = "", number = ""] = line.split(/\s+/);
+    await updateKeys();
     if (line.startsWith("/")) return (commands[command] ?? (() => print(HELP)))(number);
     // The id sorts items by time, and is unique across devices.
     return await list.mutate((map) => map.set(`${Date.now()}-${randomUUID()}`, { text: line, done: false }));
   };
 
-  if (joining !== undefined) await devices.join(joining.invite);
-  else if (devices.list().length === 0) await invite(devices, ring);
+  await updateKeys();
+  if (devices.list().length === 0) await invite(removals, ring);
   print(HELP);
   show();
   for await (const line of createInterface({ input: process.stdin })) {

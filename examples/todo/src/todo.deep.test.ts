@@ -1,5 +1,4 @@
 import { spawn } from "node:child_process";
-import { privateDecrypt } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, readFile, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -43,6 +42,19 @@ async function invited(device: ReturnType<typeof start>, command: string): Promi
   device.type(command);
   await expect.poll(printed).toBeDefined();
   return printed()?.split(" ") ?? [];
+}
+
+async function unpair(device: ReturnType<typeof start>, folder: string): Promise<void> {
+  device.type("/devices");
+  const listed = new RegExp(`(\\d)\\. \\w+ ${folder.split("/")[1]}`);
+  await expect.poll(device.output).toMatch(listed);
+  device.type(`/unpair ${listed.exec(device.output())?.[1]}`);
+  await device.shows("encrypted with a new key");
+}
+
+async function quit(...devices: ReturnType<typeof start>[]): Promise<void> {
+  for (const device of devices) device.type("/quit");
+  await Promise.all(devices.map(({ exit }) => exit));
 }
 
 async function ringIn(folder: string): Promise<KeyRing> {
@@ -126,7 +138,7 @@ test(
 test("a removed device, with its old key and address, reads nothing that is written after the rotation", async () => {
   const cwd = await mkdtemp(join(tmpdir(), "coppice-todo-"));
   onTestFinished(() => rm(cwd, { recursive: true, force: true }));
-  const laptop = start(cwd);
+  let laptop = start(cwd);
   laptop.type("milk");
   const keeper = start(cwd, ...(await invited(laptop, "/keeper")));
   const phoneArgs = await invited(laptop, "/invite");
@@ -142,11 +154,9 @@ test("a removed device, with its old key and address, reads nothing that is writ
   tablet.type("/quit");
   await tablet.exit;
 
-  laptop.type("/devices");
-  const listed = new RegExp(`(\\d)\\. \\w+ ${phoneData.split("/")[1]}`);
-  await expect.poll(laptop.output).toMatch(listed);
-  laptop.type(`/unpair ${listed.exec(laptop.output())?.[1]}`);
-  await laptop.shows("Sent the new key");
+  const unused = await invited(laptop, "/invite");
+  await unpair(laptop, phoneData);
+  await start(cwd, ...unused).shows("the invite was refused");
   laptop.type("SECRETWORD");
   await keeper.shows("Keeping 4 writes");
   for (const device of [laptop, phone]) device.type("/quit");
@@ -156,13 +166,16 @@ test("a removed device, with its old key and address, reads nothing that is writ
   phone = start(cwd, "--data", phoneData);
   await phone.shows("[x] milk");
   tablet = start(cwd, "--data", tabletData);
+  await tablet.shows("Waiting for a new key");
+  expect(tablet.output()).not.toContain("SECRETWORD");
+  laptop = start(cwd);
   await tablet.shows("SECRETWORD");
   tablet.type("SECRETREPLY");
+  await laptop.shows("SECRETREPLY");
   await keeper.shows("Keeping 5 writes");
-  for (const device of [tablet, phone]) device.type("/quit");
-  await Promise.all([tablet.exit, phone.exit, keeper.stop()]);
+  await Promise.all([quit(laptop, tablet, phone), keeper.stop()]);
   const [old, current] = [await ringIn(join(cwd, phoneData)), await ringIn(join(cwd, tabletData))];
-  expect([old.keys().length, current.keys().length]).toEqual([1, 2]);
+  expect([old.keys().length, current.keys().length]).toEqual([1, 3]);
   // Not even encrypted writes have reached it.
   expect(await read(join(cwd, phoneData), "items", current)).toEqual([{ text: "milk", done: true }]);
 
@@ -172,12 +185,46 @@ test("a removed device, with its old key and address, reads nothing that is writ
   expect(["SECRET", ...current.export().flatMap(formsOf)].filter((part) => stored.includes(part))).toEqual([]);
   await expect(read(kept, "items", old)).rejects.toMatchObject({ code: "NO_KEY" });
   expect(await read(kept, "items", current)).toHaveLength(3);
-  const privateKey = { key: await readFile(join(cwd, phoneData, "device.pem")), oaepHash: "sha256" };
-  const boxes = await read<string>(kept, "keys", old);
-  const opened = await Promise.allSettled(
-    boxes.map(async (box) => privateDecrypt(privateKey, Buffer.from(box, "base64"))),
-  );
-  expect(opened.flatMap((box) => (box.status === "fulfilled" ? String(box.value) : []))).toEqual(old.export());
+});
+
+test("keys that a removed device gave to an uninformed one are replaced", async () => {
+  const cwd = await mkdtemp(join(tmpdir(), "coppice-todo-"));
+  onTestFinished(() => rm(cwd, { recursive: true, force: true }));
+  let laptop = start(cwd);
+  const [phoneArgs, tabletArgs] = [await invited(laptop, "/invite"), await invited(laptop, "/invite")];
+  const [phoneData = "", tabletData = ""] = [phoneArgs[1], tabletArgs[1]];
+  const phone = start(cwd, ...phoneArgs);
+  let tablet = start(cwd, ...tabletArgs);
+  await expect.poll(() => new Set(tablet.output().match(/\w+ is online/g)).size).toBe(2);
+  await quit(tablet);
+  await unpair(laptop, phoneData);
+  await quit(laptop);
+
+  tablet = start(cwd, "--data", tabletData);
+  await tablet.shows("Commands:");
+  phone.type("/rotate\n/rotate");
+  await tablet.shows("Using key 3");
+  laptop = start(cwd);
+  laptop.type("milk");
+  await tablet.shows("milk");
+  tablet.type("SECRETWORD");
+  await laptop.shows("SECRETWORD");
+  await quit(laptop, tablet, phone);
+  const old = await ringIn(join(cwd, phoneData));
+  await expect(read(join(cwd, tabletData), "items", old)).rejects.toMatchObject({ code: "NO_KEY" });
+});
+
+test("a paired node without a key neither gets nor gives one, whatever its label", async () => {
+  const cwd = await mkdtemp(join(tmpdir(), "coppice-todo-"));
+  onTestFinished(() => rm(cwd, { recursive: true, force: true }));
+  const laptop = start(cwd);
+  const invite = (await invited(laptop, "/invite"))[3]?.split("+")[0];
+  const other = start(cwd, "--data", "other", "--join", `${invite}+${await createKeyRing().rotate()}`);
+  await other.shows("Commands:");
+  for (const device of [laptop, other]) device.type("/rotate\nmilk");
+  for (const device of [laptop, other]) await device.shows("Waiting for a new key");
+  await quit(laptop, other);
+  for (const folder of ["todo-data/first", "other"]) expect((await ringIn(join(cwd, folder))).keys()).toHaveLength(2);
 });
 
 test("the program has fewer than 150 lines", async () => {
