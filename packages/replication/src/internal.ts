@@ -2,6 +2,7 @@
 import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
+import { knowBelow, selectBelow } from "./node/groups-below.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
@@ -88,9 +89,9 @@ class Internals {
     return this.#open.driver.onStop(fn);
   }
 
-  /** See {@link Role.selectBelow}. */
+  /** See {@link selectBelow}. */
   selectBelow(id: GroupId): () => void {
-    return this.#open.selectBelow(id);
+    return selectBelow(this.#open, id);
   }
 
   /** See {@link Role.findBelow}. */
@@ -98,9 +99,9 @@ class Internals {
     return this.#open.findBelow?.(id, signal);
   }
 
-  /** See {@link Role.knowBelow}. */
+  /** See {@link knowBelow}. */
   async knowBelow(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    await this.#open.knowBelow(id, signal);
+    await knowBelow(this.#open, id, signal);
   }
 
   /** The ids of the known groups at or below an id, deleted ones included. Cheaper than `Node.groups`, which decodes every row. */

@@ -7,7 +7,6 @@ import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
 import type { NodeParts } from "../node/start-node.ts";
-import type { SaveFacts } from "../node/unsent-groups.ts";
 import type { PeerId } from "../transport.ts";
 import { serveClients } from "./client-links.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
@@ -16,7 +15,6 @@ import { keepKnownMembers } from "./stored-members.ts";
 
 /** How long `open` waits for the peers' answers. */
 const PROBE_MS = 500;
-const ASK_AGAIN_MS = 500;
 
 export class MemberRole extends LocalRole {
   readonly #services: NodeServices;
@@ -24,8 +22,7 @@ export class MemberRole extends LocalRole {
   readonly #known: KnownPeers;
   readonly #probes: Probes;
   #nextTurn: Promise<void> | undefined;
-  /** When the peers were last asked about unsent writes; undefined until the save state is used. */
-  #askedAt: number | undefined;
+  readonly pollsForUnsent: boolean = true;
   #saveMembers: (() => Promise<void>) | undefined;
 
   constructor(parts: NodeParts, hooks: NodeHooks, services: NodeServices) {
@@ -112,24 +109,6 @@ export class MemberRole extends LocalRole {
     // The requests of a busy server come in separate ticks. In the next turn they share a frame to each peer.
     this.#nextTurn ??= nextTurn().then(() => (this.#nextTurn = undefined));
     return this.#nextTurn.then(() => this.#probes.ask(key, typeName, signal));
-  }
-
-  override saveFacts(): SaveFacts {
-    const { core, subscriptions } = this.driver;
-    if (this.#askedAt === undefined && !core.selection.isPartial) subscriptions.ticks.add(() => this.#askPeers());
-    this.#askedAt ??= 0;
-    return super.saveFacts();
-  }
-
-  /** A node that replicates whole domains asks for no acknowledgements, and would learn it only at the next comparison. */
-  #askPeers(): void {
-    const { core } = this.driver;
-    if (core.peers.size === 0 || performance.now() - (this.#askedAt ?? 0) < ASK_AGAIN_MS) return;
-    this.#askedAt = performance.now();
-    for (const group of core.active) {
-      // Only the vectors in the answers matter, so nothing waits for them.
-      if (core.hasUnsent(group)) core.probe(group.key, group.typeName, () => {})();
-    }
   }
 
   override async disconnect(peer: PeerId): Promise<void> {

@@ -1,6 +1,6 @@
 // The role of a node on its own store. Members, clients and tabs extend it.
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, type NodeRecord, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
+import { type GroupId, type NodeRecord, encodeGroupId } from "@coppice/storage";
 import { abortable, checkAborted } from "@coppice/storage/basics";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
@@ -15,29 +15,26 @@ import type { Driver } from "./driver.ts";
 import { statusOf } from "./group-status.ts";
 import { activate, known, nextMove, tryToLoad } from "./groups.ts";
 import { type PeerStatus, peerStatus } from "./node-reports.ts";
-import { type LinkConditions, PeerWaits } from "./peer-waits.ts";
+import { PeerWaits } from "./peer-waits.ts";
 import { Pins } from "./pins.ts";
 import type { NodeHooks, OpenOptions, Role } from "./role.ts";
 import { type Roster, rosterOf } from "./settings.ts";
-import { type SaveFacts, UnsentGroups } from "./unsent-groups.ts";
+import type { SaveFacts } from "./unsent-groups.ts";
 
 /** By itself this is the role of a `createClient` without a transport. */
-export class LocalRole implements Role, LinkConditions {
+export class LocalRole implements Role {
   declare readonly driver: Driver;
   readonly loginWatchers: Watchers<(status: LoginStatus) => void> = new Watchers();
   readonly #hooks: NodeHooks;
   readonly #pins: Pins;
-  readonly #waits: PeerWaits;
-  /** How many callers want each prefix that was selected for them. */
-  readonly #selectedBelow = new Map<string, number>();
-  #unsent: UnsentGroups | undefined;
+  declare readonly waits: PeerWaits;
 
   constructor(driver: Driver, pins: readonly string[], hooks: NodeHooks) {
     this.driver = driver;
     this.#hooks = hooks;
     for (const type of driver.options.types) type.encryption?.attend?.(driver);
     this.#pins = new Pins(driver, pins);
-    this.#waits = new PeerWaits(driver, this);
+    this.waits = new PeerWaits(driver, this);
   }
 
   // Start and end
@@ -191,21 +188,9 @@ export class LocalRole implements Role, LinkConditions {
     await driver.settled();
   }
 
-  selectBelow(id: GroupId): () => void {
-    const prefix = encodeGroupPrefix(id);
-    const count = (step: number): void => {
-      const callers = (this.#selectedBelow.get(prefix) ?? 0) + step;
-      if (callers > 0) this.#selectedBelow.set(prefix, callers);
-      else if (this.#selectedBelow.delete(prefix)) this.driver.core.selection.delete(prefix);
-    };
-    this.driver.core.selection.add(prefix);
-    count(1);
-    return () => count(-1);
-  }
-
-  saveFacts(): SaveFacts {
-    return (this.#unsent ??= new UnsentGroups(this.driver)).facts();
-  }
+  selectBelow?(id: GroupId): () => void;
+  knowBelow?(id: GroupId, signal: AbortSignal | undefined): Promise<void>;
+  saveFacts?(): SaveFacts;
 
   // Peers
 
@@ -233,12 +218,7 @@ export class LocalRole implements Role, LinkConditions {
   }
 
   synced(group: Group, signal: AbortSignal | undefined): Promise<void> {
-    return this.#waits.synced(group, signal);
-  }
-
-  knowBelow(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    const release = this.selectBelow(id);
-    return this.#waits.knowBelow(id, signal).finally(release);
+    return this.waits.synced(group, signal);
   }
 
   expectsLink(): boolean {

@@ -1,16 +1,12 @@
 // Waits for what the peers have. One watcher of the links serves all callers, since thousands may wait at once.
-import { type GroupId, domainOf, encodeGroupPrefix } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import type { Peer } from "../core/peers/peer.ts";
-import { Listing } from "../core/sync/listing.ts";
 import { waitFor } from "../waiting.ts";
 import { Watchers } from "../watchers.ts";
 import type { Driver } from "./driver.ts";
 
 /** A node without a link to a peer with the same interest counts as alone this long after its start. */
-const ALONE_AFTER_MS = 2000;
-/** Once one peer has sent its list, the others get this long from the start of the wait. */
-const OTHERS_MS = 500;
+export const ALONE_AFTER_MS = 2000;
 
 /** What a role knows about its links beyond the core's peers. */
 export interface LinkConditions {
@@ -40,7 +36,7 @@ export class PeerWaits {
   async synced(group: Group, signal: AbortSignal | undefined): Promise<void> {
     const driver = this.#driver;
     if (driver.options.transport === undefined) return;
-    const hasSource = (): boolean => this.#expectsLink() || this.#peers((peer) => peer.replicates(group)).length > 0;
+    const hasSource = (): boolean => this.expectsLink() || this.peers((peer) => peer.replicates(group)).length > 0;
     // A group below a selected prefix arrives before its level.
     while (group.isCompared ? this.#conditions.expectsLevel(group.key) : hasSource()) {
       driver.checkOpen();
@@ -48,48 +44,25 @@ export class PeerWaits {
       if (group.handles === 0 && !driver.core.selection.replicates(group.key)) return;
       this.#conditions.checkServed(group);
       if (!group.isCompared) driver.core.prioritize(group);
-      await this.#wait(signal, (wake) => [
+      await this.wait(signal, (wake) => [
         driver.subscriptions.watchMoves(group, wake),
         driver.subscriptions.watchAccess(group, wake),
       ]);
     }
   }
 
-  /** See `Role.knowBelow`. The caller has selected the id. */
-  async knowBelow(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    const driver = this.#driver;
-    if (driver.options.transport === undefined) return;
-    const { core } = driver;
-    const [domain, key, startedAt] = [domainOf(id), encodeGroupPrefix(id), performance.now()];
-    const listing = new Listing(core.selection.isPartial ? undefined : domain, key);
-    for (;;) {
-      driver.checkOpen();
-      this.#conditions.checkServed({ id, key });
-      const now = performance.now();
-      // A peer of the first release never answers a selection.
-      const canList = (peer: Peer): boolean =>
-        !core.selection.isPartial || peer.knowsSelections || now - startedAt < ALONE_AFTER_MS;
-      const peers = this.#peers((peer) => peer.isInterestedIn(domain) && canList(peer));
-      const listed = peers.filter((peer) => listing.advance(peer, now)).length;
-      const isEnough = listed === peers.length || now - startedAt >= OTHERS_MS;
-      if (peers.length === 0 ? !this.#expectsLink() : listed > 0 && isEnough && !isFetchingGroups(driver)) return;
-      core.flush();
-      await this.#wait(signal, (wake) => [driver.subscriptions.ticks.add(wake)]);
-    }
-  }
-
   /** The linked peers that pass a test, and those that have not said yet what they replicate. */
-  #peers(test: (peer: Peer) => boolean): Peer[] {
+  peers(test: (peer: Peer) => boolean): Peer[] {
     return [...this.#driver.core.peers.values()].filter((peer) => peer.hello === undefined || test(peer));
   }
 
-  #expectsLink(): boolean {
+  expectsLink(): boolean {
     const isStarting = performance.now() - this.#startedAt < ALONE_AFTER_MS;
     return isStarting || this.#driver.interruptions.isRecent || this.#conditions.expectsLink();
   }
 
   /** Resolves at a change of the links, or at an event that `subscribe` has subscribed to. */
-  #wait(signal: AbortSignal | undefined, subscribe: (wake: () => void) => (() => void)[]): Promise<void> {
+  wait(signal: AbortSignal | undefined, subscribe: (wake: () => void) => (() => void)[]): Promise<void> {
     const begin = (done: () => void): (() => void) => {
       const wake = (): void => done();
       if (this.#waiting.size === 0) this.#watchLinks();
@@ -106,7 +79,7 @@ export class PeerWaits {
     const driver = this.#driver;
     const stateOfLinks = (): string => {
       const peers = [...driver.core.peers.values()].map((peer) => [peer.id, !peer.hello, peer.selections.size]);
-      return [this.#expectsLink(), this.#conditions.servingState(), peers].join();
+      return [this.expectsLink(), this.#conditions.servingState(), peers].join();
     };
     let state = stateOfLinks();
     const stop = driver.subscriptions.ticks.add(() => {
@@ -120,9 +93,4 @@ export class PeerWaits {
       driver.keepAlive(false);
     };
   }
-}
-
-/** Whether groups that peers have listed, and that are not known here, are still on their way. */
-export function isFetchingGroups({ core }: Driver): boolean {
-  return [...core.peers.values()].some(({ requests }) => requests.listed.size > 0 || requests.wanted.size > 0);
 }

@@ -10,6 +10,7 @@ import type { PeerId } from "../transport.ts";
 import type { Watchers } from "../watchers.ts";
 import type { Driver, DriverHooks } from "./driver.ts";
 import type { CollectionReport, Lag, PeerStatus, VerificationReport } from "./node-reports.ts";
+import type { LinkConditions, PeerWaits } from "./peer-waits.ts";
 import type { SaveFacts } from "./unsent-groups.ts";
 
 /** Options of `Node.open`. */
@@ -38,7 +39,8 @@ export interface NodeHooks extends DriverHooks {
 }
 
 /** The methods of `BaseNode` check their arguments and then call the methods of the same names here. */
-export interface Role extends HostEnvironment {
+export interface Role extends HostEnvironment, LinkConditions {
+  readonly waits: PeerWaits;
   readonly driver: Driver;
   readonly login: LoginStatus | undefined;
   readonly loginWatchers: Watchers<(status: LoginStatus) => void>;
@@ -64,13 +66,14 @@ export interface Role extends HostEnvironment {
   connect(address: string, options: SignalOptions): Promise<PeerId>;
   disconnect(peer: PeerId): Promise<void>;
   renewCredential(): void;
-  saveFacts(): SaveFacts;
-  /** Replicates all groups below an id, until every caller has called the function that it got. */
-  selectBelow(id: GroupId): () => void;
+  /** Whether writes ask for no acknowledgements unless the node is partial, so that a save state must ask the peers. */
+  readonly pollsForUnsent?: boolean;
+  /** These three replace the functions of the same names, which only the pages that use them load. Call those. */
+  saveFacts?(): SaveFacts;
+  selectBelow?(id: GroupId): () => void;
+  knowBelow?(id: GroupId, signal: AbortSignal | undefined): Promise<void>;
   /** Where the directory may lack stored groups: resolves once it has those below a selected id. */
   findBelow?(id: GroupId, signal: AbortSignal): Promise<void>;
-  /** Resolves once the groups that peers have below an id are known here, or there is no peer. Rejects as `synced` does. */
-  knowBelow(id: GroupId, signal: AbortSignal | undefined): Promise<void>;
   /** The end of `close`, after the driver has stopped. `isClean`: whether the storage took all that the node held. */
   leave(isClean: boolean): Promise<void>;
 }

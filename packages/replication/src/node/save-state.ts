@@ -5,7 +5,7 @@ import { type Layered, isLayered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
 import { type BaseNode, openRole } from "./base-node.ts";
 import type { Role } from "./role.ts";
-import type { SaveFacts } from "./unsent-groups.ts";
+import { type SaveFacts, saveFacts } from "./unsent-groups.ts";
 
 export interface SaveState {
   /**
@@ -41,7 +41,7 @@ export function saveState(of: BaseNode | Replica<unknown, unknown> | Layered): S
   const [role, covers] = scopeOf(of);
   let state: SaveState | undefined;
   const getSnapshot = (): SaveState => {
-    const next = stateOf(role.saveFacts(), covers);
+    const next = stateOf(saveFacts(role), covers);
     return state !== undefined && JSON.stringify(state) === JSON.stringify(next) ? state : (state = next);
   };
   const subscribe = (fn: () => void): (() => void) => {

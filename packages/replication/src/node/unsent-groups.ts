@@ -2,9 +2,11 @@
 import { encodeGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import type { Driver } from "./driver.ts";
+import type { Role } from "./role.ts";
 
 /** A group that the server has confirmed gets a checkpoint when nobody has written to it for so long. */
 const QUIET_MS = 1000;
+const ASK_AGAIN_MS = 500;
 
 /** What save states are made of. Groups are named by their keys. */
 export interface SaveFacts {
@@ -17,14 +19,25 @@ export interface SaveFacts {
   readonly setAside?: readonly string[] | undefined;
 }
 
+const trackers = new WeakMap<Role, UnsentGroups>();
+
+/** The first call starts the tracking. */
+export function saveFacts(role: Role): SaveFacts {
+  if (role.saveFacts !== undefined) return role.saveFacts();
+  const tracker = trackers.get(role) ?? new UnsentGroups(role);
+  trackers.set(role, tracker);
+  return tracker.facts();
+}
+
 /** Looks at every group once, and then at those that are loaded, have changed, or were unsent. */
-export class UnsentGroups {
+class UnsentGroups {
   readonly #driver: Driver;
   readonly #candidates: Set<string>;
   /** When each group was last seen with unsent writes. */
   readonly #unsentAt = new Map<Group, number>();
+  #askedAt = 0;
 
-  constructor(driver: Driver) {
+  constructor({ driver, pollsForUnsent }: Role) {
     this.#driver = driver;
     this.#candidates = new Set(driver.core.groups.keys());
     // A client has read them at its start. A failure of the storage shows in the status.
@@ -36,6 +49,18 @@ export class UnsentGroups {
       for (const id of ids) this.#candidates.add(encodeGroupId(id));
     });
     if (driver.core.selection.isPartial) driver.subscriptions.ticks.add(() => this.#storeConfirmed());
+    else if (pollsForUnsent === true) driver.subscriptions.ticks.add(() => this.#askPeers());
+  }
+
+  /** A node that replicates whole domains asks for no acknowledgements, and would learn it only at the next comparison. */
+  #askPeers(): void {
+    const { core } = this.#driver;
+    if (core.peers.size === 0 || performance.now() - this.#askedAt < ASK_AGAIN_MS) return;
+    this.#askedAt = performance.now();
+    for (const group of core.active) {
+      // Only the vectors in the answers matter, so nothing waits for them.
+      if (core.hasUnsent(group)) core.probe(group.key, group.typeName, () => {})();
+    }
   }
 
   facts(): SaveFacts {

@@ -15,6 +15,7 @@ import { unknownType } from "../core/group/unknown-type.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
+import { knowBelow, selectBelow } from "../node/groups-below.ts";
 import { tryToLoad } from "../node/groups.ts";
 import type { Role } from "../node/role.ts";
 import { invalid } from "../option-checks.ts";
@@ -155,11 +156,11 @@ export class HolderCalls {
 
   /** Holds all below an id for as long as the call lasts. */
   async select(signal: AbortSignal, id: GroupId): Promise<void> {
-    await whenAborted(signal).then(this.#role.selectBelow(id));
+    await whenAborted(signal).then(selectBelow(this.#role, id));
   }
 
   knowBelow(signal: AbortSignal, id: GroupId): Promise<void> {
-    return this.#role.knowBelow(id, signal);
+    return knowBelow(this.#role, id, signal);
   }
 
   node(signal: AbortSignal, method: Forwarded, argument: unknown, options: object): unknown {

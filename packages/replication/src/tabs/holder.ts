@@ -4,7 +4,8 @@ import { encodeGroupId } from "@coppice/storage";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole, roleOf } from "../node/base-node.ts";
 import { lagsOf } from "../node/node-reports.ts";
-import { isFetchingGroups } from "../node/peer-waits.ts";
+import { isFetchingGroups } from "../node/groups-below.ts";
+import { saveFacts } from "../node/unsent-groups.ts";
 import type { Notice } from "../node/settings.ts";
 import { openChannel, postOnce, takeLock } from "./browser.ts";
 import { HolderCalls } from "./holder-calls.ts";
@@ -192,7 +193,7 @@ export class Holder {
 
   #status(): HolderStatus {
     const node = this.#node;
-    const { isOnline, hasFailed, unsent, setAside } = roleOf(node).saveFacts();
+    const { isOnline, hasFailed, unsent, setAside } = saveFacts(roleOf(node));
     return {
       peers: node.peers(),
       addresses: node.addresses(),

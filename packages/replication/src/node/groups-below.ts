@@ -1,0 +1,64 @@
+// Replicates and lists the groups below an id, as tables do.
+import { type GroupId, domainOf, encodeGroupPrefix } from "@coppice/storage";
+import type { Peer } from "../core/peers/peer.ts";
+import { Listing } from "../core/sync/listing.ts";
+import type { Driver } from "./driver.ts";
+import { ALONE_AFTER_MS } from "./peer-waits.ts";
+import type { Role } from "./role.ts";
+
+/** Once one peer has sent its list, the others get this long from the start of the wait. */
+const OTHERS_MS = 500;
+
+/** How many callers want each prefix that was selected for them. */
+const callersOf = new WeakMap<Role, Map<string, number>>();
+
+/** Replicates all groups below an id, until every caller has called the function that it got. */
+export function selectBelow(role: Role, id: GroupId): () => void {
+  if (role.selectBelow !== undefined) return role.selectBelow(id);
+  const prefix = encodeGroupPrefix(id);
+  const selected = callersOf.get(role) ?? new Map<string, number>();
+  callersOf.set(role, selected);
+  const count = (step: number): void => {
+    const callers = (selected.get(prefix) ?? 0) + step;
+    if (callers > 0) selected.set(prefix, callers);
+    else if (selected.delete(prefix)) role.driver.core.selection.delete(prefix);
+  };
+  role.driver.core.selection.add(prefix);
+  count(1);
+  return () => count(-1);
+}
+
+/** Resolves once the groups that peers have below an id are known here, or there is no peer. Rejects as `synced` does. */
+export function knowBelow(role: Role, id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+  if (role.knowBelow !== undefined) return role.knowBelow(id, signal);
+  const release = selectBelow(role, id);
+  return awaitLists(role, id, signal).finally(release);
+}
+
+/** The caller has selected the id. */
+async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+  const { driver, waits } = role;
+  if (driver.options.transport === undefined) return;
+  const { core } = driver;
+  const [domain, key, startedAt] = [domainOf(id), encodeGroupPrefix(id), performance.now()];
+  const listing = new Listing(core.selection.isPartial ? undefined : domain, key);
+  for (;;) {
+    driver.checkOpen();
+    role.checkServed({ id, key });
+    const now = performance.now();
+    // A peer of the first release never answers a selection.
+    const canList = (peer: Peer): boolean =>
+      !core.selection.isPartial || peer.knowsSelections || now - startedAt < ALONE_AFTER_MS;
+    const peers = waits.peers((peer) => peer.isInterestedIn(domain) && canList(peer));
+    const listed = peers.filter((peer) => listing.advance(peer, now)).length;
+    const isEnough = listed === peers.length || now - startedAt >= OTHERS_MS;
+    if (peers.length === 0 ? !waits.expectsLink() : listed > 0 && isEnough && !isFetchingGroups(driver)) return;
+    core.flush();
+    await waits.wait(signal, (wake) => [driver.subscriptions.ticks.add(wake)]);
+  }
+}
+
+/** Whether groups that peers have listed, and that are not known here, are still on their way. */
+export function isFetchingGroups({ core }: Driver): boolean {
+  return [...core.peers.values()].some(({ requests }) => requests.listed.size > 0 || requests.wanted.size > 0);
+}
