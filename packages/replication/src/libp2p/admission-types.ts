@@ -66,7 +66,7 @@ export interface AdmittingTransport extends Pick<TransportContext, "readSecret" 
    * Like `present`, with a greeting of at most 256 KiB; the invite may be empty. Resolves to the result of the host's
    * `Admission.answer`, or to undefined if the host has only redeemed the invite.
    */
-  greet(invitation: Invitation, greeting: Uint8Array, signal: AbortSignal): Promise<Uint8Array | undefined>;
+  greet?(invitation: Invitation, greeting: Uint8Array, signal: AbortSignal): Promise<Uint8Array | undefined>;
   /** Stores a new private key for the next start. Undefined if the libp2p node belongs to the program. */
   readonly renewIdentity?: (() => Promise<unknown>) | undefined;
   /** Dials a peer whenever it has no link, for as long as it is admitted. Skips addresses that it cannot use. */

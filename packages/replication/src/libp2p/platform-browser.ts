@@ -8,8 +8,8 @@ export function secretsIn(): never {
 
 /** A text that changes when this device changes its network, as far as the browser tells. */
 export function networkName(): string {
-  const { navigator } = globalThis as { navigator?: { onLine?: boolean; connection?: { type?: string } } };
-  return `${navigator?.onLine} ${navigator?.connection?.type}`;
+  const { navigator } = globalThis as { navigator?: { onLine?: boolean } };
+  return String(navigator?.onLine);
 }
 
 /** Bytes that the caller fills. */

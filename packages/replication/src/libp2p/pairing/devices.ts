@@ -149,7 +149,7 @@ export class Devices implements Attachment {
     if (count % REFUSALS_PER_GREETING > 0) return;
     const addresses = [address];
     const greeting = encodeGreeting(this.store.roll, peer);
-    this.transport.greet({ addresses, invite: new Uint8Array(0), isAnswered: true }, greeting, this.signal).then(
+    this.transport.greet?.({ addresses, invite: new Uint8Array(0), isAnswered: true }, greeting, this.signal).then(
       () => this.transport.keep(peer, addresses),
       // The dialler reports the refusal, and tries again.
       () => undefined,

@@ -35,7 +35,9 @@ export class Handshake {
   async join(host: PeerId, invitation: Invitation, signal: AbortSignal): Promise<void> {
     const store = this.#store;
     const greet = async (reset: boolean): Promise<Greeting | undefined> => {
-      const answer = await this.#transport.greet(invitation, encodeGreeting(store.roll, host, reset), signal);
+      // A transport written for release 0.2.0 can only present the invite.
+      if (this.#transport.greet === undefined) await this.#transport.present(invitation, signal);
+      const answer = await this.#transport.greet?.(invitation, encodeGreeting(store.roll, host, reset), signal);
       return answer && decodeGreeting(answer);
     };
     const wasRemoved = store.roll.isRemoved(host);
