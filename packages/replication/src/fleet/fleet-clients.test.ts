@@ -128,6 +128,24 @@ describe("clients of a fleet", () => {
     await expect.poll(() => ofBob.access, SOON).toBe("none");
   });
 
+  it("lose a right that is kept in a group, when one poll brings the change and the recheck", async () => {
+    await using lab = new FleetLab();
+    const identify: typeof lab.access.identify = () => ({
+      id: "bob",
+      rules: bans.value() === 0 ? { write: [["team"]] } : {},
+    });
+    const [a, b] = [await lab.sleepyServer("a"), await lab.sleepyServer("b", { access: { identify } })];
+    const bans = await b.open("bans", gCounter);
+    const ofBob = await (await lab.client("bob", {}, ["b"])).open(ID, gCounter);
+    await ofBob.mutate((count) => count.increment(1), CONFIRMED);
+    await b.sync();
+    await (await a.open("bans", gCounter)).mutate((count) => count.increment(1));
+    a.recheckAccess({ user: "bob" });
+    await a.close();
+    await b.sync();
+    await expect.poll(() => ofBob.access, SOON).toBe("none");
+  });
+
   it("use a sharing link on any server, until any server revokes it", async () => {
     await using lab = new FleetLab();
     const [a, b, c] = [await lab.fleetServer("a"), await lab.fleetServer("b"), await lab.fleetServer("c")];

@@ -81,7 +81,7 @@ export class FleetServer implements Fleet {
     };
     this.#claims = new Claims(environment, (key) => this.follower.doubt(this.follower.follow(key), true));
     this.follower = new Follower(environment, new GroupReader(environment, this.#claims));
-    this.notes = new Notes(environment, this.follower);
+    this.notes = new Notes(environment, this.follower, (resolve) => this.#rounds.wait({ resolve }));
     this.#rounds = new Rounds(environment, this.follower, {
       pollMs,
       isBusy: () => !this.notes.isEmpty || (membersOf(core)?.clients?.linked.size ?? 0) > 0,

@@ -59,6 +59,11 @@ export class Follower {
     return this.#groups.size + this.#prefixes.size === 0;
   }
 
+  /** Whether a group in memory may lack what the last poll has seen. */
+  get hasUnread(): boolean {
+    return this.#stale.size + this.#behind.size > 0;
+  }
+
   get(key: string): Followed | undefined {
     return this.#groups.get(key);
   }

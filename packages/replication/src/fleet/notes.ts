@@ -26,6 +26,7 @@ const UNLIMITED = { eventsPerSecondMax: 2 ** 40, newActorsPerMinuteMax: 0 };
 export class Notes {
   readonly #environment: FleetEnvironment;
   readonly #follower: Follower;
+  readonly #afterRound: (fn: () => void) => void;
   /** Stands for the other servers where the core needs a sender. */
   readonly #others: Peer;
   /** The last state of each origin that is present on this server, by group key. */
@@ -39,7 +40,8 @@ export class Notes {
   #isRechecking = false;
   #expiredAt = 0;
 
-  constructor(environment: FleetEnvironment, follower: Follower) {
+  constructor(environment: FleetEnvironment, follower: Follower, afterRound: (fn: () => void) => void) {
+    this.#afterRound = afterRound;
     this.#environment = environment;
     this.#follower = follower;
     this.#others = new Peer(LINK, environment.limits, new PeerMeter(UNLIMITED));
@@ -91,6 +93,12 @@ export class Notes {
     this.#isRechecking = false;
   }
 
+  /** Rechecks before later writes are read, and again afterwards, because the permissions may be in an unread group. */
+  #heardRecheck(user: string, prefix: string): void {
+    this.recheckHere(user, prefix);
+    if (this.#follower.hasUnread) this.#afterRound(() => this.recheckHere(user, prefix));
+  }
+
   /** Sends what waits, unless the former notes are still on their way. Never rejects. */
   send(): Promise<void> {
     if (this.#sending === undefined && !this.isEmpty)
@@ -126,7 +134,7 @@ export class Notes {
     const { core } = this.#environment;
     if (performance.now() - this.#expiredAt >= PRESENCE_MS) this.#expire(performance.now());
     if (notes.length === 0 && !hasGap) return;
-    if (hasGap) this.recheckHere("", "");
+    if (hasGap) this.#heardRecheck("", "");
     for (const note of notes) {
       try {
         if (note.key === "" || this.#follower.get(note.key) !== undefined) this.#take(note);
@@ -147,7 +155,7 @@ export class Notes {
       const message = decodeAnyMessage(reader.bytes());
       if (message?.kind === "presence") core.presence.accept(this.#others, message);
       else if (message?.kind === "broadcast") core.broadcasts.onBroadcast(this.#others, message);
-      else if (message?.kind === "recheck") this.recheckHere(message.user, message.prefix);
+      else if (message?.kind === "recheck") this.#heardRecheck(message.user, message.prefix);
     }
   }
 }
