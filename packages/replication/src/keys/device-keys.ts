@@ -63,15 +63,15 @@ export class DeviceKeys {
     if (!known || (isOpen && (use.ring || !known.ring || group?.handles === 1))) this.#uses.set(key, use);
     if (!isOpen || !group) return;
     // A ring overrules the order of a list, and may have changed while the group was loaded.
-    if (use.ring?.list !== keys && this.#rings.size > 0) this.refresh(key);
+    if (this.#rings.size > (use.ring?.list === keys ? 1 : 0)) this.refresh(key);
     else this.#unlocked(group);
   }
 
-  /** An attached ring that has the first key of a list knows better which key is the newest. */
+  /** An attached ring that has the first key of a list, or of a ring that is not attached, knows better which key is the newest. */
   order(list: readonly [Uint8Array, ...Uint8Array[]]): readonly Uint8Array[] {
-    for (const { ring } of this.stores.values())
-      if (ring.list.some((key) => equals(key, list[0]))) return [...ring.list, ...list];
-    return list;
+    const attached = [...this.stores.values()].map(({ ring }) => ring.list);
+    const better = attached.find((keys) => keys.some((key) => equals(key, list[0])));
+    return better && !attached.includes(list) ? [...better, ...list] : list;
   }
 
   hasRing(key: string): boolean {
@@ -90,8 +90,8 @@ export class DeviceKeys {
     this.#unlocked(group);
   }
 
-  changed(ring: ChangingKeys): void {
-    for (const [key, use] of this.#uses) if ((use.ring ?? ring) === ring) this.#tryRefresh(key);
+  changed(): void {
+    for (const key of this.#uses.keys()) this.#tryRefresh(key);
   }
 
   #tryRefresh(key: string): void {

@@ -35,7 +35,7 @@ export class KeyStore {
     device.stores.set(name, this);
     this.ring = ring;
     device.follow(ring);
-    device.changed(ring);
+    device.changed();
     this.#driver = driver;
     this.#name = `ring-${name}`;
     this.#isStored = store;

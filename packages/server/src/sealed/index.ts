@@ -77,7 +77,7 @@ export function sealed<Value, Mutator extends View, View>(
     if (ring !== undefined) device.follow(ring);
     if (use === undefined) return;
     const ordered = (group: string) => device.order(keysOf(group)) as [Uint8Array];
-    const current = (): AnyCrdtType => (ring ? result : sealedType(type, { cipher, keysOf: ordered, nameOf }));
+    const current = (): AnyCrdtType => sealedType(type, { cipher, keysOf: ordered, nameOf });
     device.use(use.group, { type: current, ring }, use.isOpen, use.keys);
   };
   const result = sealedType(type, { cipher, keysOf, nameOf, attend });

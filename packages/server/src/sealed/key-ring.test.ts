@@ -256,3 +256,15 @@ describe("a checkpoint under an unknown key", () => {
     expect(await node.superseded()).toEqual([]);
   });
 });
+
+it.for(["before", "after"])("the node's ring overrules a stale ring that opens a group %s a rotation", async (when) => {
+  await using keeper = await Keeper.start();
+  const [node, ring] = [await keeper.client("a"), await ringOf(K1)];
+  await ring.attach(node);
+  if (when === "after") await ring.rotate();
+  const replica = await node.open(ID, sealed(map, await ringOf(K1)));
+  if (when === "before") await ring.rotate();
+  await replica.mutate((m) => m.set("a", "1"), SENT);
+  await expect(keeper.node.open(ID, sealed(map, [K1]))).rejects.toMatchObject(NO_KEY);
+  expect((await keeper.node.open(ID, sealed(map, ring))).value()).toEqual({ a: "1" });
+});

@@ -65,7 +65,7 @@ export function createKeyRing(): KeyRing {
       if (texts.length > keys.length) {
         keys = texts.map(parseKey);
         rings.set((shared.list = keys.map(({ bytes }) => bytes)), shared);
-        for (const device of shared.devices) device.changed(shared);
+        for (const device of shared.devices) device.changed();
         for (const subscriber of subscribers) queueMicrotask(subscriber);
       }
       if (texts.length > told) store?.post?.(texts);
