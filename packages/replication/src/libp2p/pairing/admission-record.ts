@@ -17,6 +17,8 @@ export interface InviteInfo {
 export interface StoredInvite extends InviteInfo {
   /** SHA-256 of what is presented, as hexadecimal digits. */
   readonly hash: string;
+  /** The `at` of each removal that was known when it was made, by peer. Absent in records of releases up to 0.2.0. */
+  readonly readmits?: Readonly<Record<string, number>>;
 }
 
 /** A peer that came with an invite, or that an operator added. */

@@ -51,15 +51,19 @@ export class AdmissionStore implements Admission {
     return performance.now() >= this.#closedUntilMs;
   }
 
-  isValid(code: Uint8Array): boolean {
+  /** A code undoes only the removals that were known when it was made, because a lost device may have seen it. */
+  isValid(code: Uint8Array, peer = ""): boolean {
     const invite = this.#invites.get(inviteIdOf(code));
     // The duration of this comparison can reveal a part of the hash at most, which does not help to find the code.
-    return bytesToHex(sha256(code)) === invite?.hash && invite.expiresAt > Date.now();
+    if (bytesToHex(sha256(code)) !== invite?.hash || invite.expiresAt <= Date.now()) return false;
+    const { readmits, createdAt } = invite;
+    const entry = this.roll.get(peer);
+    return !entry?.isRemoved || entry.at <= (readmits ? (readmits[peer] ?? -1) : createdAt);
   }
 
   /** Whether a joiner has to discard its roll before it may redeem its code. */
   mustReset(peer: string, code: Uint8Array, told: Greeting): boolean {
-    return this.roll.get(peer)?.isRemoved === true && !told.reset && this.isValid(code);
+    return this.roll.get(peer)?.isRemoved === true && !told.reset && this.isValid(code, peer);
   }
 
   /** Discards the roll, and all invites but the one that is being redeemed. The caller stores that. */
@@ -73,7 +77,7 @@ export class AdmissionStore implements Admission {
   async redeem(peer: string, code: Uint8Array): Promise<boolean> {
     const id = inviteIdOf(code);
     const invite = this.#invites.get(id);
-    if (invite === undefined || !this.isValid(code)) {
+    if (invite === undefined || !this.isValid(code, peer)) {
       if (this.admits(peer)) return true;
       this.#count();
       return false;
@@ -113,8 +117,12 @@ export class AdmissionStore implements Admission {
     const code = randomBytes(CODE_BYTES);
     const id = inviteIdOf(code);
     const info: InviteInfo = { id, label, createdAt: Date.now(), expiresAt };
-    this.#invites.set(id, { ...info, hash: bytesToHex(sha256(code)) });
+    const removals = this.roll.entries().filter(({ isRemoved }) => isRemoved);
+    const readmits = Object.fromEntries(removals.map(({ peer, at }) => [peer, at]));
+    this.#invites.set(id, { ...info, hash: bytesToHex(sha256(code)), readmits });
+    this.roll.own &&= { ...this.roll.own, invites: [...this.#invites.keys()] };
     await this.save();
+    if (this.roll.own) this.roll.decided();
     return { info, code };
   }
 

@@ -12,6 +12,8 @@ export interface Entry extends RollEntry {
   readonly key?: string | undefined;
   /** The vouchers that the peer has signed. They outlast its removal, for devices that have not heard of that. */
   readonly vouchers?: readonly string[] | undefined;
+  /** The ids of the invites that the peer made as a member. They do not undo its removal. */
+  readonly invites?: readonly string[] | undefined;
 }
 
 /** Of labels, and of names of members. */
@@ -47,19 +49,25 @@ export function compare(one: RollEntry, other: RollEntry): number {
 export function merge<Stored extends Entry>(known: Stored | undefined, told: Stored): Stored {
   if (known === undefined) return told;
   const order = compare(told, known);
-  const all = [...new Set([...(known.vouchers ?? []), ...(told.vouchers ?? [])])].slice(0, VOUCHERS_MAX);
-  const vouchers = all.length > 0 ? all : undefined;
-  if (order > 0) return { ...told, vouchers };
+  const vouchers = union(known.vouchers, told.vouchers);
+  if (order > 0)
+    return { ...told, vouchers, invites: told.isRemoved ? union(known.invites, told.invites) : told.invites };
   const same = order === 0 ? told : known;
   const { inviter = same.inviter, keeps = same.keeps, key = same.key } = known;
-  const merged = { ...known, label: known.label || same.label, inviter, keeps, key, vouchers };
+  const invites = union(known.invites, same.invites);
+  const merged = { ...known, label: known.label || same.label, inviter, keeps, key, vouchers, invites };
   return JSON.stringify(merged) === JSON.stringify(known) ? known : merged;
 }
 
+function union(known: readonly string[] = [], told: readonly string[] = []): string[] | undefined {
+  const all = [...new Set([...known, ...told])].slice(0, VOUCHERS_MAX);
+  return all.length > 0 ? all : undefined;
+}
+
 /** Drops local and unknown fields. */
-function shared({ peer, at, isRemoved, isBanned, label, inviter, keeps, key, vouchers }: Entry): Entry {
+function shared({ peer, at, isRemoved, isBanned, label, inviter, keeps, key, vouchers, invites }: Entry): Entry {
   const ban = isRemoved && isBanned === true && { isBanned };
-  return { peer, at, isRemoved, ...ban, label: labelOf(label), inviter, keeps, key, vouchers };
+  return { peer, at, isRemoved, ...ban, label: labelOf(label), inviter, keeps, key, vouchers, invites };
 }
 
 /** Splits entries, in their order, into lists whose JSON fits into a message. */
@@ -72,13 +80,14 @@ export function toParts(entries: readonly Entry[]): Entry[][] {
 /** Throws unless parsed JSON is a list of entries. */
 export function parseEntries(json: unknown): Entry[] {
   return (json as Entry[]).map((entry) => {
-    const { peer, at, isRemoved, inviter = peer, keeps = [], key = "-", vouchers = [] } = entry;
+    const { peer, at, isRemoved, inviter = peer, keeps = [], key = "-", vouchers = [], invites = [] } = entry;
     const isWhole =
       Number.isSafeInteger(at) &&
       at >= 0 &&
       typeof isRemoved === "boolean" &&
       areTexts([peer, inviter], 2, PEER_ID) &&
       areTexts(keeps, KEEPS_MAX, PEER_ID) &&
+      areTexts(invites, VOUCHERS_MAX, /^\w{12}$/) &&
       areTexts([key], 1, KEY_OR_VOUCHER) &&
       areTexts(vouchers, VOUCHERS_MAX, KEY_OR_VOUCHER);
     if (!isWhole) throw new TypeError("a malformed entry");

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { encodeJson } from "../../bytes.ts";
+import { encodeGreeting } from "./greeting.ts";
 import { takeVouched } from "./vouchers.ts";
 import { World } from "./world.test-support.ts";
 
@@ -48,11 +49,12 @@ test("of two devices that removed each other, the one without members starts ove
 
 test("a used code neither makes its host start over nor readmits", async () => {
   const { world, laptop, phone, used, all } = await three();
+  const present = () => world.at(laptop).handshake.answer(phone, used, encodeGreeting(world.roll(phone), laptop));
   await world.remove(phone, laptop);
-  await expect(world.pair(laptop, phone, used)).rejects.toThrow("refused");
+  expect(await present()).toBeUndefined();
   expect(world.view(laptop)).toEqual(all);
   await world.remove(laptop, phone);
-  await expect(world.pair(laptop, phone, used)).rejects.toThrow("refused");
+  expect(await present()).toBeUndefined();
 });
 
 test("a chain of vouchers admits a newcomer, even if its inviter has since been removed", async () => {
@@ -162,5 +164,43 @@ test("a device whose clock is behind reports that a pairing which it had missed 
   expect(world.notices.slice(1)).toEqual([`the removed device ${phone} was paired again on another device`]);
   await world.remove(tablet, phone);
   await world.settle();
+  expect(world.view(laptop)).toEqual([laptop, tablet]);
+});
+
+test.for(["laptop", "tablet"] as const)("an earlier code of the %s admits all but a removed device", async (name) => {
+  const { world, phone, ...hosts } = await three();
+  const host = hosts[name];
+  const code = await world.invite(host);
+  vi.setSystemTime(0);
+  onTestFinished(() => void vi.useRealTimers());
+  await world.remove(hosts.laptop, phone);
+  await world.settle();
+  await world.restart(host);
+  await expect(world.pair(host, phone, code)).rejects.toThrow("refused");
+  const other = await world.add();
+  await world.pair(host, other, code);
+  expect(world.view(host)).toEqual([hosts.laptop, hosts.tablet, other]);
+});
+
+test("a used code does not readmit when a restore has opened it again", async () => {
+  const { world, laptop, tablet } = await three();
+  const [code, lost] = [await world.invite(laptop), await world.add()];
+  const backup = world.secrets.get(laptop) as Uint8Array;
+  await world.pair(laptop, lost, code);
+  await world.settle();
+  await world.remove(tablet, lost);
+  await world.at(laptop).store.saved();
+  world.secrets.set(laptop, backup);
+  await world.restart(laptop);
+  await world.meet(tablet, laptop);
+  await expect(world.pair(laptop, lost, code)).rejects.toThrow("refused");
+});
+
+test("a code that a device issued before its removal does not readmit it", async () => {
+  const { world, laptop, phone, tablet } = await three();
+  const code = await world.invite(phone);
+  await world.meet(phone, laptop);
+  await world.remove(laptop, phone);
+  await expect(world.pair(phone, laptop, code)).rejects.toThrow("has been removed");
   expect(world.view(laptop)).toEqual([laptop, tablet]);
 });

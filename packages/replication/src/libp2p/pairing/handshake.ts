@@ -10,7 +10,12 @@ import type { AdmittingTransport, Invitation } from "../admission-types.ts";
 import type { AdmissionStore } from "./admission-store.ts";
 import { type Entry, after, merge } from "./entry.ts";
 import { type Greeting, decodeGreeting, encodeGreeting } from "./greeting.ts";
+import { inviteIdOf } from "./invite-text.ts";
 import { type SigningKey, createSigningKey, publicKeyOf, signVoucher, takeVouched } from "./vouchers.ts";
+
+function removed(host: PeerId): ReplicationError {
+  return new ReplicationError("NOT_ADMITTED", `${host} has been removed; ask it for a new code`);
+}
 
 export class Handshake {
   readonly #store: AdmissionStore;
@@ -39,6 +44,7 @@ export class Handshake {
       return answer && decodeGreeting(answer);
     };
     const wasRemoved = store.roll.isRemoved(host);
+    if (wasRemoved && store.roll.get(host)?.invites?.includes(inviteIdOf(invitation.invite))) throw removed(host);
     let told = await greet(false);
     if (told?.reset === true) {
       this.#startOver(host, told, await createSigningKey());
@@ -46,9 +52,7 @@ export class Handshake {
       told = await greet(true);
     }
     // The host has not discarded its roll for a removal that arrived meanwhile.
-    if (!wasRemoved && store.roll.isRemoved(host)) {
-      throw new ReplicationError("NOT_ADMITTED", `${host} has just been removed; ask it for a new code`);
-    }
+    if (!wasRemoved && store.roll.isRemoved(host)) throw removed(host);
     await store.add(host, undefined);
     await this.#finish(host, told?.roll ?? []);
   }
@@ -66,7 +70,7 @@ export class Handshake {
     if (removal !== undefined) {
       const key = await createSigningKey();
       const isAlone = roll.members().length === 0 && told.roll.some((entry) => !entry.isRemoved && entry.peer !== peer);
-      if (!store.isValid(code)) {
+      if (!store.isValid(code, peer)) {
         // A used code only repeats an answer that was lost.
         if (roll.own?.at !== after(removal)) return undefined;
       } else if (roll.get(peer)?.isRemoved !== true || isAlone) this.#startOver(peer, told, key, code);

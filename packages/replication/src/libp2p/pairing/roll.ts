@@ -138,8 +138,8 @@ export class AdmissionRoll implements Roll {
       const keeps = this.own && [this.self, ...this.members().filter((other) => other !== peer)];
       // The time lets it overrule the admissions of older nodes that have not arrived yet.
       const at = Math.max(Date.now(), entry.at);
-      const { inviter, key } = known ?? {};
-      this.#entries.set(peer, { ...entry, at, ...(isBanned && { isBanned }), inviter, key, keeps });
+      const { inviter, key, invites } = known ?? {};
+      this.#entries.set(peer, { ...entry, at, ...(isBanned && { isBanned }), inviter, key, keeps, invites });
     } else if (known?.isRemoved === false) {
       const { isUnheeded: _, by: _by, ...rest } = known;
       this.#entries.set(peer, { ...rest, label: entry.label || known.label });
