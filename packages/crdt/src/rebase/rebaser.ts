@@ -29,6 +29,8 @@ export interface RebaseContext<State> {
   readonly shift: TimeShift | undefined;
   /** The times of the events that are omitted. */
   readonly refusedTimes: ReadonlySet<HybridTime>;
+  /** Set if the new state lacks events from before the rebased ones; `copied` if it has copies of some of them. */
+  readonly earlier?: "lost" | "copied" | undefined;
   /** The event that a rebased one replaces; any other event itself. */
   originOf(event: Dot): Dot;
   /** The event that replaces a rebased one. */

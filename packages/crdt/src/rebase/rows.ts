@@ -21,7 +21,7 @@ function rowRewriter(): (operation: Operation) => boolean {
   const rewrite = nestedRewriter(({ key, value: stored, cursor, at, context }) => {
     const [value, register] = [reveal(stored), cursor.find() as RegisterStore | undefined];
     if (register === undefined && Array.isArray(value) && value[3] === true && context.carries?.(key)) return value[0];
-    return withoutRefusedFields(value, register, at, context.refusedTimes);
+    return withoutRefusedFields(value, register, at, context);
   });
   // Rows that the event inserts, and that exist because their deletion is omitted. Initial values would add to their values.
   const undeleted = new Set<string | undefined>();

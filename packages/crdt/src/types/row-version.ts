@@ -2,6 +2,8 @@
 import { liveDots, reveal } from "../kernel/register.ts";
 import type { Moment, RegisterDot, RegisterStore } from "../kernel/store.ts";
 import { isBytes, isDate } from "../realm.ts";
+import type { RebaseContext } from "../rebase/rebaser.ts";
+import { isEqualValue } from "../value-equality.ts";
 import type { Value } from "../value.ts";
 
 /** A row as it is stored: plain data by field. */
@@ -80,14 +82,17 @@ function setField(record: Record<string, Value>, field: string, value: Value): v
  * write with the register's values in their place. If the register holds no row, a write whose other fields all come from
  * refused writes becomes an insertion, which the server checks as a whole; for any other write the result is undefined.
  * It is also undefined for a write that has left out its initial values because the row seemed to exist.
+ *
+ * A repeated field may also stem from an event that the register's state lacks. A clock correction can move that event and its
+ * author's later edits below the repeated time, which must therefore not be kept; see `RebaseContext.earlier`.
  */
 export function withoutRefusedFields(
   value: unknown,
   register: RegisterStore | undefined,
   at: Moment,
-  refusedTimes: ReadonlySet<number>,
+  { refusedTimes, earlier }: Pick<RebaseContext<unknown>, "refusedTimes" | "earlier">,
 ): unknown {
-  const version = refusedTimes.size > 0 ? versionOf(value, at.time) : undefined;
+  const version = refusedTimes.size > 0 || (earlier && register) ? versionOf(value, at.time) : undefined;
   if (version === undefined) return value;
   const present = register && merge(liveDots(register));
   if (present === undefined && Array.isArray(value) && value[2] === true) return undefined;
@@ -100,10 +105,16 @@ export function withoutRefusedFields(
   for (const field of new Set([...Object.keys({ ...version.row, ...present?.row }), ...version.times.keys()])) {
     const time = timeOf(version, field);
     const isRefused = time < at.time && refusedTimes.has(time);
-    const source = isRefused ? present : version;
+    // A fractional time is that of a default, which this write may have filled in.
+    const isDoubtful = earlier && present && time < at.time && Number.isInteger(time) && time > timeOf(present, field);
+    const source =
+      isRefused || (isDoubtful && (earlier === "copied" || isEqualValue(version.row[field], present.row[field])))
+        ? present
+        : version;
+    const latest = isDoubtful ? Math.floor(timeOf(present, field)) + 1 : at.time - 1;
     if (source === undefined) return undefined;
     if (Object.hasOwn(source.row, field)) entries.push([field, source.row[field]]);
-    marks.push(time < at.time ? [field, Math.min(timeOf(source, field), at.time - 1)] : field);
+    marks.push(time < at.time ? [field, Math.min(timeOf(source, field), latest)] : field);
   }
   return [Object.fromEntries(entries), version.base, ...marks];
 }

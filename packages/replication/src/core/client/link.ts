@@ -182,7 +182,7 @@ export class ServerLink implements CoreRole {
     this.retention.runs.committing(commit);
     for (const [group, { repeated }] of commit.parts) {
       const [run] = repeated;
-      if (run !== undefined && this.writes.uploads.bundles.noteOf(group, run)?.follows === undefined)
+      if (run?.follows !== undefined && this.writes.uploads.bundles.noteOf(group, run)?.follows !== run.follows)
         this.#core.notes.add(group, { actor: run.actor, seq: run.firstSeq }, { follows: run.follows });
     }
   }

@@ -55,13 +55,13 @@ export class ServerClock {
    * measured, the newest event gets the present time. Each corrected time stays above all that its event had seen.
    *
    * @param base the server's state
-   * @param follows the noted time that the first run follows
+   * @param follows the noted time that the first run follows. The run itself knows better: a copy follows more than its original.
    */
   shiftFor(
     runs: readonly Run[],
     toleranceMs: number,
     base: StateTransfer | undefined,
-    follows: HybridTime | undefined = runs[0]?.follows,
+    follows?: HybridTime,
   ): TimeShift | undefined {
     const groupTime = base?.time ?? 0;
     const times = runs.flatMap((run) => Array.from(eventsOf(run), ({ time }) => time)).sort((a, b) => b - a);
@@ -70,7 +70,7 @@ export class ServerClock {
     const by = Math.max(((this.#outbox.record.clockStepMs ?? 0) - LINK_DELAY_MS) * CLOCK_STEPS_PER_MS, last - now);
     // The clock may have jumped in a pause that is as long as its error. Events before that pause keep their times.
     const kept = times.findIndex((time, index) => time <= now && time < (times[index - 1] ?? 0) - by);
-    const after = Math.max(Math.min(seenBy(runs, base, follows), groupTime), times[kept] ?? 0);
+    const after = Math.max(Math.min(seenBy(runs, base, runs[0]?.follows ?? follows), groupTime), times[kept] ?? 0);
     const wrong = times.filter((time, index) => time > after && time !== times[index + 1]).reverse();
     // Positions in a tree need room between two times, but no time may be ahead again.
     const room = Math.max(1, Math.min(CLOCK_STEPS_PER_MS, Math.floor((this.#now(toleranceMs) - after) / wrong.length)));

@@ -2,6 +2,7 @@ import {
   type AnyCrdtType,
   type MutatorOf,
   UndoHistory,
+  VersionVector,
   boundedCounter,
   gCounter,
   list,
@@ -15,7 +16,9 @@ import { automergeDoc } from "@coppice/crdt/automerge";
 import { Random } from "@coppice/crdt/testing";
 import { applyYjsUpdate, encodeYjsState, yjsDoc } from "@coppice/crdt/yjs";
 import { describe, expect, test } from "vitest";
-import { Copies, HOUR, HOUR_BACK, deliver, edit, everything, join, rebase } from "./rebase.test-support.ts";
+import { ServerClock } from "../client/server-clock.ts";
+import type { Outbox } from "../client/writes/outbox.ts";
+import { Copies, HOUR, HOUR_BACK, START, deliver, edit, everything, join, rebase } from "./rebase.test-support.ts";
 import type { GroupEngine } from "./engine.ts";
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
@@ -352,4 +355,48 @@ test("an update does not insert the row of another user", () => {
   write((rows) => rows.set("a", { text: "draft", seen: 1 }, undefined, ["seen"]));
   const isForeign = ({ seq }: { seq: number }): boolean => seq === 1;
   expect([rebase(client, engine, { isForeign, isExcluded: isForeign }).dropped, value()]).toEqual([2, {}]);
+});
+
+describe("a field that an update only repeats", () => {
+  const type = rowMap({});
+  const set = (fields: object) => (rows: MutatorOf<typeof type>) =>
+    rows.set("a", { ...rows.get("a"), ...fields }, undefined, Object.keys(fields));
+
+  test.each(["before", "after"])("loses against later edits whose clock is corrected %s it is rebased", (order) => {
+    const { copies, engine, client, write, value } = restored(type, set({ ann: 0 }));
+    const ann = copies.copy(4, engine, { aheadMs: HOUR });
+    write(set({ ann: 1 }), ann);
+    // The server has passed this write on, and lost it.
+    join(client, ann);
+    write(set({ bob: 1 }));
+    write(set({ bob: 2 }));
+    write(set({ ann: 2 }), ann);
+    if (order === "after") rebase(client, engine);
+    rebase(ann, engine, { shift: HOUR_BACK });
+    if (order === "before") rebase(client, engine);
+    expect(value()).toEqual({ a: { ann: 2, bob: 2 } });
+  });
+
+  test("keeps its value if only its write is lost", () => {
+    const { engine, client, write, value } = restored(type, set({ ann: 0 }), set({ ann: 1 }));
+    write(set({ bob: 1 }));
+    rebase(client, engine);
+    expect(value()).toEqual({ a: { ann: 1, bob: 1 } });
+  });
+
+  test("keeps its time when the clock of that update is corrected", () => {
+    const { copies, engine, write, value } = restored(type, set({ ann: 0 }));
+    const follows = engine.meta().time;
+    write(set({ ann: 1 }), engine);
+    const eve = copies.copy(4, engine);
+    write(set({ eve: 1 }), eve);
+    write(set({ ann: 2 }), engine);
+    const bob = copies.copy(5, engine, { aheadMs: HOUR, bytesMax: 10_000 });
+    write(set({ bob: 1 }), bob);
+    const clock = new ServerClock({ record: {} } as Outbox, () => START + 1000);
+    // The note is from before an earlier rebase, which has moved all dependencies to the first run.
+    rebase(bob, engine, { shift: clock.shiftFor(bob.ownRuns(), 0, engine.stateFor(new VersionVector()), follows) });
+    join(engine, eve);
+    expect(value()).toEqual({ a: { ann: 2, bob: 1, eve: 1 } });
+  });
 });

@@ -21,7 +21,7 @@ import type { StateTransfer } from "./changes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
 import { type KeysOf, OmittedRows } from "./omitted-rows.ts";
 import { undonePairs } from "./undone-pairs.ts";
-import { HeldWrites, actorsWith, seqUnder, writeNumber } from "./write-ids.ts";
+import { HeldWrites, actorsWith, hasCopies, seqUnder, writeNumber } from "./write-ids.ts";
 import type { NotesOfGroup, WriteNote } from "./write-notes.ts";
 
 const RUN_BYTES_MAX = 128 * 1024;
@@ -131,7 +131,11 @@ export class Rebase {
         if (!this.#find({ actor, seq }) && this.#noteOf({ actor, seq })?.time === undefined) return true;
       return false;
     });
-    const hasExcluded = this.#takeAll(this.#context());
+    const isCopied = hasCopies(baseVector, earlier);
+    const hasExcluded = this.#takeAll({
+      ...this.#context(),
+      earlier: isCopied ? "copied" : this.lacksEarlier ? "lost" : undefined,
+    });
     const isWhole = this.dropped === 0 && !this.lacksEarlier;
     this.isComplete = isWhole || (request.mayWrite && !hasExcluded && this.#addDifference());
     this.runs = this.#collector.take();
