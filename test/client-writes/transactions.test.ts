@@ -233,3 +233,18 @@ it("refuses a transaction whose refused increment is undone in its table only", 
   await manager.undo();
   await site.endsWith("p.x=5");
 });
+
+it.for(["p", "q"])(
+  "sends a backlog with more refusals than a link may add writers, board %s",
+  { tags: "deep" },
+  async (board) => {
+    await using site = await start();
+    const { table } = site;
+    // The limit of the link would let this many pass only after three minutes.
+    for (let index = 0; index < 400; index++) {
+      void table.put({ ...REFUSED, id: `z${index}` });
+      void transact(() => void [add(site, 1), table.put({ board, id: "y", title: `${index}`, n: 0 })]);
+    }
+    await site.endsWith("p.x=405", `${board}.y=0`);
+  },
+);

@@ -9,7 +9,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { AntiEntropy } from "../sync/anti-entropy.ts";
 import type { Bundle, Events, GroupRef } from "../wire/messages.ts";
 import type { Client } from "./client.ts";
-import { type ClientWrites, userOf } from "./writes.ts";
+import { type ClientWrites, newWriter, userOf } from "./writes.ts";
 
 const CREDITS_MAX = 10_000;
 
@@ -106,11 +106,15 @@ export class ClientBundles {
     const now = this.#core.now();
     const runs = shares.flatMap(({ fresh }) => fresh);
     // The meters remember each actor that has passed, so every repetition gets further.
-    const mayAdd = ({ actor, firstSeq }: Run): boolean =>
-      firstSeq > 1 ||
-      (client.events.judge(0, actor, now) === "take" && this.#environment.writes.mayAddActor(client, actor));
+    const mayAdd = ({ ref, fresh }: Share): boolean =>
+      fresh.every(
+        (run) =>
+          run.firstSeq > 1 ||
+          (client.events.judge(0, newWriter(this.#core.groups.get(ref.key), run), now) === "take" &&
+            this.#environment.writes.mayAddActor(client, run.actor)),
+      );
     const events = runs.reduce((sum, { count }) => sum + count, 0);
-    return runs.every(mayAdd) && (events === 0 || client.events.judge(events, undefined, now) === "take");
+    return shares.every(mayAdd) && (events === 0 || client.events.judge(events, undefined, now) === "take");
   }
 
   /** Adds and loads the unknown groups, as far as the limits allow; returns them. */

@@ -33,6 +33,8 @@ const EPOCH_STEP_MAX = 64;
 const ACTORS_PART = 1 / 2;
 /** A request can name any number of actors, and each costs a search of the group's. */
 const SEARCHED_ACTORS_MAX = 256;
+/** After a longer gap in the numbers of writes, an actor counts as unrelated. */
+const OMITTED_MAX = 2 ** 16;
 /** Stands for the deletion that precedes an epoch, in a refusal. */
 const NO_EVENT: Dot = { actor: parseActor("0".repeat(32)), seq: 0 };
 
@@ -118,7 +120,7 @@ export class ClientWrites {
       if (this.#core.storage.failure !== undefined) return;
       const objection = this.objection(known, ref, run);
       if (objection !== undefined) return this.refuseEvent(client, ref, { actor: run.actor, seq: seq + 1 }, objection);
-      if (client.events.judge(run.count, seq === 0 ? run.actor : undefined, this.#core.now()) !== "take") return;
+      if (client.events.judge(run.count, newWriter(known, run), this.#core.now()) !== "take") return;
       if (seq === 0 && !this.mayAddActor(client, run.actor)) return;
     }
     const group = known ?? (this.mayCreate(client) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
@@ -236,6 +238,17 @@ export function userOf({ login }: Client): User {
   const [first] = login.rights;
   if (first === undefined) throw new TypeError("a client without a user has passed the gate");
   return first.user;
+}
+
+/**
+ * The actor that a run adds, for the limit of its link. A rebase continues under another actor after each omitted write, so those
+ * count only against the higher limit of the user.
+ */
+export function newWriter(group: Group | undefined, { actor }: Run): Actor | undefined {
+  if (group === undefined) return actor;
+  return group.vector.get(actor) > 0 || new HeldWrites(group.vector).findOther(actor, -OMITTED_MAX, 0)
+    ? undefined
+    : actor;
 }
 
 function unknownType({ type }: GroupRef): string {
