@@ -1,4 +1,5 @@
 // A member of an access world, under the oracles of secrecy, integrity, confirmation and bounds.
+import { VersionVector, actorNode } from "@coppice/crdt";
 import { createHash } from "node:crypto";
 import type { Level } from "@coppice/replication";
 import { ClientProtocol, type Core, type Group, type Message, WriteGuard } from "@coppice/replication/testing";
@@ -29,6 +30,8 @@ function keyAskedAbout(message: Message | undefined): string {
 
 export class Member {
   readonly host: Host;
+  /** The events that clients have asked about, by client, group and epoch. */
+  readonly #named = new Map<string, VersionVector>();
   readonly #stage: Stage;
   readonly #accounts: Accounts;
   readonly #ledger: Ledger;
@@ -60,8 +63,13 @@ export class Member {
     },
     frame: (link, bytes) => {
       const client = this.#clients.linked.get(link.peer);
-      for (const message of messagesOf(bytes))
+      for (const message of messagesOf(bytes)) {
         if (message.kind === "fragment") this.#uploads.add(`${link.peer} ${message.id}`);
+        if (message.kind !== "point" || message.vector.size === 0) continue;
+        const name = `${link.peer} ${message.key} ${message.epoch}`;
+        if (!this.#named.has(name)) this.#named.set(name, new VersionVector());
+        this.#named.get(name)?.merge(message.vector);
+      }
       const [first, ...others] = link.peer === "mal" ? messagesOf(bytes) : [];
       const key = others.length === 0 ? keyAskedAbout(first) : "";
       const [isForbidden, told] = [client?.levels.get(key) === "none", client?.told];
@@ -195,6 +203,7 @@ export class Member {
 
   #mayHear(user: string, message: Message): boolean {
     if ("group" in message) return this.#permits(user, message.group.key, "read");
+    if ((message.kind === "ack" || message.kind === "point") && this.#onlyConfirms(user, message)) return true;
     if ("key" in message) return this.#permits(user, message.key, "read");
     const readable = (): string[] => KEYS.filter((key) => this.#permits(user, key, "read"));
     switch (message.kind) {
@@ -214,6 +223,14 @@ export class Member {
       default:
         return ["access", "levels", "credential", "users", "features"].includes(message.kind);
     }
+  }
+
+  /** Whether it repeats only an epoch and own events that the client has named in a question. */
+  #onlyConfirms(user: string, message: Extract<Message, { kind: "ack" | "remind" | "point" }>): boolean {
+    const named = this.#named.get(`${user} ${message.key} ${message.epoch}`);
+    const events = message.kind === "point" ? [...message.vector] : [[message.actor, message.seq] as const];
+    const node = this.#clients.linked.get(user)?.node;
+    return named !== undefined && events.every(([actor, seq]) => actorNode(actor) === node && named.covers(actor, seq));
   }
 
   /** By digest, since a list may have waited in the queue while its group was deleted. */

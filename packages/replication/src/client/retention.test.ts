@@ -407,3 +407,36 @@ test("a closed group whose last write exceeds the limit of retention is sent to 
   await site.device("ann");
   await expect.poll(() => there.value().length).toBe(2);
 });
+
+describe("after a revocation", () => {
+  test.each([false, true])(
+    "a write whose acknowledgement was lost is confirmed; with an unsent one: %s",
+    async (hasUnsent) => {
+      await using site = new Site();
+      const id = ["shared", "s"];
+      site.grant("ann", id, "write");
+      const server = await site.serve();
+      const ann = await site.device("ann");
+      const [counter, served] = [await ann.open(id, gCounter), await server.open(id, gCounter)];
+      const write = (amount: number): Promise<unknown> =>
+        Promise.resolve(
+          counter.mutate((value) => value.increment(amount), { ...TAKEN, ack: { replicas: 1, durable: true } }),
+        ).then(
+          () => "counts",
+          (error: { code: string }) => error.code,
+        );
+      await write(1);
+      site.network.partition("server-clients", "ann", { oneWay: true });
+      const outcomes = [write(10)];
+      await expect.poll(() => served.value()).toBe(11);
+      site.network.partition("server-clients", "ann");
+      site.network.reset("server-clients", "ann");
+      if (hasUnsent) outcomes.push(write(100));
+      site.grant("ann", id, "none");
+      site.network.heal();
+      expect(await Promise.all(outcomes)).toEqual(hasUnsent ? ["counts", "FORBIDDEN"] : ["counts"]);
+      await expect.poll(stateOf(ann)).toEqual({ ...SAVED, setAside: Number(hasUnsent) });
+      expect((await ann.superseded()).flatMap(({ writes }) => writes)).toHaveLength(Number(hasUnsent));
+    },
+  );
+});

@@ -1,5 +1,6 @@
 // Makes a client's messages wait until the groups that it has selected were looked up.
 import { membersOf } from "../core/member-protocol.ts";
+import { isLastFence } from "../core/serving/gate.ts";
 import type { ClientLookups } from "../core/serving/levels.ts";
 import type { Client } from "../core/serving/client.ts";
 import type { Message } from "../core/wire/messages.ts";
@@ -48,7 +49,7 @@ export class FleetClients implements ClientLookups {
     if (this.#changed.has(client)) this.#findPrefixes(client);
     if (message?.kind === "point" && !this.#barriers.has(message)) {
       this.#barriers.add(message);
-      this.#find(client, {});
+      this.#find(client, isLastFence(client, message) ? { selection: message.key } : {});
     }
     if (message?.kind === "bundle") this.#environment.ties.add(message.parts.map(({ group }) => group.key));
     return this.#open.has(client) || this.#environment.ended.aborted;
@@ -74,7 +75,12 @@ export class FleetClients implements ClientLookups {
     const resolve = (): void => {
       const { selection, isPrefix } = what;
       // A client with an empty copy would otherwise find that it equals the server's.
-      if (selection !== undefined && isPrefix !== true && this.isUnavailable(selection))
+      if (
+        selection !== undefined &&
+        isPrefix !== true &&
+        this.isUnavailable(selection) &&
+        client.levels.get(selection) !== "none"
+      )
         client.tell({ kind: "access", level: "unavailable", selection });
       const open = (this.#open.get(client) ?? 1) - 1;
       if (open > 0) return void this.#open.set(client, open);

@@ -486,7 +486,10 @@ export class ServerLink implements CoreRole {
     } else if (wasExcluded || (!this.#held.has(key) && wasAsked && group === undefined)) this.#fallBehind();
     // Nothing was pushed while the server waited for this decision.
     else if (!wasAsked) this.#compareSoon();
-    if (isNew && group !== undefined && this.writes.isUnsettled(group)) this.writes.advance(server, group);
+    if (!isNew || group === undefined) return;
+    // A fence at the level `none` has only the client's own events, and another fence may lack those.
+    delete this.writes.records.byKey.get(key)?.plan?.fence;
+    if (this.writes.isUnsettled(group)) this.writes.advance(server, group);
   }
 
   #onUnavailable(key: string, isSingle: boolean): void {

@@ -7,6 +7,7 @@
  * | bundle                     | all its parts count as `events`; see `ClientBundles`                           |
  * | vector, short              | it may `read`; a later epoch only with `delete`                                |
  * | check, point, remind       | it may `read`, and they are questions                                          |
+ * | point that names events    | also at the level `none`; the answer covers only those that it has written     |
  * | sums, more, want           | always; the answers cover only what it has selected and may read               |
  * | summary                    | it replies to a question, which follows only a request that has passed         |
  * | presence, broadcast        | it may `write`; this node writes origin and clock                              |
@@ -14,7 +15,7 @@
  *
  * The level is checked before the group is looked up, so the answer does not show whether it exists.
  */
-import { ACTOR_BYTES } from "@coppice/crdt";
+import { ACTOR_BYTES, VersionVector, actorNode } from "@coppice/crdt";
 import { decodeGroupKey } from "@coppice/storage";
 import { type Group, refOf } from "../directory/group.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
@@ -102,6 +103,7 @@ export class ClientGate {
         return this.#admit(client, message, bytes, "write");
       case "check":
       case "point":
+        if (message.kind === "point" && isLastFence(client, message)) this.#confirmOwn(client, message, bytes);
         return message.isReply ? undefined : this.#admit(client, message, bytes, "read");
       case "vector":
       case "short":
@@ -120,6 +122,24 @@ export class ClientGate {
     if (message.kind === "short") return this.#expand(client, this.#core.groups.get(key), message, bytes);
     if (!("group" in message) || this.#isInEpoch(client, message))
       this.#handle(client, this.#core.groups.get(key), message);
+  }
+
+  /** Confirms those of the named events that the client has written. If there are none, the reply is the same for every group. */
+  #confirmOwn(client: Client, question: PointMessage, bytes: number): void {
+    const { key, epoch } = question;
+    const group = this.#core.groups.get(key);
+    const isHeld = group?.epoch === epoch && group.phase !== "failed";
+    if (isHeld && group.hasJournalTail && !this.#load(client, group)) return client.wait(question, bytes);
+    const own = new VersionVector([...question.vector].filter(([actor]) => actorNode(actor) === client.node));
+    const vector = isHeld ? commonPart(own, group.vector) : new VersionVector();
+    client.work.charge(vector.size);
+    const reply = (durable: boolean): void => {
+      if (client.levels.get(key) !== "none") return;
+      for (const [actor, seq] of vector) client.post(encodeMessage({ kind: "ack", key, epoch, actor, seq, durable }));
+      client.post(encodeMessage({ ...question, isReply: true, vector }));
+    };
+    if (isHeld && vector.size > 0) this.#environment.confirmations.whenStored(group, reply);
+    else reply(false);
   }
 
   #admitBundle(client: Client, bundle: Bundle, bytes: number): void {
@@ -224,6 +244,11 @@ export class ClientGate {
     if (hasState) responder.answerWithState(client, group);
     else antiEntropy.tellUnknown(client, request);
   }
+}
+
+/** Whether a client that has lost its access asks which of its writes count. */
+export function isLastFence(client: Client, { key, isReply, vector }: PointMessage): boolean {
+  return !isReply && vector.size > 0 && client.levels.get(key) === "none";
 }
 
 function needsState(group: Group, message: GroupMessage | ShortVector): boolean {

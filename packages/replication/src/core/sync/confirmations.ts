@@ -75,6 +75,14 @@ export class Confirmations {
     });
   }
 
+  /** Calls back once all that the group holds now is committed, and synced if its storage can promise that. */
+  whenStored(group: Group, then: (isDurable: boolean) => void): void {
+    const { epoch } = group;
+    this.#whenSynced(group, (isDurable) =>
+      this.#core.respond(group, () => (group.epoch === epoch ? () => then(isDurable) : () => {})),
+    );
+  }
+
   /** Calls back once everything the group holds now is synced; false when its storage cannot promise that. */
   #whenSynced(group: Group, then: (isDurable: boolean) => void): void {
     const storing = this.#storing;

@@ -9,6 +9,8 @@ export interface Facts {
   /** Whether it is a tombstone, or loaded with the code of its type. Otherwise its state cannot be set aside. */
   readonly isReplaceable: boolean;
   readonly owes: boolean;
+  /** Whether writes are owed to a server that confirms them also at the level `none`. */
+  readonly mayConfirm: boolean;
   readonly hasOnlyForeignWrites: boolean;
   readonly isForeignDeletion: boolean;
   readonly isLacking: boolean;
@@ -49,7 +51,10 @@ export function nextStep(facts: Facts): Step {
     if (plan === "none" && !isForbidden && !(facts.isAltered && mayWrite && !owes)) return "send"; // 19
   }
   if (!facts.isAnswered) return "wait-for-level"; // 20
-  if (answer === undefined && !mayRead) return "set-aside"; // 21
+  if (answer === undefined && !mayRead) {
+    if (facts.mayConfirm && plan !== "fenced") return plan === "none" ? "plan" : "request-fence"; // 21
+    return owes || facts.isLacking ? "set-aside" : "send"; // 21
+  }
   if (answer === undefined) return plan === "unfenced" ? "request-fence" : "request-state"; // 21
   if (answer === "partial") return "wait-for-state"; // 22
   if (isForbidden || isForeignDeletion) return "set-aside"; // 23

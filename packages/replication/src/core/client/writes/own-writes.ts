@@ -174,6 +174,7 @@ export class OwnWrites {
       isAnswered: server !== undefined,
       isReplaceable: group.phase === "deleted" || engine?.hasUnknownType === false,
       owes: this.owes(group),
+      mayConfirm: runs.length > 0 && server?.features.has("bundle") === true,
       hasOnlyForeignWrites: runs.length > 0 && runs.every((run) => this.authors.isForeignRun(group, run)),
       isForeignDeletion: this.epochs.owes(group) && this.authors.isForeign(group),
       isLacking: this.isLacking(group),
@@ -205,7 +206,8 @@ export class OwnWrites {
     else if (step === "request-fence") {
       askForTime(server);
       const id = this.#environment.catchUp.nextQuestion();
-      server.post(encodeMessage({ kind: "point", key: group.key, epoch: 0, id, isReply: false, vector }));
+      for (const { actor, lastSeq } of facts.mayRead ? [] : (group.engine?.ownRuns() ?? [])) vector.set(actor, lastSeq);
+      server.post(encodeMessage({ kind: "point", key: group.key, epoch: group.epoch, id, isReply: false, vector }));
     }
   }
 
@@ -259,6 +261,8 @@ export class OwnWrites {
     const { plan } = this.records.of(group);
     if (plan === undefined || id < plan.question || plan.fence?.server === server) return;
     plan.fence = { server, epoch, vector };
+    if (epoch === group.epoch && this.#environment.levels.get(group.key) === "none")
+      this.#acknowledge(server, group, vector);
     this.advance(server, group);
   }
 

@@ -49,12 +49,14 @@ export class Replacements {
     const { table, levels, acknowledgements } = this.#environment;
     const { key, id, engine } = group;
     const theirs = state?.group.epoch === group.epoch ? state.vector : new VersionVector();
+    const level = levels.get(key);
+    // The server may have only the first events of a run.
+    if (level === "none" && plan?.fence?.epoch === group.epoch && !state) theirs.merge(plan.fence.vector);
     const omitted = rebase?.omitted ?? unconfirmed(group, theirs, plan);
     const dropped = omitted.filter(({ note }) => note.omit === "aside");
     const isRefused = rebase === undefined ? owes : dropped.length > 0;
     const hasMore = isLacking || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
     const movesAside = rebase === undefined ? dropped.length > 0 || hasMore : !rebase.isComplete;
-    const level = levels.get(key);
     const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
     const obstacle = isConflict ? `the group is of type ${ref.type} there` : `the level is "${level}"`;
     const reasonOf = ({ event, note }: Omitted): string =>
