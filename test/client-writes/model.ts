@@ -47,8 +47,12 @@ export function apply(write: Write, past: readonly State[], shown: readonly Stat
   const index = past.length - 1;
   const { p, q } = past[index] ?? START;
   switch (write) {
-    case "update":
-      return { p: { ...(p ?? { ...(shown[index]?.p as Row), ...NO_MERGED_FIELDS }), ...VALUES.update(index) }, q };
+    case "update": {
+      const seen = shown[index]?.p as Row;
+      // A correction keeps the initial values of the refused insertion, unless an `add` has changed them.
+      const inserted = seen.log.length === 0 ? seen : { ...seen, ...NO_MERGED_FIELDS };
+      return { p: { ...(p ?? inserted), ...VALUES.update(index) }, q };
+    }
     case "put":
       return { p: { ...(p ?? NO_MERGED_FIELDS), ...VALUES.put() }, q };
     case "insert":

@@ -240,11 +240,33 @@ it.for(["p", "q"])(
   async (board) => {
     await using site = await start();
     const { table } = site;
-    // The limit of the link would let this many pass only after three minutes.
-    for (let index = 0; index < 400; index++) {
+    // The limit of the link would let this many pass only after the test has timed out.
+    for (let index = 0; index < 250; index++) {
       void table.put({ ...REFUSED, id: `z${index}` });
       void transact(() => void [add(site, 1), table.put({ board, id: "y", title: `${index}`, n: 0 })]);
     }
-    await site.endsWith("p.x=405", `${board}.y=0`);
+    await site.endsWith("p.x=255", `${board}.y=0`);
   },
 );
+
+it("keeps the initial values of a refused insertion that an update corrects", async () => {
+  await using site = await start();
+  void site.table.put({ ...REFUSED, n: 3 });
+  for (const title of ["bad", "good", "better"]) void site.table.update(["p", "z"], { title });
+  await site.endsWith("p.x=5", "p.z=3");
+});
+
+it("undoes the accepted increments of a step with refused ones", async () => {
+  await using site = await start();
+  const manager = createUndoManager(site.table, { mergeMs: 600_000 });
+  for (const amount of [1, -100, 2, -200]) add(site, amount);
+  await manager.undo();
+  await site.endsWith("p.x=5");
+});
+
+it("replaces a row whose deletion by another call is refused", async () => {
+  await using site = await start();
+  refused(site, () => site.table.delete(X));
+  await site.table.replaceAll([{ board: "p", id: "y", n: 0 }]);
+  await site.endsWith("p.y=0");
+});

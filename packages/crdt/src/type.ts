@@ -69,6 +69,12 @@ export interface Transaction extends Stamp {
    */
   repeated?(delta: Writer, bytes: number): void;
   /**
+   * Reports that the map at a path is meant to have nothing but what it shows after this event.
+   *
+   * @internal For the other packages of this project.
+   */
+  replaces?(path: readonly string[]): void;
+  /**
    * Registers a function that reverses one change. These functions run in reverse order if the callback throws. Their
    * arguments can be passed separately, so that a frequent operation needs no closure.
    */

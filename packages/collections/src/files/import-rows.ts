@@ -245,6 +245,7 @@ class Import {
     await this.#table.replaceWith(undefined, fill, {
       // A file that has bad lines only is probably the wrong file.
       isSpared: (row) => (this.#bad > 0 && this.#keys.size === 0) || this.#spared.has(row),
+      maySpare: () => this.#bad > 0,
       onRefused: (key, error) => {
         this.#written--;
         this.#keys.delete(key);

@@ -24,6 +24,7 @@ interface WantedRow {
 export interface Leniency {
   /** Whether a row stays although it was not added. */
   readonly isSpared: (row: AnyRow) => boolean;
+  readonly maySpare: () => boolean;
   /** Receives the error of an added row that cannot be stored. Unless it throws, the row of that key stays as it is. */
   readonly onRefused: (key: string, error: unknown) => void;
 }
@@ -32,9 +33,6 @@ interface Planned {
   readonly group: TableGroup;
   readonly write: RowWrite;
 }
-
-/** The rows that the last replacement has deleted on a client. The next one deletes them again if it may yet be refused. */
-const removed = new WeakMap<TableGroup, readonly [string, AnyRow][]>();
 
 export class Replacement {
   readonly #store: TableStore;
@@ -64,7 +62,7 @@ export class Replacement {
     // Opening a write needs the permission and leaves a version stamp, even if no row of the group differs.
     for (const [key, { group, write }] of planned)
       if (!group.hasUnconfirmed && isNeedless(group, key, write)) planned.delete(key);
-    for (const group of store.groups) if (!group.hasUnconfirmed) removed.delete(group);
+    const unconfirmed = [...store.groups].filter((group) => group.hasUnconfirmed);
     return transactByGroup(() => {
       // It also relies on the absence of all other rows.
       void nothingWritten(store.groups, undefined);
@@ -80,15 +78,13 @@ export class Replacement {
       }
       // Deletions come last, because what an import spares depends on its bad lines.
       const unwanted = [...table.rows].filter(([key, row]) => this.#isUnwanted(key, row));
-      for (const group of store.groups)
-        for (const [key, row] of removed.get(group) ?? [])
-          if (!table.rows.has(key) && this.#isUnwanted(key, row)) unwanted.push([key, row]);
       for (const [group, rows] of byGroup(unwanted, ([key, row]) => store.groupOfRow(key, row))) {
-        if (group.isJudged) removed.set(group, rows);
         writeRows(author, group, (mutator, wrote) => {
           for (const [key] of rows) if (mutator.delete(key)) wrote(key);
         });
       }
+      for (const group of this.#leniency?.maySpare() === true ? [] : unconfirmed)
+        writeRows(author, group, (mutator) => mutator.repeatDeletions?.());
       // Only now: values may have gone from one row to another.
       for (const [key, row] of former) checkUnique(table, key, table.rows.get(key), row);
     });

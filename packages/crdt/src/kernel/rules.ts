@@ -2,8 +2,7 @@ import type { collect, gcInfo } from "./collect.ts";
 import type { addToCounter } from "./counter.ts";
 import type { Operation } from "./rebased-operation.ts";
 import type { recountRows } from "./recount.ts";
-import type { Stored } from "./store.ts";
-import type { RowEffect } from "../rebase/rebaser.ts";
+import type { Decoded, OmissionFacts, Omissions, WrittenEvent } from "../rebase/rebaser.ts";
 
 /** What only some built-in types need. Each type brings its own, so that a page loads only those of its types. */
 export interface KernelRules {
@@ -14,8 +13,8 @@ export interface KernelRules {
   readonly rewriter?: () => (operation: Operation) => boolean;
   /** For types whose root is a counter. */
   readonly add?: typeof addToCounter;
-  /** For a map of rows: the effect of an operation on one of its own keys. A removal has no value. */
-  readonly effectOf?: (value: Stored, time: number) => RowEffect;
+  /** See `Rebaser.omissions`. */
+  readonly omissions?: (facts: OmissionFacts, read: (event: WrittenEvent) => Decoded) => Omissions;
   readonly gcInfo?: typeof gcInfo;
   /** These two are for types in which a counter can be removed. */
   readonly collect?: typeof collect;

@@ -1,5 +1,4 @@
 // Rebases the events of the built-in types, operation by operation.
-import type { Actor } from "../actor.ts";
 import { Reader } from "../codec.ts";
 import { applyDelta } from "../kernel/apply.ts";
 import { Cursor } from "../kernel/cursor.ts";
@@ -14,10 +13,18 @@ import { CAPPED } from "../types/capped-format.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
-import { type RebaseContext, type Rebaser, type RecoveredEvent, type RowEffect, documentRebasers } from "./rebaser.ts";
+import {
+  type RebaseContext,
+  type Rebaser,
+  type RecoveredEvent,
+  type Decoded,
+  type OmissionFacts,
+  type Omissions,
+  type RewriteOperations,
+  type WrittenEvent,
+  documentRebasers,
+} from "./rebaser.ts";
 import { remainsOf } from "./remains.ts";
-
-type Decoded = { readonly operations: Operations; readonly actors: readonly Actor[] };
 
 const kernelRebasers = new WeakMap<AnyCrdtType, Rebaser<unknown>>();
 
@@ -60,17 +67,18 @@ class KernelRebaser implements Rebaser<KernelState> {
     return kinds.slice(0, length).every((kind) => (kind < 0 ? this.#root.kind : kind) === KIND_PNCOUNTER);
   }
 
-  keysOf(delta: Uint8Array, at: Stamp, effect?: RowEffect): string[] {
+  keysOf(delta: Uint8Array, at: Stamp): string[] {
     if (this.#root.shape !== SHAPE_MAP) return [];
-    const { length, keys, paths, values } = this.#read(delta, at).operations;
-    const effectOf = kernelRules.get(this.#name)?.effectOf;
-    const named = Array.from({ length }, (_, index) => {
-      const above = paths[index]?.keys[0];
-      const fits =
-        !effect || effect === (effectOf && (above === undefined ? effectOf(values[index], at.time) : "merge"));
-      return fits ? (above ?? (keys[index] as string)) : "";
-    });
+    const { keys, paths } = this.#read(delta, at).operations;
+    const named = keys.map((key, index) => paths[index]?.keys[0] ?? key);
     return [...new Set(named)].filter((key) => key !== "" && key !== STAMP);
+  }
+
+  omissions(facts: OmissionFacts, open = (event: WrittenEvent) => event): Omissions | undefined {
+    return kernelRules.get(this.#name)?.omissions?.(facts, (event) => {
+      const plain = open(event);
+      return this.#read(plain.delta, plain);
+    });
   }
 
   rewrite(
@@ -80,7 +88,10 @@ class KernelRebaser implements Rebaser<KernelState> {
     transaction: Transaction,
     context: RebaseContext<KernelState>,
   ): boolean {
-    return this.#rewrite(state, this.#read(delta, at), at, transaction, context);
+    const decoded = this.#read(delta, at);
+    const rewrite: RewriteOperations = (event, more) =>
+      this.#rewrite(state, event, transaction, { ...context, ...more });
+    return context.omissions?.rewrite(decoded, rewrite, context.intent) ?? rewrite(decoded);
   }
 
   remains(former: KernelState, node: string, now: number): RecoveredEvent<KernelState>[] | undefined {
@@ -90,14 +101,13 @@ class KernelRebaser implements Rebaser<KernelState> {
     if (hasRights || this.#name === "boundedcounter") return undefined;
     return events.map((at) => ({
       ...at,
-      rewrite: (state, ...rest) => this.#rewrite(state, { ...at, actors: [] }, at, ...rest),
+      rewrite: (state, ...rest) => this.#rewrite(state, { ...at, actors: [] }, ...rest),
     }));
   }
 
   #rewrite(
     state: KernelState,
-    { operations, actors }: Decoded,
-    at: Stamp,
+    { operations, actors, ...at }: Decoded,
     transaction: Transaction,
     context: RebaseContext<KernelState>,
   ): boolean {
@@ -109,7 +119,6 @@ class KernelRebaser implements Rebaser<KernelState> {
     for (let index = 0; index < operations.length; index++) {
       const [key, kind] = [operations.keys[index] as string, operations.kinds[index] as number];
       const path = operations.paths[index] as Path;
-      if (context.only?.has(path.keys[0]) === false) continue;
       const [cursor, former] = roots.map((root) => cursorAt(root, path, key, kind));
       const operation: Operation = {
         cursor: cursor as Cursor,
@@ -122,15 +131,16 @@ class KernelRebaser implements Rebaser<KernelState> {
         at,
         context,
       };
-      if (!rewrite(operation)) return false;
+      if (context.only?.(operation) !== false && !rewrite(operation)) return false;
     }
     return true;
   }
 
   #read(delta: Uint8Array, at: Stamp): Decoded {
     const [reader, operations] = [new DeltaReader(new Reader(delta), at, this.#root), new Operations()];
-    reader.read(operations);
-    return { operations, actors: reader.actors };
+    // An encrypted checkpoint may have no change.
+    if (delta.length > 0) reader.read(operations);
+    return { actor: at.actor, seq: at.seq, time: at.time, operations, actors: reader.actors };
   }
 }
 

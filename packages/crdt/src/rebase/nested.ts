@@ -10,11 +10,18 @@ import { rewriteAppend } from "./appends.ts";
 import { carryListStructure, lacksTarget } from "./dependencies.ts";
 import { incrementRewriter } from "./increments.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
+import { NestedOmissions } from "./omissions.ts";
 import { type SeenRow, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import { takeRights } from "./rights.ts";
 import { shiftTimesIn } from "./stored-times.ts";
 
-export const NESTED_RULES: KernelRules = { rewriter: nestedRewriter, gcInfo, collect, recount: recountRows };
+export const NESTED_RULES: KernelRules = {
+  rewriter: nestedRewriter,
+  omissions: (facts, read) => new NestedOmissions(facts, read, false),
+  gcInfo,
+  collect,
+  recount: recountRows,
+};
 
 /** @param valueOf for a map of rows: what the write of a row stores; undefined if the write must be omitted */
 export function nestedRewriter(valueOf?: (operation: Operation) => unknown): (operation: Operation) => boolean {

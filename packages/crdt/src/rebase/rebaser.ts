@@ -2,6 +2,8 @@
 import type { Actor } from "../actor.ts";
 import type { HybridTime } from "../clock.ts";
 import type { Dot } from "../dotted-version-vector.ts";
+import type { Operations } from "../kernel/delta-reader.ts";
+import type { Operation } from "../kernel/rebased-operation.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
 
@@ -41,8 +43,10 @@ export interface RebaseContext<State> {
   retired(actor: Actor): readonly Actor[];
   /** Asks to add the initial values of a row's omitted insertion to this event. Returns false if there are none to add. */
   carries?(key: string): boolean;
-  /** Only the merged fields of these rows are rewritten. */
-  readonly only?: ReadonlySet<string | undefined>;
+  /** Which operations are rewritten, if not all. */
+  only?(operation: Operation): boolean;
+  readonly omissions?: Omissions | undefined;
+  readonly intent?: Intent | undefined;
 }
 
 export interface RecoveredEvent<State> extends Stamp {
@@ -50,8 +54,43 @@ export interface RecoveredEvent<State> extends Stamp {
   rewrite(state: State, transaction: Transaction, context: RebaseContext<State>): boolean;
 }
 
-/** What an operation does to a row. `put` writes all plain fields of an existing one, and `merge` changes a merged field. */
-export type RowEffect = "insert" | "put" | "update" | "merge" | "delete";
+export interface WrittenEvent extends Stamp {
+  readonly delta: Uint8Array;
+}
+
+export interface Decoded extends Stamp {
+  readonly operations: Operations;
+  readonly actors: readonly Actor[];
+}
+
+/** What the writer has noted of an event; see `WriteNote`. */
+export interface Intent {
+  readonly parts?: unknown;
+  readonly undoes?: unknown;
+  readonly removes?: boolean | undefined;
+  readonly carries?: true | undefined;
+  readonly replaces?: readonly (readonly string[])[];
+}
+
+export interface OmissionFacts {
+  isUnsent(event: Dot): boolean;
+  isForeign?(event: Dot): boolean;
+  /** Undefined if the new state has all that precedes the rebased events. */
+  readonly isLost: ((event: Dot) => boolean) | undefined;
+}
+
+export type RewriteOperations = (event: Decoded, more?: Pick<RebaseContext<unknown>, "carries" | "only">) => boolean;
+
+/** Follows the events of one rebase in order. */
+export interface Omissions {
+  /** Whether the event must be set aside. */
+  bars(event: WrittenEvent, intent?: Intent): boolean;
+  counts(event: WrittenEvent, intent?: Intent): void;
+  /** `isRefused`: the server has objected to this very event, so that an update may correct it. */
+  setAside(event: WrittenEvent, isRefused: boolean, intent?: Intent): void;
+  /** Rewrites an event together with what it takes over from omitted ones. */
+  rewrite(event: Decoded, rewrite: RewriteOperations, intent?: Intent): boolean;
+}
 
 /** @internal For the other packages of this project. */
 export interface Rebaser<State> {
@@ -62,8 +101,10 @@ export interface Rebaser<State> {
    * that `state` lacks; the caller then rolls the transaction back.
    */
   rewrite(state: State, delta: Uint8Array, at: Stamp, transaction: Transaction, context: RebaseContext<State>): boolean;
-  /** The top-level keys that an event names; with `effect`, the rows on which it has that effect. */
-  keysOf?(delta: Uint8Array, at: Stamp, effect?: RowEffect): string[];
+  /** The top-level keys that an event names. */
+  keysOf?(delta: Uint8Array, at: Stamp): string[];
+  /** For types with parts. `open` decrypts an event. */
+  omissions?(facts: OmissionFacts, open?: (event: WrittenEvent) => WrittenEvent): Omissions | undefined;
   /** What `former` still shows of a node's events, the oldest first; undefined if they cannot be rewritten. */
   remains?(former: State, node: string, now: HybridTime): RecoveredEvent<State>[] | undefined;
   /** Whether an event only adds to counters that any actor can also lower. */

@@ -206,6 +206,10 @@ class InnerTransaction implements Transaction {
     return this.#outer.unconfirmedFrom;
   }
 
+  replaces(path: readonly string[]): void {
+    this.#outer.replaces?.(path);
+  }
+
   repeated(delta: Writer, bytes: number): void {
     this.#outer.repeated?.(delta, bytes);
   }

@@ -43,6 +43,11 @@ export function sealedRebaser(
       if (writer.delta.length > 0) writer.emit(transaction);
       return true;
     },
+    omissions: (facts) =>
+      inner.omissions?.(facts, (event) => {
+        const { delta = new Uint8Array(), time = event.time } = keys.open(readBox(event, event.delta)) ?? {};
+        return { ...event, delta, time };
+      }),
     timeOf: (bytes, at) => keys.open(readBox(at, bytes))?.time,
     lean(bytes, at) {
       const box = readBox(at, bytes);

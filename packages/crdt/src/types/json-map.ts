@@ -1,13 +1,14 @@
 import type { Cursor } from "../kernel/cursor.ts";
 import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
-import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
+import { KIND_BODY, KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord, liveChild, liveKeys } from "../kernel/map-view.ts";
 import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
+import { repeatRemovals } from "../kernel/repeat.ts";
 import { type MapStore, type RegisterStore, type Store, isAlive } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
 import { type Elements, ListCursor, type ListMutator, type ListView, readList } from "../list/list-cursor.ts";
-import { listBody } from "../list/list-format.ts";
+import { ANCHOR, MOVED, listBody } from "../list/list-format.ts";
 import { readRegister } from "./lww-register.ts";
 import type { Value } from "../value.ts";
 import { isEqualValue } from "../value-equality.ts";
@@ -119,6 +120,7 @@ class JsonMapCursor implements JsonMapMutator {
   fromJSON(data: JsonMapValue): void {
     this.#cursor.begin();
     checkRecord(data);
+    repeatRemovals(this.#cursor);
     become(this.#cursor, data);
   }
 
@@ -192,7 +194,7 @@ function become(cursor: Cursor, data: JsonMapValue): void {
   for (const [key, item] of wanted) {
     const present = liveChild(map, key, isRecord(item) ? KIND_MAP : KIND_LWW);
     if (listBody(liveChild(map, key, KIND_MAP)) !== undefined) {
-      if (Array.isArray(item)) becomeList(new ListCursor(cursor.child(key, KIND_MAP), jsonElements), item);
+      if (Array.isArray(item)) becomeList(cursor.child(key, KIND_MAP), item);
       else put(cursor, key, item);
     } else if (isRecord(item) && present !== undefined) {
       const inner = cursor.child(key, KIND_MAP);
@@ -224,7 +226,9 @@ const jsonElements: Elements<Value, JsonMapMutator, Value> = {
 };
 
 /** Makes a list equal to `data`: the equal elements at both ends stay, and those between are changed by index. */
-function becomeList(list: JsonList, data: readonly Value[]): void {
+function becomeList(cursor: Cursor, data: readonly Value[]): void {
+  if (cursor.begin().unconfirmedFrom !== undefined) repeatValues(cursor);
+  const list: JsonList = new ListCursor(cursor, jsonElements);
   const present = list.range();
   let shared = Math.min(present.length, data.length);
   for (let back = -1; shared > 0 && isEqualValue(present.at(back), data.at(back)); back--) shared--;
@@ -236,6 +240,21 @@ function becomeList(list: JsonList, data: readonly Value[]): void {
   const added = data.length - present.length;
   if (added < 0) list.delete(shared, -added);
   for (let index = shared; index < shared + added; index++) list.insert(index, data[index] as Value);
+}
+
+/** Repeats the unconfirmed values below a map. Elements keep their ids, so none is added twice. A rebase brings their anchors. */
+function repeatValues(cursor: Cursor): void {
+  const map = cursor.find() as MapStore | undefined;
+  // A move needs its element.
+  const keys = [...liveKeys(map)].sort((a, b) => Number(a.startsWith(MOVED)) - Number(b.startsWith(MOVED)));
+  for (const key of keys) {
+    const isOfList = cursor.kind === KIND_BODY;
+    if (isOfList && (key.startsWith(ANCHOR) || (key.startsWith(MOVED) && !liveChild(map, key.slice(1), KIND_LWW))))
+      continue;
+    repeatChildRegister(cursor, key, liveChild(map, key, KIND_LWW) as RegisterStore | undefined);
+    for (const kind of [KIND_MAP, KIND_BODY])
+      if (liveChild(map, key, kind) !== undefined) repeatValues(cursor.child(key, kind));
+  }
 }
 
 function readAt(map: MapStore | undefined, key: string): Value | undefined {

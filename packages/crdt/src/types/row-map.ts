@@ -23,7 +23,7 @@ import { KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { freezeRecord, mapAt } from "../kernel/map-view.ts";
 import { liveDots, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
-import { repeat } from "../kernel/repeat.ts";
+import { repeat, repeatRemovals } from "../kernel/repeat.ts";
 import { type MapStore, type RegisterDot, type RegisterStore, Sealed, type Store, inChain } from "../kernel/store.ts";
 import { ROW_RULES } from "../rebase/rows.ts";
 import { STAMP, type Stamped, readStamp, writeStamp } from "./schema-stamp.ts";
@@ -76,6 +76,12 @@ export interface RowMapMutator<Row, FieldMutator> extends RowMapView<Row> {
   delete(key: string): boolean;
   /** Removes every row seen here. */
   clear(): void;
+  /**
+   * Makes this event also delete the rows whose unconfirmed deletion is refused.
+   *
+   * @internal For the other packages of this project.
+   */
+  repeatDeletions?(): void;
   /**
    * Records the writing schema version, and the lowest version that may write. Throws `UNSUPPORTED_VERSION` if a newer
    * version has closed the map to this one.
@@ -247,6 +253,10 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
 
   clear(): void {
     clearMap(this.#cursor);
+  }
+
+  repeatDeletions(): void {
+    repeatRemovals(this.#cursor);
   }
 
   stamp(version: number, writableFrom: number): void {

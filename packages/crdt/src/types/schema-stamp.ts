@@ -104,6 +104,10 @@ export class StampingTransaction implements Transaction {
     return this.#inner.unconfirmedFrom;
   }
 
+  replaces(path: readonly string[]): void {
+    this.#inner.replaces?.(path);
+  }
+
   repeated(delta: Writer, bytes: number): void {
     this.#inner.repeated?.(delta, bytes);
   }

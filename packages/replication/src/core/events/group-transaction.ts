@@ -18,7 +18,7 @@ export class GroupTransaction implements Transaction {
   scratch: unknown = undefined;
   touched: Set<string> | undefined = undefined;
   /** What the type has said of the open event. An encrypted type writes that event only when it is settled. */
-  note: { needs?: Dot[]; undoes?: Dot[] } | undefined = undefined;
+  note: { needs?: Dot[]; undoes?: Dot[]; replaces?: (readonly string[])[] } | undefined = undefined;
   unconfirmedFrom: HybridTime | undefined = undefined;
   readonly #undos: UndoLog;
   readonly #membership: Membership | undefined;
@@ -69,6 +69,10 @@ export class GroupTransaction implements Transaction {
 
   needs({ actor, seq }: Dot, isUndone?: boolean): void {
     ((this.note ??= {})[isUndone === true ? "undoes" : "needs"] ??= []).push({ actor, seq });
+  }
+
+  replaces(path: readonly string[]): void {
+    ((this.note ??= {}).replaces ??= []).push(path);
   }
 
   onRollback<A, B, C>(undo: (first: A, second: B, third: C) => void, first?: A, second?: B, third?: C): void {

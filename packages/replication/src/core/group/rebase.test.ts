@@ -1,10 +1,12 @@
 import {
   type AnyCrdtType,
+  type Dot,
   type MutatorOf,
   UndoHistory,
   VersionVector,
   boundedCounter,
   gCounter,
+  jsonMap,
   list,
   lwwMap,
   orLog,
@@ -399,4 +401,70 @@ describe("a field that an update only repeats", () => {
     join(engine, eve);
     expect(value()).toEqual({ a: { ann: 2, bob: 1, eve: 1 } });
   });
+});
+
+test("a corrected fromJSON has its whole value, whichever earlier calls are refused", () => {
+  for (const seed of SEEDS) {
+    const [random, copies] = [new Random(seed), new Copies(jsonMap)];
+    const fields = (): object => ({ [random.pick(["a", "b"])]: random.below(2), [random.pick(["b", "c"])]: 1 });
+    const items = (): unknown[] =>
+      Array.from({ length: random.below(4) }, () => (random.chance(0.5) ? fields() : random.below(3)));
+    const draw = (): object => ({ ...fields(), inner: fields(), items: items() });
+    const engine = copies.copy(1);
+    engine.mutate(jsonMap, (map: MutatorOf<typeof jsonMap>) => {
+      map.setList(["items"], []);
+      map.fromJSON(draw() as never);
+    });
+    const client = copies.copy(2, engine, { bytesMax: 100_000 });
+    let form = draw();
+    for (const call of [1, 2, 3]) {
+      form = { ...(random.chance(0.5) ? form : draw()), call };
+      client.mutate(jsonMap, (map: MutatorOf<typeof jsonMap>) => {
+        if (map.list(["items"]).length > 1 && call < 3 && random.chance(0.3)) map.list(["items"]).move(0, 1);
+        map.fromJSON(form as never);
+      });
+    }
+    const refused = random.pick([[1], [2], [1, 2]]);
+    rebase(client, engine, { notes: copies.notes, isExcluded: ({ seq }) => refused.includes(seq) });
+    expect(engine.value(jsonMap), `seed ${seed}`).toEqual(form);
+  }
+});
+
+test.each(["insertion", "increment"])("a move is set aside while a lost %s may bring its row back", (lost) => {
+  const { copies, engine, client, write } = restored(
+    rowMap({ n: pnCounter }),
+    (rows) => [rows.set("kept", {}), lost === "increment" && rows.set("a", {})],
+    (rows) => (lost === "increment" ? rows.at("a").n.increment() : rows.set("a", {})),
+  );
+  write((rows) => rows.set("a", { title: "new" }));
+  for (const key of ["a", "kept"]) {
+    write((rows) => [rows.delete(key), rows.set(`moved ${key}`, {})]);
+    client.noted(client.issued as Dot, { removes: true });
+  }
+  expect(rebase(client, engine, { notes: copies.notes }).aside.map(({ event }) => event.seq)).toEqual([2]);
+});
+
+test("a backup between a write and its undo does not bring the write back", () => {
+  const type = lwwMap<number>();
+  const { copies, engine, client, write, value } = restored(type, (map) => map.set("a", 1));
+  const history = new UndoHistory(type);
+  const request = { notes: copies.notes, mirrors: () => true, isExcluded: ({ seq }: Dot) => seq === 1 };
+  write((map) => map.set("refused", 1));
+  client.mutate(history.type, (map: MutatorOf<typeof type>) => map.set("a", 2));
+  const [runs, backup] = [[...client.ownRuns()], copies.copy(2, client)];
+  client.mutate(history.type, () => history.undo());
+  rebase(client, engine, request);
+  rebase(backup, engine, { ...request, runs });
+  expect(value()).toEqual({ a: 1 });
+});
+
+test("a bounded counter keeps its rights through two rebases", () => {
+  const { copies, engine, client, write, value } = restored(boundedCounter);
+  for (const amount of [5, 10, 20]) write((counter) => counter.increment(amount));
+  write((counter) => counter.decrement(4));
+  const between = copies.copy(2);
+  const { runs } = rebase(client, between, { isExcluded: ({ seq }) => seq === 2 });
+  deliver(engine, runs.slice(0, 1));
+  rebase(between, engine, { runs: runs.slice(1), isExcluded: ({ seq }) => seq === 1 });
+  expect(value()).toBe(1);
 });

@@ -7,7 +7,9 @@ import {
   type RebaseContext,
   type Rebaser,
   type TimeShift,
+  SEQ_MAX,
   VersionVector,
+  actorNode,
   rebaserOf,
   retime,
 } from "@coppice/crdt";
@@ -19,8 +21,7 @@ import { copyActor, heirActor } from "./actor-layout.ts";
 import { CausalPast } from "./causal-past.ts";
 import type { StateTransfer } from "./changes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
-import { type KeysOf, OmittedRows } from "./omitted-rows.ts";
-import { undonePairs } from "./undone-pairs.ts";
+import { affectedBy, undonePairs } from "./undone-pairs.ts";
 import { HeldWrites, actorsWith, hasCopies, seqUnder, writeNumber } from "./write-ids.ts";
 import type { NotesOfGroup, WriteNote } from "./write-notes.ts";
 
@@ -69,7 +70,7 @@ export interface RebaseSource {
 /** A write that is not in the result, and what to note of it. */
 export interface Omitted {
   readonly event: RunEvent;
-  readonly note: WriteNote;
+  note: WriteNote;
 }
 
 /** The constructor computes the result on a copy of the base, and changes nothing. */
@@ -96,7 +97,7 @@ export class Rebase {
   readonly #collector = new RunCollector(RUN_BYTES_MAX);
   readonly #transaction = new GroupTransaction(new RunBuilder());
   /** By original actor. Two tabs may have written concurrently, which one actor could not express. */
-  readonly #writers = new Map<Actor | undefined, { actor: Actor; time: HybridTime; readonly former: Actor[] }>();
+  readonly #writers = new Map<Actor | undefined, { actor: Actor; time: HybridTime }>();
   readonly #inBase: HeldWrites;
   readonly #inFormer: HeldWrites;
   /** The copies that this rebase has made, by the number of their write. */
@@ -104,8 +105,6 @@ export class Rebase {
   /** The numbers of the writes that are still to be taken. */
   readonly #open = new Set<number>();
   readonly #refusedTimes = new Set<HybridTime>();
-  readonly #keysOf: KeysOf = (event, effect) => this.#rebaser?.keysOf?.(event.delta, event, effect) ?? [];
-  readonly #rows = new OmittedRows(this.#keysOf);
   /** The event that is being rewritten; its operations may refer to each other. */
   #current: Dot | undefined;
 
@@ -175,10 +174,14 @@ export class Rebase {
       originOf: (event) => this.#inFormer.find(event) ?? renamed?.(event, true) ?? event,
       successorOf: (event) => (isSame(event, this.#current) ? this.#transaction : this.#find(event)),
       isLost: (event) => !this.#find(event) && !this.#open.has(writeNumber(event)),
-      retired: (actor) => [
-        ...(this.#request.isUnsent({ actor, seq: (base?.vector.get(actor) ?? 0) + 1 }) ? [actor] : []),
-        ...(this.#writers.get(actor)?.former ?? []),
-      ],
+      retired: (actor) =>
+        actorsWith(this.#past.vector, actorNode(actor)).filter((other) => {
+          const isRelated = other !== this.#transaction.actor && Math.abs(seqUnder(other, { actor, seq: 0 })) < SEQ_MAX;
+          const isNew = this.#source.vector.get(other) + (base?.vector.get(other) ?? 0) === 0;
+          return (
+            isRelated && (isNew || this.#request.isUnsent({ actor: other, seq: (base?.vector.get(other) ?? 0) + 1 }))
+          );
+        }),
     };
   }
 
@@ -210,25 +213,10 @@ export class Rebase {
       .filter((event) => this.#noteOf(event)?.time === undefined);
     const events = all.filter((event) => !this.#find(event));
     for (const event of events) this.#open.add(writeNumber(event));
-    // An undo and its step are void in all their groups, or only here if one of them has no other group.
     const everywhere = new Set<number>();
-    const voided = undonePairs(all, {
-      keysOf: this.#keysOf,
-      mayPair: (event) => {
-        const note = this.#noteOf(event) as WriteNote;
-        // Such an undo is exact anyway. A void one leaves no trace, so a backup that has only the step would count that.
-        const isRedo = note.undoes?.some((undone) => this.#noteOf(undone)?.undoes);
-        if (!isRedo && note.undoes?.length === 1 && this.#rebaser?.onlyAdds?.(event.delta, event)) return false;
-        const step = note.parts && note.undoes?.find((undone) => this.#noteOf(undone)?.parts);
-        if (step === undefined) return true;
-        if (request.mirrors?.(note, this.#noteOf(step) as WriteNote) !== true) return false;
-        everywhere.add(writeNumber(event)).add(writeNumber(step));
-        return true;
-      },
-      undoes: (event) => this.#noteOf(event)?.undoes,
-      isOmitted: (event) => request.refusalOf?.(event) !== undefined || this.#noteOf(event)?.omit !== undefined,
-      mayOmit: (event) => !this.#find(event) && request.isUnsent(event) && !request.isExcluded(event),
-    });
+    const voided = this.#pairs(all, everywhere);
+    const isLost = this.lacksEarlier ? (event: Dot) => !this.#find(event) : undefined;
+    const omissions = this.#rebaser?.omissions?.({ ...request, isLost });
     let hasExcluded = false;
     for (const event of events) {
       const note = this.#noteOf(event);
@@ -237,28 +225,84 @@ export class Rebase {
       // The server may have refused an encrypted write only for the checkpoint that came with it.
       const delta = isUnfit ? this.#rebaser?.lean?.(event.delta, event) : undefined;
       const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
-      // A device that was restored finds copies of later writes. The rebase that made them has omitted this one.
-      const wasOmitted = this.#inBase.findLater(event.actor, event.seq + 1, this.#source.vector);
-      const isBarred = isExcluded || wasOmitted || this.#rows.bars(event, note);
-      const mayCount = !isBarred && request.condenseTo === undefined && this.#hasNeeds(note);
+      const isBarred = omissions?.bars(event, note) || isExcluded || this.#wasOmitted(event);
+      const refunded = isBarred || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
       hasExcluded ||= isExcluded;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
       else if (voided.has(event))
         this.#omit(event, { omit: "void", shares: voided.get(event), isNeedless: !everywhere.has(writeNumber(event)) });
-      else if (!mayCount || !((!isUnfit && this.#keep(event)) || this.#rewrite(event, context)))
+      else if (
+        !refunded ||
+        !((!isUnfit && this.#keep(event)) || this.#rewrite(event, { ...context, omissions }, refunded))
+      )
         this.#omit(event, { omit: "aside", reason });
       else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
+      else for (const each of refunded) each.note = { ...each.note, isRefunded: true };
       this.#open.delete(writeNumber(event));
       const last = this.omitted.at(-1);
-      if (last?.event !== event) this.#rows.counts(event);
-      else if (last.note.omit === "aside")
-        this.#rows.setAside(event, reason !== undefined, request.isForeign?.(event) === true, note);
+      if (last?.event !== event) omissions?.counts(event, note);
+      else if (last.note.omit === "aside") omissions?.setAside(event, reason !== undefined, note);
     }
     return hasExcluded;
   }
 
-  #hasNeeds({ needs = [], undoes = [] }: WriteNote = {}): boolean {
-    return [...needs, ...undoes].every((needed) => this.#find(needed));
+  /** A device that was restored finds copies of later writes. The rebase that made them has omitted this one. */
+  #wasOmitted({ actor, seq }: Dot): boolean {
+    return this.#inBase.findLater(actor, seq + 1, this.#source.vector) !== undefined;
+  }
+
+  /** An undo and its step are void in all their groups, which adds them to `everywhere`, or only here if one has no other group. */
+  #pairs(all: readonly RunEvent[], everywhere: Set<number>): Map<RunEvent, Dot | undefined> {
+    const [request, rebaser] = [this.#request, this.#rebaser];
+    const keysOf = (event: RunEvent): string[] => rebaser?.keysOf?.(event.delta, event) ?? [];
+    const isOmitted = (event: Dot): boolean =>
+      request.refusalOf?.(event) !== undefined || this.#noteOf(event)?.omit !== undefined;
+    const mayOmit = (event: RunEvent): boolean =>
+      !this.#find(event) && request.isUnsent(event) && !request.isExcluded(event);
+    const isDoubtful = (event: RunEvent): boolean =>
+      // A tab, which gives no `mirrors`, lacks the events that its leader has omitted.
+      !request.mirrors ||
+      this.lacksEarlier ||
+      isOmitted(event) ||
+      (!this.#find(event) && (!mayOmit(event) || this.#wasOmitted(event)));
+    let affected: Set<RunEvent> | undefined;
+    return undonePairs(all, {
+      keysOf,
+      mayPair: (event) => {
+        const note = this.#noteOf(event) as WriteNote;
+        const { undoes = [] } = note;
+        // These undos are exact anyway. A void one leaves no trace, so a backup that has only the step would count that.
+        const isRedo = undoes.some((undone) => this.#noteOf(undone)?.undoes);
+        if (!isRedo && undoes.length === 1 && rebaser?.onlyAdds?.(event.delta, event)) return false;
+        // A refusal between the two would give the undo another actor, which cannot hide an entry of a log.
+        const isSafe =
+          undoes.every((undone) => writeNumber(undone) + 1 === writeNumber(event)) ||
+          rebaser?.isRepeatable(event.delta, event);
+        if (isSafe && !(affected ??= affectedBy(all, isDoubtful, keysOf)).has(event)) return false;
+        const step = note.parts && undoes.find((undone) => this.#noteOf(undone)?.parts);
+        if (step === undefined) return true;
+        if (request.mirrors?.(note, this.#noteOf(step) as WriteNote) !== true) return false;
+        everywhere.add(writeNumber(event)).add(writeNumber(step));
+        return true;
+      },
+      undoes: (event) => this.#noteOf(event)?.undoes,
+      isOmitted,
+      mayOmit,
+    });
+  }
+
+  /**
+   * Undefined if an event lacks a write that it needs. An undo of several increments may lack some: its copy adds those first, so
+   * that it takes back only the others. Returns them.
+   */
+  #refunded(event: RunEvent, { needs = [], undoes = [] }: WriteNote = {}): Omitted[] | undefined {
+    const missing = [...needs, ...undoes].filter((needed) => !this.#find(needed));
+    if (missing.length === 0) return [];
+    const onlyAdds = (each: RunEvent): unknown => this.#rebaser?.onlyAdds?.(each.delta, each);
+    const open = missing.filter((needed) => !this.#noteOf(needed)?.isRefunded).map(writeNumber);
+    if (missing.length >= undoes.length || !onlyAdds(event)) return undefined;
+    const found = this.omitted.filter((each) => open.includes(writeNumber(each.event)) && onlyAdds(each.event));
+    return found.length === open.length ? found : undefined;
   }
 
   #omit(event: RunEvent, note: WriteNote): void {
@@ -283,24 +327,15 @@ export class Rebase {
     return true;
   }
 
-  #rewrite(event: RunEvent, context: RebaseContext<unknown>): boolean {
+  #rewrite(event: RunEvent, context: RebaseContext<unknown>, refunded: readonly Omitted[]): boolean {
     const rebaser = this.#rebaser;
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
     const transaction = this.#begin(event, retime(this.#timeOf(event), context.shift));
-    const carried = new Map<RunEvent, Set<string>>();
-    const carries = (key: string): boolean => {
-      const insertion = this.#rows.insertions.get(key);
-      if (insertion === undefined || !this.#request.isUnsent(insertion)) return false;
-      carried.set(insertion, (carried.get(insertion) ?? new Set<string>()).add(key));
-      return this.#rows.insertions.delete(key);
-    };
-    const rewrite = (source: RunEvent, more: Partial<typeof context>): boolean =>
-      rebaser.rewrite(this.#state, source.delta, source, transaction, { ...context, ...more });
-    return this.#write(
-      event,
-      transaction,
-      () => rewrite(event, { carries }) && [...carried].every(([insertion, only]) => rewrite(insertion, { only })),
+    return this.#write(event, transaction, () =>
+      [...refunded.map((each) => each.event), event].every((each) =>
+        rebaser.rewrite(this.#state, each.delta, each, transaction, { ...context, intent: this.#noteOf(each) }),
+      ),
     );
   }
 
@@ -339,12 +374,10 @@ export class Rebase {
 
   /** Starts the copy of an event, or without one a new write. */
   #begin(origin: Dot | undefined, time: HybridTime): GroupTransaction {
-    const writer = this.#writers.get(origin?.actor) ?? { actor: this.#newActor(origin), time: 0, former: [] };
+    const writer = this.#writers.get(origin?.actor) ?? { actor: this.#newActor(origin), time: 0 };
     // After an omitted write the numbers do not continue. Another actor keeps the vector from claiming that write.
-    if (origin !== undefined && seqUnder(writer.actor, origin) !== this.#past.known(writer.actor) + 1) {
-      writer.former.push(writer.actor);
+    if (origin !== undefined && seqUnder(writer.actor, origin) !== this.#past.known(writer.actor) + 1)
       writer.actor = this.#newActor(origin);
-    }
     this.#writers.set(origin?.actor, writer);
     const transaction = this.#transaction;
     transaction.time = writer.time = Math.max(time, writer.time + 1);

@@ -58,3 +58,21 @@ export function undonePairs<Event extends Dot>(
   }
   return omitted;
 }
+
+/** The doubtful events, and the later ones that may have seen their effect: by a shared key, directly or through others. */
+export function affectedBy<Event>(
+  events: readonly Event[],
+  isDoubtful: (event: Event) => boolean,
+  keysOf: (event: Event) => readonly string[],
+): Set<Event> {
+  const [affected, keys] = [new Set<Event>(), new Set<string>()];
+  let isAll = false;
+  for (const event of events) {
+    const touched = keysOf(event);
+    isAll ||= touched.length === 0;
+    if (!isAll && !isDoubtful(event) && !touched.some((key) => keys.has(key))) continue;
+    affected.add(event);
+    for (const key of touched) keys.add(key);
+  }
+  return affected;
+}

@@ -15,6 +15,10 @@ export interface WriteNote {
   readonly needs?: readonly Dot[];
   /** The writes that this one undoes. It needs them, too. */
   readonly undoes?: readonly Dot[];
+  /** The paths of the maps that it has replaced as a whole. It takes over the omitted removals in them. */
+  readonly replaces?: readonly (readonly string[])[];
+  /** Of an omitted increment: the copy of its undo no longer takes it back. */
+  readonly isRefunded?: true;
   /** The parts of its transaction. Of a large one only the first part lists all, and the others list the first. */
   readonly parts?: readonly Part[];
   /** Of a move, in one group or several: whether this part deletes a row. */

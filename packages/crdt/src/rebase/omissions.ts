@@ -1,0 +1,147 @@
+// What the writes that a rebase has set aside, or that the server has lost, mean for the later writes.
+import { type Actor, actorNode } from "../actor.ts";
+import type { Dot } from "../dotted-version-vector.ts";
+import { type Details, PLAIN } from "../kernel/delta-reader.ts";
+import { OP_DELETE } from "../kernel/delta.ts";
+import { SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import type { Operation } from "../kernel/rebased-operation.ts";
+import { reveal } from "../kernel/register.ts";
+import type { Cancels } from "../kernel/removal.ts";
+import { type MapStore, type Stored, isChainAlive } from "../kernel/store.ts";
+import { STAMP } from "../types/schema-stamp.ts";
+import type { Decoded, Intent, OmissionFacts, Omissions, RewriteOperations, WrittenEvent } from "./rebaser.ts";
+
+/** What an operation does to a row. `put` writes all plain fields of an existing one, and `merge` changes a merged field. */
+type RowEffect = "insert" | "put" | "update" | "merge" | "delete";
+
+interface RowOperation {
+  readonly key: string;
+  readonly effect: RowEffect;
+  readonly details: Details;
+}
+
+/** For all types with parts. The rules about rows apply only to a map of rows. */
+export class NestedOmissions implements Omissions {
+  readonly #facts: OmissionFacts;
+  readonly #read: (event: WrittenEvent) => Decoded;
+  readonly #hasRows: boolean;
+  /** The omitted events with removals, and the maps in which a later write has taken those over. */
+  readonly #removals = new Map<Decoded, Set<string>>();
+  /** The omitted insertions whose initial values a correction may take over. */
+  readonly #insertions = new Map<string, Decoded>();
+  /** Rows that no update may insert. True if the row is still at the origin of a move, so that only another move may. */
+  readonly #absent = new Map<string, boolean>();
+  /** Rows whose merged fields have shown an omitted change. */
+  readonly #changed = new Set<string>();
+  /** Rows with lost writes of other nodes. No rebased deletion can cover those, so the row returns with their authors. */
+  readonly #returning = new Set<string>();
+
+  constructor(facts: OmissionFacts, read: (event: WrittenEvent) => Decoded, hasRows: boolean) {
+    this.#facts = facts;
+    this.#read = read;
+    this.#hasRows = hasRows;
+  }
+
+  bars(event: WrittenEvent, { removes, carries, replaces }: Intent = {}): boolean {
+    const { isLost } = this.#facts;
+    if (!this.#hasRows || (this.#absent.size === 0 && !carries && isLost === undefined)) return false;
+    const decoded = this.#read(event);
+    const rows = rowOperations(decoded);
+    const mayReturn = (dot: Dot): boolean => actorNode(dot.actor) !== actorNode(event.actor) && isLost?.(dot) === true;
+    for (const { key, details } of rows) if (namedIn(details, decoded.actors).some(mayReturn)) this.#returning.add(key);
+    for (const key of keysWith(rows, "delete"))
+      if ((carries && this.#changed.has(key)) || (removes && this.#returning.has(key))) return true;
+    const whole = keysWith(rows, "insert", "put");
+    return rows.some(({ key, effect }) => {
+      if (whole.has(key)) return this.#absent.get(key) && removes === undefined;
+      if (effect !== "delete" || removes) return this.#absent.has(key);
+      // A plain deletion of an absent row has its effect, unless that row stays at the origin of a move.
+      return this.#absent.get(key) && !(replaces && this.#removals.size > 0);
+    });
+  }
+
+  counts(event: WrittenEvent, { replaces = [] }: Intent = {}): void {
+    for (const path of replaces) for (const done of this.#removals.values()) done.add(JSON.stringify(path));
+    if (this.#absent.size + this.#insertions.size === 0) return;
+    const rows = rowOperations(this.#read(event));
+    for (const key of keysWith(rows, "insert", "put")) this.#absent.delete(key);
+    for (const { key } of rows) this.#insertions.delete(key);
+  }
+
+  setAside(event: WrittenEvent, isRefused: boolean, { parts, removes, undoes }: Intent = {}): void {
+    const decoded = this.#read(event);
+    if (decoded.operations.kinds.some((kind) => kind < 0)) this.#removals.set(decoded, new Set());
+    const rows = this.#hasRows ? rowOperations(decoded) : [];
+    const isForeign = this.#facts.isForeign?.(event) === true;
+    for (const key of keysWith(rows, "merge")) {
+      this.#changed.add(key);
+      this.#insertions.delete(key);
+    }
+    if (undoes) for (const { key } of rows) this.#absent.delete(key);
+    for (const key of undoes ? [] : keysWith(rows, "insert")) {
+      this.#changed.delete(key);
+      if (!isForeign && this.#facts.isUnsent(event)) this.#insertions.set(key, decoded);
+      else this.#insertions.delete(key);
+      if (isForeign || removes !== undefined || (parts && !isRefused)) this.#absent.set(key, removes !== undefined);
+    }
+  }
+
+  rewrite(event: Decoded, rewrite: RewriteOperations, { replaces = [] }: Intent = {}): boolean {
+    for (const path of replaces) {
+      const only = (operation: Operation): boolean => this.#isRemovalBelow(path, operation);
+      for (const [omitted, done] of this.#removals)
+        if (!done.has(JSON.stringify(path)) && !rewrite(omitted, { only })) return false;
+    }
+    const carried = new Map<Decoded, Set<string | undefined>>();
+    const carries = (key: string): boolean => {
+      const insertion = this.#insertions.get(key);
+      if (insertion !== undefined)
+        carried.set(insertion, (carried.get(insertion) ?? new Set<string | undefined>()).add(key));
+      return insertion !== undefined;
+    };
+    return (
+      rewrite(event, { carries }) &&
+      [...carried].every(([insertion, keys]) => rewrite(insertion, { only: ({ path }) => keys.has(path.keys[0]) }))
+    );
+  }
+
+  #isRemovalBelow(above: readonly string[], { cursor, former, path, key, details }: Operation): boolean {
+    if (shapeOf(cursor.kind) !== SHAPE_MAP || above.some((name, depth) => path.keys[depth] !== name)) return false;
+    if (!this.#hasRows || above.length > 0) return true;
+    // A replacement of rows leaves the merged fields of those that stay.
+    const shown = (former.find() as MapStore | undefined)?.children.get(key);
+    return path.keys.length === 0 && details.code === OP_DELETE && (shown === undefined || !isChainAlive(shown));
+  }
+}
+
+function rowOperations({ operations: { paths, keys, values, details }, time }: Decoded): RowOperation[] {
+  return paths
+    .map(({ keys: [above] }, index): RowOperation => ({
+      key: above ?? (keys[index] as string),
+      effect: above === undefined ? effectOf(values[index], time) : "merge",
+      details: details[index] ?? PLAIN,
+    }))
+    .filter(({ key }) => key !== "" && key !== STAMP);
+}
+
+function effectOf(stored: Stored, time: number): RowEffect {
+  const value = reveal(stored);
+  if (Array.isArray(value)) return value[1] >= time ? "put" : "update";
+  return value === undefined ? "delete" : "insert";
+}
+
+function keysWith(rows: readonly RowOperation[], ...effects: readonly RowEffect[]): Set<string> {
+  return new Set(rows.filter(({ effect }) => effects.includes(effect)).map(({ key }) => key));
+}
+
+/** The events whose values an operation replaces or removes. */
+function namedIn({ actors, seqs, cancels }: Details, names: readonly Actor[]): Dot[] {
+  const cancelled = ({ rows, children }: Cancels): Dot[] => [
+    ...rows.map(({ actor, last }) => ({ actor: names[actor] as Actor, seq: last })),
+    ...[...children.values()].flat().flatMap(cancelled),
+  ];
+  return [
+    ...actors.map((actor, index) => ({ actor: names[actor] as Actor, seq: seqs[index] as number })),
+    ...cancels.flatMap(([, each]) => each.flatMap(cancelled)),
+  ];
+}
