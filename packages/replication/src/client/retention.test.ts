@@ -440,3 +440,26 @@ describe("after a revocation", () => {
     },
   );
 });
+
+test.each([
+  ["ann", "deleted"],
+  ["bob", "kept"],
+])("after a restore and a login of %s, a closed group that ann had deleted is %s", async (credential, outcome) => {
+  await using site = new Site();
+  await site.serve();
+  await add(await site.device("ann"), 1);
+  await site.serve();
+  const backup = site.serverDisk.clone();
+  const ann = await site.device("ann");
+  await expect.poll(stateOf(ann)).toEqual(SAVED);
+  await ann.delete(ID);
+  await expect.poll(() => roleOf(ann).driver.core.groups.size).toBe(0);
+  await site.stop("ann");
+  const server = await site.serve(backup);
+  await expect.poll(stateOf(await site.device("ann", { credential }))).toEqual(SAVED);
+  const opened = server.open(ID, gCounter).then(
+    () => "kept",
+    () => "deleted",
+  );
+  expect(await opened).toBe(outcome);
+});

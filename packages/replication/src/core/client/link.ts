@@ -173,6 +173,10 @@ export class ServerLink implements CoreRole {
     this.writes.authors.loaded(group);
   }
 
+  deleted(group: Group): void {
+    if (group.phase === "deleted") this.retention.retain(group);
+  }
+
   wrote(group: Group, run: Run, isNew: boolean): void {
     if (isNew) this.writes.authors.wrote(run);
     this.writes.uploads.wrote(group, run, isNew);
@@ -326,7 +330,10 @@ export class ServerLink implements CoreRole {
   /** True when the message needs no other handling. */
   take(server: Peer, message: Message): boolean {
     if ("group" in message) this.writes.epochs.heard(message.group);
-    if (message.kind === "point") this.#closed.onPoint(message);
+    if (message.kind === "point") {
+      this.#closed.onPoint(message);
+      if (this.retention.onPoint(message)) this.writes.epochs.deleted(message.key);
+    }
     switch (message.kind) {
       case "credential":
         if (message.isReply) this.#onLogin(server, message);

@@ -523,6 +523,7 @@ export class OwnWrites {
     });
     // Only now: a tombstone that is unloaded registers as a deletion once more.
     this.epochs.replaced(ref);
+    this.#link.retention.runs.replaced(group.key);
   }
 
   /** The groups with notes in the outbox. */

@@ -7,6 +7,8 @@
  * |-------------|------------------------------------------------------------------------------|
  * | `i`         | the index, as JSON: the epoch, and `[at, bytes, user, pieces]` of each batch |
  * | `rAT.PIECE` | the runs that one commit has added to a batch, as in a journal record        |
+ *
+ * An own deletion is one empty batch in the epoch of the tombstone. The index ends with the group's type, which repeating it needs.
  */
 import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../../../bytes.ts";
@@ -42,6 +44,7 @@ export interface Batch {
 interface Retained {
   readonly id: GroupId;
   readonly epoch: number;
+  readonly type: string;
   readonly batches: Batch[];
   /** Stored batches that are to be removed with the next change of the index. */
   readonly removed: Batch[];
@@ -69,21 +72,23 @@ export class RetainedRuns {
   /** Takes an index from the storage. */
   take({ id, bytes: index }: GroupNote): void {
     if (index === undefined) return;
-    const [epoch, rows] = decodeJson(index) as [number, [number, number, string, number][]];
+    const [epoch, rows, type] = decodeJson(index) as [number, [number, number, string, number][], string];
     const batches = rows.map(([at, bytes, user, pieces]) => ({ at, user, bytes, pieces, fresh: [] }));
-    this.groups.set(encodeGroupId(id), { id, epoch, batches, removed: [], rests: false });
+    this.groups.set(encodeGroupId(id), { id, epoch, type, batches, removed: [], rests: false });
   }
 
-  add({ id, key, epoch }: Group, run: Run, user: string, now: number): void {
+  /** Without a run, it adds the deletion of the group. */
+  add({ id, key, epoch, typeName: type }: Group, run: Run | undefined, user: string, now: number): void {
     if (this.groups.get(key)?.epoch !== epoch) {
-      this.#store(key);
-      this.groups.set(key, { id, epoch, batches: [], removed: [], rests: false });
+      this.#store(key, true);
+      this.groups.set(key, { id, epoch, type, batches: [], removed: [], rests: false });
     }
     const retained = this.groups.get(key) as Retained;
     const { batches } = retained;
     let last = batches.at(-1);
     if (last?.runs === undefined || last.user !== user || last.bytes >= BATCH_BYTES || now - last.at > BATCH_MS)
       batches.push((last = { at: Math.max(now, (last?.at ?? 0) + 1), user, bytes: 0, pieces: 0, fresh: [], runs: [] }));
+    if (run === undefined) return this.#store(key);
     last.runs?.push(run);
     last.fresh.push(run);
     last.bytes += run.bytes.length;
@@ -91,6 +96,16 @@ export class RetainedRuns {
     // Without any batch the group would not be compared with a restored server.
     while (batches.length > 1 && batches.reduce((sum, { bytes }) => sum + bytes, 0) > GROUP_BYTES_MAX)
       removeOldest(retained);
+  }
+
+  deletionOf(key: string): Retained | undefined {
+    const retained = this.groups.get(key);
+    return retained && retained.epoch % 2 === 0 ? retained : undefined;
+  }
+
+  /** The server's state has replaced the group. */
+  replaced(key: string): void {
+    if (this.deletionOf(key)) this.#store(key, true);
   }
 
   /** The batches of a loaded group with their runs; undefined if they are being read, after which `then` is called. */
@@ -143,20 +158,20 @@ export class RetainedRuns {
   }
 
   /** Brings the notes of a group up to date. */
-  #store(key: string): void {
+  #store(key: string, isOver?: boolean): void {
     const retained = this.groups.get(key);
     if (retained === undefined) return;
-    const { id, epoch, batches, removed } = retained;
+    const { id, epoch, type, batches, removed } = retained;
     const note = (name: string, bytes?: Uint8Array): void => this.#core.storage.note({ id, name, bytes });
-    const isOver = this.#core.groups.view(key)?.epoch !== epoch;
+    isOver ??= epoch % 2 === 1 && this.#core.groups.view(key)?.epoch !== epoch;
     while (isOver && batches.length > 0) removeOldest(retained);
     if (batches.length === 0) this.groups.delete(key);
-    const changed = batches.filter(({ fresh }) => fresh.length > 0);
+    const changed = batches.filter(({ fresh, pieces }) => fresh.length > 0 || pieces === 0);
     if (changed.length + removed.length === 0) return;
     for (const name of removed.splice(0).flatMap(namesOf)) note(name);
     for (const batch of changed) note(nameOf(batch, batch.pieces++), encodeRuns(batch.fresh.splice(0)));
     const rows = batches.map(({ at, bytes, user, pieces }) => [at, bytes, user, pieces]);
-    note(RETAINED_INDEX, rows.length > 0 ? encodeJson([epoch, rows]) : undefined);
+    note(RETAINED_INDEX, rows.length > 0 ? encodeJson([epoch, rows, type]) : undefined);
   }
 }
 

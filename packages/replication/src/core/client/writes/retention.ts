@@ -5,6 +5,8 @@ import type { Run } from "../../events/run.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { SyncParts } from "../../sync/sync-parts.ts";
+import { encodeMessage } from "../../wire/message-codec.ts";
+import type { PointMessage } from "../../wire/messages.ts";
 import type { OwnLevels } from "../own-levels.ts";
 import type { ServerClock } from "../server-clock.ts";
 import { confirmedVector, lostRuns } from "./confirmed-runs.ts";
@@ -55,11 +57,12 @@ export class Retention {
     this.runs = new RetainedRuns(core, client);
   }
 
-  /** A run is taken back only once the group has its events as confirmed ones. */
-  retain(group: Group, run: Run): void {
+  /** A run is taken back only once the group has its events as confirmed ones. Without a run, it retains the deletion. */
+  retain(group: Group, run?: Run): void {
     // The first heartbeat may have been lost.
     const now = Math.floor(this.#link.clock.heardAt || this.#core.wallNow());
-    this.runs.add(group, run, this.#userOf(group, run), now);
+    const { pending, user = "" } = this.#link.outbox.record;
+    this.runs.add(group, run, run ? this.#userOf(group, run) : (pending ?? user), now);
   }
 
   confirmed(group: Group, run: Run): void {
@@ -107,7 +110,7 @@ export class Retention {
       return undefined;
     }
     this.#waiting.delete(key);
-    if (this.due.delete(key)) this.#served.set(key, theirs.clone());
+    if (!this.runs.deletionOf(key) && this.due.delete(key)) this.#served.set(key, theirs.clone());
     const named = batches.filter(isOwed);
     const lost = lostRuns(named, confirmed, theirs);
     if (engine === undefined || lost.length === 0) return [];
@@ -156,20 +159,43 @@ export class Retention {
     const link = this.#link;
     for (const key of this.due) {
       const answer = link.answerTo(key);
-      if (this.#core.groups.has(key) && answer !== "unavailable" && answer !== "none") continue;
+      if ((this.#core.groups.has(key) || this.runs.deletionOf(key)) && answer !== "unavailable" && answer !== "none")
+        continue;
       this.due.delete(key);
       this.#served.set(key, new VersionVector());
     }
     for (const [key, release] of this.#held) {
-      const group = this.due.has(key) ? this.#core.groups.get(key) : undefined;
-      if (group === undefined) {
+      if (!this.due.has(key)) {
         this.#held.delete(key);
         release();
-      } else if (link.answerTo(key) !== undefined) this.#environment.antiEntropy.request(server, group);
+      } else if (link.answerTo(key) === undefined) continue;
+      else if (this.runs.deletionOf(key))
+        server.post(
+          encodeMessage({ kind: "point", key, epoch: 0, id: 0, isReply: false, vector: new VersionVector() }),
+        );
+      else this.#environment.antiEntropy.request(server, this.#core.groups.get(key) as Group);
     }
     for (const key of this.due)
       if (this.#held.size < COMPARED_MAX && !this.#held.has(key)) this.#held.set(key, link.hold(key));
     this.#finish();
+  }
+
+  /** Makes a retained deletion owed again if the server lacks it. Returns whether it did. */
+  onPoint({ key, epoch: theirs }: PointMessage): boolean {
+    const deletion = this.runs.deletionOf(key);
+    if (deletion === undefined || !this.due.has(key)) return false;
+    const [{ id, epoch, type, batches }, group] = [deletion, this.#core.groups.get(key)];
+    const mayRepeat = this.#link.answerTo(key) === "delete" && batches[0]?.user === this.#link.outbox.record.user;
+    const isLost = mayRepeat && Math.max(theirs, group?.epoch ?? 0) < epoch;
+    const ref = { key, epoch, type };
+    if (isLost && group === undefined) this.#core.add(id, ref);
+    else if (isLost && group && !this.#core.enterEpoch(group, ref)) {
+      this.#core.load(group, () => {});
+      return false;
+    }
+    this.due.delete(key);
+    this.#served.set(key, new VersionVector());
+    return isLost;
   }
 
   /** Records that the comparison is complete, once the runs that it has taken back are stored. */
