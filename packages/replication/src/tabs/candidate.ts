@@ -5,7 +5,7 @@ import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { NodeKind, NodeOptions } from "../node/node-options.ts";
 import type { Notice } from "../node/settings.ts";
 import type { Transport } from "../transport.ts";
-import { browser, onPageCache, takeLock } from "./browser.ts";
+import { browser, onPageCache, openChannel, postOnce, takeLock } from "./browser.ts";
 import { takeIn } from "./former-stores.ts";
 import { findKeys } from "./holder-keys.ts";
 import { Holder } from "./holder.ts";
@@ -49,6 +49,23 @@ export class Candidate {
     await this.#ended;
   }
 
+  /** Asks a leader without a credential to give way, if this tab has one. */
+  async claim(): Promise<void> {
+    if (await this.#hasCredential()) postOnce(`${this.#environment.name} lead`, null);
+  }
+
+  /** Undefined if the application's function fails. */
+  async #hasCredential(): Promise<boolean | undefined> {
+    const { credential = [] } = this.#environment.options;
+    try {
+      return (
+        (typeof credential === "function" ? await credential({ signal: this.#life.signal }) : credential).length > 0
+      );
+    } catch {
+      return undefined;
+    }
+  }
+
   #withdraw(): void {
     clearTimeout(this.#retry);
     this.#term.abort();
@@ -73,6 +90,10 @@ export class Candidate {
       const notices: Notice[] = [];
       const node = await this.#start(notices, signal);
       await takeIn(node, formerStores, this.#environment.kind);
+      const giveWay = async (): Promise<void> => {
+        if ((await this.#hasCredential()) === false && !signal.aborted) this.#lineUp();
+      };
+      openChannel(`${name} lead`, signal, () => void giveWay());
       void new Holder(name, node, notices, signal);
       await whenAborted(signal);
       await (this.#life.signal.aborted ? node.close() : abandon(node, options.storage, release));

@@ -96,6 +96,16 @@ async function start<Made extends BaseNode>(
     link.onNews = (news) => {
       const tab = assemble(kind, options, news, { link, close, canSync: storage.capabilities.sync });
       driver = tab.driver;
+      // Only until its first login: after that, a leader without a credential has signed out.
+      let wasAccepted = false;
+      const claim = (login: string | undefined): void => {
+        wasAccepted ||= login === "accepted";
+        if (login === "refused" && !wasAccepted) void candidate.claim();
+      };
+      const role = roleOf(tab.node) as TabRole;
+      role.loginWatchers.add(claim);
+      role.onRenewal = () => claim(role.login);
+      role.onRenewal();
       closeOnRequest(name, tab.node, link.signal);
       resolve(tab.node);
     };

@@ -1,6 +1,6 @@
 // Keeps a tab's core in step with the holder's: its catalogue, and the groups that the tab has open.
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupCommit, encodeGroupId } from "@coppice/storage";
+import { type GroupCommit, type GroupNote, encodeGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import { keptBody } from "../core/group/kept-state.ts";
@@ -18,6 +18,8 @@ export class TabDriver extends Driver {
   declare holder: HolderStatus;
   /** By group key. */
   readonly #copies = new Map<string, GroupCopy>();
+  /** What a holder of a release has ignored since it was last online; undefined under a newer holder. */
+  #ignored: GroupNote[] | undefined;
 
   constructor(parts: DriverParts, hooks: DriverHooks, link: HolderLink, holder: HolderStatus) {
     super(parts, {
@@ -74,6 +76,7 @@ export class TabDriver extends Driver {
     for (const { id, bytes } of records) this.#copies.get(encodeGroupId(id))?.committed(decodeRuns(bytes));
     const written = [...this.#copies.values()].filter(({ outbox }) => outbox.length > 0);
     if (written.length + superseded.length + notes.length === 0) return;
+    for (const note of notes) this.#ignored?.push(note);
     await this.link.call("write", [written.map((copy) => copy.describe()), superseded.map(pack), notes]);
     for (const copy of written) copy.outbox = [];
   }
@@ -87,7 +90,12 @@ export class TabDriver extends Driver {
       if (copy === undefined) this.#list(update);
       else if (copy.isSubscribed) copy.apply(this.#readable(update, copy.group));
     }
-    if (welcome !== undefined) this.#subscribeAgain();
+    if (welcome !== undefined) {
+      this.#subscribeAgain();
+      this.#ignored = "user" in welcome ? undefined : (this.#ignored ?? []);
+    }
+    // That holder sends the parts of transactions separately, and its copies have other ids.
+    if (status.save.isOnline) this.#ignored &&= [];
     for (const { code, message, ...about } of notices) this.notice(code, message, about);
     this.core.flush();
     this.tellTick();
@@ -110,7 +118,7 @@ export class TabDriver extends Driver {
 
   #subscribeAgain(): void {
     const copies = [...this.#copies.values()].filter(({ isSubscribed }) => isSubscribed);
-    this.link.post("write", [copies.map((copy) => copy.describe()), []]);
+    this.link.post("write", [copies.map((copy) => copy.describe()), [], this.#ignored]);
     for (const copy of copies) copy.repeatPresence();
   }
 

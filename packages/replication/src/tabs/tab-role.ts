@@ -18,6 +18,8 @@ import type { TabDriver } from "./tab-driver.ts";
 
 export class TabRole extends LocalRole implements TabCalls {
   declare readonly driver: TabDriver;
+  /** The application has another credential. */
+  declare onRenewal?: () => void;
 
   constructor(driver: TabDriver, hooks: NodeHooks) {
     super(driver, [], hooks);
@@ -124,6 +126,7 @@ export class TabRole extends LocalRole implements TabCalls {
 
   /** Not repeated after a takeover: a new holder asks for a credential anyway. */
   override renewCredential(): void {
+    this.onRenewal?.();
     this.driver.link.post("node", ["renewCredential", undefined, {}]);
   }
 

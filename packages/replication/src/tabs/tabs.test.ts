@@ -600,3 +600,14 @@ describe("tabs of two users", () => {
     await expect.poll(() => authors).toEqual(["bob", "ann"]);
   });
 });
+
+it("guest tabs give way to a tab with a credential", async () => {
+  const { server, transport, client } = await serve();
+  const guest = await tab({ credential: [] }, { transport });
+  await tab({ credential: [] }, { transport });
+  await (await guest.open("m", map)).mutate((m) => m.set("a", 1));
+  const ann = await client();
+  const login = (): Promise<unknown> => ann.connect("memory:/server").then(() => ann.login);
+  await expect.poll(login).toBe("accepted");
+  await expect.poll(() => server.group("m")?.events).toBe(1);
+});

@@ -266,7 +266,7 @@ export class Rebase {
       isOmitted(event) ||
       (!this.#find(event) && (!mayOmit(event) || this.#wasOmitted(event)));
     let affected: Set<RunEvent> | undefined;
-    return undonePairs(all, {
+    return undonePairs<RunEvent>(all, {
       keysOf,
       mayPair: (event) => {
         const note = this.#noteOf(event) as WriteNote;
