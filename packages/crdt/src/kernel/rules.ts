@@ -3,6 +3,7 @@ import type { addToCounter } from "./counter.ts";
 import type { Operation } from "./rebased-operation.ts";
 import type { recountRows } from "./recount.ts";
 import type { Decoded, OmissionFacts, Omissions, WrittenEvent } from "../rebase/rebaser.ts";
+import type { completeRows } from "../rebase/remains.ts";
 
 /** What only some built-in types need. Each type brings its own, so that a page loads only those of its types. */
 export interface KernelRules {
@@ -15,6 +16,8 @@ export interface KernelRules {
   readonly add?: typeof addToCounter;
   /** See `Rebaser.omissions`. */
   readonly omissions?: (facts: OmissionFacts, read: (event: WrittenEvent) => Decoded) => Omissions;
+  /** Takes the result of `remainsOf`, and its oldest event under each key. Returns false if that cannot be rewritten. */
+  readonly completeRemains?: typeof completeRows;
   readonly gcInfo?: typeof gcInfo;
   /** These two are for types in which a counter can be removed. */
   readonly collect?: typeof collect;

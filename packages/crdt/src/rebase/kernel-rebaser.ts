@@ -9,7 +9,6 @@ import { kernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { Store } from "../kernel/store.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
-import { CAPPED } from "../types/capped-format.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
@@ -95,11 +94,7 @@ class KernelRebaser implements Rebaser<KernelState> {
   }
 
   remains(former: KernelState, node: string, now: number): RecoveredEvent<KernelState>[] | undefined {
-    const events = remainsOf(former, node, now, this.#name === "rowmap");
-    // Rights belong to actors, and their sums do not say in which order they were spent.
-    const hasRights = events.some(({ operations }) => operations.paths.some(({ keys }) => keys.includes(CAPPED)));
-    if (hasRights || this.#name === "boundedcounter") return undefined;
-    return events.map((at) => ({
+    return remainsOf(former, node, now, kernelRules.get(this.#name)?.completeRemains)?.map((at) => ({
       ...at,
       rewrite: (state, ...rest) => this.#rewrite(state, { ...at, actors: [] }, ...rest),
     }));

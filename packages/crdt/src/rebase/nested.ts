@@ -3,7 +3,9 @@ import { collect, gcInfo } from "../kernel/collect.ts";
 import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { recountRows } from "../kernel/recount.ts";
 import { reveal } from "../kernel/register.ts";
+import type { CancelledRow, Cancels } from "../kernel/removal.ts";
 import type { KernelRules } from "../kernel/rules.ts";
+import { type CounterRow, type CounterStore, type MapStore, inChain, isLiveRow } from "../kernel/store.ts";
 import { CAPPED } from "../types/capped-format.ts";
 import { rowOf } from "../types/row-version.ts";
 import { rewriteAppend } from "./appends.ts";
@@ -11,12 +13,14 @@ import { carryListStructure, lacksTarget } from "./dependencies.ts";
 import { incrementRewriter } from "./increments.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { NestedOmissions } from "./omissions.ts";
-import { type SeenRow, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { type SeenCounters, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { hasNoRights } from "./remains.ts";
 import { takeRights } from "./rights.ts";
 import { shiftTimesIn } from "./stored-times.ts";
 
 export const NESTED_RULES: KernelRules = {
   rewriter: nestedRewriter,
+  completeRemains: hasNoRights,
   omissions: (facts, read) => new NestedOmissions(facts, read, false),
   gcInfo,
   collect,
@@ -30,7 +34,7 @@ export function nestedRewriter(valueOf?: (operation: Operation) => unknown): (op
   );
   return (operation) => {
     const shape = shapeOf(operation.cursor.kind);
-    if (shape === SHAPE_MAP) return rewriteRemoval(operation, seenRow);
+    if (shape === SHAPE_MAP) return rewriteRemoval(operation, seenCounters);
     if (lacksTarget(operation)) return false;
     if (shape === SHAPE_COUNTER) return rewriteIncrement(operation);
     if (shape === SHAPE_LOG) return rewriteAppend(operation);
@@ -44,7 +48,38 @@ export function nestedRewriter(valueOf?: (operation: Operation) => unknown): (op
   };
 }
 
-const seenRow: SeenRow = ({ cursor, actors, context }, row, original, former) => {
+const seenCounters: SeenCounters = (operation, first, former, original) => {
+  const found: Cancels[] = [];
+  for (let store = first; store !== undefined; store = store.sibling) {
+    const { kind } = store;
+    const [twin, named] = [inChain(former, kind), original?.find((cancels) => cancels.kind === kind)];
+    const live = store.shape === SHAPE_COUNTER ? store.rows.filter(isLiveRow) : [];
+    const seen = live.map((row) => seenRow(operation, row, named?.rows ?? [], twin as CounterStore));
+    if (seen.includes(false)) return undefined;
+    const rows = seen.filter((row) => typeof row === "object");
+    const children = new Map<string, readonly Cancels[]>();
+    for (const [key, child] of store.shape === SHAPE_MAP ? store.children : []) {
+      const inner = seenCounters(
+        operation,
+        child,
+        (twin as MapStore | undefined)?.children.get(key),
+        named?.children.get(key),
+      );
+      if (inner === undefined) return undefined;
+      if (inner.length > 0) children.set(key, inner);
+    }
+    if (rows.length + children.size > 0) found.push({ kind, rows, children });
+  }
+  return found;
+};
+
+/** The part of a counter's row that a removal had seen; false if that cannot be determined. */
+function seenRow(
+  { cursor, actors, context }: Operation,
+  row: CounterRow,
+  original: readonly CancelledRow[],
+  former: CounterStore | undefined,
+): CancelledRow | false | undefined {
   const actor = cursor.state.actors.name(row.actor);
   const last = context.originOf({ actor, seq: row.last });
   const start = context.originOf({ actor, seq: row.start }).seq;
@@ -58,4 +93,4 @@ const seenRow: SeenRow = ({ cursor, actors, context }, row, original, former) =>
   if (last.seq <= named.last) return { ...row };
   // A rebased row has other totals than the original names.
   return last.actor === actor && { ...named, actor: row.actor };
-};
+}

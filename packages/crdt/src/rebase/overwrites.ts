@@ -2,27 +2,10 @@
 import type { Actor } from "../actor.ts";
 import { type Cursor, noteChange, writeKey } from "../kernel/cursor.ts";
 import { OP_DELETE } from "../kernel/delta.ts";
-import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "../kernel/kinds.ts";
+import { SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "../kernel/kinds.ts";
 import { keepForRollback, liveDots, setDots, writeGiven } from "../kernel/register.ts";
-import {
-  type CancelledRow,
-  type Cancels,
-  applyRemoval,
-  reattach,
-  writeCancels,
-  writeRemoval,
-} from "../kernel/removal.ts";
-import {
-  type CounterRow,
-  type CounterStore,
-  type MapStore,
-  type RegisterDot,
-  type RegisterStore,
-  type Store,
-  inChain,
-  isLiveRow,
-  prune,
-} from "../kernel/store.ts";
+import { type Cancels, applyRemoval, reattach, writeCancels, writeRemoval } from "../kernel/removal.ts";
+import { type MapStore, type RegisterDot, type RegisterStore, type Store, inChain, prune } from "../kernel/store.ts";
 import { copyChain } from "../kernel/store-copy.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 
@@ -88,68 +71,42 @@ export function rewriteWrite(operation: Operation, given: unknown, merges = fals
   cursor.open.endOperation(delta, map);
 }
 
-/** The part of a counter's row that a removal had seen; false if that cannot be determined. */
-export type SeenRow = (
+/** The counter rows that a removal had seen of the stores under one key; undefined if that cannot be determined. */
+export type SeenCounters = (
   operation: Operation,
-  row: CounterRow,
-  original: readonly CancelledRow[],
-  former: CounterStore | undefined,
-) => CancelledRow | false | undefined;
+  first: Store | undefined,
+  former: Store | undefined,
+  original: readonly Cancels[] | undefined,
+) => Cancels[] | undefined;
 
 /**
- * Returns false if `seenRow` does. A removal that finds nothing is written too: the server may lose the event that has replaced
+ * Returns false if `seenCounters` fails. A removal that finds nothing is written too: the server may lose the event that has replaced
  * its target, and the next rebase must then remove that.
  */
-export function rewriteRemoval(operation: Operation, seenRow?: SeenRow): boolean {
+export function rewriteRemoval(operation: Operation, seenCounters: SeenCounters = () => []): boolean {
   const { cursor, former, details, key } = operation;
   const map = cursor.find() as MapStore | undefined;
   const [formerMap, cancels] = [former.find() as MapStore | undefined, new Map(details.cancels)];
-  const observation = new Observation(operation, seenRow);
-  const keys = details.code === OP_DELETE ? [key] : [...(map?.children.keys() ?? [])];
-  const found = keys.map(
-    (name) =>
-      [name, observation.chain(map?.children.get(name), formerMap?.children.get(name), cancels.get(name))] as const,
-  );
-  if (observation.isUncertain) return false;
-  remove(cursor, details.code, found, observation.vector);
-  return true;
-}
-
-/** Collects what a removal had seen of the new state. */
-class Observation {
-  readonly vector: Map<number, number> = new Map();
-  isUncertain = false;
-  readonly #operation: Operation;
-  readonly #named: ReadonlyMap<Actor, number>;
-  readonly #seenRow: SeenRow | undefined;
-
-  constructor(operation: Operation, seenRow: SeenRow | undefined) {
-    this.#seenRow = seenRow;
-    this.#operation = operation;
-    this.#named = namedBy(operation);
-  }
-
-  /** Observes the stores under one key; returns the counter rows to cancel there. */
-  chain(first: Store | undefined, former: Store | undefined, original: readonly Cancels[] = []): Cancels[] {
-    const found: Cancels[] = [];
+  const [named, vector] = [namedBy(operation), new Map<number, number>()];
+  const observe = (first: Store | undefined, formerFirst: Store | undefined): void => {
     for (let store = first; store !== undefined; store = store.sibling) {
-      const { kind } = store;
-      const [twin, named] = [inChain(former, kind), original.find((cancels) => cancels.kind === kind)];
-      for (const { actor, seq } of seenDots(this.#operation, this.#named, store, twin))
-        this.vector.set(actor, Math.max(seq, this.vector.get(actor) ?? 0));
-      const live = store.shape === SHAPE_COUNTER ? store.rows.filter(isLiveRow) : [];
-      const seen = live.map((row) => this.#seenRow?.(this.#operation, row, named?.rows ?? [], twin as CounterStore));
-      const rows = seen.filter((row) => typeof row === "object");
-      this.isUncertain ||= seen.includes(false);
-      const children = new Map<string, readonly Cancels[]>();
-      for (const [key, child] of store.shape === SHAPE_MAP ? store.children : []) {
-        const inner = this.chain(child, (twin as MapStore | undefined)?.children.get(key), named?.children.get(key));
-        if (inner.length > 0) children.set(key, inner);
-      }
-      if (rows.length + children.size > 0) found.push({ kind, rows, children });
+      const twin = inChain(formerFirst, store.kind);
+      for (const { actor, seq } of seenDots(operation, named, store, twin))
+        vector.set(actor, Math.max(seq, vector.get(actor) ?? 0));
+      for (const [name, child] of store.shape === SHAPE_MAP ? store.children : [])
+        observe(child, (twin as MapStore | undefined)?.children.get(name));
     }
-    return found;
+  };
+  const found: [string, Cancels[]][] = [];
+  for (const name of details.code === OP_DELETE ? [key] : (map?.children.keys() ?? [])) {
+    const [first, twin] = [map?.children.get(name), formerMap?.children.get(name)];
+    const seen = seenCounters(operation, first, twin, cancels.get(name));
+    if (seen === undefined) return false;
+    observe(first, twin);
+    found.push([name, seen]);
   }
+  remove(cursor, details.code, found, vector);
+  return true;
 }
 
 function remove(

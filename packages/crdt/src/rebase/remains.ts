@@ -3,9 +3,11 @@ import type { Actor } from "../actor.ts";
 import { Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
 import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_MAP } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
+import type { KernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
 import { type MapStore, type Store, type Stored, inChain, isLiveRow } from "../kernel/store.ts";
 import type { Stamp } from "../type.ts";
+import { CAPPED } from "../types/capped-format.ts";
 import { rowOf } from "../types/row-version.ts";
 import { dotsOf } from "./overwrites.ts";
 
@@ -16,8 +18,13 @@ export interface Remains extends Stamp {
   readonly operations: Operations;
 }
 
-/** The remains of the events of one node, the oldest first. */
-export function remainsOf({ root, actors }: KernelState, node: string, now: number, isRows: boolean): Remains[] {
+/** The remains of the events of one node, the oldest first; undefined if they cannot be rewritten. */
+export function remainsOf(
+  { root, actors }: KernelState,
+  node: string,
+  now: number,
+  complete: KernelRules["completeRemains"],
+): Remains[] | undefined {
   const events = new Map<string, Remains>();
   /** The oldest event under each top-level key. */
   const oldest = new Map<string, Remains>();
@@ -47,11 +54,21 @@ export function remainsOf({ root, actors }: KernelState, node: string, now: numb
   };
   visit(root, ROOT, "", -1);
   for (const add of sums) add();
-  // A check refuses the merged fields of an absent row. If an update has replaced the insertion, fields of time 0 stand in for it.
-  for (const [key, { time, operations }] of isRows ? oldest : []) {
+  const sorted = [...events.values()].sort((a, b) => a.time - b.time);
+  return complete?.(sorted, oldest, root) === false ? undefined : sorted;
+}
+
+/** Rights belong to actors, and their sums do not say in which order they were spent. */
+export function hasNoRights(events: readonly Remains[]): boolean {
+  return !events.some(({ operations }) => operations.paths.some(({ keys }) => keys.includes(CAPPED)));
+}
+
+/** A check refuses the merged fields of an absent row. If an update has replaced the insertion, fields of time 0 stand in for it. */
+export function completeRows(events: readonly Remains[], oldest: ReadonlyMap<string, Remains>, root: Store): boolean {
+  for (const [key, { time, operations }] of oldest) {
     const [version] = dotsOf(inChain((root as MapStore).children.get(key), KIND_MVREGISTER));
     const row = version?.time === time ? undefined : rowOf(reveal(version?.value));
     if (row !== undefined) operations.add(ROOT, key, KIND_MVREGISTER, [row, 0], PLAIN);
   }
-  return [...events.values()].sort((a, b) => a.time - b.time);
+  return hasNoRights(events);
 }

@@ -8,10 +8,12 @@ import { NESTED_RULES, nestedRewriter } from "./nested.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { replacedDots } from "./overwrites.ts";
 import { NestedOmissions } from "./omissions.ts";
+import { completeRows } from "./remains.ts";
 
 export const ROW_RULES: KernelRules = {
   ...NESTED_RULES,
   rewriter: rowRewriter,
+  completeRemains: completeRows,
   omissions: (facts, read) => new NestedOmissions(facts, read, true),
 };
 

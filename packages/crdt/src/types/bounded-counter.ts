@@ -120,7 +120,7 @@ const { nesting: _, ...ofWholeGroups } = kernelType<number, BoundedCounterMutato
   "boundedcounter",
   { kind: KIND_MAP, bind: (cursor) => new BoundedCounterCursor(cursor), read: readBounded },
   ["increment", "decrement", "transfer", "reclaim", "get", "rights"],
-  { rewriter: () => incrementRewriter(takeRights) },
+  { rewriter: () => incrementRewriter(takeRights), completeRemains: () => false },
 );
 
 /**

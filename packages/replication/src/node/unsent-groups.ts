@@ -51,7 +51,8 @@ export class UnsentGroups {
     return {
       isOnline,
       hasFailed,
-      unsent: unsent.map(({ key }) => key),
+      // A retained deletion has no group.
+      unsent: [...new Set([...unsent.map(({ key }) => key), ...(this.#driver.serverLink?.retention.due ?? [])])],
       unstored: unstored.map(({ key }) => key),
       setAside: this.#driver.setAside.keys,
     };
@@ -61,7 +62,6 @@ export class UnsentGroups {
     const { core, serverLink } = this.#driver;
     for (const group of core.active) if (core.hasUnsent(group)) this.#candidates.add(group.key);
     for (const group of serverLink?.writes.noted() ?? []) this.#candidates.add(group.key);
-    for (const key of serverLink?.retention.due ?? []) this.#candidates.add(key);
     return [...this.#candidates].flatMap((key) => {
       const group = core.groups.get(key);
       if (group !== undefined && core.hasUnsent(group)) return [group];

@@ -1,9 +1,9 @@
 // Asks the server once a day about the stored groups that are not selected, so that revoked and deleted ones leave the device.
-import { VersionVector } from "@coppice/crdt";
 import { spansRestore } from "../group/restored-epoch.ts";
 import type { Group } from "../directory/group.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
+import { NO_POINT } from "../sync/member-reads.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { PointMessage } from "../wire/messages.ts";
 import type { Outbox } from "./writes/outbox.ts";
@@ -42,10 +42,7 @@ export class ClosedGroups {
     for (const key of this.asked) {
       const isReadable = this.#environment.isReadable(key);
       if (isReadable === false) this.asked.delete(key);
-      else if (isReadable)
-        server.post(
-          encodeMessage({ kind: "point", key, epoch: 0, id: 0, isReply: false, vector: new VersionVector() }),
-        );
+      else if (isReadable) server.post(encodeMessage({ ...NO_POINT, key }));
     }
   }
 

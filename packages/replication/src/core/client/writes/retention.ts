@@ -5,6 +5,7 @@ import type { Run } from "../../events/run.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { SyncParts } from "../../sync/sync-parts.ts";
+import { NO_POINT } from "../../sync/member-reads.ts";
 import { encodeMessage } from "../../wire/message-codec.ts";
 import type { PointMessage } from "../../wire/messages.ts";
 import type { OwnLevels } from "../own-levels.ts";
@@ -169,10 +170,7 @@ export class Retention {
         this.#held.delete(key);
         release();
       } else if (link.answerTo(key) === undefined) continue;
-      else if (this.runs.deletionOf(key))
-        server.post(
-          encodeMessage({ kind: "point", key, epoch: 0, id: 0, isReply: false, vector: new VersionVector() }),
-        );
+      else if (this.runs.deletionOf(key)) server.post(encodeMessage({ ...NO_POINT, key }));
       else this.#environment.antiEntropy.request(server, this.#core.groups.get(key) as Group);
     }
     for (const key of this.due)
