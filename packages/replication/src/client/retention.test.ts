@@ -381,7 +381,7 @@ describe("retained runs", () => {
       },
     ],
     ["a week has passed", 8 * DAY, () => {}],
-  ])("are removed when %s", async (_, laterMs, end) => {
+  ])("are removed when %s", async (when, laterMs, end) => {
     await using site = new Site();
     let aheadMs = 0;
     const server = await site.serve(undefined, { now: () => Date.now() + aheadMs });
@@ -392,7 +392,9 @@ describe("retained runs", () => {
     const commit = vi.spyOn(storage, "commit");
     await end(await site.device("ann", { storage }), site, server);
     await expect.poll(() => commit.mock.calls.some(([{ notes }]) => notes)).toBe(true);
-    expect(await site.retained("ann")).toEqual([]);
+    // An own deletion leaves an index and an empty batch, if the client has not stopped before.
+    const lengths = await site.retained("ann");
+    expect(when === "the client deletes the group" ? lengths.slice(1).filter(Boolean) : lengths).toEqual([]);
   });
 });
 

@@ -62,6 +62,7 @@ export class UnsentGroups {
     const { core, serverLink } = this.#driver;
     for (const group of core.active) if (core.hasUnsent(group)) this.#candidates.add(group.key);
     for (const group of serverLink?.writes.noted() ?? []) this.#candidates.add(group.key);
+    for (const key of serverLink?.writes.epochs.tombstones.keys() ?? []) this.#candidates.add(key);
     return [...this.#candidates].flatMap((key) => {
       const group = core.groups.get(key);
       if (group !== undefined && core.hasUnsent(group)) return [group];
