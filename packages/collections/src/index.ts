@@ -1,5 +1,5 @@
 export { between } from "./order/between.ts";
-export { checkRows } from "./table/check-rows.ts";
+export { type CheckedRow, checkRows } from "./table/check-rows.ts";
 export {
   type CompleteRow,
   type FieldMutators,

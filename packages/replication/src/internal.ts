@@ -137,3 +137,4 @@ export function stateOf(replica: Replica<unknown, unknown>): unknown {
     .engine()
     .value({ ...replica.type, value: (state: unknown) => state });
 }
+export { uniqueValues } from "./core/serving/unique-values.ts";

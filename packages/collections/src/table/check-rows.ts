@@ -1,25 +1,34 @@
 // The check that a server runs on its users' writes to a table.
 import { CrdtError, type StructFields, Trial, isEqualValue } from "@coppice/crdt";
 import { type Check, type CheckFunction, type CheckedChange, ReplicationError } from "@coppice/replication";
+import { uniqueValues } from "@coppice/replication/internal";
 import type { GroupId } from "@coppice/storage";
+import { isRecord } from "../copy-of.ts";
 import { CollectionError } from "../error.ts";
 import { rowKeyText } from "../order/row-key.ts";
-import type { CompleteRow, TableDefinition } from "./definition.ts";
-import { validateChange } from "./foreign-values.ts";
+import type { CompleteRow, IndexSource, TableDefinition } from "./definition.ts";
+import { validateChange, valueAt } from "./foreign-values.ts";
 import { partitionOfGroup, partitionOfRow } from "./partitions.ts";
 import { readOrStored, without } from "./read-row.ts";
-import type { AnyRow } from "./table-index.ts";
+import { requestRows } from "./request-rows.ts";
+import { type AnyRow, TableIndex } from "./table-index.ts";
+
+/** A change of one row of a table. */
+export interface CheckedRow<Row> extends CheckedChange<Row> {
+  /** Returns all rows of the group as they would be after the whole write, in no particular order. It reads each of them. */
+  readonly rows: () => readonly Row[];
+}
 
 /**
  * Creates a check for `access.checks` that covers all groups of a table. Each changed row must pass the table's schema, and have
  * its proper key and partition. Then `check` is called, with rows as the table returns them, merged fields included.
- * Throws `INVALID_OPTIONS` for an encrypted table.
+ * Unique indexes are enforced within each group. Throws `INVALID_OPTIONS` for an encrypted table.
  *
  * @param check returns the reason for a refusal. Without it, only the schema is enforced
  */
 export function checkRows<Input, Row, Key, Fields extends StructFields, IndexName extends string, Last>(
   table: TableDefinition<Input, Row, Key, Fields, IndexName, Last>,
-  check?: CheckFunction<CheckedChange<CompleteRow<Row, Fields>>>,
+  check?: CheckFunction<CheckedRow<CompleteRow<Row, Fields>>>,
 ): Check {
   const definition = table as unknown as TableDefinition;
   if (typeof definition?.type?.apply !== "function") throw new TypeError("checkRows takes a result of defineTable");
@@ -31,14 +40,21 @@ export function checkRows<Input, Row, Key, Fields extends StructFields, IndexNam
     throw new TypeError(`checkRows takes a function, not ${typeof check}`);
   const shown = (stored: unknown): AnyRow | undefined =>
     stored === undefined ? undefined : readOrStored(definition, stored as AnyRow);
-  const judgeShown: Check["judge"] = ({ user, group, key, before, after }) => {
+  const judgeShown: Check["judge"] = ({ user, group, key, before, after }, values) => {
     const fault =
       after === undefined
         ? undefined
         : findFault(definition, group, key, before as AnyRow | undefined, after as AnyRow);
     if (fault !== undefined) return `row ${JSON.stringify(key)}: ${fault}`;
-    return check?.({ user, group, before, after } as CheckedChange<CompleteRow<Row, Fields>>);
+    const rows = (): unknown => Array.from(values?.() ?? [], shown);
+    return check?.({ user, group, before, after, rows } as CheckedRow<CompleteRow<Row, Fields>>);
   };
+  const unique = [...definition.indexes]
+    .filter(([name]) => definition.unique.has(name))
+    .map(([name, source]) => {
+      const index = new TableIndex(source as IndexSource<AnyRow>);
+      return { name, textsOf: (stored: unknown) => index.uniqueTexts(shown(stored)) };
+    });
   return {
     below: [definition.name],
     type: definition.type,
@@ -48,8 +64,15 @@ export function checkRows<Input, Row, Key, Fields extends StructFields, IndexNam
     judge:
       definition.read === undefined
         ? judgeShown
-        : (change) => judgeShown({ ...change, before: shown(change.before), after: shown(change.after) }),
+        : (change, values) =>
+            judgeShown({ ...change, before: shown(change.before), after: shown(change.after) }, values),
     judgeShown,
+    judgeId: (group) =>
+      partitionOfGroup(definition, group) === undefined
+        ? `rows belong in another group of the table ${definition.name}`
+        : undefined,
+    prepare: (mutator) => requestRows(definition, mutator),
+    ...(unique.length > 0 && { uniqueValues: uniqueValues(unique) }),
   };
 }
 
@@ -64,13 +87,8 @@ function findFault(
   try {
     const plain = without(after, fieldNames);
     const output = validateChange(schema, plain, () => before && without(before, fieldNames)) as AnyRow;
-    // The server cannot store the schema's output, so a value that is valid only after coercion would reach readers as it is.
-    for (const field in output) {
-      const value = plain[field];
-      if (value === undefined || typeof value === typeof output[field] || isEqualValue(value, before?.[field]))
-        continue;
-      return `expected ${typeof output[field]}, received ${typeof value} (at .${field})`;
-    }
+    const coerced = findCoerced(plain, output, before, "");
+    if (coerced !== undefined) return coerced;
     if (rowKeyText(definition, after) !== key) return `the row is stored under another key than its own`;
     const place = partitionOfGroup(definition, group);
     if (place !== undefined && place.partition === partitionOfRow(definition, key, after)) return undefined;
@@ -79,4 +97,19 @@ function findFault(
     if (error instanceof CrdtError || error instanceof CollectionError) return error.message;
     throw error;
   }
+}
+
+/** A value that is valid only after coercion would reach readers as it is. */
+function findCoerced(value: unknown, output: unknown, before: unknown, path: string): string | undefined {
+  if (value === undefined) return undefined;
+  if (typeof value !== typeof output)
+    return isEqualValue(value, before) ? undefined : `expected ${typeof output}, received ${typeof value} (at ${path})`;
+  const isList = Array.isArray(value) && Array.isArray(output) && value.length === output.length;
+  if (!isList && !isRecord(value)) return undefined;
+  for (const field in output as AnyRow) {
+    const [part, made] = [(value as AnyRow)[field], (output as AnyRow)[field]];
+    const fault = part === made ? undefined : findCoerced(part, made, valueAt(before, [field]), `${path}.${field}`);
+    if (fault !== undefined) return fault;
+  }
+  return undefined;
 }

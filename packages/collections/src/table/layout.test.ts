@@ -1,3 +1,4 @@
+import { gCounter } from "@coppice/crdt";
 import { createMemoryNetwork, createNode } from "@coppice/replication";
 import { memoryStorage } from "@coppice/storage";
 import { describe, expect, it } from "vitest";
@@ -109,6 +110,18 @@ describe("partitions", () => {
     using elsewhere = await openTable(node, wide);
     elsewhere.put({ session: "s1", seq: 1 });
     expect(elsewhere.size).toBe(1);
+  });
+
+  it("open beside stray groups of another layout or type", async () => {
+    const codes: string[] = [];
+    await using node = await createNode({ onNotice: ({ code }) => codes.push(code) });
+    for (const rest of [["bob"], ["bob", "drafts"]])
+      await (await node.open([bySession.name, ...rest], gCounter)).mutate((counter) => counter.increment(1));
+    using table = await openTable(node, bySession);
+    await table.put({ session: "ann", seq: 1 });
+    await table.synced();
+    expect(() => table.put({ session: "bob", seq: 1 })).toThrow("of type gcounter");
+    expect([table.size, codes]).toEqual([1, ["LAYOUT_CONFLICT", "TYPE_CONFLICT"]]);
   });
 
   it("of another number are told when they come from a peer", async () => {

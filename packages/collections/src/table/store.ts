@@ -71,6 +71,8 @@ export class TableStore implements Loading {
   readonly #forbidden = new Map<Partition | undefined, () => void>();
   /** Partitions of an encrypted table that were left out for lack of a key. */
   readonly #keyless = new Map<Partition | undefined, CrdtError>();
+  /** Partitions that were left out because somebody has created them with another type. */
+  readonly #mistyped = new Map<Partition | undefined, unknown>();
   /** False until the keys were checked against the partitions that are known at the start. */
   #allowsLocked = false;
   readonly #closed = new AbortController();
@@ -140,6 +142,8 @@ export class TableStore implements Loading {
     // A user who may read no part of a table with a fixed number of partitions may not read the table.
     if (this.#forbidden.size === this.definition.partitions) this.#missing(0);
     await this.#addLocked(options);
+    // Then the declaration is at fault, not a stray group.
+    if (this.#mistyped.size > 1 && this.#groups.size === 0) this.#missing(partitions[0]);
     await this.rows.order();
   }
 
@@ -185,7 +189,10 @@ export class TableStore implements Loading {
       if (!this.isWhole || partition === undefined) throw error;
       if (hasCode(error, "FORBIDDEN")) this.#awaitPermission(partition);
       else if (error instanceof CrdtError && error.code === "NO_KEY") this.#keyless.set(partition, error);
-      else if (!hasCode(error, "GROUP_DELETED") || !this.definition.isPartitionedByKey) throw error;
+      else if (hasCode(error, "TYPE_CONFLICT")) {
+        if (!this.#mistyped.has(partition)) internalsOf(this.node).notice("TYPE_CONFLICT", (error as Error).message);
+        this.#mistyped.set(partition, error);
+      } else if (!hasCode(error, "GROUP_DELETED") || !this.definition.isPartitionedByKey) throw error;
     }
   }
 
@@ -265,8 +272,8 @@ export class TableStore implements Loading {
   }
 
   #missing(partition: Partition | undefined): never {
-    const keyless = this.#keyless.get(partition);
-    if (keyless !== undefined) throw keyless;
+    const cause = this.#keyless.get(partition) ?? this.#mistyped.get(partition);
+    if (cause !== undefined) throw cause as Error;
     const place = formatGroupId(groupIdOf(this.definition, partition));
     if (this.#forbidden.has(partition)) {
       throw new ReplicationError("FORBIDDEN", `this user may not read group ${place}: the level is "none"`);
@@ -435,12 +442,17 @@ class NodeTables {
     shared.store.close();
   }
 
-  /** Throws `LAYOUT_CONFLICT` when rows of another layout are here. */
+  /** Throws `LAYOUT_CONFLICT` when only rows of another layout are here. A stray group causes the notice. */
   #checkLayout(definition: TableDefinition): void {
     const { name } = definition;
     if (this.#layouts.get(name) === definition) return;
-    for (const id of internalsOf(this.#node).idsBelow([name])) {
-      if (partitionOfGroup(definition, id) === undefined && this.#hasEvents(id)) throw layoutConflict(definition, id);
+    const ids = [...internalsOf(this.#node).idsBelow([name])];
+    const fits = (id: GroupId): boolean => partitionOfGroup(definition, id) !== undefined;
+    for (const id of ids) {
+      if (fits(id) || !this.#hasEvents(id)) continue;
+      const isLayout = id.length < 3 || typeof id[1] === "number";
+      if (isLayout && !ids.some((own) => fits(own) && this.#hasEvents(own))) throw layoutConflict(definition, id);
+      this.#tellLayout(definition, id);
     }
     if (this.#layouts.size === 0) {
       internalsOf(this.#node).watchGroups(

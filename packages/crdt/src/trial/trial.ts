@@ -110,6 +110,17 @@ export class Trial {
     return { keys, changes, isAssignment };
   }
 
+  /** The value of a key of a map after the events so far. */
+  get(key: string): unknown {
+    return this.#read(this.#copied.has(key) ? this.#copy : this.#original, key);
+  }
+
+  /** The keys of a map that may have a value after the events so far. */
+  *keys(): Generator<string> {
+    for (const key of (this.#original.root as MapStore).children.keys()) if (!this.#copied.has(key)) yield key;
+    yield* this.#copied;
+  }
+
   /** Finds what the operations name, and copies it. */
   #survey(
     actors: readonly Actor[],

@@ -43,7 +43,7 @@ export function checkEntries<Value>(
   checkFunction(check, "checkEntries");
   const nestable = checkable(below, type);
   if (!MAP_TYPES.includes(type.name)) throw invalid(`checkEntries needs a map; use checkValue for a ${type.name}`);
-  return { below, type: nestable, isKeyed: true, Trial, judge: check as Check["judge"] };
+  return { below, type: nestable, isKeyed: true, Trial, judge: (change) => check(change as CheckedEntry<Value>) };
 }
 
 function checkable(below: GroupId, type: AnyCrdtType): AnyNestableType {

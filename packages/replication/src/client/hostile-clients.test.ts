@@ -212,16 +212,16 @@ describe("floods", () => {
   test("of new groups and tombstones stop at the user's limit", async () => {
     await using siege = new Siege();
     siege.users.set("mal", { id: "mal", rules: { delete: [[]] } });
-    const server = await siege.begin("none", frozen);
+    const server = await siege.begin("none", { ...frozen, limits: { clientNewGroupsPerMinuteMax: 50 } });
     const messages = Array.from({ length: 1000 }, (_, index) => {
       const ref = { ...group, key: encodeGroupId([index]), epoch: 2 };
       return [select(ref.key), index % 2 === 0 ? gossip([index], increments(OWN, 1, 1)) : { ...ask, group: ref }];
     });
     await siege.say(...messages.flat());
-    expect([...server.groups({ deleted: true })]).toHaveLength(100);
+    expect([...server.groups({ deleted: true })]).toHaveLength(50);
   });
 
-  test("during a slow decision count for nothing before it, and 256 messages after it", async () => {
+  test("during a slow decision count for nothing before it, and are not lost", async () => {
     await using siege = new Siege();
     const server = await siege.begin("write");
     const database = gate();
@@ -235,7 +235,7 @@ describe("floods", () => {
     expect(server.group(ID)).toBeUndefined();
     database.open();
     await siege.say();
-    expect((await server.open(ID, gCounter)).value()).toBe(256);
+    expect((await server.open(ID, gCounter)).value()).toBe(400);
   });
 });
 

@@ -50,9 +50,9 @@ export interface Limits {
   readonly deletedGroupsMax: number;
   /** The groups that are read from storage concurrently. Groups that a caller waits for are read first. Default 256. */
   readonly loadsMax: number;
-  /** The events that a client may send in a second. It sends further events again later. Default 1 000. */
+  /** The events that a client may send in a second. Above that, its connection is paused. Default 20 000. */
   readonly clientEventsPerSecondMax: number;
-  /** The groups that one user may create in a minute, by clients and HTTP together. Clients retry later. Default 100. */
+  /** The groups that one user may create in a minute, by clients and HTTP together. Clients are slowed. Default 5 000. */
   readonly clientNewGroupsPerMinuteMax: number;
   /** Actors (page loads that write) that the clients of one user may add in a minute; likewise. Default 1 000. */
   readonly clientNewActorsPerMinuteMax: number;
@@ -95,8 +95,8 @@ export const DEFAULT_LIMITS: Limits = {
   groupsMax: 1_000_000,
   deletedGroupsMax: 10_000_000,
   loadsMax: 256,
-  clientEventsPerSecondMax: 1000,
-  clientNewGroupsPerMinuteMax: 100,
+  clientEventsPerSecondMax: 20_000,
+  clientNewGroupsPerMinuteMax: 5000,
   clientNewActorsPerMinuteMax: 1000,
   clientSelectionsMax: 10_000,
   clientMessageBytesMax: 8 * 1024 * 1024,

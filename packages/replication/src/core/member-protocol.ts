@@ -167,6 +167,9 @@ export class MemberProtocol implements CoreRole {
     return peers.audience(group).filter(({ id }) => !peers.members.has(id));
   }
 
+  /** Whether checks guard a group's content. A member that was behind may have let a user delete it unchecked. */
+  declare isProtected?: (group: Group) => boolean;
+
   /**
    * Whether a restore drops events of a group. They may have arrived after it, which no clock can rule out, and every other
    * node that has them drops them too.
@@ -179,7 +182,8 @@ export class MemberProtocol implements CoreRole {
       const heard = requests.restored.get(key);
       return heard?.group.epoch === epoch && heard.kind === "vector" && heard.vector.includes(group.vector);
     };
-    return spansRestore(group.epoch, epoch) && !peers.of(group).some(keepsAll);
+    if (!spansRestore(group.epoch, epoch)) return this.isProtected?.(group) === true;
+    return !peers.of(group).some(keepsAll);
   }
 
   /** Sends committed runs to the peers that the gossip rule selects. */
@@ -219,6 +223,7 @@ export class MemberProtocol implements CoreRole {
       this.collection.tick();
       this.clients?.tick();
     }
+    this.clients?.pace();
     this.clock.tick();
     if (now < this.#compareAt) return;
     this.#compareAt = now + syncIntervalMs;

@@ -102,9 +102,10 @@ export class Claims {
     name: string,
     signal: AbortSignal | undefined,
     committed: () => Promise<unknown>,
+    lifetimeMs: number = CLAIM_MS,
   ): Promise<() => Promise<void>> {
-    const claim = newClaim("lock", bytesToHex(sha256(utf8ToBytes(name))).slice(0, 32));
-    const expiresAt = performance.now() + CLAIM_MS;
+    const claim = { ...newClaim("lock", bytesToHex(sha256(utf8ToBytes(name))).slice(0, 32)), lifetimeMs };
+    const expiresAt = performance.now() + lifetimeMs;
     const former = this.#turns.get(name);
     let pass = (): void => {};
     const turn = Promise.all([former, new Promise<void>((resolve) => (pass = resolve))]).then(() => {
@@ -184,7 +185,7 @@ export class Claims {
 
   async #renew(held: Held): Promise<void> {
     if (held.isLost) return;
-    const expiresAt = performance.now() + CLAIM_MS;
+    const expiresAt = performance.now() + held.claim.lifetimeMs;
     const isOwn = await this.#isOwn(held);
     // Its request has ended meanwhile, and the question may have claimed the name again.
     if (!this.#held.has(held)) return held.claim.kind === "lock" ? undefined : void this.#release(held.claim);

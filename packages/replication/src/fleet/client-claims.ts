@@ -82,6 +82,12 @@ export class ClientClaims {
     if (this.clientOf(held) !== undefined) membersOf(this.#environment.core)?.clients?.drop(held.link.peer);
   }
 
+  /** Ends a client's link, and keeps its uncommitted events out of the journal. */
+  expel({ node, link }: Client): void {
+    const held = this.#held.get(node);
+    if (held?.link === link) this.lose(held);
+  }
+
   /** The database may have lost that another server took a claim over. */
   loseAll(): void {
     for (const held of this.#held.values()) this.lose(held);

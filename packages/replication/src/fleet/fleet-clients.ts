@@ -10,6 +10,7 @@ import type { Rounds, Waiter } from "./rounds.ts";
 
 /** Without this, a server would answer that a group does not exist only because it has not read it. */
 export class FleetClients implements ClientLookups {
+  readonly inTurn: ClientLookups["inTurn"];
   readonly #environment: FleetEnvironment;
   readonly #follower: Follower;
   readonly #rounds: Rounds;
@@ -23,7 +24,14 @@ export class FleetClients implements ClientLookups {
   /** Read barriers that have caused their round. */
   readonly #barriers = new WeakSet<Message>();
 
-  constructor(environment: FleetEnvironment, follower: Follower, rounds: Rounds, notes: Notes) {
+  constructor(
+    environment: FleetEnvironment,
+    follower: Follower,
+    rounds: Rounds,
+    notes: Notes,
+    inTurn: ClientLookups["inTurn"],
+  ) {
+    this.inTurn = inTurn;
     this.#follower = follower;
     this.#environment = environment;
     this.#rounds = rounds;

@@ -9,6 +9,8 @@ import { ReplicationError, closed } from "../error.ts";
 import type { Fleet, FleetStats } from "../member/fleet.ts";
 import type { Driver } from "../node/driver.ts";
 import type { PeerId } from "../transport.ts";
+import type { Client } from "../core/serving/client.ts";
+import { CheckedTurns, TURN_MS } from "./checked-turns.ts";
 import { Claims } from "./claims.ts";
 import { ClientClaims } from "./client-claims.ts";
 import { Committer } from "./committer.ts";
@@ -43,6 +45,15 @@ export class FleetServer implements Fleet {
   readonly #health = new Health(this.#ended.signal, () => this.#healthChanged());
   readonly #eras: Eras;
   readonly #ties: Ties;
+  readonly #turns: CheckedTurns = new CheckedTurns({
+    lock: (key) => this.#claims.lock(key, undefined, () => this.#driver.committed(), TURN_MS),
+    // A group that cannot be read refuses its writers by itself.
+    find: (key) =>
+      this.lookUp(key, false, undefined).catch((error: unknown) => {
+        if (this.follower.failureOf(key) === undefined) throw error;
+      }),
+    hasLost: (key) => this.#claims.hasLost(key),
+  });
   readonly #interruptions = new Set<() => void>();
   readonly #counts: FleetCounts = {
     polledAt: 0,
@@ -79,7 +90,10 @@ export class FleetServer implements Fleet {
       now: options.now,
       notice: (...what) => driver.notice(...what),
     };
-    this.#claims = new Claims(environment, (key) => this.follower.doubt(this.follower.follow(key), true));
+    this.#claims = new Claims(environment, (key) => {
+      this.#turns.lost(key);
+      this.follower.doubt(this.follower.follow(key), true);
+    });
     this.follower = new Follower(environment, new GroupReader(environment, this.#claims));
     this.notes = new Notes(environment, this.follower);
     this.#rounds = new Rounds(environment, this.follower, {
@@ -93,7 +107,9 @@ export class FleetServer implements Fleet {
       hear: (changes) => this.notes.hear(changes),
       clientPrefixes: () => this.clients.wanted(),
     });
-    this.clients = new FleetClients(environment, this.follower, this.#rounds, this.notes);
+    this.clients = new FleetClients(environment, this.follower, this.#rounds, this.notes, (...turn) =>
+      this.#clientTurn(...turn),
+    );
     this.#clientClaims = new ClientClaims(environment, this.#claims, () => driver.committed());
     this.committer = new Committer(environment, this.follower, this.#rounds, this.#claims, this.#clientClaims);
     store.writer = {
@@ -210,6 +226,20 @@ export class FleetServer implements Fleet {
 
   lock(name: string, signal?: AbortSignal): Promise<() => Promise<void>> {
     return this.#claims.lock(name, signal, () => this.#driver.committed());
+  }
+
+  inTurn<Result>(key: string, write: () => Promise<Result>): Promise<Result> {
+    return new Promise((resolve, failed) =>
+      this.#turns.join([key], { write: () => write().then(resolve, failed), failed }),
+    );
+  }
+
+  /** A client whose turn fails connects again, and its writes are checked anew. */
+  #clientTurn(client: Client, keys: readonly string[], write: () => void): void {
+    const failed = (): void => {
+      if (this.#clientClaims.clientOf(client) !== undefined) membersOf(this.#driver.core)?.clients?.drop(client.id);
+    };
+    this.#turns.join(keys, { write, failed, lost: () => this.#clientClaims.expel(client) });
   }
 
   rechecked(user: string, prefix: string): void {

@@ -55,6 +55,8 @@ export interface Fleet {
    * far and then frees the name. Rejects with `STORAGE_FAILED`, `CLOSED`, or the signal's reason.
    */
   lock(name: string, signal?: AbortSignal): Promise<() => Promise<void>>;
+  /** Calls `write` while a group is current and this server has its lock, which other callers here may share. */
+  inTurn<Result>(key: string, write: () => Promise<Result>): Promise<Result>;
   /**
    * Resolves once no other server can append the events that a linked client has sent on earlier links. Call it before the
    * client's credential is accepted. Rejects with `STORAGE_FAILED`, `TIMEOUT`, `CLOSED`.

@@ -8,10 +8,16 @@ import type { Driver } from "../node/driver.ts";
 
 export function createGuard(driver: Driver): WriteGuard {
   const { access, limits, now } = driver.options;
+  const { changed } = driver.subscriptions.effects();
   return new WriteGuard({
     checks: access?.checks ?? [],
     groupBytesMax: limits.userGroupBytesMax,
     wrote: access?.onWrite === undefined ? undefined : (...what) => reportWhenStored(driver, ...what),
+    tell(group) {
+      driver.core.tellWritten(group);
+      const changes = group.engine?.takeChanges(false);
+      if (changes !== undefined && changes.size > 0) changed(group, changes);
+    },
     now,
     notice: (code, message, group) => driver.notice(code, message, { group }),
   });

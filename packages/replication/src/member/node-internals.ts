@@ -93,7 +93,7 @@ export class NodeInternals {
   }
 
   /** The node's one limit on each user's new groups. */
-  newGroupRate(): UserRate {
+  newGroupRate(): UserRate<number> {
     return (this.#services.newGroupRate ??=
       this.#services.members.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax));
   }

@@ -38,7 +38,7 @@ export class NodeServices<OwnRole extends Role = Role> {
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
   receipts: Receipts | undefined;
   userWrites: UserWrites | undefined;
-  newGroupRate: UserRate | undefined;
+  newGroupRate: UserRate<number> | undefined;
   /** Of a server in a fleet; set before the role starts. */
   fleet: Fleet | undefined;
   readonly #driver: Driver;
@@ -58,6 +58,8 @@ export class NodeServices<OwnRole extends Role = Role> {
     this.members = members;
     this.checksums = new ContentChecksums(driver, storage);
     this.guard = createGuard(driver);
+    // A fleet checks a deletion against all that the group holds.
+    members.isProtected = (group) => this.fleet === undefined && this.guard.protects(group);
     this.access = new AccessControl(options.access, {
       onStop: driver.onStop,
       now: options.now,

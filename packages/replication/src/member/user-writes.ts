@@ -33,26 +33,29 @@ export class UserWrites {
   }
 
   /**
-   * Judges the operations `fn`, and then calls `write`, which must make them with `replica.mutate` at once. `fn` may be run
-   * and rolled back before that.
+   * Judges the operations `fn`, and then calls `write`, which must pass its argument to `replica.mutate` at once. `fn` may be
+   * run and rolled back before that.
    */
-  operate<Result>(
+  operate<Results, Result>(
     user: User | undefined,
     replica: AnyReplica,
-    fn: (mutator: unknown) => unknown,
-    write: () => Result,
+    fn: (mutator: unknown) => Results,
+    write: (prepared: (mutator: unknown) => Results) => Result,
   ): Result {
-    if (user === undefined) return write();
+    if (user === undefined) return write(fn);
     const { guard } = this;
+    const group = known(this.#driver, replica.id);
+    guard.showAccepted(group.key, group);
+    const prepared = (mutator: unknown): Results => fn(guard.prepare(group.key, mutator));
     const engine = this.#engineFor(user, replica);
     const { userGroupBytesMax, clientMessageBytesMax } = this.#driver.options.limits;
     // The mutators of a document change it for good, so its size is judged without the write.
-    if (engine.isDocument) return this.edit(user, replica, 1, write);
+    if (engine.isDocument) return this.edit(user, replica, 1, () => write(fn));
     const needsHearing = guard.covers(engine.key) || engine.bytes + clientMessageBytesMax > userGroupBytesMax;
-    const event = needsHearing ? rehearse(engine, replica.type, fn) : undefined;
+    const event = needsHearing ? rehearse(engine, replica.type, prepared) : undefined;
     const objection = event && retried(() => guard.hear(user, engine, true).judge(event));
     this.#raise(user, replica.id, objection);
-    return guard.record(user, known(this.#driver, replica.id), write);
+    return guard.record(user, group, () => write(prepared));
   }
 
   /** Calls `write`, which adds an update of so many bytes to a document, if there is room. */

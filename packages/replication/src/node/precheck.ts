@@ -38,7 +38,9 @@ export function precheck(node: BaseNode, options: PrecheckOptions): () => void {
   const judge = (check: Check, engine: GroupEngine, key: string, before: unknown, after: unknown): void => {
     const reason = isEqualValue(before, after)
       ? undefined
-      : reasonOf(check, { user, group: engine.id, key, before, after });
+      : reasonOf(check, { user, group: engine.id, key, before, after }, () =>
+          Object.values(engine.value(check.type) as Entries),
+        );
     if (reason !== undefined) throw new ReplicationError("WRITE_REFUSED", reason);
   };
   const hooks: Precheck = {

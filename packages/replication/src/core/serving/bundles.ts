@@ -57,7 +57,8 @@ export class ClientBundles {
     this.#setCredit(client, (this.#credits.get(client.id) ?? 0) - created.length);
     for (const { ref, parts } of shares) {
       const group = groups.get(ref.key) as Group;
-      for (const { message, run } of parts) this.#environment.writes.apply(client, userOf(client), group, message, run);
+      for (const { message, run } of parts)
+        this.#environment.writes.apply(client, userOf(client, ref.key), group, message, run);
     }
   }
 
@@ -103,14 +104,13 @@ export class ClientBundles {
   }
 
   #isWithinRates(client: Client, shares: readonly Share[]): boolean {
-    const now = this.#core.now();
     const runs = shares.flatMap(({ fresh }) => fresh);
     // The meters remember each actor that has passed, so every repetition gets further.
     const mayAdd = ({ actor, firstSeq }: Run): boolean =>
-      firstSeq > 1 ||
-      (client.events.judge(0, actor, now) === "take" && this.#environment.writes.mayAddActor(client, actor));
-    const events = runs.reduce((sum, { count }) => sum + count, 0);
-    return runs.every(mayAdd) && (events === 0 || client.events.judge(events, undefined, now) === "take");
+      firstSeq > 1 || this.#environment.writes.mayAddActor(client, actor);
+    if (!runs.every(mayAdd)) return false;
+    client.events.charge(runs.reduce((sum, { count }) => sum + count, 0));
+    return true;
   }
 
   /** Adds and loads the unknown groups, as far as the limits allow; returns them. */
@@ -140,12 +140,9 @@ export class ClientBundles {
     const { writes } = this.#environment;
     const group = this.#core.groups.get(ref.key) as Group;
     if (run === undefined || group.engine === undefined) return true;
-    const refused = writes.checks.judge(client, userOf(client), group.engine, run, later);
+    const refused = writes.checks.judge(client, userOf(client, ref.key), group.engine, run, later);
     if (refused === undefined) return true;
-    const { cause, reason, bytesMax } = refused;
-    if (cause === "failed") return false;
-    writes.refuseEvent(client, ref, refused, { cause, reason, bytesMax });
-    writes.lookAhead(client, group, ref, run);
+    writes.refuseRun(client, group, ref, run, refused);
     return false;
   }
 }

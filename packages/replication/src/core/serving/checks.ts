@@ -93,16 +93,14 @@ export class ClientChecks {
    * them all in one rebase, instead of downloading the group once for each. Events that may depend on an unapplied one are
    * left to be judged when they are sent again.
    */
-  lookAhead(client: Client, user: User, { engine }: Group, run: Run, now: number): RefusedEvent[] {
+  lookAhead(client: Client, user: User, { engine }: Group, run: Run): RefusedEvent[] {
     const sequel = this.#sequels.get(client);
     if (sequel === undefined || sequel.engine !== engine || sequel.actor !== run.actor) return [];
     const { vector } = sequel.engine;
     const first = sequel.lastSeq + 1 - run.firstSeq;
     if (first < 0 || first >= run.count) return [];
     if (!run.dependencies.every(({ list }) => list.every(({ actor, seq }) => vector.covers(actor, seq)))) return [];
-    // The first run was counted when it was refused.
-    if (run.firstSeq > vector.get(run.actor) + 1 && client.events.judge(run.count, undefined, now) !== "take")
-      return [];
+    client.events.charge(run.count - first);
     const refused: RefusedEvent[] = [];
     let encoded = 0;
     const charge = (bytes: number): void => {
@@ -114,7 +112,10 @@ export class ClientChecks {
       const hearing = this.#guard.hear(user, sequel.engine, true, charge);
       const objection = hearing.judge(eventAt(walk), true);
       const keys = hearing.outcomes.flatMap((outcome) => outcome.keys);
-      const isRefused = isFirst || (objection?.cause === "invalid" && !keys.some((key) => sequel.unsettled.has(key)));
+      const mayChange = hearing.hasReadOthers
+        ? sequel.unsettled.size > 0
+        : keys.some((key) => sequel.unsettled.has(key));
+      const isRefused = isFirst || (objection?.cause === "invalid" && !mayChange);
       if (isRefused && !isFirst && objection !== undefined)
         refused.push({ actor: run.actor, seq: walk.seq, ...objection });
       if (!isRefused || !hearing.outcomes.every(({ isAssignment }) => isAssignment))

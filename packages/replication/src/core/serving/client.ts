@@ -44,6 +44,11 @@ export interface WaitingMessage {
   readonly bytes: number;
 }
 
+/** A vector can carry a deletion. */
+export function mayWrite({ kind }: Message): boolean {
+  return kind === "events" || kind === "bundle" || kind === "vector" || kind === "short";
+}
+
 /** A peer with rights. Whatever is queued about a group is checked against them once more, since it may have waited. */
 export class Client extends Peer {
   readonly #environment: ClientEnvironment;
@@ -55,7 +60,9 @@ export class Client extends Peer {
   /** The list of its message `selections`, and the sum that came with it, until all levels are known. */
   listed: readonly string[] = [];
   firstSums: Sums | undefined;
-  declare readonly events: PeerMeter;
+  /** Goes into debt; see `Pacing`. */
+  declare readonly events: Bucket;
+  declare readonly actors: PeerMeter;
   declare readonly presentations: Bucket;
   /** Messages of any kind; an expensive one counts as many. */
   declare readonly work: Bucket;
@@ -90,7 +97,8 @@ export class Client extends Peer {
     this.#environment = environment;
     this.node = bytesToHex(nodeBytes(link.peer));
     const eventsPerSecondMax = limits.clientEventsPerSecondMax;
-    this.events = new PeerMeter({ eventsPerSecondMax, newActorsPerMinuteMax: NEW_ACTORS_PER_MINUTE_MAX });
+    this.events = new Bucket(eventsPerSecondMax / 1000, eventsPerSecondMax);
+    this.actors = new PeerMeter({ eventsPerSecondMax, newActorsPerMinuteMax: NEW_ACTORS_PER_MINUTE_MAX });
     this.presentations = new Bucket(1 / environment.heartbeatMs, PRESENTATIONS_BURST);
     const perSecond = MESSAGES_PER_SECOND + eventsPerSecondMax;
     this.work = new Bucket(perSecond / 1000, perSecond + 3 * limits.clientSelectionsMax);
@@ -164,20 +172,23 @@ export class Client extends Peer {
     return this.#waiting;
   }
 
+  get isWaitingFull(): boolean {
+    const countMax = Math.max(WAITING_MAX, 2 * this.selections.size);
+    return this.#waiting.length >= countMax || this.#waitingBytes >= WAITING_BYTES_MAX;
+  }
+
   /** Keeps a message for later, if there is room. */
   wait(message: Message, bytes: number): void {
-    const countMax = Math.max(WAITING_MAX, 2 * this.selections.size);
-    if (this.#waiting.length >= countMax || this.#waitingBytes >= WAITING_BYTES_MAX) return void this.dropped++;
+    if (this.isWaitingFull) return void this.dropped++;
     if (this.lastUser === undefined && this.#waitingBytes + bytes > UNIDENTIFIED_BYTES_MAX) return void this.dropped++;
     this.#waiting.push({ message, bytes });
     this.#waitingBytes += bytes;
     if (message.kind === "bundle") for (const { group } of message.parts) this.bundled.add(group.key);
   }
 
-  /** A vector can carry a deletion. */
   dropWaitingWrites(): void {
     for (const { message, bytes } of this.takeWaiting()) {
-      if (["events", "bundle", "vector", "short"].includes(message.kind)) this.dropped++;
+      if (mayWrite(message)) this.dropped++;
       else this.wait(message, bytes);
     }
   }

@@ -23,6 +23,8 @@ export interface ClientLookups {
   prefixes(client: Client): void;
   /** Whether messages about groups must wait until `ClientProtocol.proceed` is called. */
   mustWait(client: Client, message?: Message): boolean;
+  /** Calls `write` later, while the groups are current and no other server accepts a user's write to them. */
+  inTurn(client: Client, keys: readonly string[], write: () => void): void;
 }
 
 export interface ClientLevelsEnvironment {

@@ -19,6 +19,7 @@ import type { Message } from "../wire/messages.ts";
 import { ClientBundles } from "./bundles.ts";
 import { ClientGate } from "./gate.ts";
 import { ClientLevels, type ClientLookups } from "./levels.ts";
+import { Pacing } from "./pacing.ts";
 import { ClientPresence } from "./presence.ts";
 import { ClientWrites } from "./writes.ts";
 import { Client, type ClientEnvironment } from "./client.ts";
@@ -77,12 +78,13 @@ export class ClientProtocol {
   declare readonly downloads: Downloads;
   readonly uploads: InterruptedUploads = new InterruptedUploads();
   /** Counts the new groups and epochs of links, and the new groups of HTTP. */
-  declare readonly takeNewGroup: UserRate;
+  declare readonly takeNewGroup: UserRate<number>;
   readonly #core: CoreEnvironment;
   readonly #environment: ClientProtocolEnvironment;
   readonly #effects: ClientEffects;
   readonly #shared: ClientEnvironment;
   readonly #gate: ClientGate;
+  readonly #pacing: Pacing;
   readonly #levels: ClientLevels;
   readonly #presence: ClientPresence;
   readonly #clients = new Map<PeerId, Client>();
@@ -104,6 +106,16 @@ export class ClientProtocol {
     this.#effects = effects;
     this.downloads = new Downloads(core, () => effects.createHash());
     this.takeNewGroup = perMinute(core, core.limits.clientNewGroupsPerMinuteMax);
+    this.#pacing = new Pacing(core, {
+      guard: effects.guard,
+      lookups: effects.lookups,
+      takeNewGroup: this.takeNewGroup,
+      pause: ({ link }) => effects.pause(link),
+      serve: (client) => {
+        this.proceed(client);
+        if (this.#clientOf(client.link) === client) this.#serve(client);
+      },
+    });
     this.#shared = {
       limits: core.limits,
       heartbeatMs: environment.heartbeatMs,
@@ -192,6 +204,7 @@ export class ClientProtocol {
     this.#expireTransfers();
     this.#core.peers.selectors?.deselect(client);
     client.takeWaiting();
+    this.#pacing.take(client);
     client.levels.clear();
     for (const key of client.present.keys()) this.#presence.leave(client, key);
     this.#environment.wake();
@@ -228,7 +241,7 @@ export class ClientProtocol {
   release(): void {
     this.#uncommittedBytes = 0;
     if (this.#paused.size === 0) return;
-    for (const { link } of this.#paused) this.#effects.resume(link);
+    for (const client of this.#paused) if (!this.#pacing.holds(client)) this.#effects.resume(client.link);
     this.#paused.clear();
   }
 
@@ -237,6 +250,11 @@ export class ClientProtocol {
     if (this.#clientOf(client.link) !== client) return;
     this.#ready.add(client);
     this.#environment.wake();
+  }
+
+  /** Call several times a second: the rate limits may admit held messages again. */
+  pace(): void {
+    for (const client of this.#pacing.clients) this.#ready.add(client);
   }
 
   /** Sends a group's version vector to its clients, after a change that came without events. */
@@ -256,6 +274,7 @@ export class ClientProtocol {
     try {
       if (this.#ready.delete(client)) this.#takeWaiting(client);
       if (frame !== undefined) for (const encoded of unpackFrame(frame)) this.#receive(client, encoded);
+      this.#pacing.served(client);
     } catch (error) {
       // Whatever a stranger's bytes cause ends that link, not the process.
       this.#core.counts.framesRejected++;
@@ -266,8 +285,11 @@ export class ClientProtocol {
   }
 
   #takeWaiting(client: Client): void {
+    const wasHeld = this.#pacing.holds(client);
+    const held = this.#pacing.take(client);
     this.#compareIfDecided(client);
-    for (const { message, bytes } of client.takeWaiting()) this.#take(client, message, bytes);
+    for (const { message, bytes } of [...client.takeWaiting(), ...held]) this.#take(client, message, bytes);
+    if (wasHeld && !this.#pacing.holds(client) && !this.#paused.has(client)) this.#effects.resume(client.link);
     // Each decision that a client causes has all of them looked at again.
     client.work.charge(client.waiting.length / WAITING_PER_MESSAGE);
   }
@@ -283,8 +305,14 @@ export class ClientProtocol {
 
   #receive(client: Client, encoded: Uint8Array): void {
     if (client.dropped > DROPPED_MAX) throw new ReplicationError("LIMIT_EXCEEDED", "it keeps sending more than it may");
-    if (!client.work.take(1, this.#core.now())) return void client.dropped++;
+    const hasCredit = client.work.take(1, this.#core.now());
+    if (!hasCredit && client.user === undefined) return void client.dropped++;
     const message = decodeAnyMessage(encoded);
+    if (!hasCredit) {
+      // Writes are paced instead.
+      if (message?.kind !== "events" && message?.kind !== "bundle") return void client.dropped++;
+      client.work.charge(1);
+    }
     if (message !== undefined) this.#take(client, message, encoded.length);
   }
 
@@ -315,6 +343,7 @@ export class ClientProtocol {
         return whole === undefined ? undefined : this.#receive(client, whole);
       }
       default:
+        if (!this.#pacing.admits(client, message, bytes)) return;
         if (client.user === undefined) return client.wait(message, bytes);
         if (message.kind === "selections") {
           this.#levels.onSelections(client, message);
@@ -338,7 +367,10 @@ export class ClientProtocol {
     }
     if (client.user !== undefined) {
       // What has waited since the login of another user is not this one's.
-      if (client.lastUser !== undefined && client.lastUser !== client.user) client.dropWaitingWrites();
+      if (client.lastUser !== undefined && client.lastUser !== client.user) {
+        client.dropWaitingWrites();
+        this.#pacing.dropWrites(client);
+      }
       client.lastUser = client.user;
     }
     this.#levels.update(client, keys);

@@ -30,7 +30,12 @@ export function userRate<Meter, What>(
   };
 }
 
-export function perMinute(clock: { now(): number }, count: number): UserRate {
+/** Takes so many at once. With 0 it only asks whether one could be taken, and a negative number gives some back. */
+export function perMinute(clock: { now(): number }, count: number): UserRate<number> {
   const create = (): Bucket => new Bucket(count / MINUTE_MS, count);
-  return userRate(clock, create, (bucket, now) => bucket.take(1, now));
+  return userRate(clock, create, (bucket, now, taken) => {
+    if (!bucket.take(taken || 1, now)) return false;
+    if (taken === 0) bucket.charge(-1);
+    return true;
+  });
 }

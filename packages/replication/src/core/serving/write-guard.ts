@@ -1,12 +1,13 @@
 // Applies an application's checks and the size limit to the writes of users, whichever way they reach this member.
-import { type Actor, CrdtError, type Dot, type Stamp, type TrialOutcome } from "@coppice/crdt";
+import { type Actor, CrdtError, type Dot, type Stamp, type Trial, type TrialOutcome } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import { selectionOf } from "../directory/selections.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { Bucket } from "../peers/peer-meter.ts";
-import { type Check, type CheckedEntry, type UserWrite, reasonOf } from "../permissions/check.ts";
+import { type Check, type CheckedEntry, type UserWrite, type ValuesAfter, reasonOf } from "../permissions/check.ts";
 import { GroupSizes, isBuiltIn } from "./group-sizes.ts";
+import { TappedKeys } from "./tapped-keys.ts";
 import type { User } from "../permissions/rules.ts";
 
 export interface WriteGuardEnvironment {
@@ -14,6 +15,8 @@ export interface WriteGuardEnvironment {
   readonly groupBytesMax: number;
   /** Reports a write once its last event is stored. Undefined if the application does not listen. */
   readonly wrote: ((group: Group, write: UserWrite, event?: Dot) => void) | undefined;
+  /** Tells the application's subscribers what has changed in a group, without waiting for the end of the tick. */
+  tell?(group: Group): void;
   /** The wall clock, in Unix milliseconds. */
   now(): number;
   notice(code: string, message: string, group: GroupId): void;
@@ -44,6 +47,8 @@ export interface Hearing {
   judge(event: WrittenEvent, isIntentOnly?: boolean): Objection | undefined;
   /** What each check has seen of the last event. */
   readonly outcomes: readonly TrialOutcome[];
+  /** Whether a verdict has depended on other keys than those of its event. */
+  hasReadOthers: boolean;
 }
 
 /** How often a check may throw for one write before that counts as a refusal. */
@@ -60,6 +65,10 @@ export class WriteGuard {
   readonly #environment: WriteGuardEnvironment;
   readonly #checks: readonly (readonly [selection: string, check: Check])[];
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
+  /** Groups with subscribers that users have written since the last check. */
+  readonly #untold = new Set<Group>();
+  /** The version at which the checks have accepted a deletion. */
+  readonly #deletable = new WeakMap<GroupEngine, number>();
 
   constructor(environment: WriteGuardEnvironment) {
     this.#environment = environment;
@@ -74,6 +83,33 @@ export class WriteGuard {
 
   #covering(key: string): Check[] {
     return this.#checks.filter(([selection]) => key.startsWith(selection)).map(([, check]) => check);
+  }
+
+  /**
+   * Brings the application's tables up to date before a write to a group is checked, since a check may read them. Their
+   * subscribers may change or delete any group.
+   */
+  showAccepted(key: string, group: Group | undefined): void {
+    if (group !== undefined && group.watchers > 0 && this.covers(key)) this.#environment.tell?.(group);
+    if (this.#untold.size === 0 || !this.covers(key)) return;
+    for (const each of this.#untold) {
+      this.#untold.delete(each);
+      this.#environment.tell?.(each);
+    }
+  }
+
+  /** The mutator for the operations of a user's HTTP request. */
+  prepare(key: string, mutator: unknown): unknown {
+    return (
+      this.#covering(key)
+        .find(({ prepare }) => prepare)
+        ?.prepare?.(mutator) ?? mutator
+    );
+  }
+
+  /** Whether a check covers a group, and has not accepted the deletion of all that it holds here. */
+  protects({ key, engine }: Group): boolean {
+    return this.covers(key) && (engine === undefined || this.#deletable.get(engine) !== engine.version);
   }
 
   /** Another type would escape the checks. `existing`: the group, if it is in the epoch of the write. */
@@ -102,6 +138,7 @@ export class WriteGuard {
     const { id: group, state, vector } = engine;
     const checks = this.#covering(engine.key);
     const trials = checks.map((check) => new check.Trial(check, state, (actor) => vector.get(actor)));
+    const unique = checks.map((check, index) => check.uniqueValues?.(engine)?.update(trials[index] as Trial));
     const outcomes: TrialOutcome[] = [];
     const admits = mayBeFull ? this.sizes.admission(engine, charge) : undefined;
     let isNew = engine.isEmpty;
@@ -110,18 +147,32 @@ export class WriteGuard {
       if (admits?.(event) === false) return this.full(engine);
       for (const trial of trials) outcomes.push(trial.apply(event.delta, event, isIntentOnly));
       for (let index = 0; index < checks.length; index++) {
-        const [check, { changes, misfit }] = [checks[index] as Check, outcomes[index] as TrialOutcome];
+        const [check, trial, outcome] = [
+          checks[index] as Check,
+          trials[index] as Trial,
+          outcomes[index] as TrialOutcome,
+        ];
+        const misfit = outcome.misfit ?? (isNew ? check.judgeId?.(group) : undefined);
         if (misfit !== undefined) return { cause: "invalid", reason: misfit };
-        for (const { key, before, after } of changes) {
-          const objection = this.#ask(check, { user, group, key, before: isNew ? undefined : before, after });
+        let all: unknown[] | undefined;
+        const values: ValuesAfter = () => {
+          hearing.hasReadOthers = true;
+          return (all ??= Array.from(trial.keys(), (key) => trial.get(key)).filter((value) => value !== undefined));
+        };
+        for (const { key, before, after } of outcome.changes) {
+          const objection = this.#ask(check, { user, group, key, before: isNew ? undefined : before, after }, values);
           if (objection !== undefined) return objection;
         }
+        const reason = unique[index]?.judge(trial, outcome);
+        hearing.hasReadOthers ||= reason !== undefined;
+        if (reason !== undefined) return { cause: "invalid", reason };
       }
       isNew = false;
       return undefined;
     };
-    return {
+    const hearing: Hearing = {
       outcomes,
+      hasReadOthers: false,
       judge: (event, isIntentOnly = false) => {
         try {
           return judge(event, isIntentOnly);
@@ -130,6 +181,7 @@ export class WriteGuard {
         }
       },
     };
+    return hearing;
   }
 
   /** The deletion of a group counts as that of its value, or of each of its entries. */
@@ -145,12 +197,13 @@ export class WriteGuard {
         if (objection !== undefined) return objection;
       }
     }
+    this.#deletable.set(engine, engine.version);
     return undefined;
   }
 
-  #ask(check: Check, change: CheckedEntry<unknown>): Objection | undefined {
+  #ask(check: Check, change: CheckedEntry<unknown>, values?: ValuesAfter): Objection | undefined {
     try {
-      const reason = reasonOf(check, change);
+      const reason = reasonOf(check, change, values);
       return reason === undefined ? undefined : { cause: "invalid", reason };
     } catch (error) {
       return this.#failed(error, change.group);
@@ -177,15 +230,16 @@ export class WriteGuard {
   record<Result>(user: User, group: Group, write: () => Result, actor?: Actor): Result {
     const { wrote } = this.#environment;
     const { engine } = group;
+    if (group.watchers > 0 && this.#checks.length > 0) this.#untold.add(group);
     if (wrote === undefined || engine === undefined) return write();
     // Edits that the application has made in a document are not this user's.
     engine.settleType();
-    const [keys, { version }] = [new Set<string>(), engine];
-    engine.tap = (watched) => new TappedKeys(keys, watched);
+    const [keys, { version, tap }] = [new Set<string>(), engine];
+    engine.tap = (watched) => new TappedKeys(keys, tap?.(watched) ?? watched);
     try {
       return write();
     } finally {
-      engine.tap = undefined;
+      engine.tap = tap;
       const event = actor === undefined ? engine.issued : { actor, seq: engine.vector.get(actor) };
       if (engine.version !== version)
         wrote(group, { user, group: group.id, keys: [...keys], isDeletion: false }, event);
@@ -202,22 +256,4 @@ export function retried(judge: () => Objection | undefined): Objection | undefin
   let objection = judge();
   for (let attempt = 1; attempt < ATTEMPTS_MAX && objection?.cause === "failed"; attempt++) objection = judge();
   return objection;
-}
-
-/** Passes the keys that a type reports to two sets. */
-class TappedKeys extends Set<string> {
-  readonly #keys: Set<string>;
-  readonly #watched: Set<string> | undefined;
-
-  constructor(keys: Set<string>, watched: Set<string> | undefined) {
-    super();
-    this.#keys = keys;
-    this.#watched = watched;
-  }
-
-  override add(key: string): this {
-    this.#keys.add(key);
-    this.#watched?.add(key);
-    return this;
-  }
 }

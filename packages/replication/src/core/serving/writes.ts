@@ -11,7 +11,7 @@ import {
 } from "@coppice/crdt";
 import { decodeGroupKey, formatGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
-import { prefixOf } from "../events/run-parts.ts";
+import { divideRun, prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
 import { HeldWrites, actorsWith } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
@@ -19,10 +19,10 @@ import { PeerMeter } from "../peers/peer-meter.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
-import type { Events, GroupRef, Refusal, Vector } from "../wire/messages.ts";
-import { ClientChecks } from "./checks.ts";
+import type { Events, GroupRef, Level, Refusal, Vector } from "../wire/messages.ts";
+import { ClientChecks, type RefusedEvent } from "./checks.ts";
 import type { Client } from "./client.ts";
-import type { User } from "../permissions/rules.ts";
+import { type User, allows } from "../permissions/rules.ts";
 import type { WriteGuard } from "./write-guard.ts";
 import { shortenFrontier } from "./frontier.ts";
 import { type UserRate, userRate } from "./user-rates.ts";
@@ -41,7 +41,7 @@ type Objection = Pick<Refusal, "cause" | "reason" | "bytesMax">;
 export interface ClientWritesEnvironment extends SyncParts {
   readonly confirmations: Confirmations;
   readonly guard: WriteGuard;
-  readonly takeNewGroup: UserRate;
+  readonly takeNewGroup: UserRate<number>;
   mayWrite(): boolean;
   isKnownType(name: string): boolean;
   /** Raises a notice about a client, unless there were many just now. */
@@ -49,8 +49,8 @@ export interface ClientWritesEnvironment extends SyncParts {
 }
 
 /**
- * Takes the events and deletions of clients. What can never count is answered with `refused`. What comes too early or too
- * fast is dropped, and the client sends it again: nothing of a client is kept pending, where it would outlive its right.
+ * Takes the events and deletions of clients. What can never count is answered with `refused`. What comes too early
+ * is dropped, and the client sends it again: nothing of a client is kept pending, where it would outlive its right.
  */
 export class ClientWrites {
   readonly #core: CoreEnvironment;
@@ -78,7 +78,7 @@ export class ClientWrites {
       return false;
     }
     const { guard } = this.#environment;
-    const user = userOf(client);
+    const user = userOf(client, ref.key, "delete");
     const ended = group?.isEmpty === false ? group.engine : undefined;
     const objection =
       (isAlive ? guard.judgeType(ref.key, ref.type, undefined) : undefined) ??
@@ -118,12 +118,12 @@ export class ClientWrites {
       if (this.#core.storage.failure !== undefined) return;
       const objection = this.objection(known, ref, run);
       if (objection !== undefined) return this.refuseEvent(client, ref, { actor: run.actor, seq: seq + 1 }, objection);
-      if (client.events.judge(run.count, seq === 0 ? run.actor : undefined, this.#core.now()) !== "take") return;
       if (seq === 0 && !this.mayAddActor(client, run.actor)) return;
+      client.events.charge(run.count);
     }
     const group = known ?? (this.mayCreate(client) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
-    const user = userOf(client);
-    if (group !== undefined) this.#core.load(group, () => this.#check(client, user, group, message, run));
+    const user = userOf(client, ref.key);
+    if (group !== undefined) this.#core.load(group, () => this.#checkInTurn(client, user, group, message, run));
   }
 
   objection(group: Group | undefined, ref: GroupRef, run: Run): Objection | undefined {
@@ -166,23 +166,50 @@ export class ClientWrites {
     return true;
   }
 
+  /** A check can read a group that the application has open. Each event is then applied before the next is judged. */
+  #checkInTurn(client: Client, user: User, group: Group, message: Events, run: Run): void {
+    const { guard, confirmations } = this.#environment;
+    if (run.count === 1 || group.handles === 0 || !guard.covers(group.key))
+      return this.#check(client, user, group, message, run);
+    const { engine } = group;
+    const unanswered: Events = { ...message, wants: "nothing" };
+    let applied: Run | undefined;
+    let refused: RefusedEvent | undefined;
+    for (const single of divideRun(run, 0)) {
+      if (engine === undefined || group.engine !== engine || client.user === undefined) return;
+      refused = this.checks.judge(client, user, engine, single);
+      if (refused === undefined) this.apply(client, user, group, unanswered, single);
+      if (!engine.vector.covers(single.actor, single.lastSeq)) break;
+      applied = single;
+      if (single.lastSeq < run.lastSeq) guard.showAccepted(group.key, group);
+    }
+    if (applied !== undefined && message.wants !== "nothing")
+      confirmations.answer(client, group, applied, message.wants === "durable");
+    if (refused !== undefined) this.refuseRun(client, group, message.group, run, refused);
+  }
+
   /** Applies the events of a run up to the first that is refused. */
   #check(client: Client, user: User, group: Group, message: Events, run: Run, mayRepeat = true): void {
     const before = group.vector.get(run.actor);
     const refused = group.engine && this.checks.judge(client, user, group.engine, run);
     const accepted = refused === undefined ? run : prefixOf(run, refused.seq - 1);
     if (accepted !== undefined) this.apply(client, user, group, message, accepted);
-    if (refused === undefined || refused.cause === "failed") return;
-    const { cause, reason, bytesMax } = refused;
+    if (refused === undefined) return;
     // The applied events may have made room in a document. Only once, because each look encodes it.
-    if (mayRepeat && bytesMax !== undefined && group.vector.get(run.actor) > before)
+    if (mayRepeat && refused.bytesMax !== undefined && group.vector.get(run.actor) > before)
       return this.#check(client, user, group, message, run, false);
-    this.refuseEvent(client, message.group, refused, { cause, reason, bytesMax });
-    if (client.user === user.id) this.lookAhead(client, group, message.group, run);
+    this.refuseRun(client, group, message.group, run, refused);
+  }
+
+  refuseRun(client: Client, group: Group, ref: GroupRef, run: Run, refused: RefusedEvent): void {
+    const { cause, reason, bytesMax } = refused;
+    if (cause === "failed") return;
+    this.refuseEvent(client, ref, refused, { cause, reason, bytesMax });
+    if (client.user !== undefined) this.lookAhead(client, group, ref, run);
   }
 
   lookAhead(client: Client, group: Group, ref: GroupRef, run: Run): void {
-    for (const refused of this.checks.lookAhead(client, userOf(client), group, run, this.#core.now()))
+    for (const refused of this.checks.lookAhead(client, userOf(client, ref.key), group, run))
       this.refuseEvent(client, ref, refused, { cause: "invalid", reason: refused.reason });
   }
 
@@ -211,19 +238,21 @@ export class ClientWrites {
 
   #refuse(client: Client, { key }: GroupRef, reason: string): void {
     client.tell({ kind: "access", level: "refused", selection: key });
-    this.#environment.guard.refused(client.user ?? "", decodeGroupKey(key), reason);
-    const what = `a write of user ${JSON.stringify(client.user)} to group ${formatGroupId(decodeGroupKey(key))}`;
+    const user = client.user === undefined ? "" : userOf(client, key).id;
+    this.#environment.guard.refused(user, decodeGroupKey(key), reason);
+    const what = `a write of user ${JSON.stringify(user)} to group ${formatGroupId(decodeGroupKey(key))}`;
     this.#environment.notice("WRITE_REFUSED", `refused ${what}: ${reason}`, client);
   }
 
   mayCreate(client: Client): boolean {
-    if (this.#environment.takeNewGroup(client.login.rights)) return true;
+    if (this.#environment.takeNewGroup(client.login.rights, 1)) return true;
     const message = `user ${JSON.stringify(client.user)} creates groups too quickly (clientNewGroupsPerMinuteMax); the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
     return false;
   }
 
   mayAddActor(client: Client, actor: Actor): boolean {
+    if (client.actors.judge(0, actor, this.#core.now()) !== "take") return false;
     if (this.#takeActor(client.login.rights, actor)) return true;
     const message = `user ${JSON.stringify(client.user)} writes from too many new pages (clientNewActorsPerMinuteMax); the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
@@ -231,9 +260,10 @@ export class ClientWrites {
   }
 }
 
-/** The gate passes only the messages of identified clients. */
-export function userOf({ login }: Client): User {
-  const [first] = login.rights;
+/** The author of a write: the user of the first credential that permits it. The gate passes only identified clients. */
+export function userOf({ login: { rights } }: Client, key: string, needed: Level = "write"): User {
+  const first =
+    rights.length === 1 ? rights[0] : (rights.find((each) => allows(each.levelOf(key) ?? "none", needed)) ?? rights[0]);
   if (first === undefined) throw new TypeError("a client without a user has passed the gate");
   return first.user;
 }

@@ -50,15 +50,22 @@ export async function countGroups({ node, fleet }: RouteContext): Promise<Readon
   return fleet === undefined ? node.countGroups() : await fleet.countGroups();
 }
 
-/** Runs a change that checks its conditions. Of two that expect the same state only one may pass, also at different servers. */
+/**
+ * Runs a change that checks its conditions. Of two that expect the same state only one may pass, also at different servers.
+ *
+ * @param checked what the application's checks will judge. A deletion does not follow its check at once, so it runs alone
+ */
 export function conditionally<R>(
   { fleet }: RouteContext,
   id: GroupId,
   headers: ConditionHeaders,
   change: () => Promise<R>,
+  checked?: "write" | "deletion",
 ): Promise<R> {
   const isConditional = headers["if-match"] !== undefined || headers["if-none-match"] !== undefined;
-  return fleet !== undefined && isConditional ? fleet.exclusively(id, change) : change();
+  if (fleet === undefined) return change();
+  if (isConditional || checked === "deletion") return fleet.exclusively(id, change);
+  return checked === "write" ? fleet.inTurn(id, change) : change();
 }
 
 /** Runs a wait that ends when a closing server waits no longer, or the time is over: then with `TIMEOUT`. */

@@ -105,9 +105,9 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
       },
     },
     async ({ params, headers, grant }, reply) => {
-      await conditionally(context, parseGroupId(params.id), headers, () =>
-        deleteGroup(context, params.id, headers, grant),
-      );
+      const id = parseGroupId(params.id);
+      const checked = context.userWrites.isChecked(grant.user, id) ? "deletion" : undefined;
+      await conditionally(context, id, headers, () => deleteGroup(context, params.id, headers, grant), checked);
       return reply.code(204).send();
     },
   );

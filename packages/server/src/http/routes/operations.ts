@@ -146,8 +146,12 @@ export function operationRoutes(app: FastifyInstance, context: RouteContext): vo
         if (former !== undefined) void reply.header("idempotent-replayed", "true");
         const { sessionToken, ...answer } =
           former === undefined
-            ? await conditionally(context, id, headers, () =>
-                perform(context, id, body, headers, { user: grant.user, claim }),
+            ? await conditionally(
+                context,
+                id,
+                headers,
+                () => perform(context, id, body, headers, { user: grant.user, claim }),
+                context.userWrites.isChecked(grant.user, id) ? "write" : undefined,
               )
             : await replay(context, keys, id, body, former);
         // A replay reads the value after its wait, and the right may have ended by then.
@@ -247,8 +251,8 @@ async function mutate(
   { user, claim }: Author,
 ): Promise<Answer> {
   const before = claim === undefined ? undefined : replica.digest();
-  const write = context.userWrites.operate(user, replica, run, () =>
-    replica.mutate(run, waitOf(context, request, signal)),
+  const write = context.userWrites.operate(user, replica, run, (prepared) =>
+    replica.mutate(prepared, waitOf(context, request, signal)),
   );
   // Read before waiting: the answer is about these operations and not about what others did meanwhile.
   const outcome = { results: write.result, digest: replica.digest(), sessionToken: sessionTokenOf(write) };

@@ -86,6 +86,22 @@ export class FleetServer {
     }
   }
 
+  /** Runs a checked `change` on the current state of a group, while no other server runs one. */
+  inTurn<Result>(id: GroupId, change: () => Promise<Result>): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      // Only the wait has a deadline: a change that has begun reports its own outcome.
+      const wait = (signal: AbortSignal): Promise<void> =>
+        new Promise((begun, failed) => {
+          const write = async (): Promise<void> => {
+            begun();
+            if (!signal.aborted) await change().then(resolve, reject);
+          };
+          this.#fleet.inTurn(encodeGroupId(id), write).catch(failed);
+        });
+      this.#within(WAIT_MS, (signal) => abortable(wait(signal), signal)).catch(reject);
+    });
+  }
+
   /** Calls `fn` when users must connect again, until the gateway has closed. */
   onInterrupted(fn: () => void): void {
     this.#stops.push(this.#fleet.onInterrupted(fn));

@@ -10,7 +10,7 @@ import { rateLimited } from "./rate-limited.ts";
 /** The grants of the requests that are open, so that `recheckAccess` reaches them. */
 export class Users {
   readonly #access: AccessControl;
-  readonly #countNewGroup: (user: User) => void;
+  readonly #countNewGroup: (user: User, reply: FastifyReply) => void;
   readonly #open = new Set<UserGrant>();
   readonly close: () => void;
 
@@ -18,8 +18,11 @@ export class Users {
     const internals = new NodeInternals(node);
     const [take, waitMs] = [internals.newGroupRate(), 60_000 / internals.limits.clientNewGroupsPerMinuteMax];
     this.#access = internals.access;
-    this.#countNewGroup = (user) => {
-      if (!take([{ user }])) throw rateLimited("too many new groups of this user", waitMs);
+    this.#countNewGroup = (user, { request, raw }) => {
+      if (!take([{ user }], 1)) throw rateLimited("too many new groups of this user", waitMs);
+      // A refused request has created nothing.
+      if (request.method === "POST")
+        raw.once("finish", () => raw.statusCode >= 400 && raw.statusCode < 500 && take([{ user }], -1));
     };
     this.close = this.#access.onRecheck((user, prefix) => {
       for (const grant of this.#open) if (user === "" || grant.user.id === user) grant.recheck(prefix);
@@ -45,7 +48,7 @@ export class Users {
       access: this.#access,
       isConnected: () => !socket.destroyed,
       closed: () => void this.#open.delete(grant),
-      countNewGroup: () => this.#countNewGroup(user),
+      countNewGroup: () => this.#countNewGroup(user, reply),
     });
     this.#open.add(grant);
     reply.raw.once("close", () => grant.close());

@@ -1,0 +1,139 @@
+// Holds back the messages of a client whose next write has to wait: for a rate limit, or for its turn in a fleet.
+import type { CoreEnvironment } from "../peers/core-environment.ts";
+import { allows } from "../permissions/rules.ts";
+import type { GroupRef, Message } from "../wire/messages.ts";
+import { type Client, type WaitingMessage, mayWrite } from "./client.ts";
+import type { ClientLookups } from "./levels.ts";
+import type { UserRate } from "./user-rates.ts";
+import type { WriteGuard } from "./write-guard.ts";
+
+/** Each costs a statement, and the first stays locked until the last is. */
+const TURN_GROUPS_MAX = 32;
+/** Below this rate, one new group would hold up the client's other groups for seconds. */
+const PACED_GROUPS_PER_MINUTE_MIN = 60;
+/** How long writes are held for room among the waiting messages. A decision that never comes must not block the link. */
+const ROOM_MS = 2000;
+/** A paused transport may still deliver what it has read. */
+const HELD_MAX = 100_000;
+
+export interface PacingEnvironment {
+  readonly guard: WriteGuard;
+  readonly lookups: ClientLookups | undefined;
+  readonly takeNewGroup: UserRate<number>;
+  pause(client: Client): void;
+  /** Passes the held messages of a client to `admits` again, at once. */
+  serve(client: Client): void;
+}
+
+/**
+ * The link is paused meanwhile, so its flow control stops the sender and tells it when to continue. The messages keep their
+ * order: to a client of any release this is a slow network.
+ */
+export class Pacing {
+  readonly #core: CoreEnvironment;
+  readonly #environment: PacingEnvironment;
+  readonly #held = new Map<Client, WaitingMessage[]>();
+  /** The groups that each client may write now; empty while it waits for its turn. */
+  readonly #turns = new WeakMap<Client, readonly string[]>();
+  readonly #needsTurn = new WeakSet<Client>();
+  readonly #fullSince = new WeakMap<Client, number>();
+
+  constructor(core: CoreEnvironment, environment: PacingEnvironment) {
+    this.#core = core;
+    this.#environment = environment;
+  }
+
+  get clients(): Iterable<Client> {
+    return this.#held.keys();
+  }
+
+  holds(client: Client): boolean {
+    return this.#held.has(client);
+  }
+
+  /** Whether a message may be handled now. If not, it is held. */
+  admits(client: Client, message: Message, bytes: number): boolean {
+    const held = this.#held.get(client);
+    if (held === undefined && !this.#mustWait(client, message)) return true;
+    if (held === undefined) {
+      this.#held.set(client, [{ message, bytes }]);
+      this.#environment.pause(client);
+    } else if (held.length < HELD_MAX) held.push({ message, bytes });
+    else client.dropped++;
+    return false;
+  }
+
+  take(client: Client): readonly WaitingMessage[] {
+    const held = this.#held.get(client) ?? [];
+    this.#held.delete(client);
+    return held;
+  }
+
+  /** See `Client.dropWaitingWrites`. */
+  dropWrites(client: Client): void {
+    const held = this.#held.get(client);
+    if (held === undefined) return;
+    const kept = held.filter(({ message }) => !mayWrite(message));
+    client.dropped += held.length - kept.length;
+    this.#held.set(client, kept);
+  }
+
+  #mustWait(client: Client, message: Message): boolean {
+    if (client.user === undefined || !mayWrite(message)) return false;
+    const { guard, lookups, takeNewGroup } = this.#environment;
+    const { groups, limits } = this.#core;
+    const now = this.#core.now();
+    const hasEvents = message.kind === "events" || message.kind === "bundle";
+    if (hasEvents && (!client.events.take(0, now) || !client.work.take(0, now) || this.#awaitsRoom(client, now)))
+      return true;
+    const keys = this.#written(client, message);
+    const isPaced = limits.clientNewGroupsPerMinuteMax >= PACED_GROUPS_PER_MINUTE_MIN;
+    if (isPaced && keys.some((key) => !groups.has(key)) && !takeNewGroup(client.login.rights, 0)) return true;
+    const turn = this.#turns.get(client);
+    if (lookups !== undefined && keys.some((key) => guard.covers(key) && turn?.includes(key) !== true)) {
+      this.#needsTurn.add(client);
+      return true;
+    }
+    for (const key of keys) guard.showAccepted(key, groups.get(key));
+    return false;
+  }
+
+  #awaitsRoom(client: Client, now: number): boolean {
+    if (!client.isWaitingFull) return false;
+    const since = this.#fullSince.get(client) ?? now;
+    this.#fullSince.set(client, since);
+    return now - since < ROOM_MS;
+  }
+
+  /** The keys of the groups that a message would change. */
+  #written(client: Client, message: Message): string[] {
+    let refs: readonly GroupRef[] = [];
+    if (message.kind === "events") refs = [message.group];
+    else if (message.kind === "bundle") refs = message.parts.map(({ group }) => group);
+    else if (message.kind === "vector" || message.kind === "short")
+      refs = [message.group].filter(({ key, epoch }) => epoch > (this.#core.groups.get(key)?.epoch ?? 1));
+    return refs.map(({ key }) => key).filter((key) => allows(client.levels.get(key) ?? "none", "write"));
+  }
+
+  /** Call after the messages of a frame, so that one turn serves them all. */
+  served(client: Client): void {
+    if (!client.isWaitingFull) this.#fullSince.delete(client);
+    if (this.#turns.has(client) || !this.#needsTurn.delete(client)) return;
+    const { guard, lookups } = this.#environment;
+    const wanted = new Set<string>();
+    for (const { message } of this.#held.get(client) ?? []) {
+      if (wanted.size >= TURN_GROUPS_MAX) break;
+      for (const key of this.#written(client, message)) if (guard.covers(key)) wanted.add(key);
+    }
+    if (wanted.size === 0) return;
+    const keys = [...wanted];
+    this.#turns.set(client, []);
+    lookups?.inTurn(client, keys, () => {
+      this.#needsTurn.delete(client);
+      this.#turns.set(client, keys);
+      this.#environment.serve(client);
+      this.#turns.delete(client);
+      this.served(client);
+    });
+  }
+}
