@@ -9,7 +9,7 @@ import { installPeers } from "./peers/install.ts";
 import { disk, lateJoiner, restart } from "./peers/many-maps.ts";
 import { reconnection } from "./peers/reconnection.ts";
 import { OURS, PEERS, type SystemName } from "./peers/system.ts";
-import { burst, latency } from "./peers/writes.ts";
+import { burst, importing, latency } from "./peers/writes.ts";
 import { SECTION_OPTIONS, choose, runSections } from "./replication/sections.ts";
 
 const known: SystemName[] = [...OURS, ...PEERS];
@@ -26,6 +26,7 @@ installPeers();
 await runSections(
   new Map([
     ["burst", () => burst(systems())],
+    ["import", () => importing(systems())],
     ["large-joiner", () => lateJoiner(systems(), { maps: 1, keys: 10_000 })],
     ["late-joiner", () => lateJoiner(systems(), { maps: 1_000, keys: 10 })],
     // Not y-websocket: it would still be closing the thousand sockets of the client before.

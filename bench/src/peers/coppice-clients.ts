@@ -14,8 +14,6 @@ export const system: System = {
       clients,
       access: { identify: (id) => ({ id, rules: { write: [[DOMAIN]] } }) },
       publish: "at-once",
-      // No other system limits the rate of a client.
-      limits: { clientEventsPerSecondMax: 1_000_000 },
     });
     const server = createServer();
     await once(server.listen(0, "127.0.0.1"), "listening");

@@ -114,6 +114,22 @@ answerCommands({
     return startNs;
   },
 
+  /** Creates maps at a client; answers when it began. */
+  async importAll({ ids, keys }: Contents) {
+    const startNs = nowNs();
+    const fill = async (id: string, index: number): Promise<void> =>
+      (await client.open(id)).set(Array.from({ length: keys }, (_, key) => [`key${key}`, valueOf(index, key)]));
+    await Promise.all(ids.map(fill));
+    return startNs;
+  },
+  /** Answers when the host has read them. It opens the others only once the last is there, so the client creates them. */
+  async imported(contents: Contents) {
+    const last = await host.open(contents.ids.at(-1) ?? "");
+    while (last.get("key0") === undefined) await sleep(1);
+    await readAll(host, contents);
+    return nowNs();
+  },
+
   /** Resident bytes, which have those of WebAssembly and of native code, after garbage was collected. */
   async memory() {
     // This kind of collection also gives free pages back to the system, as an idle process does after a while.

@@ -53,3 +53,20 @@ export async function burst(names: readonly SystemName[]): Promise<Figure[]> {
     median,
   );
 }
+
+/** A client creates many maps. Not for automerge-repo, which chooses the ids itself. */
+export async function importing(names: readonly SystemName[]): Promise<Figure[]> {
+  const contents = { ids: Array.from({ length: 1000 }, (_, index) => `imported-${index}`), keys: 10 };
+  const able = names.filter((name) => name !== "automerge-repo");
+  const results = await inTurns(able, 3, async (name, cluster) => async () => {
+    const hosted = await cluster.host(name, { maps: 1, keys: 1 });
+    const { client } = await cluster.join(name, hosted);
+    const [endNs, startNs] = await Promise.all([
+      hosted.host.ask<number>("imported", contents),
+      client.ask<number>("importAll", contents),
+    ]);
+    await Promise.all([client.kill(), hosted.host.kill()]);
+    return (endNs - startNs) / 1e6;
+  });
+  return compare({ name: `a client imports ${contents.ids.length} maps`, unit: "ms", ratio: 1 }, results, median);
+}

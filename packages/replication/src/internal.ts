@@ -137,4 +137,5 @@ export function stateOf(replica: Replica<unknown, unknown>): unknown {
     .engine()
     .value({ ...replica.type, value: (state: unknown) => state });
 }
-export { uniqueValues } from "./core/serving/unique-values.ts";
+export { uniqueValues } from "./core/permissions/unique-values.ts";
+export type { Accounts } from "./member/accounts/accounts.ts";

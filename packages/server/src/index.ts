@@ -222,6 +222,7 @@ export {
   restoreAt,
   type RestoreOptions,
   type RestoreStep,
+  type Budget,
   type Rules,
   type Schedule,
   SESSION_TOKEN_BYTES_MAX,

@@ -102,12 +102,18 @@ export class AccessControl {
   }
 }
 
-function checkUser({ id, expiresAt, rules }: User): void {
+function checkUser({ id, expiresAt, rules, budget }: User): void {
   if (typeof id !== "string" || id === "" || id.length > USER_ID_LENGTH_MAX || !id.isWellFormed()) {
     throw new TypeError(`a user's id must be a string of 1 to ${USER_ID_LENGTH_MAX} characters`);
   }
   if (expiresAt !== undefined && (typeof expiresAt !== "number" || Number.isNaN(expiresAt))) {
     throw new TypeError("a user's expiresAt must be a number of Unix milliseconds");
+  }
+  // A released program may return its own data under this name.
+  for (const name of ["bytesMax", "groupsMax", "connectionsMax", "watchersMax", "keptBytesMax"] as const) {
+    const max = budget?.[name] ?? 0;
+    if (typeof max !== "number" || !(max >= 0))
+      throw new TypeError(`a user's budget.${name} must be a number of 0 or more`);
   }
   void new CompiledRules(rules);
 }

@@ -77,6 +77,8 @@ export interface Limits {
    * eighth. Members are not limited. Default 256 MiB.
    */
   readonly userGroupBytesMax: number;
+  /** The bytes that one user may store, unless `identify` returns a `budget`. Default 16 GiB. */
+  readonly userBytesMax: number;
 }
 
 /** The default of each limit. */
@@ -104,6 +106,7 @@ export const DEFAULT_LIMITS: Limits = {
   resumeBytesMax: 256 * 1024 * 1024,
   clientsUnidentifiedMax: 1000,
   userGroupBytesMax: 256 * 1024 * 1024,
+  userBytesMax: 2 ** 34,
 };
 
 /** How much memory the recent runs of a group may take. */

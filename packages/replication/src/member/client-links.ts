@@ -37,7 +37,7 @@ export async function serveClients(
   transport: Transport,
 ): Promise<TransportEvents> {
   const { core, traffic } = driver;
-  const { access, members, fleet, guard } = services;
+  const { access, members, fleet, guard, accounts } = services;
   access.shares = await Shares.open({
     storage: driver.storage,
     rows: fleet?.shareRows,
@@ -60,6 +60,7 @@ export async function serveClients(
     // Another server may just have made or revoked the credential.
     if (fleet !== undefined) await fleet.round();
     const user = await access.identify(credential, peer);
+    if (user !== undefined && accounts?.link(user, peer) === false) return "unavailable";
     if (fleet !== undefined && user !== undefined) await fleet.claimClient(peer);
     return user ?? "refused";
   };
@@ -92,7 +93,10 @@ export async function serveClients(
   );
   return {
     linkUp: (link) => clients.linkUp(link),
-    linkDown: (link) => clients.linkDown(link),
+    linkDown: (link) => {
+      clients.linkDown(link);
+      accounts?.unlink(link.peer);
+    },
     frame: (link, bytes) => {
       traffic.framesIn++;
       traffic.bytesIn += bytes.length;

@@ -1,6 +1,7 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
 import { type NodeRecord } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
+import { openAccounts } from "#accounts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
 import { LocalRole } from "../node/local-role.ts";
@@ -41,6 +42,7 @@ export class MemberRole extends LocalRole {
     // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
     if (this.#services.fleet === undefined)
       this.#saveMembers = await keepKnownMembers(this.driver, this.#services.members.collection, former);
+    this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
     await super.start(former, signal);
     const { options, subscriptions } = this.driver;
     if (options.clients !== undefined) {
@@ -72,6 +74,7 @@ export class MemberRole extends LocalRole {
 
   protected override async saveFiles(): Promise<void> {
     await this.#saveMembers?.();
+    await this.#services.accounts?.ledger.close();
   }
 
   protected override knownAddresses(former: readonly string[]): readonly string[] {

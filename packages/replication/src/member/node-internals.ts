@@ -49,7 +49,11 @@ export class NodeInternals {
     const { core, options, storage } = this.#driver;
     withLookups(this.#services.storage);
     this.access = this.#services.access;
-    this.userWrites = this.#services.userWrites ??= new UserWrites(this.#driver, this.#services.guard);
+    this.userWrites = this.#services.userWrites ??= new UserWrites(
+      this.#driver,
+      this.#services.guard,
+      this.#services.accounts,
+    );
     this.receipts = this.#services.receipts ??= new Receipts(core, storage, (name) => this.fleet?.releaseReceipt(name));
     this.fleet = this.#services.fleet;
     this.limits = options.limits;

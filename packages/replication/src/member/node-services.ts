@@ -9,6 +9,7 @@ import {
 } from "@coppice/storage";
 // For the order, see `index.ts`.
 import { AccessControl } from "../access/access-control.ts";
+import type { Accounts } from "./accounts/accounts.ts";
 import { ContentChecksums } from "./content-checksums.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol } from "../core/member-protocol.ts";
@@ -35,6 +36,7 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly checksums: ContentChecksums;
   declare readonly access: AccessControl;
   declare readonly guard: WriteGuard;
+  declare accounts: Accounts | undefined;
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
   receipts: Receipts | undefined;
   userWrites: UserWrites | undefined;

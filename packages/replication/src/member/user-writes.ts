@@ -1,6 +1,7 @@
 // The writes that a gateway makes for users: over HTTP, and from editors.
 import type { AnyCrdtType, Transaction } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
+import type { Accounts } from "./accounts/accounts.ts";
 import type { User } from "../core/permissions/rules.ts";
 import { type Objection, type WriteGuard, type WrittenEvent, retried } from "../core/serving/write-guard.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -13,14 +14,19 @@ import { Replica } from "../replica/replica.ts";
 type AnyReplica = Replica<unknown, unknown, unknown>;
 
 const NOTICES_BURST = 20;
+/** The default limit of a body. A larger request is charged in full, so it can exceed a budget only once. */
+const REQUEST_BYTES = 1 << 20;
 
 /** Without a user, as for the tokens of operators, nothing is checked or reported. Refusals throw `WRITE_REFUSED`. */
 export class UserWrites {
   readonly guard: WriteGuard;
+  /** Undefined for a node without users. */
+  readonly accounts: Accounts | undefined;
   readonly #driver: Driver;
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
 
-  constructor(driver: Driver, guard: WriteGuard) {
+  constructor(driver: Driver, guard: WriteGuard, accounts: Accounts | undefined) {
+    this.accounts = accounts;
     this.#driver = driver;
     this.guard = guard;
   }
@@ -51,11 +57,21 @@ export class UserWrites {
     const { userGroupBytesMax, clientMessageBytesMax } = this.#driver.options.limits;
     // The mutators of a document change it for good, so its size is judged without the write.
     if (engine.isDocument) return this.edit(user, replica, 1, () => write(fn));
-    const needsHearing = guard.covers(engine.key) || engine.bytes + clientMessageBytesMax > userGroupBytesMax;
+    const needsHearing =
+      guard.covers(engine.key) ||
+      engine.bytes + clientMessageBytesMax > userGroupBytesMax ||
+      this.accounts?.isTight(user, REQUEST_BYTES) === true;
     const event = needsHearing ? rehearse(engine, replica.type, prepared) : undefined;
     const objection = event && retried(() => guard.hear(user, engine, true).judge(event));
     this.#raise(user, replica.id, objection);
-    return guard.record(user, group, () => write(prepared));
+    if (event !== undefined) this.accounts?.charge(user, engine, event.delta.length, [event]);
+    const charged = (mutator: unknown): Results => {
+      const results = prepared(mutator);
+      const [bytes] = engine.eventBytes;
+      if (event === undefined && bytes > 0) this.accounts?.charge(user, engine, bytes);
+      return results;
+    };
+    return guard.record(user, group, () => write(charged));
   }
 
   /** Calls `write`, which adds an update of so many bytes to a document, if there is room. */
@@ -63,7 +79,11 @@ export class UserWrites {
     if (user === undefined) return write();
     const engine = this.#engineFor(user, replica);
     if (bytes > 0 && !this.guard.sizes.hasRoom(engine, bytes)) this.#raise(user, replica.id, this.guard.full(engine));
-    return this.guard.record(user, known(this.#driver, replica.id), write);
+    if (bytes > 0) this.#raise(user, replica.id, this.accounts?.judge(user, engine, bytes));
+    const { version } = engine;
+    const result = this.guard.record(user, known(this.#driver, replica.id), write);
+    if (engine.version !== version) this.accounts?.charge(user, engine, bytes);
+    return result;
   }
 
   #engineFor(user: User, replica: AnyReplica): GroupEngine {

@@ -61,6 +61,8 @@ import { snapshotRoutes } from "./routes/snapshots.ts";
 import { socketRoutes } from "./routes/socket.ts";
 import { statusRoutes } from "./routes/status.ts";
 import { tokenRoutes } from "./routes/tokens.ts";
+import { UserBudgets } from "./server/user-budgets.ts";
+import { accountRoutes } from "./routes/accounts.ts";
 import { typeRoutes } from "./routes/types.ts";
 import { verificationRoutes } from "./routes/verifications.ts";
 import { viewRoutes } from "./routes/views.ts";
@@ -288,6 +290,7 @@ export async function startGateway(options: GatewayOptions | ClientGatewayOption
   const origins = new Set(options.allowOrigins?.map(comparedOrigin));
   const guarding = { node: options.node, adminGroups, limits, scheme, hosts, origins } as const;
   const { fleet, tokens, sessions } = await guard(app, guarding, given, ends.closed.signal);
+  const { userWrites } = new NodeInternals(options.node);
   const context: RouteContext = {
     node: options.node,
     members: options.members,
@@ -297,9 +300,10 @@ export async function startGateway(options: GatewayOptions | ClientGatewayOption
     closing: ends.closing.signal,
     closed: ends.closed.signal,
     limits,
-    watchers: new ConcurrencyLimit(limits.watchersMax, "watchers"),
+    watchers: new ConcurrencyLimit(limits.watchersMax, "watchers", userWrites.accounts),
     waitMsMax: options.waitMsMax ?? 60_000,
-    userWrites: new NodeInternals(options.node).userWrites,
+    userWrites,
+    budgets: userWrites.accounts && new UserBudgets(app, userWrites.accounts, limits.bodyBytesMax),
   };
   const readiness = addReadiness(app, options);
   addRoutes(app, context, readiness, options);
@@ -405,6 +409,7 @@ function addRoutes(
   statusRoutes(app, context);
   groupRoutes(app, context);
   typeRoutes(app, context);
+  accountRoutes(app, context);
   domainRoutes(app, context);
   operationRoutes(app, context);
   presenceRoutes(app, context);

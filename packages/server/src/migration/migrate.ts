@@ -40,6 +40,7 @@ export const SECRETS: readonly string[] = [
   "pairing",
   "pins",
   "shares",
+  ...Array.from({ length: 8 }, (_, index) => `usage-${index}`),
 ];
 
 /**

@@ -2,7 +2,7 @@
 import type { Trial, TrialSubject } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import type { GroupEngine } from "../group/engine.ts";
-import type { UniqueValues } from "../serving/unique-values.ts";
+import type { UniqueValues } from "./unique-values.ts";
 import type { User } from "./rules.ts";
 
 /** A change that a user asks for. */

@@ -9,6 +9,20 @@ import { LEVELS, type Level } from "../wire/messages.ts";
  */
 export type Rules = { readonly [level in Exclude<Level, "none">]?: readonly GroupId[] };
 
+/** What one account may use, by links and HTTP together. Each is a number from 0 to `Infinity`. */
+export interface Budget {
+  /** The bytes that the user has stored. Default: `limits.userBytesMax`. */
+  readonly bytesMax?: number | undefined;
+  /** The existing groups that the user has written to. Default 250 000. */
+  readonly groupsMax?: number | undefined;
+  /** Links, WebSockets and open requests at one server. Default 5 000. */
+  readonly connectionsMax?: number | undefined;
+  /** Watches and documents open in editors at one server. Default: half of the gateway's `watchersMax`. */
+  readonly watchersMax?: number | undefined;
+  /** The bytes of results that are kept for idempotency keys. Default: as `bytesMax`. */
+  readonly keptBytesMax?: number | undefined;
+}
+
 /** The user that a credential identifies. */
 export interface User {
   /** The application's name for the user, of 1 to 256 characters. Readers of a group see it in presence and broadcasts. */
@@ -17,6 +31,8 @@ export interface User {
   readonly rules?: Rules | undefined;
   /** When the credential expires, in Unix milliseconds. Default: never. */
   readonly expiresAt?: number | undefined;
+  /** Overrides the default budget. */
+  readonly budget?: Budget | undefined;
   /** Any other data for `decide`. */
   readonly claims?: Readonly<Record<string, unknown>> | undefined;
 }

@@ -51,7 +51,7 @@ export class GroupSizes {
     const max = this.#bytesMax;
     if (bytes > max) return false;
     if (this.seemsToFit(engine, bytes)) return true;
-    const size = this.#measure(engine, charge);
+    const size = this.measure(engine, charge);
     return size + bytes <= max * (size <= max ? 1 + TOLERANCE : 1);
   }
 
@@ -84,11 +84,11 @@ export class GroupSizes {
       if (added > Math.min(METADATA_BYTES_MAX, event.delta.length / 2)) return this.hasRoom(engine, total, charge);
       // Metadata has a tolerance of its own, so that a full group stays editable and still bounded.
       const room = this.#bytesMax * (1 + 2 * TOLERANCE) - total;
-      return engine.bytes <= room || this.#measure(engine, charge) <= room;
+      return engine.bytes <= room || this.measure(engine, charge) <= room;
     };
   }
 
-  #measure(engine: GroupEngine, charge: ((bytes: number) => void) | undefined): number {
+  measure(engine: GroupEngine, charge?: (bytes: number) => void): number {
     let measured = this.#measured.get(engine);
     if (measured?.version !== engine.version) {
       measured = { version: engine.version, bytes: engine.snapshot()?.body.length ?? engine.bytes };

@@ -6,6 +6,7 @@ import { type Client, type WaitingMessage, mayWrite } from "./client.ts";
 import type { ClientLookups } from "./levels.ts";
 import type { UserRate } from "./user-rates.ts";
 import type { WriteGuard } from "./write-guard.ts";
+import { userOf } from "./writes.ts";
 
 /** Each costs a statement, and the first stays locked until the last is. */
 const TURN_GROUPS_MAX = 32;
@@ -85,6 +86,12 @@ export class Pacing {
     const now = this.#core.now();
     const hasEvents = message.kind === "events" || message.kind === "bundle";
     if (hasEvents && (!client.events.take(0, now) || !client.work.take(0, now) || this.#awaitsRoom(client, now)))
+      return true;
+    if (
+      "group" in message &&
+      message.group.epoch % 2 === 1 &&
+      guard.budgets?.mayLoad(userOf(client, message.group.key), message.group.key) === false
+    )
       return true;
     const keys = this.#written(client, message);
     const isPaced = limits.clientNewGroupsPerMinuteMax >= PACED_GROUPS_PER_MINUTE_MIN;

@@ -6,8 +6,9 @@ import { selectionOf } from "../directory/selections.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { Bucket } from "../peers/peer-meter.ts";
 import { type Check, type CheckedEntry, type UserWrite, type ValuesAfter, reasonOf } from "../permissions/check.ts";
+import type { Budgets } from "./budgets.ts";
 import { GroupSizes, isBuiltIn } from "./group-sizes.ts";
-import { TappedKeys } from "./tapped-keys.ts";
+import { TappedKeys } from "../permissions/tapped-keys.ts";
 import type { User } from "../permissions/rules.ts";
 
 export interface WriteGuardEnvironment {
@@ -62,6 +63,7 @@ export class WriteGuard {
   /** The newest first. */
   readonly refusals: RecentRefusal[] = [];
   declare readonly sizes: GroupSizes;
+  declare budgets: Budgets | undefined;
   readonly #environment: WriteGuardEnvironment;
   readonly #checks: readonly (readonly [selection: string, check: Check])[];
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
@@ -141,9 +143,13 @@ export class WriteGuard {
     const unique = checks.map((check, index) => check.uniqueValues?.(engine)?.update(trials[index] as Trial));
     const outcomes: TrialOutcome[] = [];
     const admits = mayBeFull ? this.sizes.admission(engine, charge) : undefined;
+    const affords = this.budgets?.admission(user, engine);
     let isNew = engine.isEmpty;
     const judge = (event: WrittenEvent, isIntentOnly: boolean): Objection | undefined => {
       outcomes.length = 0;
+      const lack = affords?.(event);
+      hearing.hasReadOthers ||= lack !== undefined;
+      if (lack !== undefined) return lack;
       if (admits?.(event) === false) return this.full(engine);
       for (const trial of trials) outcomes.push(trial.apply(event.delta, event, isIntentOnly));
       for (let index = 0; index < checks.length; index++) {
@@ -247,6 +253,7 @@ export class WriteGuard {
   }
 
   recordDeletion(user: User, group: Group): void {
+    this.budgets?.deleted(user, group.key);
     this.#environment.wrote?.(group, { user, group: group.id, keys: [], isDeletion: true });
   }
 }

@@ -216,6 +216,7 @@ export class ClientWrites {
   apply(client: Client, user: User, group: Group, { group: ref, wants }: Events, run: Run): void {
     try {
       const { guard } = this.#environment;
+      if (group.engine !== undefined) guard.budgets?.chargeRun(user, group.engine, run);
       const received = guard.record(user, group, () => group.engine?.receive(run, client.id, false), run.actor);
       if (received?.isNew === true) client.counts.events += run.count;
     } catch (error) {

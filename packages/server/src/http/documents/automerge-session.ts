@@ -260,7 +260,10 @@ export class AutomergeSession {
   async #open(documentId: string, desk: Desk): Promise<void> {
     desk.isOpening = true;
     try {
-      const { room, leave } = await this.#environment.rooms.enter(this.#environment.groupOf(documentId));
+      const { room, leave } = await this.#environment.rooms.enter(
+        this.#environment.groupOf(documentId),
+        this.#grant.user,
+      );
       desk.leave = () => {
         room.leave(desk.client);
         leave();

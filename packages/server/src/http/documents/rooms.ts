@@ -1,4 +1,4 @@
-import { ReplicationError } from "@coppice/replication";
+import { ReplicationError, type User } from "@coppice/replication";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import type { ConcurrencyLimit } from "../server/concurrency-limit.ts";
 
@@ -45,8 +45,8 @@ export class Rooms<R extends Room> {
   }
 
   /** The caller leaves, once. Fails as opening does, and with `RATE_LIMITED` when too many watch or edit already. */
-  async enter(id: GroupId): Promise<{ readonly room: R; readonly leave: () => void }> {
-    const release = this.#limit.take();
+  async enter(id: GroupId, user: User | undefined): Promise<{ readonly room: R; readonly leave: () => void }> {
+    const release = this.#limit.take(user);
     const key = encodeGroupId(id);
     const known = this.#rooms.get(key);
     // The users of a deleted group's room are being disconnected.

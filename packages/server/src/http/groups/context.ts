@@ -6,6 +6,7 @@ import { withTimeout } from "@coppice/storage/basics";
 import type { Members } from "../../members/members.ts";
 import type { DomainRegistry } from "./domains.ts";
 import type { ConditionHeaders } from "./etag.ts";
+import type { UserBudgets } from "../server/user-budgets.ts";
 import type { FleetServer } from "../server/fleet-server.ts";
 import type { HttpLimits } from "../server/limits.ts";
 import type { TypeRegistry } from "./operations.ts";
@@ -21,6 +22,8 @@ export interface RouteContext {
   readonly members?: Members | undefined;
   /** Checks and reports the writes of users. */
   readonly userWrites: UserWrites;
+  /** Undefined for a node without users. */
+  readonly budgets?: UserBudgets | undefined;
   /** Undefined outside a fleet. */
   readonly fleet?: FleetServer | undefined;
   readonly types: TypeRegistry;

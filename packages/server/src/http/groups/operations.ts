@@ -3,6 +3,7 @@ import type { AnyCrdtType, AnyNestableType } from "@coppice/crdt";
 import { ReplicationError } from "@coppice/replication";
 import { didYouMean } from "@coppice/storage/basics";
 import { ServerError } from "../../error.ts";
+import { jsonBytes } from "../server/json-bytes.ts";
 import { RequestFailure } from "../server/problem.ts";
 import { fromJson, toJson } from "./wire-json.ts";
 
@@ -66,14 +67,24 @@ export class TypeRegistry {
  * is refused, not at all. Names and arguments are checked before, as far as that goes without a state.
  *
  * Errors: `UNKNOWN_OPERATION`, `INVALID_OPERATION` and what the type throws, each with the operation's index.
+ *
+ * @param meter is told the size of the results so far, and may throw
  */
 export function compileOperations(
   registry: TypeRegistry,
   type: AnyCrdtType,
   operations: readonly Operation[],
+  meter?: (bytes: number) => void,
 ): (mutator: unknown) => unknown[] {
   const compiled = operations.map((operation, index) => blame(index, () => compile(registry, type, operation)));
-  return (mutator) => compiled.map((run, index) => blame(index, () => run(mutator)));
+  return (mutator) => {
+    let bytes = 0;
+    return compiled.map((run, index) => {
+      const result = blame(index, () => run(mutator));
+      meter?.((bytes += jsonBytes(result)));
+      return result;
+    });
+  };
 }
 
 function compile(registry: TypeRegistry, root: AnyCrdtType, operation: Operation): (mutator: unknown) => unknown {

@@ -1,8 +1,9 @@
-import { type GroupStatus, type Replica, ReplicationError } from "@coppice/replication";
+import { type GroupStatus, type Replica, ReplicationError, type User } from "@coppice/replication";
 import { formatGroupId } from "@coppice/storage";
 import { type RouteContext, openReplica } from "./context.ts";
 import type { Sent } from "../server/event-stream.ts";
 import { oncePerTurn } from "../server/once-per-turn.ts";
+import { jsonBytes } from "../server/json-bytes.ts";
 import { toJson, writingJson } from "./wire-json.ts";
 
 /** What a watcher is told: a JSON text that all watchers of the group share. */
@@ -64,8 +65,8 @@ export class WatchHub {
    * tell yet. Errors: as {@link openReplica}; `LIMIT_EXCEEDED` when the value cannot be told as JSON, so that a client
    * does not begin anew for ever; `RATE_LIMITED` when too many watch already.
    */
-  async watch(group: GroupStatus, watcher: Watcher, after: string | undefined): Promise<Watch> {
-    const leave = this.#context.watchers.take();
+  async watch(group: GroupStatus, watcher: Watcher, after: string | undefined, user?: User): Promise<Watch> {
+    const leave = this.#context.watchers.take(user);
     try {
       let watch = await this.#group(group);
       // Its last watcher may have left while this one was on its way.
@@ -88,7 +89,7 @@ export class WatchHub {
     const existing = this.#groups.get(group.key);
     if (existing !== undefined) return await existing;
     const opening = openReplica(this.#context, group).then(
-      (replica) => new GroupWatch(replica, () => this.#groups.delete(group.key)),
+      (replica) => new GroupWatch(this.#context.budgets, replica, () => this.#groups.delete(group.key)),
     );
     this.#groups.set(group.key, opening);
     try {
@@ -125,11 +126,13 @@ class GroupWatch {
   readonly #id: string;
   readonly #onEmpty: () => void;
   readonly #timer: NodeJS.Timeout;
+  readonly #budgets: RouteContext["budgets"];
   readonly #watchers = new Map<Watcher, WatcherState>();
   #event: WatchEvent | undefined;
   #isClosed = false;
 
-  constructor(replica: Replica<unknown, unknown, unknown>, onEmpty: () => void) {
+  constructor(budgets: RouteContext["budgets"], replica: Replica<unknown, unknown, unknown>, onEmpty: () => void) {
+    this.#budgets = budgets;
     this.#replica = replica;
     this.#id = formatGroupId(replica.id);
     this.#onEmpty = onEmpty;
@@ -205,7 +208,11 @@ class GroupWatch {
 
   #write(): WatchEvent {
     const id = this.#replica.digest();
-    const value = (): unknown => toJson(this.#replica.value());
+    const value = (): unknown => {
+      const json = toJson(this.#replica.value());
+      this.#budgets?.checkSize(jsonBytes(json));
+      return json;
+    };
     return {
       event: "value",
       id,

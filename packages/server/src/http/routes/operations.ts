@@ -1,7 +1,7 @@
 import { type MutateOptions, ReplicationError, type User } from "@coppice/replication";
 import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { AnyCrdtType } from "@coppice/crdt";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyReply } from "fastify";
 import { forbidden } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import type { OperationsBody, OperationsRequest } from "../api.ts";
@@ -24,7 +24,9 @@ import {
   type Outcome,
   idempotencyHeaders,
 } from "../groups/idempotency.ts";
+import { jsonBytes } from "../server/json-bytes.ts";
 import { RequestFailure, unacknowledged } from "../server/problem.ts";
+import { rateLimited } from "../server/rate-limited.ts";
 import { exactObject, groupIdParams } from "../server/schemas.ts";
 import { toJson } from "../groups/wire-json.ts";
 
@@ -32,6 +34,9 @@ const OPERATIONS_MAX = 10_000;
 const WAIT_MS_DEFAULT = 10_000;
 /** A wait for peers is to end by itself, as it knows who answered, before the request does. */
 const GRACE_MS = 100;
+/** A receipt without its results. */
+const RECEIPT_BYTES = 150;
+const HOUR_MS = 3_600_000;
 
 type Headers = SessionHeaders & ConditionHeaders & IdempotencyHeaders;
 type Answer = Outcome & Pick<OperationsBody, "value">;
@@ -40,6 +45,7 @@ interface Author {
   /** Undefined for the token of an operator. */
   readonly user: User | undefined;
   readonly claim: KeyClaim | undefined;
+  readonly reply: FastifyReply;
 }
 
 const ackSchema = {
@@ -150,12 +156,13 @@ export function operationRoutes(app: FastifyInstance, context: RouteContext): vo
                 context,
                 id,
                 headers,
-                () => perform(context, id, body, headers, { user: grant.user, claim }),
+                () => perform(context, id, body, headers, { user: grant.user, claim, reply }),
                 context.userWrites.isChecked(grant.user, id) ? "write" : undefined,
               )
             : await replay(context, keys, id, body, former);
         // A replay reads the value after its wait, and the right may have ended by then.
         if (former !== undefined && !grant.isValid) throw new RequestFailure(grant.endReason, { applied: true });
+        if (former !== undefined) context.budgets?.sent(reply, answer);
         if (sessionToken !== "") answerSession(reply, context.limits, sent, () => sessionToken);
         return answer;
       } finally {
@@ -224,7 +231,7 @@ async function perform(
   if (isNew) checkConditions(conditions, undefined);
   const type = typeOf(context, id, request);
   context.userWrites.checkType(author.user, id, type.name);
-  const run = compileOperations(context.types, type, request.operations);
+  const run = compileOperations(context.types, type, request.operations, meterOf(context, author));
   return await withDeadline(context, (request.timeoutMs ?? WAIT_MS_DEFAULT) + GRACE_MS, async (signal) => {
     const recreate = request.recreate ?? false;
     const replica = await openFound(context, id, type, { signal, recreate });
@@ -248,7 +255,7 @@ async function mutate(
   run: (mutator: unknown) => unknown[],
   request: OperationsRequest,
   signal: AbortSignal,
-  { user, claim }: Author,
+  { user, claim, reply }: Author,
 ): Promise<Answer> {
   const before = claim === undefined ? undefined : replica.digest();
   const write = context.userWrites.operate(user, replica, run, (prepared) =>
@@ -258,8 +265,11 @@ async function mutate(
   const outcome = { results: write.result, digest: replica.digest(), sessionToken: sessionTokenOf(write) };
   const hasChanged = outcome.digest !== before;
   if (hasChanged) claim?.keep(outcome);
+  if (claim !== undefined && user !== undefined)
+    context.userWrites.accounts?.keep(user, RECEIPT_BYTES + jsonBytes(write.result));
   try {
     const value = request.value === true ? { value: toJson(replica.value()) } : {};
+    context.budgets?.sent(reply, value);
     if (!hasChanged) {
       // A receipt must not survive a crash without the value that these operations have found.
       await replica.mutate(() => {}, { signal });
@@ -274,6 +284,20 @@ async function mutate(
       error instanceof ReplicationError && error.code === "STORAGE_FAILED" && error.cause === undefined;
     throw isRolledBack && context.fleet !== undefined ? error : unacknowledged(error);
   }
+}
+
+/** Limits the results of a user's operations, while these can still be rolled back. */
+function meterOf(
+  { budgets, userWrites }: RouteContext,
+  { user, claim, reply }: Author,
+): ((bytes: number) => void) | undefined {
+  const meter = budgets?.meter(reply);
+  if (claim === undefined || user === undefined) return meter;
+  return (bytes) => {
+    if (RECEIPT_BYTES + bytes > (userWrites.accounts?.keptRoom(user) ?? Infinity))
+      throw rateLimited("the results kept for this account's idempotency keys would exceed its budget", HOUR_MS);
+    meter?.(bytes);
+  };
 }
 
 function waitOf(context: RouteContext, { ack, timeoutMs }: OperationsRequest, signal: AbortSignal): MutateOptions {

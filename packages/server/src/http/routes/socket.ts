@@ -127,7 +127,12 @@ class SocketSession {
       if (isUser) await watched.following.ready.then(check);
       if (this.#context.fleet !== undefined && this.#isWatched(id, watched)) await this.#context.fleet.find(group);
       if (!this.#isWatched(id, watched)) return;
-      const place = await this.#hub.watch(findGroup(this.#context, id), this.#watcher(id, watched), after);
+      const place = await this.#hub.watch(
+        findGroup(this.#context, id),
+        this.#watcher(id, watched),
+        after,
+        this.#grant.user,
+      );
       if (this.#isWatched(id, watched)) watched.place = place;
       else place.stop();
     } catch (error) {

@@ -39,7 +39,7 @@ export function watchRoutes(app: FastifyInstance, context: RouteContext, hub: Wa
         send: (event) => stream.sendEncoded(messageOf(event)),
         end: () => stream.end(),
       };
-      const watch = await hub.watch(findGroup(context, params.id), watcher, after);
+      const watch = await hub.watch(findGroup(context, params.id), watcher, after, grant.user);
       stream.begin(grant, { drained: () => watch.resume(), closed: () => watch.stop() });
     },
   );

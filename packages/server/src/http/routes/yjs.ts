@@ -75,7 +75,7 @@ async function serveEditor(
         : socket.close(RECONNECT, "EPOCH_SUPERSEDED"),
   };
   try {
-    const { room, leave } = await rooms.enter(id);
+    const { room, leave } = await rooms.enter(id, grant.user);
     try {
       const receive = room.join(client);
       socket.listen({

@@ -1,0 +1,259 @@
+// Keeps the usage of each account, and holds it to its budget.
+import { type AnyNestableType, Growth, onlyRemoves, rebaserOf } from "@coppice/crdt";
+import { eventsOf } from "../../core/events/run-parts.ts";
+import type { Run } from "../../core/events/run.ts";
+import type { GroupEngine } from "../../core/group/engine.ts";
+import type { User } from "../../core/permissions/rules.ts";
+import type { Budgets } from "../../core/serving/budgets.ts";
+import { isBuiltIn } from "../../core/serving/group-sizes.ts";
+import type { Objection, WrittenEvent } from "../../core/serving/write-guard.ts";
+import type { NodeServices } from "../node-services.ts";
+import type { Driver } from "../../node/driver.ts";
+import type { PeerId } from "../../transport.ts";
+import { type Account, GROUP_BYTES } from "./account.ts";
+import { heapBytesMax } from "./heap.ts";
+import { Ledger } from "./ledger.ts";
+import { MemoryGuard, WRITE_PART, decodedBytes } from "./memory-guard.ts";
+
+const GROUPS_MAX = 250_000;
+const CONNECTIONS_MAX = 5000;
+/** Usage is saved within a second once it has changed by this part of the budget. */
+const UNSAVED_PART = 1 / 256;
+/** A recount that takes over a few milliseconds is not repeated for this many times as long. */
+const RECOUNT_REST = 20;
+const RECOUNT_FREE_MS = 5;
+const NOTICE_MS = 10_000;
+const NO_MEMORY: Objection = {
+  cause: "unavailable",
+  reason: "the server is short of memory, and this account has much data in it; delete data or try again later",
+};
+
+const TOO_COMPLEX: Objection = {
+  cause: "invalid",
+  reason: "the write has too many parts for the server's memory; divide it",
+};
+
+interface Usage extends Pick<Account, "bytes" | "groups" | "connections" | "watchers"> {
+  readonly user: string;
+  readonly keptBytes: number;
+}
+
+/** A user's share of a group is what the user has added to it, and at most its size. */
+export class Accounts implements Budgets {
+  readonly ledger: Ledger;
+  readonly heapBytesMax: number = heapBytesMax();
+  readonly #driver: Driver;
+  readonly #services: NodeServices;
+  readonly #memory: MemoryGuard;
+  readonly #links = new Map<PeerId, Set<Account>>();
+  #noticedAt = -Infinity;
+
+  constructor(driver: Driver, services: NodeServices) {
+    this.#driver = driver;
+    this.#services = services;
+    this.#memory = new MemoryGuard(driver.core);
+    this.ledger = new Ledger(driver, services.fleet, (account, key) => this.#recount(account, key, false));
+  }
+
+  #bytesMax({ budget }: User): number {
+    return budget?.bytesMax ?? this.#driver.options.limits.userBytesMax;
+  }
+
+  #isHalfFull(user: User, account: Account, bytes: number): boolean {
+    return 2 * (account.bytes + bytes) > this.#bytesMax(user) || 2 * account.groups >= groupsMax(user);
+  }
+
+  isTight(user: User, bytes: number): boolean {
+    const account = this.ledger.of(user.id);
+    return this.#isHalfFull(user, account, bytes) || this.#memory.isFull(account, bytes) || this.#memory.isLarge(bytes);
+  }
+
+  admission(user: User, engine: GroupEngine): (event: WrittenEvent) => Objection | undefined {
+    let measure: ReturnType<typeof growthOf> | undefined;
+    let [total, decoded] = [0, 0];
+    return (event) => {
+      const { delta } = event;
+      if (isBuiltIn(engine.type) && (decoded += decodedBytes(delta)) > WRITE_PART * this.heapBytesMax)
+        return TOO_COMPLEX;
+      if (rebaserOf(engine.type)?.onlyDeletes?.(delta) === true) return undefined;
+      // Measuring would take the memory.
+      if (this.#memory.isFull(this.ledger.of(user.id), total + delta.length))
+        return onlyRemoves(engine.state, delta, event) ? undefined : NO_MEMORY;
+      if (this.#isHalfFull(user, this.ledger.of(user.id), total + delta.length)) measure ??= growthOf(engine);
+      const added = measure?.(event) ?? delta.length;
+      total += added;
+      return (added > 0 && total > 0) || engine.isEmpty ? this.judge(user, engine, total) : undefined;
+    };
+  }
+
+  /** The objection to making a group so much larger. */
+  judge(user: User, engine: GroupEngine, bytes: number): Objection | undefined {
+    const account = this.ledger.of(user.id);
+    if (this.#memory.isFull(account, bytes)) return NO_MEMORY;
+    const lack = (): string | undefined => {
+      if (account.bytes + bytes > this.#bytesMax(user)) return `${this.#bytesMax(user)} bytes`;
+      return account.groups >= groupsMax(user) && !account.shares.has(engine.key)
+        ? `${groupsMax(user)} groups`
+        : undefined;
+    };
+    if (lack() === undefined) return undefined;
+    const startedAt = performance.now();
+    if (startedAt >= account.recountAt) {
+      for (const key of account.shares.keys()) this.#recount(account, key, true);
+      account.recountAt = startedAt + RECOUNT_REST * (performance.now() - startedAt - RECOUNT_FREE_MS);
+    }
+    this.ledger.touch(account, true);
+    if (lack() === undefined) return undefined;
+    const reason = `the account would exceed its budget of ${lack()}; delete data to make room`;
+    // A write that waited would hold up the deletions behind it. Only built-in types can set it aside.
+    if (isBuiltIn(engine.type)) return { cause: "invalid", reason };
+    const bytesMax = Math.floor(engine.bytes + this.#bytesMax(user) - account.bytes);
+    return {
+      cause: "unavailable",
+      reason,
+      bytesMax: bytesMax > 0 && bytesMax < engine.bytes + bytes ? bytesMax : undefined,
+    };
+  }
+
+  /** Overwrites and other people's deletions may have made a group smaller than a share of it. */
+  #recount(account: Account, key: string, isExact: boolean): void {
+    const share = account.shares.get(key);
+    if (share === undefined || key.startsWith(" ")) return;
+    const { groups } = this.#driver.core;
+    const phase = groups.view(key)?.phase;
+    if (phase === "deleted" || (phase === undefined && this.#services.fleet === undefined))
+      return account.add(key, -share);
+    const engine = phase === "active" ? groups.get(key)?.engine : undefined;
+    if (engine === undefined) return;
+    const size = isExact && engine.bytes < 4 * share ? this.#services.guard.sizes.measure(engine) : engine.bytes;
+    account.add(key, Math.min(0, GROUP_BYTES + size - share));
+  }
+
+  chargeRun(user: User, engine: GroupEngine, run: Run): void {
+    if (!engine.vector.covers(run.actor, run.lastSeq)) this.charge(user, engine, run.bytes.length, eventsOf(run));
+  }
+
+  /** Above half of the budget, `events` that are not applied yet count with what they add, less what they replace. */
+  charge(user: User, engine: GroupEngine, bytes: number, events?: Iterable<WrittenEvent>): void {
+    const account = this.ledger.of(user.id);
+    const isHalfFull = this.#isHalfFull(user, account, bytes);
+    let added = bytes;
+    if (isHalfFull && events !== undefined) {
+      const measure = growthOf(engine);
+      added = 0;
+      for (const event of events) if (!engine.vector.covers(event.actor, event.seq)) added += measure(event);
+    }
+    const share = account.shares.get(engine.key) ?? 0;
+    account.add(engine.key, Math.max(GROUP_BYTES, (share || GROUP_BYTES) + added) - share);
+    const unsaved = Math.max(account.unsavedBytes / this.#bytesMax(user), account.unsaved.size / groupsMax(user));
+    this.ledger.touch(account, unsaved > UNSAVED_PART);
+  }
+
+  deleted(user: User, key: string): void {
+    const account = this.ledger.of(user.id);
+    account.add(key, -Infinity);
+    this.ledger.touch(account, this.#services.fleet !== undefined);
+  }
+
+  /** Whether the heap is short, and much of it is this user's. */
+  fillsMemory(user: User): boolean {
+    return this.#memory.isFull(this.ledger.of(user.id), 0);
+  }
+
+  mayLoad(user: User, key: string): boolean {
+    return this.#memory.mayLoad(this.ledger.of(user.id), key);
+  }
+
+  /** How many more bytes of results may be kept. */
+  keptRoom(user: User): number {
+    return (
+      (user.budget?.keptBytesMax ?? this.#bytesMax(user)) -
+      this.ledger.of(user.id).keptBytes(this.#driver.options.now())
+    );
+  }
+
+  keep(user: User, bytes: number): void {
+    const account = this.ledger.of(user.id);
+    account.keep(bytes, this.#driver.options.now());
+    this.ledger.touch(account, account.unsavedBytes > UNSAVED_PART * this.keptRoom(user));
+  }
+
+  /** The largest accounts that this server has in memory. */
+  usage(user: string | undefined, countMax: number): Usage[] {
+    const all = [...this.ledger.accounts.values()].filter(({ id }) => id === (user ?? id));
+    return all
+      .sort((a, b) => b.bytes - a.bytes)
+      .slice(0, countMax)
+      .map((account) => {
+        const { id, bytes, groups, connections, watchers } = account;
+        return {
+          user: id,
+          bytes,
+          groups,
+          connections,
+          watchers,
+          keptBytes: account.keptBytes(this.#driver.options.now()),
+        };
+      });
+  }
+
+  connectionsMax({ budget }: User): number {
+    return budget?.connectionsMax ?? CONNECTIONS_MAX;
+  }
+
+  /** Counts a client's link for a user. False if it has to wait for another connection to end. */
+  link(user: User, peer: PeerId): boolean {
+    const account = this.ledger.of(user.id);
+    const counted = this.#links.get(peer) ?? new Set();
+    if (counted.has(account) || !this.#isLinked(peer)) return true;
+    if (account.connections < this.connectionsMax(user)) {
+      account.connections++;
+      this.#links.set(peer, counted.add(account));
+      return true;
+    }
+    if (performance.now() - this.#noticedAt < NOTICE_MS) return false;
+    this.#noticedAt = performance.now();
+    const message = `user ${JSON.stringify(user.id)} has ${account.connections} connections (budget.connectionsMax); further clients wait`;
+    this.#driver.notice("LIMIT_EXCEEDED", message, { peer });
+    return false;
+  }
+
+  /** Call when a link has ended. */
+  unlink(peer: PeerId): void {
+    if (this.#isLinked(peer)) return;
+    for (const account of this.#links.get(peer) ?? []) account.connections--;
+    this.#links.delete(peer);
+  }
+
+  #isLinked(peer: PeerId): boolean {
+    return this.#services.members.clients?.linked.has(peer) === true;
+  }
+}
+
+function groupsMax({ budget }: User): number {
+  return budget?.groupsMax ?? GROUPS_MAX;
+}
+
+/** Measuring encodes what an event touches. After so many bytes, further events count with their own size. */
+const MEASURED_BYTES_MAX = 16 * 1024 * 1024;
+
+function growthOf({ type, state }: GroupEngine): (event: WrittenEvent) => number {
+  const growth = isBuiltIn(type) ? new Growth(type as AnyNestableType, state) : undefined;
+  let encoded = 0;
+  return (event) => {
+    if (growth === undefined) return event.delta.length;
+    const most = onlyRemoves(state, event.delta, event) ? 0 : event.delta.length;
+    if (encoded > MEASURED_BYTES_MAX) return most;
+    const [before, after] = growth.apply(event.delta, event);
+    encoded += before + after;
+    return Math.min(most, after - before);
+  };
+}
+
+/** Undefined for a node without users. */
+export async function openAccounts(driver: Driver, services: NodeServices): Promise<Accounts | undefined> {
+  if (driver.options.access === undefined && driver.options.clients === undefined) return undefined;
+  const accounts = new Accounts(driver, services);
+  await accounts.ledger.open();
+  return accounts;
+}

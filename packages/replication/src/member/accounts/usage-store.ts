@@ -1,0 +1,103 @@
+// Where the usage of accounts outlives a process: in secrets of the node's storage, or in records of its fleet.
+import type { SharedJournal } from "@coppice/storage/fleet";
+import { bytesToHex, randomBytes, sha256, utf8ToBytes } from "../../bytes.ts";
+import type { Driver } from "../../node/driver.ts";
+import { type Account, type Shares, withChanges } from "./account.ts";
+
+const KIND = "usage";
+const CLAIM_MS = 10_000;
+const CONCURRENT_MAX = 2;
+/** So that a save rewrites only a part of the accounts. */
+const SECRETS = Array.from({ length: 8 }, (_, index) => `${KIND}-${index}`);
+
+type Stored = readonly (readonly [user: string, shares: Shares])[];
+
+export interface UsageStore {
+  /** What is read at the start. */
+  readAll(): Promise<Stored>;
+  /** Stores the changes of some accounts, and takes those of other servers. */
+  sync(due: readonly Account[], all: Iterable<Account>): Promise<void>;
+}
+
+function encode(accounts: Stored): Uint8Array {
+  return utf8ToBytes(JSON.stringify({ version: 1, accounts }));
+}
+
+/** Damaged usage counts as none: it must not keep a server from starting. */
+function decode(bytes: Uint8Array | undefined): Stored {
+  try {
+    const { version, accounts } = JSON.parse(new TextDecoder().decode(bytes)) as { version: number; accounts: Stored };
+    const isValid = accounts.every(
+      ([user, shares]) =>
+        typeof user === "string" && shares.every(([key, size]) => typeof key === "string" && Number.isFinite(size)),
+    );
+    return version === 1 && isValid ? accounts : [];
+  } catch {
+    return [];
+  }
+}
+
+function takeChanges(account: Account): ReadonlyMap<string, number> {
+  const { unsaved } = account;
+  Object.assign(account, { unsaved: new Map(), unsavedBytes: 0, savedAt: performance.now() });
+  return unsaved;
+}
+
+function hashOf({ id }: Account): Uint8Array {
+  return sha256(utf8ToBytes(id));
+}
+
+export function usageInSecrets(storage: Driver["storage"]): UsageStore {
+  const names = new WeakMap<Account, string>();
+  const nameOf = (account: Account): string => {
+    const name = names.get(account) ?? (SECRETS[(hashOf(account)[0] as number) % SECRETS.length] as string);
+    names.set(account, name);
+    return name;
+  };
+  const outdated = new Set<string>();
+  return {
+    readAll: async () => (await Promise.all(SECRETS.map((name) => storage.readSecret(name)))).flatMap(decode),
+    async sync(due, all) {
+      for (const account of due) if (account.unsaved.size > 0) outdated.add(nameOf(account));
+      const accounts = outdated.size === 0 ? [] : [...all];
+      for (const name of outdated) {
+        const own = accounts.filter((account) => nameOf(account) === name);
+        for (const account of own) takeChanges(account);
+        await storage.writeSecret(
+          name,
+          encode(own.filter(({ shares }) => shares.size > 0).map(({ id, shares }) => [id, [...shares]])),
+        );
+        outdated.delete(name);
+      }
+    },
+  };
+}
+
+export function usageInFleet(journal: SharedJournal): UsageStore {
+  const syncOne = async (account: Account): Promise<void> => {
+    const name = bytesToHex(hashOf(account)).slice(0, 32);
+    const read = async (): Promise<Shares> => decode(await journal.readKept(KIND, name))[0]?.[1] ?? [];
+    if (account.unsaved.size === 0) return account.adopt(await read());
+    const claim = { kind: `${KIND}-lock`, name, owner: bytesToHex(randomBytes(12)), lifetimeMs: CLAIM_MS };
+    if ((await journal.claim(claim)) !== "claimed") return;
+    try {
+      // A failed `keep` may have taken effect. Its changes are dropped, because counting them twice would refuse honest writes.
+      const shares = withChanges(await read(), takeChanges(account));
+      await journal.keep({ kind: KIND, name, body: encode([[account.id, shares]]) });
+      account.adopt(shares);
+    } finally {
+      await journal.release(claim);
+    }
+  };
+  return {
+    readAll: () => Promise.resolve([]),
+    async sync(due) {
+      const waiting = due.values();
+      const work = async (): Promise<void> => {
+        for (const account of waiting) await syncOne(account);
+      };
+      const results = await Promise.allSettled(Array.from({ length: CONCURRENT_MAX }, work));
+      for (const result of results) if (result.status === "rejected") throw result.reason;
+    },
+  };
+}

@@ -1,0 +1,111 @@
+// Holds the requests of a user to the account's connections, and to a part of the heap.
+import type { Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { ReplicationError, type User } from "@coppice/replication";
+import type { Accounts } from "@coppice/replication/internal";
+import { type GroupId, encodeGroupId, parseGroupId } from "@coppice/storage";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { Grant } from "../../auth/grant.ts";
+import { jsonBytes } from "./json-bytes.ts";
+import { BytePool, tooMuchAtOnce } from "./byte-pool.ts";
+import { rateLimited } from "./rate-limited.ts";
+
+/** Parsed JSON takes up to twenty times its length, and is copied into the state. */
+const BODIES_PART = 1 / 256;
+const RESPONSES_PART = 1 / 16;
+/** Smaller bodies and results never wait behind large ones. */
+const SMALL_BYTES = 512;
+const WAIT_MS = 30_000;
+const LOOK_MS = 50;
+const RETRY_MS = 5000;
+
+export class UserBudgets {
+  readonly #accounts: Accounts;
+  readonly #bodies: BytePool;
+  readonly #responses: BytePool;
+  readonly #open = new WeakMap<Socket, Set<() => void>>();
+
+  /** Add it after the guard. */
+  constructor(app: FastifyInstance, accounts: Accounts, bodyBytesMax: number) {
+    this.#accounts = accounts;
+    this.#bodies = new BytePool(BODIES_PART * accounts.heapBytesMax);
+    this.#responses = new BytePool(Math.floor(RESPONSES_PART * accounts.heapBytesMax));
+    app.addHook("onRequest", (request, reply, done) => {
+      const user = (request.grant as Grant | undefined)?.user;
+      if (user === undefined) return done();
+      const { "content-length": length, "transfer-encoding": encoding } = request.headers;
+      const bytes = encoding === undefined ? Number(length ?? 0) : bodyBytesMax;
+      this.#admit(user, reply, bytes).then(() => done(), done);
+    });
+  }
+
+  async #admit(user: User, reply: FastifyReply, bytes: number): Promise<void> {
+    const account = this.#accounts.ledger.of(user.id);
+    if (account.connections >= this.#accounts.connectionsMax(user))
+      throw rateLimited(`this account has ${account.connections} connections, its budget`, RETRY_MS);
+    account.connections++;
+    this.#atEnd(reply, () => account.connections--);
+    if (bytes > SMALL_BYTES) {
+      // The body is not read meanwhile, so TCP slows the sender.
+      await this.#bodies.take(user.id, bytes, WAIT_MS);
+      this.#atEnd(reply, () => this.#bodies.give(user.id, bytes));
+    }
+    const group = loadedBy(reply.request);
+    if (group === undefined) return;
+    for (let waitedMs = 0; !this.#accounts.mayLoad(user, encodeGroupId(group)); waitedMs += LOOK_MS) {
+      if (waitedMs >= RETRY_MS) throw rateLimited("this account has too much data in the server's memory", RETRY_MS);
+      await sleep(LOOK_MS);
+    }
+  }
+
+  /**
+   * Returns a function that is told the size of a response so far. It throws `LIMIT_EXCEEDED` if that is too large by itself,
+   * and `RATE_LIMITED` if it is with the user's unread responses.
+   */
+  meter(reply: FastifyReply): ((bytes: number) => void) | undefined {
+    const user = reply.request.grant.user?.id;
+    if (user === undefined) return undefined;
+    const pool = this.#responses;
+    let taken = 0;
+    return (bytes) => {
+      if (bytes <= Math.max(taken, SMALL_BYTES)) return;
+      this.checkSize(bytes);
+      if (!pool.tryTake(user, bytes - taken)) throw tooMuchAtOnce();
+      // Later in this tick, when `taken` is complete.
+      if (taken === 0) queueMicrotask(() => this.#atEnd(reply, () => pool.give(user, taken)));
+      taken = bytes;
+    };
+  }
+
+  /** Throws `LIMIT_EXCEEDED` for a response that could exhaust the heap. */
+  checkSize(bytes: number): void {
+    const { bytesMax } = this.#responses;
+    if (bytes > bytesMax)
+      throw new ReplicationError(
+        "LIMIT_EXCEEDED",
+        `the response would exceed ${bytesMax} bytes; ask for less at a time`,
+      );
+  }
+
+  /** Counts a value that is sent in a response. Throws as a {@link meter}. */
+  sent(reply: FastifyReply, json: unknown): void {
+    this.meter(reply)?.(jsonBytes(json));
+  }
+
+  /** A pipelined request is not told when its connection ends. */
+  #atEnd({ raw, request }: FastifyReply, fn: () => unknown): void {
+    const { socket } = request.raw;
+    if (socket.destroyed || raw.writableFinished) return void fn();
+    const open = this.#open.get(socket) ?? new Set();
+    if (!this.#open.has(socket)) socket.once("close", () => open.forEach((each) => each()));
+    const end = (): void => void (open.delete(end) && fn());
+    this.#open.set(socket, open.add(end));
+    raw.once("close", end);
+  }
+}
+
+/** The guard has checked the id. A deletion must remain possible. */
+function loadedBy({ method, params }: FastifyRequest): GroupId | undefined {
+  const { id } = params as { readonly id?: string };
+  return id === undefined || method === "DELETE" ? undefined : parseGroupId(id);
+}

@@ -1,0 +1,112 @@
+/** The budget of an account, across links, HTTP, restarts and the servers of a fleet. */
+import { memoryFleet } from "@coppice/storage/fleet";
+import { SimulatedDisk } from "@coppice/storage/testing";
+import { type Budget, type NodeOptions, builtinTypes, createMemoryNetwork, createNode, lwwMap } from "coppice";
+import { yjsDoc } from "coppice/yjs";
+import { expect, onTestFinished, test } from "vitest";
+import { serve } from "./serve.ts";
+
+const STORED = { ack: { replicas: 1 } } as const;
+const SOON = { interval: 5 };
+const text = (letter: string): string => letter.repeat(4000);
+
+/** Only Bob has the budget. */
+async function start(budget: Budget, options: NodeOptions = {}) {
+  const network = createMemoryNetwork();
+  const notices: string[] = [];
+  const onNotice = ({ message }: { message: string }): void => void notices.push(message);
+  const access = { identify: (id: string) => ({ id, rules: { delete: [[]] }, ...(id === "bob" && { budget }) }) };
+  const served = await serve(
+    {},
+    { types: [...builtinTypes, yjsDoc()], clients: network.transport("server"), access, onNotice, ...options },
+  );
+  const post = async (token: string, group: string, op: string, args: unknown[], headers = {}): Promise<number> => {
+    const body = { type: "lwwmap", operations: [{ op, args }] };
+    return (await served.call("POST", `/v1/groups/m%2F${group}/operations`, { token, body, headers })).status;
+  };
+  const link = async (name = "bob") => {
+    const node = await createNode({ transport: network.transport(name), credential: "bob", heartbeatMs: 10, onNotice });
+    onTestFinished(() => node.close());
+    await node.connect("memory:/server");
+    return node;
+  };
+  const usage = async () =>
+    ((await served.call("GET", "/v1/accounts?user=bob")).body as { accounts: object[] }).accounts[0];
+  return { ...served, post, link, usage, notices };
+}
+
+test("bytes count across routes; a refused write is set aside, and deleting makes room in a shared group", async () => {
+  const { post, link, call } = await start({ bytesMax: 10_000 });
+  await post("ann", "shared", "set", ["ann", text("abcdefgh")]);
+  expect(await post("bob", "own", "set", ["k", text("a")])).toBe(200);
+  const bob = await link();
+  const shared = await bob.open(["m", "shared"], lwwMap());
+  for (const letter of "bcd") await shared.mutate((map) => map.set("1", text(letter)), STORED);
+  await expect(shared.mutate((map) => map.set("2", text("e")), STORED)).rejects.toThrow("budget of 10000 bytes");
+  expect(await bob.superseded()).toMatchObject([{ writes: [{ keys: ["2"] }] }]);
+  expect(await post("bob", "other", "set", ["k", text("f")])).toBe(422);
+  await shared.mutate((map) => map.delete("1"), STORED);
+  expect(await post("bob", "other", "set", ["k", text("f")])).toBe(200);
+  expect((await call("GET", "/v1/accounts", { token: "bob" })).status).toBe(403);
+});
+
+test("an edit of a document waits on the device until there is room", async () => {
+  const { post, link, call, notices } = await start({ bytesMax: 6000 });
+  await post("bob", "own", "set", ["k", text("a")]);
+  const note = await (await link()).open(["note"], yjsDoc());
+  const edit = note.mutate(({ doc }) => doc.getText("t").insert(0, text("b")), { ...STORED, timeoutMs: 60_000 });
+  await expect.poll(() => notices.join(), SOON).toContain("stay on this device for now: the account would exceed");
+  await call("DELETE", "/v1/groups/m%2Fown", { token: "bob" });
+  await edit;
+});
+
+test("groups and kept results still count after a restart, and an operator's deletion frees a group", async () => {
+  const [disk, budget] = [new SimulatedDisk(), { groupsMax: 1, keptBytesMax: 6000 }];
+  const first = await start(budget, { storage: disk.backend() });
+  await first.post("bob", "1", "set", ["k", text("a")]);
+  expect(await first.post("bob", "1", "get", ["k"], { "idempotency-key": "1" })).toBe(200);
+  await first.close();
+  let aheadMs = 0;
+  const { post, call } = await start(budget, { storage: disk.backend(), now: () => Date.now() + aheadMs });
+  const read = (key: string) => post("bob", "1", "get", ["k"], { "idempotency-key": key });
+  expect([await read("1"), await read("2"), await post("bob", "2", "set", ["k", 1])]).toEqual([200, 429, 422]);
+  aheadMs = 25 * 3_600_000;
+  expect(await read("2")).toBe(200);
+  await call("DELETE", "/v1/groups/m%2F1");
+  await expect.poll(() => post("bob", "2", "set", ["k", 1]), SOON).toBe(200);
+});
+
+test("links and watches share the connections, and a further link waits for one", async () => {
+  const { post, link, usage, url, notices } = await start({ connectionsMax: 2, watchersMax: 1 });
+  await post("ann", "1", "set", ["k", 1]);
+  const watch = () => fetch(`${url}/v1/groups/m%2F1/watch`, { headers: { authorization: "Bearer bob" } });
+  const stream = await watch();
+  expect(await (await watch()).text()).toContain("1 watchers, its budget");
+  const first = await link();
+  await expect.poll(usage, SOON).toMatchObject({ connections: 2, watchers: 1 });
+  expect([await post("bob", "1", "get", ["k"]), await post("ann", "1", "get", ["k"])]).toEqual([429, 200]);
+  const second = link("phone");
+  await expect.poll(() => notices.join(), SOON).toContain("budget.connectionsMax");
+  await Promise.all([first.close(), stream.body?.cancel()]);
+  await (
+    await (await second).open(["m", "1"], lwwMap())
+  ).mutate((map) => map.set("k", 2), { ...STORED, timeoutMs: 60_000 });
+  await expect.poll(usage, SOON).toMatchObject({ connections: 1, watchers: 0 });
+});
+
+test("the servers of a fleet add up what a user stores", { tags: "deep" }, async () => {
+  const database = memoryFleet();
+  const server = () => start({ bytesMax: 10_000 }, { fleet: database.journal() });
+  const [a, b] = [await server(), await server()];
+  await a.post("bob", "1", "set", ["k", text("a")]);
+  await a.close();
+  await b.post("bob", "2", "set", ["k", text("b")]);
+  await expect.poll(b.usage).toMatchObject({ groups: 2 });
+  expect(await b.post("bob", "3", "set", ["k", text("c")])).toBe(422);
+});
+
+test("a budget that is no number is reported", async () => {
+  const { post, notices } = await start({ bytesMax: "1 GB" as never });
+  expect(await post("bob", "1", "set", ["k", 1])).toBe(503);
+  expect(notices.join()).toContain("budget.bytesMax must be a number");
+});
