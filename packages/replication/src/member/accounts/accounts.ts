@@ -6,8 +6,9 @@ import type { GroupEngine } from "../../core/group/engine.ts";
 import type { User } from "../../core/permissions/rules.ts";
 import type { Budgets } from "../../core/serving/budgets.ts";
 import { isBuiltIn } from "../../core/serving/group-sizes.ts";
-import type { Objection, WrittenEvent } from "../../core/serving/write-guard.ts";
-import type { NodeServices } from "../node-services.ts";
+import type { Objection, WriteGuard, WrittenEvent } from "../../core/serving/write-guard.ts";
+import type { MemberProtocol } from "../../core/member-protocol.ts";
+import type { Fleet } from "../fleet.ts";
 import type { Driver } from "../../node/driver.ts";
 import type { PeerId } from "../../transport.ts";
 import { type Account, GROUP_BYTES } from "./account.ts";
@@ -33,6 +34,12 @@ const TOO_COMPLEX: Objection = {
   reason: "the write has too many parts for the server's memory; divide it",
 };
 
+export interface AccountsEnvironment {
+  readonly members: MemberProtocol;
+  readonly guard: WriteGuard;
+  readonly fleet: Fleet | undefined;
+}
+
 interface Usage extends Pick<Account, "bytes" | "groups" | "connections" | "watchers"> {
   readonly user: string;
   readonly keptBytes: number;
@@ -43,16 +50,16 @@ export class Accounts implements Budgets {
   readonly ledger: Ledger;
   readonly heapBytesMax: number = heapBytesMax();
   readonly #driver: Driver;
-  readonly #services: NodeServices;
+  readonly #environment: AccountsEnvironment;
   readonly #memory: MemoryGuard;
   readonly #links = new Map<PeerId, Set<Account>>();
   #noticedAt = -Infinity;
 
-  constructor(driver: Driver, services: NodeServices) {
+  constructor(driver: Driver, environment: AccountsEnvironment) {
     this.#driver = driver;
-    this.#services = services;
+    this.#environment = environment;
     this.#memory = new MemoryGuard(driver.core);
-    this.ledger = new Ledger(driver, services.fleet, (account, key) => this.#recount(account, key, false));
+    this.ledger = new Ledger(driver, environment.fleet, (account, key) => this.#recount(account, key, false));
   }
 
   #bytesMax({ budget }: User): number {
@@ -121,11 +128,11 @@ export class Accounts implements Budgets {
     if (share === undefined || key.startsWith(" ")) return;
     const { groups } = this.#driver.core;
     const phase = groups.view(key)?.phase;
-    if (phase === "deleted" || (phase === undefined && this.#services.fleet === undefined))
+    if (phase === "deleted" || (phase === undefined && this.#environment.fleet === undefined))
       return account.add(key, -share);
     const engine = phase === "active" ? groups.get(key)?.engine : undefined;
     if (engine === undefined) return;
-    const size = isExact && engine.bytes < 4 * share ? this.#services.guard.sizes.measure(engine) : engine.bytes;
+    const size = isExact && engine.bytes < 4 * share ? this.#environment.guard.sizes.measure(engine) : engine.bytes;
     account.add(key, Math.min(0, GROUP_BYTES + size - share));
   }
 
@@ -152,7 +159,7 @@ export class Accounts implements Budgets {
   deleted(user: User, key: string): void {
     const account = this.ledger.of(user.id);
     account.add(key, -Infinity);
-    this.ledger.touch(account, this.#services.fleet !== undefined);
+    this.ledger.touch(account, this.#environment.fleet !== undefined);
   }
 
   /** Whether the heap is short, and much of it is this user's. */
@@ -226,7 +233,7 @@ export class Accounts implements Budgets {
   }
 
   #isLinked(peer: PeerId): boolean {
-    return this.#services.members.clients?.linked.has(peer) === true;
+    return this.#environment.members.clients?.linked.has(peer) === true;
   }
 }
 
@@ -251,9 +258,9 @@ function growthOf({ type, state }: GroupEngine): (event: WrittenEvent) => number
 }
 
 /** Undefined for a node without users. */
-export async function openAccounts(driver: Driver, services: NodeServices): Promise<Accounts | undefined> {
+export async function openAccounts(driver: Driver, environment: AccountsEnvironment): Promise<Accounts | undefined> {
   if (driver.options.access === undefined && driver.options.clients === undefined) return undefined;
-  const accounts = new Accounts(driver, services);
+  const accounts = new Accounts(driver, environment);
   await accounts.ledger.open();
   return accounts;
 }
