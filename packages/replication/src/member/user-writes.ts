@@ -64,8 +64,9 @@ export class UserWrites {
     const event = needsHearing ? rehearse(engine, replica.type, prepared) : undefined;
     const objection = event && retried(() => guard.hear(user, engine, true).judge(event));
     this.#raise(user, replica.id, objection);
-    if (event !== undefined) this.accounts?.charge(user, engine, event.delta.length, [event]);
+    // Within the write, which may still fail before it begins.
     const charged = (mutator: unknown): Results => {
+      if (event !== undefined) this.accounts?.charge(user, engine, event.delta.length, [event]);
       const results = prepared(mutator);
       const [bytes] = engine.eventBytes;
       if (event === undefined && bytes > 0) this.accounts?.charge(user, engine, bytes);
