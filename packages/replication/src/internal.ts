@@ -139,3 +139,4 @@ export function stateOf(replica: Replica<unknown, unknown>): unknown {
 }
 export { uniqueValues } from "./core/permissions/unique-values.ts";
 export type { Accounts } from "./member/accounts/accounts.ts";
+export { USAGE_SECRETS } from "./member/accounts/account.ts";

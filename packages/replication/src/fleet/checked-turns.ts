@@ -5,27 +5,35 @@ import { ReplicationError } from "../error.ts";
 export const TURN_MS = 5000;
 
 export interface CheckedTurnsEnvironment {
-  /** See `Fleet.lock`. */
-  lock(key: string): Promise<() => Promise<void>>;
+  /** See `Claims.lock`. */
+  lock(key: string, undo: () => boolean): Promise<() => Promise<void>>;
   /** Brings a group up to date. */
   find(key: string): Promise<void>;
-  hasLost(key: string): boolean;
+  /** Resolves once all writes made so far are committed. */
+  committed(): Promise<unknown>;
 }
 
 interface Writer {
   write(): Promise<unknown> | void;
-  /** The turn has not begun. */
+  /** Called instead of `write`. */
   failed(error: unknown): void;
-  /** Another server has taken a lock over, so what was written must not be appended. */
-  lost?(): void;
+  /** A lock is lost. Returns whether it has kept its writes out of the journal; otherwise this server's own are rolled back. */
+  undo?(): boolean;
 }
 
-/** All writers that wait for the same groups share one turn, and so its statements. */
+interface Turn {
+  readonly keys: readonly string[];
+  readonly releases: (() => Promise<void>)[];
+  readonly writes: Promise<void>[];
+  readonly begun: Writer[];
+  locked?: Promise<void>;
+  isLost: boolean;
+}
+
+/** Writers of the same groups share a turn until its first write is committed. Then other servers get their chance. */
 export class CheckedTurns {
   readonly #environment: CheckedTurnsEnvironment;
-  readonly #waiting = new Map<string, Writer[]>();
-  /** By group key, until the writes are committed. */
-  readonly #writing = new Map<string, readonly Writer[]>();
+  readonly #open = new Map<string, Turn>();
 
   constructor(environment: CheckedTurnsEnvironment) {
     this.#environment = environment;
@@ -35,36 +43,38 @@ export class CheckedTurns {
     // All servers lock in the same order.
     const sorted = keys.toSorted();
     const name = sorted.join(" ");
-    const others = this.#waiting.get(name);
-    if (others !== undefined) return void others.push(writer);
-    const writers = [writer];
-    this.#waiting.set(name, writers);
-    void this.#run(name, sorted, writers);
+    const turn = this.#open.get(name) ?? { keys: sorted, releases: [], writes: [], begun: [], isLost: false };
+    this.#open.set(name, turn);
+    if (turn.writes.push(this.#write(turn, writer)) === 1) void this.#end(name, turn);
   }
 
-  lost(key: string): void {
-    for (const writer of this.#writing.get(key) ?? []) writer.lost?.();
+  async #lock(turn: Turn): Promise<void> {
+    const undo = (): boolean => {
+      turn.isLost = true;
+      return !turn.begun.map((writer) => writer.undo?.() === true).includes(false);
+    };
+    for (const key of turn.keys) turn.releases.push(await this.#environment.lock(key, undo));
   }
 
-  async #run(name: string, keys: readonly string[], writers: readonly Writer[]): Promise<void> {
-    const environment = this.#environment;
-    const releases: (() => Promise<void>)[] = [];
+  async #write(turn: Turn, writer: Writer): Promise<void> {
     try {
-      try {
-        for (const key of keys) releases.push(await environment.lock(key));
-      } finally {
-        // A later writer needs a later read: operators write without the lock.
-        this.#waiting.delete(name);
-      }
-      await Promise.all(keys.map((key) => environment.find(key)));
-      if (keys.some((key) => environment.hasLost(key)))
+      await (turn.locked ??= this.#lock(turn));
+      // For each writer, because operators write without the lock.
+      await Promise.all(turn.keys.map((key) => this.#environment.find(key)));
+      if (turn.isLost)
         throw new ReplicationError("STORAGE_FAILED", "another server has taken over the lock of this group; try again");
-      for (const key of keys) this.#writing.set(key, writers);
-      await Promise.allSettled(writers.map(async (writer) => await writer.write()));
+      turn.begun.push(writer);
+      await writer.write();
     } catch (error) {
-      for (const writer of writers) writer.failed(error);
+      writer.failed(error);
     }
-    await Promise.allSettled(releases.map((release) => release()));
-    for (const key of keys) if (this.#writing.get(key) === writers) this.#writing.delete(key);
+  }
+
+  async #end(name: string, turn: Turn): Promise<void> {
+    await turn.writes[0];
+    if (turn.begun.length > 0) await this.#environment.committed().catch(() => {});
+    this.#open.delete(name);
+    await Promise.all(turn.writes);
+    await Promise.allSettled(turn.releases.map((release) => release()));
   }
 }

@@ -23,6 +23,8 @@ interface Held {
   /** From when another server may have taken it over, by `performance.now()`. */
   expiresAt: number;
   isLost: boolean;
+  /** Called when it is lost. Returns true if this server's own writes do not depend on it. */
+  undo?: (() => boolean) | undefined;
   /** Of a receipt whose commit has begun. */
   body?: Uint8Array;
 }
@@ -103,6 +105,7 @@ export class Claims {
     signal: AbortSignal | undefined,
     committed: () => Promise<unknown>,
     lifetimeMs: number = CLAIM_MS,
+    undo?: () => boolean,
   ): Promise<() => Promise<void>> {
     const claim = { ...newClaim("lock", bytesToHex(sha256(utf8ToBytes(name))).slice(0, 32)), lifetimeMs };
     const expiresAt = performance.now() + lifetimeMs;
@@ -120,6 +123,7 @@ export class Claims {
       throw error;
     }
     const held = this.#hold(claim, name, expiresAt);
+    held.undo = undo;
     return async () => {
       await committed();
       this.#gone.delete(held);
@@ -191,6 +195,7 @@ export class Claims {
     if (!this.#held.has(held)) return held.claim.kind === "lock" ? undefined : void this.#release(held.claim);
     if (isOwn) return void (held.expiresAt = expiresAt);
     held.isLost = true;
+    if (held.undo?.() === true) return;
     this.#gone.add(held);
     this.#lost(held.key);
   }

@@ -10,6 +10,7 @@ import type { Node } from "../member/node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
 import { gate } from "../node/nodes.test-support.ts";
 import type { Replica } from "../replica/replica.ts";
+import { TURN_MS } from "./checked-turns.ts";
 import { FleetLab, wrapped } from "./fleet.test-support.ts";
 
 export const SOON = { interval: 2 };
@@ -77,6 +78,8 @@ export class StallLab extends FleetLab {
 
   /** Resolves once `b` has accepted the client. */
   async move(client: Node): Promise<void> {
+    // The stalled server holds the lock of a checked group.
+    this.aheadMs += TURN_MS + 1;
     this.network.partition(client.id, "a-clients");
     await client.disconnect("a-clients");
     await client.connect("memory:/b-clients");

@@ -46,13 +46,13 @@ export class FleetServer implements Fleet {
   readonly #eras: Eras;
   readonly #ties: Ties;
   readonly #turns: CheckedTurns = new CheckedTurns({
-    lock: (key) => this.#claims.lock(key, undefined, () => this.#driver.committed(), TURN_MS),
+    lock: (key, undo) => this.#claims.lock(key, undefined, () => this.#driver.committed(), TURN_MS, undo),
     // A group that cannot be read refuses its writers by itself.
     find: (key) =>
       this.lookUp(key, false, undefined).catch((error: unknown) => {
         if (this.follower.failureOf(key) === undefined) throw error;
       }),
-    hasLost: (key) => this.#claims.hasLost(key),
+    committed: () => this.#driver.committed(),
   });
   readonly #interruptions = new Set<() => void>();
   readonly #counts: FleetCounts = {
@@ -90,10 +90,7 @@ export class FleetServer implements Fleet {
       now: options.now,
       notice: (...what) => driver.notice(...what),
     };
-    this.#claims = new Claims(environment, (key) => {
-      this.#turns.lost(key);
-      this.follower.doubt(this.follower.follow(key), true);
-    });
+    this.#claims = new Claims(environment, (key) => this.follower.doubt(this.follower.follow(key), true));
     this.follower = new Follower(environment, new GroupReader(environment, this.#claims));
     this.notes = new Notes(environment, this.follower);
     this.#rounds = new Rounds(environment, this.follower, {
@@ -239,7 +236,21 @@ export class FleetServer implements Fleet {
     const failed = (): void => {
       if (this.#clientClaims.clientOf(client) !== undefined) membersOf(this.#driver.core)?.clients?.drop(client.id);
     };
-    this.#turns.join(keys, { write, failed, lost: () => this.#clientClaims.expel(client) });
+    const epochs = (): string => keys.map((key) => this.#driver.core.groups.get(key)?.epoch ?? 1).join();
+    // A deletion depends on no claim of its client.
+    let hasDeleted = false;
+    this.#turns.join(keys, {
+      failed,
+      write: () => {
+        const before = epochs();
+        write();
+        hasDeleted = epochs() !== before;
+      },
+      undo: () => {
+        this.#clientClaims.expel(client);
+        return !hasDeleted;
+      },
+    });
   }
 
   rechecked(user: string, prefix: string): void {

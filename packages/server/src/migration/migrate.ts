@@ -1,4 +1,5 @@
 // Moves a stopped node to another storage engine, with its identity, journals and all. The former storage is only read.
+import { USAGE_SECRETS } from "@coppice/replication/internal";
 import { resolve } from "node:path";
 import { type StorageBackend, StorageError } from "@coppice/storage";
 import { type StorageTarget, resolveStorage } from "@coppice/storage/registry";
@@ -40,7 +41,7 @@ export const SECRETS: readonly string[] = [
   "pairing",
   "pins",
   "shares",
-  ...Array.from({ length: 8 }, (_, index) => `usage-${index}`),
+  ...USAGE_SECRETS,
 ];
 
 /**

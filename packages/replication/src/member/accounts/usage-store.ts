@@ -2,13 +2,11 @@
 import type { SharedJournal } from "@coppice/storage/fleet";
 import { bytesToHex, randomBytes, sha256, utf8ToBytes } from "../../bytes.ts";
 import type { Driver } from "../../node/driver.ts";
-import { type Account, type Shares, withChanges } from "./account.ts";
+import { type Account, type Shares, USAGE_SECRETS, withChanges } from "./account.ts";
 
 const KIND = "usage";
 const CLAIM_MS = 10_000;
 const CONCURRENT_MAX = 2;
-/** So that a save rewrites only a part of the accounts. */
-const SECRETS = Array.from({ length: 8 }, (_, index) => `${KIND}-${index}`);
 
 type Stored = readonly (readonly [user: string, shares: Shares])[];
 
@@ -50,13 +48,13 @@ function hashOf({ id }: Account): Uint8Array {
 export function usageInSecrets(storage: Driver["storage"]): UsageStore {
   const names = new WeakMap<Account, string>();
   const nameOf = (account: Account): string => {
-    const name = names.get(account) ?? (SECRETS[(hashOf(account)[0] as number) % SECRETS.length] as string);
+    const name = names.get(account) ?? (USAGE_SECRETS[(hashOf(account)[0] as number) % USAGE_SECRETS.length] as string);
     names.set(account, name);
     return name;
   };
   const outdated = new Set<string>();
   return {
-    readAll: async () => (await Promise.all(SECRETS.map((name) => storage.readSecret(name)))).flatMap(decode),
+    readAll: async () => (await Promise.all(USAGE_SECRETS.map((name) => storage.readSecret(name)))).flatMap(decode),
     async sync(due, all) {
       for (const account of due) if (account.unsaved.size > 0) outdated.add(nameOf(account));
       const accounts = outdated.size === 0 ? [] : [...all];
