@@ -135,7 +135,8 @@ describe.each([
     const { a, b, authors } = await start(isFleet);
     await a.post(undefined, [{ id: "ann", author: "ann", seat: "a" }]);
     const send = await route(b);
-    for (const [write, verdict] of RULES) expect(await send(write), JSON.stringify(write)).toContain(verdict);
+    for (const [write, verdict] of RULES)
+      expect([write, await send(write)]).toEqual([write, expect.stringContaining(verdict)]);
     // The index also follows writes that are not checked.
     await a.post(undefined, [{ id: "ann", author: "ann", seat: "z" }]);
     expect(await send([bobs("3", { seat: "z" })])).toContain("unique index seat");

@@ -30,6 +30,19 @@ function decide({ access, fleet }: NodeServices, user: User, groups: readonly Gr
   });
 }
 
+async function identify(
+  { access, fleet, accounts }: NodeServices,
+  credential: string,
+  peer: PeerId,
+): Promise<Identity> {
+  // Another server may just have made or revoked the credential.
+  if (fleet !== undefined) await fleet.round();
+  const user = await access.identify(credential, peer);
+  if (user !== undefined && accounts?.link(user, peer) === false) return "unavailable";
+  if (fleet !== undefined && user !== undefined) await fleet.claimClient(peer);
+  return user ?? "refused";
+}
+
 /** Lets a node take clients; returns what the events of their transport lead to. */
 export async function serveClients(
   driver: Driver,
@@ -56,14 +69,6 @@ export async function serveClients(
       .catch(() => failed);
     if (!driver.isStopped) done(answered);
   };
-  const identify = async (credential: string, peer: PeerId): Promise<Identity> => {
-    // Another server may just have made or revoked the credential.
-    if (fleet !== undefined) await fleet.round();
-    const user = await access.identify(credential, peer);
-    if (user !== undefined && accounts?.link(user, peer) === false) return "unavailable";
-    if (fleet !== undefined && user !== undefined) await fleet.claimClient(peer);
-    return user ?? "refused";
-  };
   // The servers of a fleet have no member transport, and their claims of clients make them act as one member.
   const mayBeSole = driver.options.soleMember === true || driver.options.transport === undefined;
   const clients = members.serve(
@@ -73,7 +78,8 @@ export async function serveClients(
         guard,
         isSole: () => mayBeSole && members.collection.known.ids.size === 0,
         lookups: fleet?.clients,
-        identify: (peer, credential, done) => void answer(() => identify(credential, peer), "unavailable", done),
+        identify: (peer, credential, done) =>
+          void answer(() => identify(services, credential, peer), "unavailable", done),
         decide: (user, groups, done) =>
           void answer(
             () => decide(services, user, groups),

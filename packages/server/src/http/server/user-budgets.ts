@@ -35,6 +35,7 @@ export class UserBudgets {
       if (user === undefined) return done();
       const { "content-length": length, "transfer-encoding": encoding } = request.headers;
       const bytes = encoding === undefined ? Number(length ?? 0) : bodyBytesMax;
+      // oxlint-disable-next-line promise/no-callback-in-promise -- an async hook would slow the requests of tokens too
       this.#admit(user, reply, bytes).then(() => done(), done);
     });
   }
