@@ -13,6 +13,7 @@ import type { MutateOptions } from "../replica/write.ts";
 import type { PeerId } from "../transport.ts";
 import type { Limits } from "../core/limits.ts";
 import type { Driver } from "../node/driver.ts";
+import type { FeedStatus } from "../node/feed.ts";
 import { known } from "../node/groups.ts";
 import { type CompareOptions, type ComparedContents, compareContents } from "./compare-contents.ts";
 import type { Fleet } from "./fleet.ts";
@@ -49,11 +50,7 @@ export class NodeInternals {
     const { core, options, storage } = this.#driver;
     withLookups(this.#services.storage);
     this.access = this.#services.access;
-    this.userWrites = this.#services.userWrites ??= new UserWrites(
-      this.#driver,
-      this.#services.guard,
-      this.#services.accounts,
-    );
+    this.userWrites = this.#services.userWrites ??= new UserWrites(this.#driver, this.#services.guard);
     this.receipts = this.#services.receipts ??= new Receipts(core, storage, (name) => this.fleet?.releaseReceipt(name));
     this.fleet = this.#services.fleet;
     this.limits = options.limits;
@@ -100,6 +97,10 @@ export class NodeInternals {
   newGroupRate(): UserRate<number> {
     return (this.#services.newGroupRate ??=
       this.#services.members.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax));
+  }
+
+  feeds(): readonly FeedStatus[] {
+    return this.#services.feedStatus?.() ?? [];
   }
 
   backlog(): Backlog {
