@@ -22,7 +22,7 @@ import { QuietComparisons } from "./peers/quiet-links.ts";
 import { Neighbours } from "./peers/neighbours.ts";
 import { PeerDifferences } from "./peers/peer-differences.ts";
 import { PeerExchange } from "./peers/peer-exchange.ts";
-import { spansRestore } from "./group/restored-epoch.ts";
+import { isRestoredEpoch, spansRestore } from "./group/restored-epoch.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "./wire/member-codec.ts";
 import type { Peer } from "./peers/peer.ts";
 import { Rechecks } from "./peers/rechecks.ts";
@@ -180,6 +180,14 @@ export class MemberProtocol implements CoreRole {
       return heard?.group.epoch === epoch && heard.kind === "vector" && heard.vector.includes(group.vector);
     };
     return spansRestore(group.epoch, epoch) && !peers.of(group).some(keepsAll);
+  }
+
+  /** Restored states arrive one by one. In between, only half of a transaction would stay, so a moved row would be lost or doubled. */
+  checkTogether(keys: Iterable<string>): void {
+    const groups = [...keys].flatMap((key) => this.#environment.core.groups.get(key) ?? []);
+    const behind = groups.filter(({ epoch, awaitedEpoch = 0 }) => epoch < awaitedEpoch);
+    if (behind.length > 0 && groups.some((group) => isRestoredEpoch(group.epoch) && !behind.includes(group)))
+      throw new ReplicationError("RESTORE_PENDING", "a restore has reached only some groups of the transaction: retry");
   }
 
   /** Sends committed runs to the peers that the gossip rule selects. */

@@ -119,6 +119,9 @@ export class Group {
     return this.#rows.has(this.row, JOURNAL_TAIL);
   }
 
+  /** The epoch of a restore whose state was requested. It outlasts the link, and most groups lack the property. */
+  declare awaitedEpoch?: number;
+
   /** Whether some peer's content was compared with ours and nothing was missing here. */
   get isCompared(): boolean {
     return this.#rows.has(this.row, COMPARED);

@@ -231,6 +231,7 @@ export class AntiEntropy {
     const isNews = restored.get(group.key)?.group.epoch !== message.group.epoch;
     const intent = message.kind === "vector" ? message.intent : undefined;
     if (isNews) restored.set(group.key, message);
+    group.awaitedEpoch = message.group.epoch;
     group.isCompared = false;
     if (intent === "ask") this.tell(peer, group, "answer");
     // An open request was for the former epoch.
