@@ -24,7 +24,9 @@ export function watchEmptyCells(line: AnyRow): WatchedLine {
     if ((cell ?? "") !== "") continue;
     Object.defineProperty(line, column, {
       get: () => (read.add(column), cell),
-      set: (value: unknown) => void (cell = value),
+      set: (value: unknown) => {
+        cell = value;
+      },
     });
   }
   return { cells, read };
