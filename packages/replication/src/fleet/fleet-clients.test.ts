@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { gCounter } from "@coppice/crdt";
-import { StorageError } from "@coppice/storage";
+import { StorageError, encodeGroupId } from "@coppice/storage";
+import { StatementFailed } from "@coppice/storage/fleet";
 import { describe, expect, it } from "vitest";
 import { parseShareLink } from "../access/share-link.ts";
 import { notes } from "../node/nodes.test-support.ts";
@@ -145,6 +146,46 @@ describe("clients of a fleet", () => {
     await b.sync();
     await expect.poll(() => ofBob.access, SOON).toBe("none");
   });
+
+  it.each(["unread", "unavailable", "uncommitted"])(
+    "lose a right whose withdrawal is %s at the recheck",
+    async (state) => {
+      await using lab = new FleetLab();
+      let [fault, calls] = ["", 0];
+      const identify: typeof lab.access.identify = () => {
+        calls++;
+        return { id: "bob", rules: bans.value() === 0 ? { write: [["team"]] } : {} };
+      };
+      const a = await lab.fleetServer("a", {}, (journal) => ({
+        append: async (append) => {
+          await expect.poll(() => fault === "uncommitted" && (append.parts?.length ?? 0) > 0, SOON).toBe(false);
+          return await journal.append(append);
+        },
+      }));
+      const b = await lab.fleetServer("b", { access: { identify }, fleetPollMs: 5000 }, (journal) => ({
+        read: async (reads) => {
+          if (fault === "unavailable" && reads.some(({ key }) => key === encodeGroupId("bans")))
+            throw new StatementFailed("invalid page");
+          return await journal.read(reads);
+        },
+      }));
+      const [bans, bansOfA] = [await b.open("bans", gCounter), await a.open("bans", gCounter)];
+      const ofBob = await (await lab.client("bob", {}, ["b"])).open(ID, gCounter);
+      await ofBob.mutate((count) => count.increment(1), CONFIRMED);
+      await b.sync();
+      [fault, calls] = [state, 0];
+      const written = bansOfA.mutate((count) => count.increment(1));
+      if (state !== "uncommitted") await written;
+      (state === "unread" ? b : a).recheckAccess({ user: "bob" });
+      await expect.poll(async () => (await fleetOf(b).round(), calls), SOON).toBeGreaterThan(0);
+      await fleetOf(b).round();
+      fault = "";
+      await written;
+      await expect.poll(async () => (await fleetOf(b).round(), ofBob.access), SOON).toBe("none");
+      // A link waits for a round by itself. HTTP streams depend on the repetition.
+      await expect.poll(() => calls, SOON).toBeGreaterThan(1);
+    },
+  );
 
   it("use a sharing link on any server, until any server revokes it", async () => {
     await using lab = new FleetLab();

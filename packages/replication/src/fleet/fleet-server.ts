@@ -214,7 +214,6 @@ export class FleetServer implements Fleet {
 
   rechecked(user: string, prefix: string): void {
     this.notes.rechecked(user, prefix);
-    if (!this.notes.isEmpty) this.#rounds.wake();
   }
 
   /** One kept record for each sharing link. */

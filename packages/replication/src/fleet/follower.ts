@@ -35,6 +35,8 @@ export class Follower {
   /** See `Followed.isSuspect` and `Followed.failure`. */
   readonly suspects: Set<Followed> = new Set();
   readonly failed: Set<Followed> = new Set();
+  /** Rises whenever a round has read a group. */
+  taken = 0;
   readonly #environment: FleetEnvironment;
   readonly #groups = new Map<string, Followed>();
   readonly #prefixes = new Map<string, Prefix>();
@@ -57,11 +59,6 @@ export class Follower {
 
   get isEmpty(): boolean {
     return this.#groups.size + this.#prefixes.size === 0;
-  }
-
-  /** Whether a group in memory may lack what the last poll has seen. */
-  get hasUnread(): boolean {
-    return this.#stale.size + this.#behind.size > 0;
   }
 
   get(key: string): Followed | undefined {
@@ -167,6 +164,8 @@ export class Follower {
     const { core } = this.#environment;
     const group = decodeGroupKey(followed.key);
     followed.failure = undefined;
+    followed.onRecovered?.();
+    followed.onRecovered = undefined;
     this.#environment.notice("STORAGE_RECOVERED", `group ${formatGroupId(group)} is available again`, { group });
     // Its clients were told that it is unavailable, and ask again on their next link.
     for (const { id } of core.peerTable.audience({ key: followed.key, domain: "" }).slice())
@@ -300,6 +299,7 @@ export class Follower {
           this.#behind.delete(followed);
           if (followed.failure !== undefined) followed.failures = 0;
           this.#recovered(followed);
+          this.taken++;
           if (this.#isLoading(followed)) this.#restoring.add(followed);
         },
       });

@@ -81,9 +81,22 @@ export class Notes {
   /** `Node.recheckAccess` was called here. */
   rechecked(user: string, prefix: string): void {
     if (this.#isRechecking) return;
+    const { core, ended } = this.#environment;
+    this.#queueRecheck(user, prefix);
+    this.#repeatOnceRead(user, prefix);
+    // The note may overtake the write that has changed the permissions. The caller may be a watcher of that write.
+    queueMicrotask(() => {
+      if (ended.aborted) return;
+      core.flush();
+      if (!core.pipeline.isIdle) core.pipeline.whenSettled(() => this.#queueRecheck(user, prefix));
+    });
+  }
+
+  #queueRecheck(user: string, prefix: string): void {
     if (this.#rechecks.length < RECHECKS_MAX)
       this.#rechecks.push({ kind: "recheck", origin: LINK.peer, clock: 0, user, prefix });
     else this.#rechecks = [{ kind: "recheck", origin: LINK.peer, clock: 0, user: "", prefix: "" }];
+    this.#environment.wake();
   }
 
   /** Rechecks rights on this server only. */
@@ -96,7 +109,16 @@ export class Notes {
   /** Rechecks before later writes are read, and again afterwards, because the permissions may be in an unread group. */
   #heardRecheck(user: string, prefix: string): void {
     this.recheckHere(user, prefix);
-    if (this.#follower.hasUnread) this.#afterRound(() => this.recheckHere(user, prefix));
+    this.#repeatOnceRead(user, prefix);
+  }
+
+  #repeatOnceRead(user: string, prefix: string): void {
+    const { taken, failed } = this.#follower;
+    this.#afterRound(() => {
+      if (this.#follower.taken !== taken) this.recheckHere(user, prefix);
+      // A round does not wait for unavailable groups. One recheck of everything stands for all that they miss.
+      for (const followed of failed) followed.onRecovered = () => this.#repeatOnceRead("", "");
+    });
   }
 
   /** Sends what waits, unless the former notes are still on their way. Never rejects. */
