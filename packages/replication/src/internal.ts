@@ -140,3 +140,6 @@ export function stateOf(replica: Replica<unknown, unknown>): unknown {
     .engine()
     .value({ ...replica.type, value: (state: unknown) => state });
 }
+export { uniqueValues } from "./core/permissions/unique-values.ts";
+export type { Accounts } from "./member/accounts/accounts.ts";
+export { USAGE_SECRETS } from "./member/accounts/account.ts";

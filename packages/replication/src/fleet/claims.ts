@@ -23,6 +23,8 @@ interface Held {
   /** From when another server may have taken it over, by `performance.now()`. */
   expiresAt: number;
   isLost: boolean;
+  /** Called when it is lost. Returns true if this server's own writes do not depend on it. */
+  undo?: (() => boolean) | undefined;
   /** Of a receipt whose commit has begun. */
   body?: Uint8Array;
 }
@@ -103,9 +105,11 @@ export class Claims {
     name: string,
     signal: AbortSignal | undefined,
     committed: () => Promise<unknown>,
+    lifetimeMs: number = CLAIM_MS,
+    undo?: () => boolean,
   ): Promise<() => Promise<void>> {
-    const claim = newClaim("lock", bytesToHex(sha256(utf8ToBytes(name))).slice(0, 32));
-    const expiresAt = performance.now() + CLAIM_MS;
+    const claim = { ...newClaim("lock", bytesToHex(sha256(utf8ToBytes(name))).slice(0, 32)), lifetimeMs };
+    const expiresAt = performance.now() + lifetimeMs;
     const former = this.#turns.get(name);
     let pass = (): void => {};
     const turn = Promise.all([former, new Promise<void>((resolve) => (pass = resolve))]).then(() => {
@@ -120,6 +124,7 @@ export class Claims {
       throw error;
     }
     const held = this.#hold(claim, name, expiresAt);
+    held.undo = undo;
     return async () => {
       await committed();
       this.#gone.delete(held);
@@ -185,12 +190,13 @@ export class Claims {
 
   async #renew(held: Held): Promise<void> {
     if (held.isLost) return;
-    const expiresAt = performance.now() + CLAIM_MS;
+    const expiresAt = performance.now() + held.claim.lifetimeMs;
     const isOwn = await this.#isOwn(held);
     // Its request has ended meanwhile, and the question may have claimed the name again.
     if (!this.#held.has(held)) return held.claim.kind === "lock" ? undefined : void this.#release(held.claim);
     if (isOwn) return void (held.expiresAt = expiresAt);
     held.isLost = true;
+    if (held.undo?.() === true) return;
     this.#gone.add(held);
     this.#lost(held.key);
   }

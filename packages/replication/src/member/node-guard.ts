@@ -11,10 +11,16 @@ const RETRY_MS = 2000;
 
 export function createGuard(driver: Driver, wrote?: WriteGuardEnvironment["wrote"]): WriteGuard {
   const { access, limits, now } = driver.options;
+  const { changed } = driver.subscriptions.effects();
   return new WriteGuard({
     checks: access?.checks ?? [],
     groupBytesMax: limits.userGroupBytesMax,
     wrote: wrote ?? (access?.onWrite && ((...what) => reportWhenStored(driver, ...what))),
+    tell(group) {
+      driver.core.tellWritten(group);
+      const changes = group.engine?.takeChanges(false);
+      if (changes !== undefined && changes.size > 0) changed(group, changes);
+    },
     now,
     notice: (code, message, group) => driver.notice(code, message, { group }),
   });

@@ -9,6 +9,7 @@ import {
 } from "@coppice/storage";
 // For the order, see `index.ts`.
 import { AccessControl } from "../access/access-control.ts";
+import type { Accounts } from "./accounts/accounts.ts";
 import { ContentChecksums } from "./content-checksums.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol } from "../core/member-protocol.ts";
@@ -35,13 +36,14 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly members: MemberProtocol;
   declare readonly checksums: ContentChecksums;
   declare readonly access: AccessControl;
+  declare accounts: Accounts | undefined;
   /** A node with feeds sets these two before the role starts. */
   declare guard: WriteGuard;
   declare feedStatus?: () => readonly FeedStatus[];
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
   declare receipts: Receipts | undefined;
   declare userWrites: UserWrites | undefined;
-  declare newGroupRate: UserRate | undefined;
+  declare newGroupRate: UserRate<number> | undefined;
   /** Of a server in a fleet; set before the role starts. */
   declare fleet: Fleet | undefined;
   readonly #driver: Driver;
@@ -61,6 +63,8 @@ export class NodeServices<OwnRole extends Role = Role> {
     this.members = members;
     this.checksums = new ContentChecksums(driver, storage);
     this.guard = createGuard(driver);
+    // A fleet checks a deletion against all that the group holds.
+    members.isProtected = (group) => this.fleet === undefined && this.guard.protects(group);
     this.access = new AccessControl(options.access, {
       onStop: driver.onStop,
       now: options.now,

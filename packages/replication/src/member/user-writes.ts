@@ -2,6 +2,7 @@
 import type { AnyCrdtType, Transaction } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
+import type { Accounts } from "./accounts/accounts.ts";
 import type { User } from "../core/permissions/rules.ts";
 import { type Objection, type WriteGuard, type WrittenEvent, retried } from "../core/serving/write-guard.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -15,6 +16,8 @@ import { reportWhenStored } from "./node-guard.ts";
 type AnyReplica = Replica<unknown, unknown, unknown>;
 
 const NOTICES_BURST = 20;
+/** The default limit of a body. A larger request is charged in full, so it can exceed a budget only once. */
+const REQUEST_BYTES = 1 << 20;
 
 /** Without a user, as for the tokens of operators, nothing is checked or reported. Refusals throw `WRITE_REFUSED`. */
 export class UserWrites {
@@ -29,6 +32,11 @@ export class UserWrites {
     this.guard = guard;
   }
 
+  /** Undefined for a node without users. A node with feeds creates this object before its accounts. */
+  get accounts(): Accounts | undefined {
+    return this.guard.budgets as Accounts | undefined;
+  }
+
   /** Call before a group is opened for a user's write, which would create it with that type. */
   checkType(user: User | undefined, id: GroupId, typeName: string): void {
     const key = encodeGroupId(id);
@@ -37,26 +45,40 @@ export class UserWrites {
   }
 
   /**
-   * Judges the operations `fn`, and then calls `write`, which must make them with `replica.mutate` at once. `fn` may be run
-   * and rolled back before that.
+   * Judges the operations `fn`, and then calls `write`, which must pass its argument to `replica.mutate` at once. `fn` may be
+   * run and rolled back before that.
    */
-  operate<Result>(
+  operate<Results, Result>(
     user: User | undefined,
     replica: AnyReplica,
-    fn: (mutator: unknown) => unknown,
-    write: () => Result,
+    fn: (mutator: unknown) => Results,
+    write: (prepared: (mutator: unknown) => Results) => Result,
   ): Result {
-    if (user === undefined) return write();
+    if (user === undefined) return write(fn);
     const { guard } = this;
+    const group = known(this.#driver, replica.id);
+    guard.showAccepted(group.key, group);
+    const prepared = (mutator: unknown): Results => fn(guard.prepare(group.key, mutator));
     const engine = this.#engineFor(user, replica);
     const { userGroupBytesMax, clientMessageBytesMax } = this.#driver.options.limits;
     // The mutators of a document change it for good, so its size is judged without the write.
-    if (engine.isDocument) return this.edit(user, replica, 1, write);
-    const needsHearing = guard.covers(engine.key) || engine.bytes + clientMessageBytesMax > userGroupBytesMax;
-    const event = needsHearing ? rehearse(engine, replica.type, fn) : undefined;
+    if (engine.isDocument) return this.edit(user, replica, 1, () => write(fn));
+    const needsHearing =
+      guard.covers(engine.key) ||
+      engine.bytes + clientMessageBytesMax > userGroupBytesMax ||
+      this.accounts?.isTight(user, REQUEST_BYTES) === true;
+    const event = needsHearing ? rehearse(engine, replica.type, prepared) : undefined;
     const objection = event && retried(() => guard.hear(user, engine, true).judge(event));
     this.#raise(user, replica.id, objection);
-    return guard.record(user, known(this.#driver, replica.id), write);
+    // Within the write, which may still fail before it begins.
+    const charged = (mutator: unknown): Results => {
+      if (event !== undefined) this.accounts?.charge(user, engine, event.delta.length, [event]);
+      const results = prepared(mutator);
+      const [bytes] = engine.eventBytes;
+      if (event === undefined && bytes > 0) this.accounts?.charge(user, engine, bytes);
+      return results;
+    };
+    return guard.record(user, group, () => write(charged));
   }
 
   /** Calls `write`, which adds an update of so many bytes to a document, if there is room. */
@@ -64,7 +86,11 @@ export class UserWrites {
     if (user === undefined) return write();
     const engine = this.#engineFor(user, replica);
     if (bytes > 0 && !this.guard.sizes.hasRoom(engine, bytes)) this.#raise(user, replica.id, this.guard.full(engine));
-    return this.guard.record(user, known(this.#driver, replica.id), write);
+    if (bytes > 0) this.#raise(user, replica.id, this.accounts?.judge(user, engine, bytes));
+    const { version } = engine;
+    const result = this.guard.record(user, known(this.#driver, replica.id), write);
+    if (engine.version !== version) this.accounts?.charge(user, engine, bytes);
+    return result;
   }
 
   #engineFor(user: User, replica: AnyReplica): GroupEngine {

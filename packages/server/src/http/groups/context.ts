@@ -6,6 +6,7 @@ import { withTimeout } from "@coppice/storage/basics";
 import type { Members } from "../../members/members.ts";
 import type { DomainRegistry } from "./domains.ts";
 import type { ConditionHeaders } from "./etag.ts";
+import type { UserBudgets } from "../server/user-budgets.ts";
 import type { FleetServer } from "../server/fleet-server.ts";
 import type { HttpLimits } from "../server/limits.ts";
 import type { TypeRegistry } from "./operations.ts";
@@ -21,6 +22,8 @@ export interface RouteContext {
   readonly members?: Members | undefined;
   /** Checks and reports the writes of users. */
   readonly userWrites: UserWrites;
+  /** Undefined for a node without users. */
+  readonly budgets?: UserBudgets | undefined;
   /** Undefined outside a fleet. */
   readonly fleet?: FleetServer | undefined;
   readonly types: TypeRegistry;
@@ -50,15 +53,22 @@ export async function countGroups({ node, fleet }: RouteContext): Promise<Readon
   return fleet === undefined ? node.countGroups() : await fleet.countGroups();
 }
 
-/** Runs a change that checks its conditions. Of two that expect the same state only one may pass, also at different servers. */
+/**
+ * Runs a change that checks its conditions. Of two that expect the same state only one may pass, also at different servers.
+ *
+ * @param checked what the application's checks will judge. A deletion does not follow its check at once, so it runs alone
+ */
 export function conditionally<R>(
   { fleet }: RouteContext,
   id: GroupId,
   headers: ConditionHeaders,
   change: () => Promise<R>,
+  checked?: "write" | "deletion",
 ): Promise<R> {
   const isConditional = headers["if-match"] !== undefined || headers["if-none-match"] !== undefined;
-  return fleet !== undefined && isConditional ? fleet.exclusively(id, change) : change();
+  if (fleet === undefined) return change();
+  if (isConditional || checked === "deletion") return fleet.exclusively(id, change);
+  return checked === "write" ? fleet.inTurn(id, change) : change();
 }
 
 /** Runs a wait that ends when a closing server waits no longer, or the time is over: then with `TIMEOUT`. */

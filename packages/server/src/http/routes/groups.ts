@@ -105,9 +105,9 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
       },
     },
     async ({ params, headers, grant }, reply) => {
-      await conditionally(context, parseGroupId(params.id), headers, () =>
-        deleteGroup(context, params.id, headers, grant),
-      );
+      const id = parseGroupId(params.id);
+      const checked = context.userWrites.isChecked(grant.user, id) ? "deletion" : undefined;
+      await conditionally(context, id, headers, () => deleteGroup(context, params.id, headers, grant), checked);
       return reply.code(204).send();
     },
   );
@@ -167,6 +167,7 @@ function valueRoute(app: FastifyInstance, context: RouteContext): void {
         void reply.headers({ ...REVALIDATED, etag: tag });
         if (isKnown(headers["if-none-match"], tag)) return reply.code(304).send();
         const value = writingJson(() => toJson(pick(replica.value(), query.key)));
+        writingJson(() => context.budgets?.sent(reply, value));
         return { id: formatGroupId(status.id), type: status.type, digest, value };
       });
     },
