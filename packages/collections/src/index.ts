@@ -1,5 +1,5 @@
 export { between } from "./order/between.ts";
-export { checkRows } from "./table/check-rows.ts";
+export { type CheckedRow, checkRows } from "./table/check-rows.ts";
 export {
   type CompleteRow,
   type FieldMutators,
@@ -59,3 +59,4 @@ export {
 export type { RowChange } from "./table/table-rows.ts";
 export type { TableUndoManager, TableUndoStep } from "./table/table-undo.ts";
 export { type TableWrite, transact } from "./table/transaction.ts";
+export { keyOfText, rowsOfGroup } from "./table/group-rows.ts";

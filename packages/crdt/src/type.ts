@@ -69,6 +69,12 @@ export interface Transaction extends Stamp {
    */
   repeated?(delta: Writer, bytes: number): void;
   /**
+   * Reports that the map at a path is meant to have nothing but what it shows after this event.
+   *
+   * @internal For the other packages of this project.
+   */
+  replaces?(path: readonly string[]): void;
+  /**
    * Registers a function that reverses one change. These functions run in reverse order if the callback throws. Their
    * arguments can be passed separately, so that a frequent operation needs no closure.
    */
@@ -255,6 +261,8 @@ export interface Encryption<State> {
     stateOf: (group: Group) => unknown,
     leftOut: Error | undefined,
   ): void;
+  /** A node calls this with its driver for each type in its options, and before and after it opens a group. */
+  attend?(driver: object, isOpen?: boolean): void;
   /** The most bytes that `settle` will make of the open event. */
   unsettledBytes(state: State): number;
 }

@@ -2,15 +2,23 @@
 import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
+import { knowBelow, selectBelow } from "./node/groups-below.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 
+export { bytesToHex, concatBytes, hexToBytes, sha256, utf8ToBytes } from "./bytes.ts";
 export { isRestoredEpoch } from "./core/group/restored-epoch.ts";
 export { type Identity, Rights } from "./core/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";
+export type { FeedSink } from "./node/feed.ts";
+export { forgetFeed } from "#fleet";
+export { checkFunction } from "./error.ts";
+export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";
+export { KeyStore } from "./keys/key-store.ts";
+export { resealGroups } from "./keys/reseal.ts";
 export { hasUnconfirmed, sharedPresence, unchangedWrite } from "./replica/open-write.ts";
 
 /** Throws `TypeError` for what is no node. The methods throw `CLOSED` unless they say otherwise. */
@@ -47,6 +55,7 @@ class Internals {
     const host = this.#role.host(group, type);
     core.load(group, () => {});
     core.table.unlock(group, type, true);
+    type.encryption?.attend?.(this.#role.driver, true);
     return new Replica<Value, Mutator, View>(type, host);
   }
 
@@ -80,9 +89,9 @@ class Internals {
     return this.#open.driver.onStop(fn);
   }
 
-  /** See {@link Role.selectBelow}. */
+  /** See {@link selectBelow}. */
   selectBelow(id: GroupId): () => void {
-    return this.#open.selectBelow(id);
+    return selectBelow(this.#open, id);
   }
 
   /** See {@link Role.findBelow}. */
@@ -90,9 +99,9 @@ class Internals {
     return this.#open.findBelow?.(id, signal);
   }
 
-  /** See {@link Role.knowBelow}. */
+  /** See {@link knowBelow}. */
   async knowBelow(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    await this.#open.knowBelow(id, signal);
+    await knowBelow(this.#open, id, signal);
   }
 
   /** The ids of the known groups at or below an id, deleted ones included. Cheaper than `Node.groups`, which decodes every row. */
@@ -131,3 +140,6 @@ export function stateOf(replica: Replica<unknown, unknown>): unknown {
     .engine()
     .value({ ...replica.type, value: (state: unknown) => state });
 }
+export { uniqueValues } from "./core/permissions/unique-values.ts";
+export type { Accounts } from "./member/accounts/accounts.ts";
+export { USAGE_SECRETS } from "./member/accounts/account.ts";

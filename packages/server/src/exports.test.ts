@@ -17,6 +17,8 @@ import * as ownTesting from "./testing/index.ts";
 const INTERNAL = new Set([
   "Acknowledged",
   "BaseGroupStore",
+  "createMemberStore",
+  "withLookups",
   "CREDENTIAL_BYTES_MAX",
   "CompiledRules",
   "Growth",
@@ -44,6 +46,7 @@ const INTERNAL = new Set([
   "onlyRemoves",
   "parseExactJson",
   "placeBetween",
+  "keyCollector",
   "rebaserOf",
   "recount",
   "retime",

@@ -1,10 +1,9 @@
 // Rebases the events of the built-in types, operation by operation.
-import type { Actor } from "../actor.ts";
 import { Reader } from "../codec.ts";
 import { applyDelta } from "../kernel/apply.ts";
 import { Cursor } from "../kernel/cursor.ts";
 import { DeltaReader, Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
-import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import { KIND_MVREGISTER, KIND_PNCOUNTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
 import { kernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
@@ -13,7 +12,18 @@ import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
-import { type RebaseContext, type Rebaser, documentRebasers } from "./rebaser.ts";
+import {
+  type RebaseContext,
+  type Rebaser,
+  type RecoveredEvent,
+  type Decoded,
+  type OmissionFacts,
+  type Omissions,
+  type RewriteOperations,
+  type WrittenEvent,
+  documentRebasers,
+} from "./rebaser.ts";
+import { remainsOf } from "./remains.ts";
 
 const kernelRebasers = new WeakMap<AnyCrdtType, Rebaser<unknown>>();
 
@@ -51,11 +61,23 @@ class KernelRebaser implements Rebaser<KernelState> {
     return true;
   }
 
+  onlyAdds(delta: Uint8Array, at: Stamp): boolean {
+    const { length, kinds } = this.#read(delta, at).operations;
+    return kinds.slice(0, length).every((kind) => (kind < 0 ? this.#root.kind : kind) === KIND_PNCOUNTER);
+  }
+
   keysOf(delta: Uint8Array, at: Stamp): string[] {
     if (this.#root.shape !== SHAPE_MAP) return [];
-    const { length, keys, paths } = this.#read(delta, at).operations;
-    const named = Array.from({ length }, (_, index) => paths[index]?.keys[0] ?? (keys[index] as string));
+    const { keys, paths } = this.#read(delta, at).operations;
+    const named = keys.map((key, index) => paths[index]?.keys[0] ?? key);
     return [...new Set(named)].filter((key) => key !== "" && key !== STAMP);
+  }
+
+  omissions(facts: OmissionFacts, open = (event: WrittenEvent) => event): Omissions | undefined {
+    return kernelRules.get(this.#name)?.omissions?.(facts, (event) => {
+      const plain = open(event);
+      return this.#read(plain.delta, plain);
+    });
   }
 
   rewrite(
@@ -65,7 +87,25 @@ class KernelRebaser implements Rebaser<KernelState> {
     transaction: Transaction,
     context: RebaseContext<KernelState>,
   ): boolean {
-    const { operations, actors } = this.#read(delta, at);
+    const decoded = this.#read(delta, at);
+    const rewrite: RewriteOperations = (event, more) =>
+      this.#rewrite(state, event, transaction, { ...context, ...more });
+    return context.omissions?.rewrite(decoded, rewrite, context.intent) ?? rewrite(decoded);
+  }
+
+  remains(former: KernelState, node: string, now: number): RecoveredEvent<KernelState>[] | undefined {
+    return remainsOf(former, node, now, kernelRules.get(this.#name)?.completeRemains)?.map((at) => ({
+      ...at,
+      rewrite: (state, ...rest) => this.#rewrite(state, { ...at, actors: [] }, ...rest),
+    }));
+  }
+
+  #rewrite(
+    state: KernelState,
+    { operations, actors, ...at }: Decoded,
+    transaction: Transaction,
+    context: RebaseContext<KernelState>,
+  ): boolean {
     const roots = [
       new Cursor(state, transaction, this.#root.kind),
       new Cursor(context.former, undefined, this.#root.kind),
@@ -86,15 +126,16 @@ class KernelRebaser implements Rebaser<KernelState> {
         at,
         context,
       };
-      if (!rewrite(operation)) return false;
+      if (context.only?.(operation) !== false && !rewrite(operation)) return false;
     }
     return true;
   }
 
-  #read(delta: Uint8Array, at: Stamp): { readonly operations: Operations; readonly actors: readonly Actor[] } {
+  #read(delta: Uint8Array, at: Stamp): Decoded {
     const [reader, operations] = [new DeltaReader(new Reader(delta), at, this.#root), new Operations()];
-    reader.read(operations);
-    return { operations, actors: reader.actors };
+    // An encrypted checkpoint may have no change.
+    if (delta.length > 0) reader.read(operations);
+    return { actor: at.actor, seq: at.seq, time: at.time, operations, actors: reader.actors };
   }
 }
 

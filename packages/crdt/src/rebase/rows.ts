@@ -7,13 +7,25 @@ import { withoutRefusedFields } from "../types/row-version.ts";
 import { NESTED_RULES, nestedRewriter } from "./nested.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { replacedDots } from "./overwrites.ts";
+import { NestedOmissions } from "./omissions.ts";
+import { completeRows } from "./remains.ts";
 
-export const ROW_RULES: KernelRules = { ...NESTED_RULES, rewriter: rowRewriter };
+export const ROW_RULES: KernelRules = {
+  ...NESTED_RULES,
+  rewriter: rowRewriter,
+  completeRemains: completeRows,
+  omissions: (facts, read) => new NestedOmissions(facts, read, true),
+};
 
 function rowRewriter(): (operation: Operation) => boolean {
-  const rewrite = nestedRewriter(({ value, cursor, at, context }) =>
-    withoutRefusedFields(reveal(value), cursor.find() as RegisterStore | undefined, at, context.refusedTimes),
-  );
+  const rewrite = nestedRewriter(({ key, value: stored, cursor, at, context }) => {
+    const [value, register] = [reveal(stored), cursor.find() as RegisterStore | undefined];
+    if (register === undefined && Array.isArray(value) && value[3] === true && context.carries?.(key)) return value[0];
+    const written = withoutRefusedFields(value, register, at, context);
+    // The update has become an insertion of the row that its writer saw.
+    if (Array.isArray(value) && written === value[0]) context.carries?.(key);
+    return written;
+  });
   // Rows that the event inserts, and that exist because their deletion is omitted. Initial values would add to their values.
   const undeleted = new Set<string | undefined>();
   return (operation) => {

@@ -43,6 +43,11 @@ export function sealedRebaser(
       if (writer.delta.length > 0) writer.emit(transaction);
       return true;
     },
+    omissions: (facts) =>
+      inner.omissions?.(facts, (event) => {
+        const { delta = new Uint8Array(), time = event.time } = keys.open(readBox(event, event.delta)) ?? {};
+        return { ...event, delta, time };
+      }),
     timeOf: (bytes, at) => keys.open(readBox(at, bytes))?.time,
     lean(bytes, at) {
       const box = readBox(at, bytes);
@@ -68,7 +73,7 @@ export function sealedRebaser(
 function documentMembers(
   inner: Rebaser<unknown>,
   openedOf: (state: SealedState) => Opened,
-): Pick<Rebaser<SealedState>, "difference" | "divide" | "keepDocument"> {
+): Pick<Rebaser<SealedState>, "difference" | "divide" | "keepDocument" | "restoring"> {
   if (inner.difference === undefined) return {};
   const divide: Rebaser<SealedState>["divide"] = (state, bytes, bytesMax) => {
     const opened = openedOf(state);
@@ -78,6 +83,7 @@ function documentMembers(
     return (inner.divide?.(opened.state, delta, room) ?? [delta]).map((part) => placeholder(opened, part));
   };
   return {
+    restoring: Reflect.get(inner, "restoring") as Required<Rebaser<SealedState>>["restoring"],
     difference(state, former) {
       const delta = inner.difference?.(openedOf(state).state, openedOf(former).state);
       return delta && placeholder(openedOf(state), delta);

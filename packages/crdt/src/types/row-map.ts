@@ -9,6 +9,7 @@
  * | mark `field`                | the field was written, or taken out, with this write                                |
  * | mark `[field, time]`        | it was at that time                                                                 |
  * | mark `true`                 | a rebase must not make this write an insertion; readers ignore it                   |
+ * | a second mark `true`        | it may, with the initial values of the omitted insertion                            |
  *
  * A field is its index among the keys of the row, or its name where the row lacks it. A field that a default filled in
  * gets its former time plus one half: it wins over the former value, and loses against every edit of that value.
@@ -22,7 +23,7 @@ import { KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { freezeRecord, mapAt } from "../kernel/map-view.ts";
 import { liveDots, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
-import { repeat } from "../kernel/repeat.ts";
+import { repeat, repeatRemovals } from "../kernel/repeat.ts";
 import { type MapStore, type RegisterDot, type RegisterStore, Sealed, type Store, inChain } from "../kernel/store.ts";
 import { ROW_RULES } from "../rebase/rows.ts";
 import { STAMP, type Stamped, readStamp, writeStamp } from "./schema-stamp.ts";
@@ -59,15 +60,28 @@ export interface RowMapMutator<Row, FieldMutator> extends RowMapView<Row> {
    *
    * @param filled fields of an existing row that a default or a migration changed; they lose against a concurrent edit
    * @param named the fields that the caller means to write; by default all, also those that `row` lacks
-   * @param needsRow whether the write must be set aside if the row's insertion is
+   * @param needsRow whether the write must be set aside if the row's insertion is; `values`: it takes over that
+   * insertion's initial values instead
    */
-  set(key: string, row: StoredRow, filled?: readonly string[], named?: readonly string[], needsRow?: boolean): boolean;
+  set(
+    key: string,
+    row: StoredRow,
+    filled?: readonly string[],
+    named?: readonly string[],
+    needsRow?: boolean | "values",
+  ): boolean;
   /** Returns the mutators of a row's merged fields, which are visible once the row exists. */
   at(key: string): FieldMutator;
   /** Removes a row, with all its known writes, and returns whether it existed. */
   delete(key: string): boolean;
   /** Removes every row seen here. */
   clear(): void;
+  /**
+   * Makes this event also delete the rows whose unconfirmed deletion is refused.
+   *
+   * @internal For the other packages of this project.
+   */
+  repeatDeletions?(): void;
   /**
    * Records the writing schema version, and the lowest version that may write. Throws `UNSUPPORTED_VERSION` if a newer
    * version has closed the map to this one.
@@ -191,7 +205,13 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
     return readRows(this.#fields, mapAt(this.#cursor));
   }
 
-  set(key: string, row: StoredRow, filled?: readonly string[], named?: readonly string[], needsRow = false): boolean {
+  set(
+    key: string,
+    row: StoredRow,
+    filled?: readonly string[],
+    named?: readonly string[],
+    needsRow?: boolean | "values",
+  ): boolean {
     const transaction = this.#cursor.begin();
     if (!isRecord(row)) throw new TypeError("a row is an object of plain data by field");
     const register = registerOf(mapAt(this.#cursor)?.children.get(key));
@@ -205,7 +225,7 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
         time >= from && Number.isInteger(time) && named?.includes(field) !== false;
       value =
         named === undefined && seen.base >= from
-          ? [row, transaction.time, ...(needsRow ? [true] : [])]
+          ? [row, transaction.time, ...(needsRow ? [true, needsRow === "values"] : [])]
           : written(seen, row, filled, repeats);
     }
     if (changes !== undefined) writeChildRegister(this.#cursor, key, KIND_MVREGISTER, value);
@@ -233,6 +253,10 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
 
   clear(): void {
     clearMap(this.#cursor);
+  }
+
+  repeatDeletions(): void {
+    repeatRemovals(this.#cursor);
   }
 
   stamp(version: number, writableFrom: number): void {

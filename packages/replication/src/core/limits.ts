@@ -50,9 +50,9 @@ export interface Limits {
   readonly deletedGroupsMax: number;
   /** The groups that are read from storage concurrently. Groups that a caller waits for are read first. Default 256. */
   readonly loadsMax: number;
-  /** The events that a client may send in a second. It sends further events again later. Default 1 000. */
+  /** The events that a client may send in a second. Above that, its connection is paused. Default 20 000. */
   readonly clientEventsPerSecondMax: number;
-  /** The groups that one user may create in a minute, by clients and HTTP together. Clients retry later. Default 100. */
+  /** The groups that one user may create in a minute, by clients and HTTP together. Clients are slowed. Default 5 000. */
   readonly clientNewGroupsPerMinuteMax: number;
   /** Actors (page loads that write) that the clients of one user may add in a minute; likewise. Default 1 000. */
   readonly clientNewActorsPerMinuteMax: number;
@@ -77,6 +77,8 @@ export interface Limits {
    * eighth. Members are not limited. Default 256 MiB.
    */
   readonly userGroupBytesMax: number;
+  /** The bytes that one user may store, unless `identify` returns a `budget`. Default 16 GiB. */
+  readonly userBytesMax: number;
 }
 
 /** The default of each limit. */
@@ -95,8 +97,8 @@ export const DEFAULT_LIMITS: Limits = {
   groupsMax: 1_000_000,
   deletedGroupsMax: 10_000_000,
   loadsMax: 256,
-  clientEventsPerSecondMax: 1000,
-  clientNewGroupsPerMinuteMax: 100,
+  clientEventsPerSecondMax: 20_000,
+  clientNewGroupsPerMinuteMax: 5000,
   clientNewActorsPerMinuteMax: 1000,
   clientSelectionsMax: 10_000,
   clientMessageBytesMax: 8 * 1024 * 1024,
@@ -104,6 +106,7 @@ export const DEFAULT_LIMITS: Limits = {
   resumeBytesMax: 256 * 1024 * 1024,
   clientsUnidentifiedMax: 1000,
   userGroupBytesMax: 256 * 1024 * 1024,
+  userBytesMax: 2 ** 34,
 };
 
 /** How much memory the recent runs of a group may take. */

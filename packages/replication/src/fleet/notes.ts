@@ -26,6 +26,7 @@ const UNLIMITED = { eventsPerSecondMax: 2 ** 40, newActorsPerMinuteMax: 0 };
 export class Notes {
   readonly #environment: FleetEnvironment;
   readonly #follower: Follower;
+  readonly #afterRound: (fn: () => void) => void;
   /** Stands for the other servers where the core needs a sender. */
   readonly #others: Peer;
   /** The last state of each origin that is present on this server, by group key. */
@@ -39,7 +40,8 @@ export class Notes {
   #isRechecking = false;
   #expiredAt = 0;
 
-  constructor(environment: FleetEnvironment, follower: Follower) {
+  constructor(environment: FleetEnvironment, follower: Follower, afterRound: (fn: () => void) => void) {
+    this.#afterRound = afterRound;
     this.#environment = environment;
     this.#follower = follower;
     this.#others = new Peer(LINK, environment.limits, new PeerMeter(UNLIMITED));
@@ -79,9 +81,22 @@ export class Notes {
   /** `Node.recheckAccess` was called here. */
   rechecked(user: string, prefix: string): void {
     if (this.#isRechecking) return;
+    const { core, ended } = this.#environment;
+    this.#queueRecheck(user, prefix);
+    this.#repeatOnceRead(user, prefix);
+    // The note may overtake the write that has changed the permissions. The caller may be a watcher of that write.
+    queueMicrotask(() => {
+      if (ended.aborted) return;
+      core.flush();
+      if (!core.pipeline.isIdle) core.pipeline.whenSettled(() => this.#queueRecheck(user, prefix));
+    });
+  }
+
+  #queueRecheck(user: string, prefix: string): void {
     if (this.#rechecks.length < RECHECKS_MAX)
       this.#rechecks.push({ kind: "recheck", origin: LINK.peer, clock: 0, user, prefix });
     else this.#rechecks = [{ kind: "recheck", origin: LINK.peer, clock: 0, user: "", prefix: "" }];
+    this.#environment.wake();
   }
 
   /** Rechecks rights on this server only. */
@@ -89,6 +104,21 @@ export class Notes {
     this.#isRechecking = true;
     membersOf(this.#environment.core)?.rechecks.send(user, prefix);
     this.#isRechecking = false;
+  }
+
+  /** Rechecks before later writes are read, and again afterwards, because the permissions may be in an unread group. */
+  #heardRecheck(user: string, prefix: string): void {
+    this.recheckHere(user, prefix);
+    this.#repeatOnceRead(user, prefix);
+  }
+
+  #repeatOnceRead(user: string, prefix: string): void {
+    const { taken, failed } = this.#follower;
+    this.#afterRound(() => {
+      if (this.#follower.taken !== taken) this.recheckHere(user, prefix);
+      // A round does not wait for unavailable groups. One recheck of everything stands for all that they miss.
+      for (const followed of failed) followed.onRecovered = () => this.#repeatOnceRead("", "");
+    });
   }
 
   /** Sends what waits, unless the former notes are still on their way. Never rejects. */
@@ -126,7 +156,7 @@ export class Notes {
     const { core } = this.#environment;
     if (performance.now() - this.#expiredAt >= PRESENCE_MS) this.#expire(performance.now());
     if (notes.length === 0 && !hasGap) return;
-    if (hasGap) this.recheckHere("", "");
+    if (hasGap) this.#heardRecheck("", "");
     for (const note of notes) {
       try {
         if (note.key === "" || this.#follower.get(note.key) !== undefined) this.#take(note);
@@ -147,7 +177,7 @@ export class Notes {
       const message = decodeAnyMessage(reader.bytes());
       if (message?.kind === "presence") core.presence.accept(this.#others, message);
       else if (message?.kind === "broadcast") core.broadcasts.onBroadcast(this.#others, message);
-      else if (message?.kind === "recheck") this.recheckHere(message.user, message.prefix);
+      else if (message?.kind === "recheck") this.#heardRecheck(message.user, message.prefix);
     }
   }
 }

@@ -30,6 +30,19 @@ function decide({ access, fleet }: NodeServices, user: User, groups: readonly Gr
   });
 }
 
+async function identify(
+  { access, fleet, accounts }: NodeServices,
+  credential: string,
+  peer: PeerId,
+): Promise<Identity> {
+  // Another server may just have made or revoked the credential.
+  if (fleet !== undefined) await fleet.round();
+  const user = await access.identify(credential, peer);
+  if (user !== undefined && accounts?.link(user, peer) === false) return "unavailable";
+  if (fleet !== undefined && user !== undefined) await fleet.claimClient(peer);
+  return user ?? "refused";
+}
+
 /** Lets a node take clients; returns what the events of their transport lead to. */
 export async function serveClients(
   driver: Driver,
@@ -37,7 +50,7 @@ export async function serveClients(
   transport: Transport,
 ): Promise<TransportEvents> {
   const { core, traffic } = driver;
-  const { access, members, fleet, guard } = services;
+  const { access, members, fleet, guard, accounts } = services;
   access.shares = await Shares.open({
     storage: driver.storage,
     rows: fleet?.shareRows,
@@ -56,13 +69,6 @@ export async function serveClients(
       .catch(() => failed);
     if (!driver.isStopped) done(answered);
   };
-  const identify = async (credential: string, peer: PeerId): Promise<Identity> => {
-    // Another server may just have made or revoked the credential.
-    if (fleet !== undefined) await fleet.round();
-    const user = await access.identify(credential, peer);
-    if (fleet !== undefined && user !== undefined) await fleet.claimClient(peer);
-    return user ?? "refused";
-  };
   // The servers of a fleet have no member transport, and their claims of clients make them act as one member.
   const mayBeSole = driver.options.soleMember === true || driver.options.transport === undefined;
   const clients = members.serve(
@@ -72,7 +78,8 @@ export async function serveClients(
         guard,
         isSole: () => mayBeSole && members.collection.known.ids.size === 0,
         lookups: fleet?.clients,
-        identify: (peer, credential, done) => void answer(() => identify(credential, peer), "unavailable", done),
+        identify: (peer, credential, done) =>
+          void answer(() => identify(services, credential, peer), "unavailable", done),
         decide: (user, groups, done) =>
           void answer(
             () => decide(services, user, groups),
@@ -92,7 +99,10 @@ export async function serveClients(
   );
   return {
     linkUp: (link) => clients.linkUp(link),
-    linkDown: (link) => clients.linkDown(link),
+    linkDown: (link) => {
+      clients.linkDown(link);
+      accounts?.unlink(link.peer);
+    },
     frame: (link, bytes) => {
       traffic.framesIn++;
       traffic.bytesIn += bytes.length;

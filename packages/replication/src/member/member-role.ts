@@ -1,13 +1,13 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
 import { type NodeRecord } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
+import { openAccounts } from "#accounts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
 import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
 import type { NodeParts } from "../node/start-node.ts";
-import type { SaveFacts } from "../node/unsent-groups.ts";
 import type { PeerId } from "../transport.ts";
 import { serveClients } from "./client-links.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
@@ -16,7 +16,6 @@ import { keepKnownMembers } from "./stored-members.ts";
 
 /** How long `open` waits for the peers' answers. */
 const PROBE_MS = 500;
-const ASK_AGAIN_MS = 500;
 
 export class MemberRole extends LocalRole {
   readonly #services: NodeServices;
@@ -24,8 +23,7 @@ export class MemberRole extends LocalRole {
   readonly #known: KnownPeers;
   readonly #probes: Probes;
   #nextTurn: Promise<void> | undefined;
-  /** When the peers were last asked about unsent writes; undefined until the save state is used. */
-  #askedAt: number | undefined;
+  readonly pollsForUnsent: boolean = true;
   #saveMembers: (() => Promise<void>) | undefined;
 
   constructor(parts: NodeParts, hooks: NodeHooks, services: NodeServices) {
@@ -41,6 +39,7 @@ export class MemberRole extends LocalRole {
     // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
     if (this.#services.fleet === undefined)
       this.#saveMembers = await keepKnownMembers(this.driver, this.#services.members.collection, former);
+    this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
     await super.start(former, signal);
     const { options, subscriptions } = this.driver;
     if (options.clients !== undefined) {
@@ -72,6 +71,7 @@ export class MemberRole extends LocalRole {
 
   protected override async saveFiles(): Promise<void> {
     await this.#saveMembers?.();
+    await this.#services.accounts?.ledger.close();
   }
 
   protected override knownAddresses(former: readonly string[]): readonly string[] {
@@ -112,24 +112,6 @@ export class MemberRole extends LocalRole {
     // The requests of a busy server come in separate ticks. In the next turn they share a frame to each peer.
     this.#nextTurn ??= nextTurn().then(() => (this.#nextTurn = undefined));
     return this.#nextTurn.then(() => this.#probes.ask(key, typeName, signal));
-  }
-
-  override saveFacts(): SaveFacts {
-    const { core, subscriptions } = this.driver;
-    if (this.#askedAt === undefined && !core.selection.isPartial) subscriptions.ticks.add(() => this.#askPeers());
-    this.#askedAt ??= 0;
-    return super.saveFacts();
-  }
-
-  /** A node that replicates whole domains asks for no acknowledgements, and would learn it only at the next comparison. */
-  #askPeers(): void {
-    const { core } = this.driver;
-    if (core.peers.size === 0 || performance.now() - (this.#askedAt ?? 0) < ASK_AGAIN_MS) return;
-    this.#askedAt = performance.now();
-    for (const group of core.active) {
-      // Only the vectors in the answers matter, so nothing waits for them.
-      if (core.hasUnsent(group)) core.probe(group.key, group.typeName, () => {})();
-    }
   }
 
   override async disconnect(peer: PeerId): Promise<void> {

@@ -7,14 +7,17 @@ import {
   encodeGroupId,
   lookalikeOf,
 } from "@coppice/storage";
+// For the order, see `index.ts`.
 import { AccessControl } from "../access/access-control.ts";
+import type { Accounts } from "./accounts/accounts.ts";
+import { ContentChecksums } from "./content-checksums.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol } from "../core/member-protocol.ts";
 import type { WriteGuard } from "../core/serving/write-guard.ts";
 import type { Driver } from "../node/driver.ts";
+import type { FeedStatus } from "../node/feed.ts";
 import { lagsOf, withLags } from "../node/node-reports.ts";
 import type { NodeHooks, Role } from "../node/role.ts";
-import { ContentChecksums } from "./content-checksums.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { createGuard } from "./node-guard.ts";
@@ -33,13 +36,16 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly members: MemberProtocol;
   declare readonly checksums: ContentChecksums;
   declare readonly access: AccessControl;
-  declare readonly guard: WriteGuard;
+  declare accounts: Accounts | undefined;
+  /** A node with feeds sets these two before the role starts. */
+  declare guard: WriteGuard;
+  declare feedStatus?: () => readonly FeedStatus[];
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
-  receipts: Receipts | undefined;
-  userWrites: UserWrites | undefined;
-  newGroupRate: UserRate | undefined;
+  declare receipts: Receipts | undefined;
+  declare userWrites: UserWrites | undefined;
+  declare newGroupRate: UserRate<number> | undefined;
   /** Of a server in a fleet; set before the role starts. */
-  fleet: Fleet | undefined;
+  declare fleet: Fleet | undefined;
   readonly #driver: Driver;
   readonly #recorders: Recorder[] = [];
   #loads = 0;
@@ -57,6 +63,8 @@ export class NodeServices<OwnRole extends Role = Role> {
     this.members = members;
     this.checksums = new ContentChecksums(driver, storage);
     this.guard = createGuard(driver);
+    // A fleet checks a deletion against all that the group holds.
+    members.isProtected = (group) => this.fleet === undefined && this.guard.protects(group);
     this.access = new AccessControl(options.access, {
       onStop: driver.onStop,
       now: options.now,

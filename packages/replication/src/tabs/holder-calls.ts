@@ -15,6 +15,7 @@ import { unknownType } from "../core/group/unknown-type.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
+import { knowBelow, selectBelow } from "../node/groups-below.ts";
 import { tryToLoad } from "../node/groups.ts";
 import type { Role } from "../node/role.ts";
 import { invalid } from "../option-checks.ts";
@@ -155,11 +156,11 @@ export class HolderCalls {
 
   /** Holds all below an id for as long as the call lasts. */
   async select(signal: AbortSignal, id: GroupId): Promise<void> {
-    await whenAborted(signal).then(this.#role.selectBelow(id));
+    await whenAborted(signal).then(selectBelow(this.#role, id));
   }
 
   knowBelow(signal: AbortSignal, id: GroupId): Promise<void> {
-    return this.#role.knowBelow(id, signal);
+    return knowBelow(this.#role, id, signal);
   }
 
   node(signal: AbortSignal, method: Forwarded, argument: unknown, options: object): unknown {
@@ -192,6 +193,14 @@ export class HolderCalls {
     const storage = await this.#driver.committed();
     for await (const state of keptStates(storage, id === undefined ? {} : { id })) states.push(pack(state));
     return states;
+  }
+
+  readSecret(_: AbortSignal, name: string): Promise<Uint8Array | undefined> {
+    return this.#driver.storage.readSecret(name);
+  }
+
+  writeSecret(_: AbortSignal, name: string, bytes: Uint8Array): Promise<void> {
+    return this.#driver.storage.writeSecret(name, bytes);
   }
 
   removeSuperseded(_: AbortSignal, id: GroupId, epoch: number, serial: number | undefined): Promise<boolean> {

@@ -173,6 +173,10 @@ export class ServerLink implements CoreRole {
     this.writes.authors.loaded(group);
   }
 
+  deleted(group: Group): void {
+    if (group.phase === "deleted") this.retention.retain(group);
+  }
+
   wrote(group: Group, run: Run, isNew: boolean): void {
     if (isNew) this.writes.authors.wrote(run);
     this.writes.uploads.wrote(group, run, isNew);
@@ -182,7 +186,7 @@ export class ServerLink implements CoreRole {
     this.retention.runs.committing(commit);
     for (const [group, { repeated }] of commit.parts) {
       const [run] = repeated;
-      if (run !== undefined && this.writes.uploads.bundles.noteOf(group, run)?.follows === undefined)
+      if (run?.follows !== undefined && this.writes.uploads.bundles.noteOf(group, run)?.follows !== run.follows)
         this.#core.notes.add(group, { actor: run.actor, seq: run.firstSeq }, { follows: run.follows });
     }
   }
@@ -326,7 +330,10 @@ export class ServerLink implements CoreRole {
   /** True when the message needs no other handling. */
   take(server: Peer, message: Message): boolean {
     if ("group" in message) this.writes.epochs.heard(message.group);
-    if (message.kind === "point") this.#closed.onPoint(message);
+    if (message.kind === "point") {
+      this.#closed.onPoint(message);
+      if (this.retention.onPoint(message)) this.writes.epochs.deleted(message.key);
+    }
     switch (message.kind) {
       case "credential":
         if (message.isReply) this.#onLogin(server, message);
@@ -486,7 +493,10 @@ export class ServerLink implements CoreRole {
     } else if (wasExcluded || (!this.#held.has(key) && wasAsked && group === undefined)) this.#fallBehind();
     // Nothing was pushed while the server waited for this decision.
     else if (!wasAsked) this.#compareSoon();
-    if (isNew && group !== undefined && this.writes.isUnsettled(group)) this.writes.advance(server, group);
+    if (!isNew || group === undefined) return;
+    // A fence at the level `none` has only the client's own events, and another fence may lack those.
+    delete this.writes.records.byKey.get(key)?.plan?.fence;
+    if (this.writes.isUnsettled(group)) this.writes.advance(server, group);
   }
 
   #onUnavailable(key: string, isSingle: boolean): void {

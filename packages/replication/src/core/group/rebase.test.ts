@@ -1,9 +1,12 @@
 import {
   type AnyCrdtType,
+  type Dot,
   type MutatorOf,
   UndoHistory,
+  VersionVector,
   boundedCounter,
   gCounter,
+  jsonMap,
   list,
   lwwMap,
   orLog,
@@ -15,7 +18,9 @@ import { automergeDoc } from "@coppice/crdt/automerge";
 import { Random } from "@coppice/crdt/testing";
 import { applyYjsUpdate, encodeYjsState, yjsDoc } from "@coppice/crdt/yjs";
 import { describe, expect, test } from "vitest";
-import { Copies, HOUR, HOUR_BACK, deliver, edit, everything, join, rebase } from "./rebase.test-support.ts";
+import { ServerClock } from "../client/server-clock.ts";
+import type { Outbox } from "../client/writes/outbox.ts";
+import { Copies, HOUR, HOUR_BACK, START, deliver, edit, everything, join, rebase } from "./rebase.test-support.ts";
 import type { GroupEngine } from "./engine.ts";
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
@@ -52,6 +57,26 @@ describe("with random edits of every built-in type", () => {
         true,
         merged.value(everything),
       ]);
+    }
+  });
+
+  test("the state of a guest is written again with the value of a join, and only once", () => {
+    for (const seed of SEEDS) {
+      const [random, copies] = [new Random(seed), new Copies(everything)];
+      const [engine, guest] = [copies.copy(1), copies.copy(7)];
+      const seats = { raiseLimit() {}, increment() {} };
+      const write = (copy: GroupEngine): unknown =>
+        copy.mutate(everything, (all: object) =>
+          edit(Object.create(all, { seats: { value: seats } }) as never, random),
+        );
+      for (let left = 40; left > 0; left--) write(random.pick([engine, guest]));
+      const [client, merged] = [copies.copy(2, guest), copies.copy(3, engine)];
+      for (let left = seed % 8; left > 0; left--) write(client);
+      join(merged, client);
+      for (const isFirst of [true, false]) {
+        const { isComplete } = rebase(client, engine, { guest: "07".repeat(8) });
+        expect([isComplete, engine.value(everything)], `seed ${seed}`).toEqual([isFirst, merged.value(everything)]);
+      }
     }
   });
 
@@ -307,4 +332,139 @@ test.each([
   write(set({ ann: 2 }));
   rebase(client, engine, { shift: RENAME_ALL, isExcluded: ({ seq }) => seq === 2 });
   expect(rowsOf(value())).toEqual({ a: { title: "first", bob: 1, ann: 1 } });
+});
+
+test.each(["delete", "clear"] as const)("a rebased %s counts after the server has lost a concurrent one", (call) => {
+  const remove = ({ values, counters, logs, rows }: MutatorOf<typeof everything>): void => {
+    for (const map of [values, counters, logs, rows]) map[call]("a");
+  };
+  const { copies, engine, client, write, value } = restored(everything, ({ values, counters, logs, rows }) => {
+    values.set("a", 1);
+    counters.at("a").increment();
+    logs.at("a").append(1);
+    rows.set("a", { visits: 1 });
+  });
+  const lost = copies.copy(4, engine);
+  for (const copy of [client, lost]) write(remove, copy);
+  const { runs } = rebase(client, lost, { shift: RENAME_ALL });
+  rebase(copies.copy(2, lost), engine, { runs });
+  expect(value()).toEqual(client.value(everything));
+});
+
+test("an update does not insert the row of another user", () => {
+  const { engine, client, write, value } = restored(rowMap({}));
+  write((rows) => rows.set("a", { text: "draft" }));
+  write((rows) => rows.set("a", { text: "draft", seen: 1 }, undefined, ["seen"]));
+  const isForeign = ({ seq }: { seq: number }): boolean => seq === 1;
+  expect([rebase(client, engine, { isForeign, isExcluded: isForeign }).dropped, value()]).toEqual([2, {}]);
+});
+
+describe("a field that an update only repeats", () => {
+  const type = rowMap({});
+  const set = (fields: object) => (rows: MutatorOf<typeof type>) =>
+    rows.set("a", { ...rows.get("a"), ...fields }, undefined, Object.keys(fields));
+
+  test.each(["before", "after"])("loses against later edits whose clock is corrected %s it is rebased", (order) => {
+    const { copies, engine, client, write, value } = restored(type, set({ ann: 0 }));
+    const ann = copies.copy(4, engine, { aheadMs: HOUR });
+    write(set({ ann: 1 }), ann);
+    // The server has passed this write on, and lost it.
+    join(client, ann);
+    write(set({ bob: 1 }));
+    write(set({ bob: 2 }));
+    write(set({ ann: 2 }), ann);
+    if (order === "after") rebase(client, engine);
+    rebase(ann, engine, { shift: HOUR_BACK });
+    if (order === "before") rebase(client, engine);
+    expect(value()).toEqual({ a: { ann: 2, bob: 2 } });
+  });
+
+  test("keeps its value if only its write is lost", () => {
+    const { engine, client, write, value } = restored(type, set({ ann: 0 }), set({ ann: 1 }));
+    write(set({ bob: 1 }));
+    rebase(client, engine);
+    expect(value()).toEqual({ a: { ann: 1, bob: 1 } });
+  });
+
+  test("keeps its time when the clock of that update is corrected", () => {
+    const { copies, engine, write, value } = restored(type, set({ ann: 0 }));
+    const follows = engine.meta().time;
+    write(set({ ann: 1 }), engine);
+    const eve = copies.copy(4, engine);
+    write(set({ eve: 1 }), eve);
+    write(set({ ann: 2 }), engine);
+    const bob = copies.copy(5, engine, { aheadMs: HOUR, bytesMax: 10_000 });
+    write(set({ bob: 1 }), bob);
+    const clock = new ServerClock({ record: {} } as Outbox, () => START + 1000);
+    // The note is from before an earlier rebase, which has moved all dependencies to the first run.
+    rebase(bob, engine, { shift: clock.shiftFor(bob.ownRuns(), 0, engine.stateFor(new VersionVector()), follows) });
+    join(engine, eve);
+    expect(value()).toEqual({ a: { ann: 2, bob: 1, eve: 1 } });
+  });
+});
+
+test("a corrected fromJSON has its whole value, whichever earlier calls are refused", () => {
+  for (const seed of SEEDS) {
+    const [random, copies] = [new Random(seed), new Copies(jsonMap)];
+    const fields = (): object => ({ [random.pick(["a", "b"])]: random.below(2), [random.pick(["b", "c"])]: 1 });
+    const items = (): unknown[] =>
+      Array.from({ length: random.below(4) }, () => (random.chance(0.5) ? fields() : random.below(3)));
+    const draw = (): object => ({ ...fields(), inner: fields(), items: items() });
+    const engine = copies.copy(1);
+    engine.mutate(jsonMap, (map: MutatorOf<typeof jsonMap>) => {
+      map.setList(["items"], []);
+      map.fromJSON(draw() as never);
+    });
+    const client = copies.copy(2, engine, { bytesMax: 100_000 });
+    let form = draw();
+    for (const call of [1, 2, 3]) {
+      form = { ...(random.chance(0.5) ? form : draw()), call };
+      client.mutate(jsonMap, (map: MutatorOf<typeof jsonMap>) => {
+        if (map.list(["items"]).length > 1 && call < 3 && random.chance(0.3)) map.list(["items"]).move(0, 1);
+        map.fromJSON(form as never);
+      });
+    }
+    const refused = random.pick([[1], [2], [1, 2]]);
+    rebase(client, engine, { notes: copies.notes, isExcluded: ({ seq }) => refused.includes(seq) });
+    expect(engine.value(jsonMap), `seed ${seed}`).toEqual(form);
+  }
+});
+
+test.each(["insertion", "increment"])("a move is set aside while a lost %s may bring its row back", (lost) => {
+  const { copies, engine, client, write } = restored(
+    rowMap({ n: pnCounter }),
+    (rows) => [rows.set("kept", {}), lost === "increment" && rows.set("a", {})],
+    (rows) => (lost === "increment" ? rows.at("a").n.increment() : rows.set("a", {})),
+  );
+  write((rows) => rows.set("a", { title: "new" }));
+  for (const key of ["a", "kept"]) {
+    write((rows) => [rows.delete(key), rows.set(`moved ${key}`, {})]);
+    client.noted(client.issued as Dot, { removes: true });
+  }
+  expect(rebase(client, engine, { notes: copies.notes }).aside.map(({ event }) => event.seq)).toEqual([2]);
+});
+
+test("a backup between a write and its undo does not bring the write back", () => {
+  const type = lwwMap<number>();
+  const { copies, engine, client, write, value } = restored(type, (map) => map.set("a", 1));
+  const history = new UndoHistory(type);
+  const request = { notes: copies.notes, mirrors: () => true, isExcluded: ({ seq }: Dot) => seq === 1 };
+  write((map) => map.set("refused", 1));
+  client.mutate(history.type, (map: MutatorOf<typeof type>) => map.set("a", 2));
+  const [runs, backup] = [[...client.ownRuns()], copies.copy(2, client)];
+  client.mutate(history.type, () => history.undo());
+  rebase(client, engine, request);
+  rebase(backup, engine, { ...request, runs });
+  expect(value()).toEqual({ a: 1 });
+});
+
+test("a bounded counter keeps its rights through two rebases", () => {
+  const { copies, engine, client, write, value } = restored(boundedCounter);
+  for (const amount of [5, 10, 20]) write((counter) => counter.increment(amount));
+  write((counter) => counter.decrement(4));
+  const between = copies.copy(2);
+  const { runs } = rebase(client, between, { isExcluded: ({ seq }) => seq === 2 });
+  deliver(engine, runs.slice(0, 1));
+  rebase(between, engine, { runs: runs.slice(1), isExcluded: ({ seq }) => seq === 1 });
+  expect(value()).toBe(1);
 });

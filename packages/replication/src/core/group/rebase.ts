@@ -7,7 +7,9 @@ import {
   type RebaseContext,
   type Rebaser,
   type TimeShift,
+  SEQ_MAX,
   VersionVector,
+  actorNode,
   rebaserOf,
   retime,
 } from "@coppice/crdt";
@@ -15,12 +17,12 @@ import { GroupTransaction } from "../events/group-transaction.ts";
 import { RunBuilder } from "../events/run-builder.ts";
 import { RunCollector, type RunEvent, eventsOf } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
-import { copyActor } from "./actor-layout.ts";
+import { copyActor, heirActor } from "./actor-layout.ts";
 import { CausalPast } from "./causal-past.ts";
 import type { StateTransfer } from "./changes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
-import { undonePairs } from "./undone-pairs.ts";
-import { HeldWrites, seqUnder, writeNumber } from "./write-ids.ts";
+import { affectedBy, undonePairs } from "./undone-pairs.ts";
+import { HeldWrites, actorsWith, hasCopies, seqUnder, writeNumber } from "./write-ids.ts";
 import type { NotesOfGroup, WriteNote } from "./write-notes.ts";
 
 const RUN_BYTES_MAX = 128 * 1024;
@@ -34,6 +36,8 @@ export interface RebaseRequest {
   isExcluded(event: RunEvent): boolean;
   /** Why the server has refused an event. It is left out, and so are its values in later writes of the same rows. */
   refusalOf?(event: Dot): string | undefined;
+  /** Whether an excluded event is another user's. */
+  isForeign?(event: Dot): boolean;
   readonly notes?: NotesOfGroup;
   /** See `WriteNotes.mirrors`. */
   mirrors?(undo: WriteNote, step: WriteNote): boolean;
@@ -41,6 +45,8 @@ export interface RebaseRequest {
   isUnsent(event: Dot): boolean;
   /** Whether the node may make further events. */
   readonly mayWrite: boolean;
+  /** The digits of a former id of this node, which never had a link. What remains of its writes is written again. */
+  readonly guest?: string | undefined;
   readonly shift?: TimeShift | undefined;
   /** For copies without ids, which a released leader tab has put into the base: the copy of an event, or its original. */
   readonly renamed?: ((event: Dot, isCopy: boolean) => Dot | undefined) | undefined;
@@ -64,7 +70,7 @@ export interface RebaseSource {
 /** A write that is not in the result, and what to note of it. */
 export interface Omitted {
   readonly event: RunEvent;
-  readonly note: WriteNote;
+  note: WriteNote;
 }
 
 /** The constructor computes the result on a copy of the base, and changes nothing. */
@@ -91,7 +97,7 @@ export class Rebase {
   readonly #collector = new RunCollector(RUN_BYTES_MAX);
   readonly #transaction = new GroupTransaction(new RunBuilder());
   /** By original actor. Two tabs may have written concurrently, which one actor could not express. */
-  readonly #writers = new Map<Actor | undefined, { actor: Actor; time: HybridTime; readonly former: Actor[] }>();
+  readonly #writers = new Map<Actor | undefined, { actor: Actor; time: HybridTime }>();
   readonly #inBase: HeldWrites;
   readonly #inFormer: HeldWrites;
   /** The copies that this rebase has made, by the number of their write. */
@@ -117,12 +123,18 @@ export class Rebase {
     this.lacksKey = this.#rebaser?.lacksKey?.(this.#state, this.#past.vector, source.state, lastEvents) === true;
     const earlier = vector.clone();
     for (const { actor, firstSeq } of runs.toReversed()) earlier.set(actor, firstSeq - 1);
+    if (request.guest && this.#inherit(request.guest))
+      for (const actor of actorsWith(vector, request.guest)) earlier.set(actor, 0);
     this.lacksEarlier = earlier.aheadOf(baseVector).some((actor) => {
       for (let seq = earlier.get(actor); seq > baseVector.get(actor); seq--)
         if (!this.#find({ actor, seq }) && this.#noteOf({ actor, seq })?.time === undefined) return true;
       return false;
     });
-    const hasExcluded = this.#takeAll(this.#context());
+    const isCopied = hasCopies(baseVector, earlier);
+    const hasExcluded = this.#takeAll({
+      ...this.#context(),
+      earlier: isCopied ? "copied" : this.lacksEarlier ? "lost" : undefined,
+    });
     const isWhole = this.dropped === 0 && !this.lacksEarlier;
     this.isComplete = isWhole || (request.mayWrite && !hasExcluded && this.#addDifference());
     this.runs = this.#collector.take();
@@ -162,11 +174,33 @@ export class Rebase {
       originOf: (event) => this.#inFormer.find(event) ?? renamed?.(event, true) ?? event,
       successorOf: (event) => (isSame(event, this.#current) ? this.#transaction : this.#find(event)),
       isLost: (event) => !this.#find(event) && !this.#open.has(writeNumber(event)),
-      retired: (actor) => [
-        ...(this.#request.isUnsent({ actor, seq: (base?.vector.get(actor) ?? 0) + 1 }) ? [actor] : []),
-        ...(this.#writers.get(actor)?.former ?? []),
-      ],
+      retired: (actor) =>
+        actorsWith(this.#past.vector, actorNode(actor)).filter((other) => {
+          const isRelated = other !== this.#transaction.actor && Math.abs(seqUnder(other, { actor, seq: 0 })) < SEQ_MAX;
+          const isNew = this.#source.vector.get(other) + (base?.vector.get(other) ?? 0) === 0;
+          return (
+            isRelated && (isNew || this.#request.isUnsent({ actor: other, seq: (base?.vector.get(other) ?? 0) + 1 }))
+          );
+        }),
     };
+  }
+
+  /** Returns whether all that the guest has left is written. */
+  #inherit(guest: string): boolean {
+    const { state, vector, now } = this.#source;
+    const actor = heirActor(this.#source.newActor(), guest);
+    // A sum cannot be divided into the part that the server has, from an import or a copy of this storage, and the rest.
+    if (actorsWith(this.#past.vector, guest).length > 0 || this.#inBase.findLater(actor, 1, vector)) return false;
+    const context = { ...this.#context(), shift: undefined, isLost: () => false };
+    return (
+      this.#rebaser
+        ?.remains?.(state, guest, now)
+        ?.every((at, index) =>
+          this.#write(at, this.#begin({ actor, seq: index + 1 }, at.time), (transaction) =>
+            at.rewrite(this.#state, transaction, context),
+          ),
+        ) === true
+    );
   }
 
   /** Returns whether an event was excluded. */
@@ -179,25 +213,11 @@ export class Rebase {
       .filter((event) => this.#noteOf(event)?.time === undefined);
     const events = all.filter((event) => !this.#find(event));
     for (const event of events) this.#open.add(writeNumber(event));
-    // An undo and its step are void in all their groups, or only here if one of them has no other group.
     const everywhere = new Set<number>();
-    const voided = undonePairs(all, {
-      mayPair: (event) => {
-        const note = this.#noteOf(event) as WriteNote;
-        const step = note.parts && note.undoes?.find((undone) => this.#noteOf(undone)?.parts);
-        if (step === undefined) return true;
-        if (request.mirrors?.(note, this.#noteOf(step) as WriteNote) !== true) return false;
-        everywhere.add(writeNumber(event)).add(writeNumber(step));
-        return true;
-      },
-      undoes: (event) => this.#noteOf(event)?.undoes,
-      isOmitted: (event) => request.refusalOf?.(event) !== undefined || this.#noteOf(event)?.omit !== undefined,
-      mayOmit: (event) => !this.#find(event) && request.isUnsent(event) && !request.isExcluded(event),
-    });
+    const voided = this.#pairs(all, everywhere);
+    const isLost = this.lacksEarlier ? (event: Dot) => !this.#find(event) : undefined;
+    const omissions = this.#rebaser?.omissions?.({ ...request, isLost });
     let hasExcluded = false;
-    // The rows that a move has failed to bring here. They exist at their origin, so no later write may insert them.
-    const unmoved = new Set<string>();
-    const keysOf = (event: RunEvent): string[] => this.#rebaser?.keysOf?.(event.delta, event) ?? [];
     for (const event of events) {
       const note = this.#noteOf(event);
       const reason = request.refusalOf?.(event);
@@ -205,28 +225,84 @@ export class Rebase {
       // The server may have refused an encrypted write only for the checkpoint that came with it.
       const delta = isUnfit ? this.#rebaser?.lean?.(event.delta, event) : undefined;
       const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
-      // A device that was restored finds copies of later writes. The rebase that made them has omitted this one.
-      const wasOmitted = this.#inBase.findLater(event.actor, event.seq + 1, this.#source.vector);
-      const isBarred = isExcluded || wasOmitted || (unmoved.size > 0 && keysOf(event).some((key) => unmoved.has(key)));
-      const mayCount = !isBarred && request.condenseTo === undefined && this.#hasNeeds(note);
+      const isBarred = omissions?.bars(event, note) || isExcluded || this.#wasOmitted(event);
+      const refunded = isBarred || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
       hasExcluded ||= isExcluded;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
       else if (voided.has(event))
         this.#omit(event, { omit: "void", shares: voided.get(event), isNeedless: !everywhere.has(writeNumber(event)) });
-      else if (!mayCount || !((!isUnfit && this.#keep(event)) || this.#rewrite(event, context)))
+      else if (
+        !refunded ||
+        !((!isUnfit && this.#keep(event)) || this.#rewrite(event, { ...context, omissions }, refunded))
+      )
         this.#omit(event, { omit: "aside", reason });
       else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
+      else for (const each of refunded) each.note = { ...each.note, isRefunded: true };
       this.#open.delete(writeNumber(event));
       const last = this.omitted.at(-1);
-      if (note?.undoes) for (const key of keysOf(event)) unmoved.delete(key);
-      else if (note?.removes === false && last?.event === event && last.note.omit === "aside")
-        for (const key of keysOf(event)) unmoved.add(key);
+      if (last?.event !== event) omissions?.counts(event, note);
+      else if (last.note.omit === "aside") omissions?.setAside(event, reason !== undefined, note);
     }
     return hasExcluded;
   }
 
-  #hasNeeds({ needs = [], undoes = [] }: WriteNote = {}): boolean {
-    return [...needs, ...undoes].every((needed) => this.#find(needed));
+  /** A device that was restored finds copies of later writes. The rebase that made them has omitted this one. */
+  #wasOmitted({ actor, seq }: Dot): boolean {
+    return this.#inBase.findLater(actor, seq + 1, this.#source.vector) !== undefined;
+  }
+
+  /** An undo and its step are void in all their groups, which adds them to `everywhere`, or only here if one has no other group. */
+  #pairs(all: readonly RunEvent[], everywhere: Set<number>): Map<RunEvent, Dot | undefined> {
+    const [request, rebaser] = [this.#request, this.#rebaser];
+    const keysOf = (event: RunEvent): string[] => rebaser?.keysOf?.(event.delta, event) ?? [];
+    const isOmitted = (event: Dot): boolean =>
+      request.refusalOf?.(event) !== undefined || this.#noteOf(event)?.omit !== undefined;
+    const mayOmit = (event: RunEvent): boolean =>
+      !this.#find(event) && request.isUnsent(event) && !request.isExcluded(event);
+    const isDoubtful = (event: RunEvent): boolean =>
+      // A tab, which gives no `mirrors`, lacks the events that its leader has omitted.
+      !request.mirrors ||
+      this.lacksEarlier ||
+      isOmitted(event) ||
+      (!this.#find(event) && (!mayOmit(event) || this.#wasOmitted(event)));
+    let affected: Set<RunEvent> | undefined;
+    return undonePairs<RunEvent>(all, {
+      keysOf,
+      mayPair: (event) => {
+        const note = this.#noteOf(event) as WriteNote;
+        const { undoes = [] } = note;
+        // These undos are exact anyway. A void one leaves no trace, so a backup that has only the step would count that.
+        const isRedo = undoes.some((undone) => this.#noteOf(undone)?.undoes);
+        if (!isRedo && undoes.length === 1 && rebaser?.onlyAdds?.(event.delta, event)) return false;
+        // A refusal between the two would give the undo another actor, which cannot hide an entry of a log.
+        const isSafe =
+          undoes.every((undone) => writeNumber(undone) + 1 === writeNumber(event)) ||
+          rebaser?.isRepeatable(event.delta, event);
+        if (isSafe && !(affected ??= affectedBy(all, isDoubtful, keysOf)).has(event)) return false;
+        const step = note.parts && undoes.find((undone) => this.#noteOf(undone)?.parts);
+        if (step === undefined) return true;
+        if (request.mirrors?.(note, this.#noteOf(step) as WriteNote) !== true) return false;
+        everywhere.add(writeNumber(event)).add(writeNumber(step));
+        return true;
+      },
+      undoes: (event) => this.#noteOf(event)?.undoes,
+      isOmitted,
+      mayOmit,
+    });
+  }
+
+  /**
+   * Undefined if an event lacks a write that it needs. An undo of several increments may lack some: its copy adds those first, so
+   * that it takes back only the others. Returns them.
+   */
+  #refunded(event: RunEvent, { needs = [], undoes = [] }: WriteNote = {}): Omitted[] | undefined {
+    const missing = [...needs, ...undoes].filter((needed) => !this.#find(needed));
+    if (missing.length === 0) return [];
+    const onlyAdds = (each: RunEvent): unknown => this.#rebaser?.onlyAdds?.(each.delta, each);
+    const open = missing.filter((needed) => !this.#noteOf(needed)?.isRefunded).map(writeNumber);
+    if (missing.length >= undoes.length || !onlyAdds(event)) return undefined;
+    const found = this.omitted.filter((each) => open.includes(writeNumber(each.event)) && onlyAdds(each.event));
+    return found.length === open.length ? found : undefined;
   }
 
   #omit(event: RunEvent, note: WriteNote): void {
@@ -251,15 +327,24 @@ export class Rebase {
     return true;
   }
 
-  #rewrite(event: RunEvent, context: RebaseContext<unknown>): boolean {
+  #rewrite(event: RunEvent, context: RebaseContext<unknown>, refunded: readonly Omitted[]): boolean {
     const rebaser = this.#rebaser;
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
-    this.#current = event;
     const transaction = this.#begin(event, retime(this.#timeOf(event), context.shift));
+    return this.#write(event, transaction, () =>
+      [...refunded.map((each) => each.event), event].every((each) =>
+        rebaser.rewrite(this.#state, each.delta, each, transaction, { ...context, intent: this.#noteOf(each) }),
+      ),
+    );
+  }
+
+  /** Ends the copy of an event, which is kept if `write` returns true. */
+  #write(event: Dot, transaction: GroupTransaction, write: (transaction: GroupTransaction) => boolean): boolean {
+    this.#current = event;
     let isRewritten = false;
     try {
-      isRewritten = rebaser.rewrite(this.#state, event.delta, event, transaction, context);
+      isRewritten = write(transaction);
     } catch (error) {
       // A counter may have no room left on the new state.
       if (!(error instanceof RangeError)) throw error;
@@ -289,12 +374,10 @@ export class Rebase {
 
   /** Starts the copy of an event, or without one a new write. */
   #begin(origin: Dot | undefined, time: HybridTime): GroupTransaction {
-    const writer = this.#writers.get(origin?.actor) ?? { actor: this.#newActor(origin), time: 0, former: [] };
+    const writer = this.#writers.get(origin?.actor) ?? { actor: this.#newActor(origin), time: 0 };
     // After an omitted write the numbers do not continue. Another actor keeps the vector from claiming that write.
-    if (origin !== undefined && seqUnder(writer.actor, origin) !== this.#past.known(writer.actor) + 1) {
-      writer.former.push(writer.actor);
+    if (origin !== undefined && seqUnder(writer.actor, origin) !== this.#past.known(writer.actor) + 1)
       writer.actor = this.#newActor(origin);
-    }
     this.#writers.set(origin?.actor, writer);
     const transaction = this.#transaction;
     transaction.time = writer.time = Math.max(time, writer.time + 1);

@@ -17,10 +17,14 @@ import { allows } from "../permissions/rules.ts";
 export interface ClientLookups {
   /** The client has come to replicate a group. */
   group(client: Client, key: string): void;
+  /** Whether the group cannot be read or written for now. */
+  isUnavailable(key: string): boolean;
   /** The prefixes that the client replicates may have changed. */
   prefixes(client: Client): void;
   /** Whether messages about groups must wait until `ClientProtocol.proceed` is called. */
   mustWait(client: Client, message?: Message): boolean;
+  /** Calls `write` later, while the groups are current and no other server accepts a user's write to them. */
+  inTurn(client: Client, keys: readonly string[], write: () => void): void;
 }
 
 export interface ClientLevelsEnvironment {

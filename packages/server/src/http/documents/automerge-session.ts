@@ -208,6 +208,8 @@ export class AutomergeSession {
         // Only a new connection makes an idle client compare its copy with the restored document.
         if (desk.room?.isGone === true && restoredEpoch(node, group) !== undefined)
           return this.#socket.close(RECONNECT, "EPOCH_SUPERSEDED");
+        if (desk.room?.isGone === true && this.#environment.fleet !== undefined && node.group(group)?.epoch === 1)
+          return this.#socket.close(RECONNECT, "STORAGE_FAILED");
         this.#remove(documentId, desk);
         this.#send({ type: "doc-unavailable", documentId });
       },
@@ -223,7 +225,8 @@ export class AutomergeSession {
       room: undefined,
       client,
       early: [],
-      following: this.#grant.follow(group, () => this.#levelChanged(documentId, desk)),
+      // The protocol has no error for one document, and the client would not ask again.
+      following: this.#grant.follow(group, () => this.#levelChanged(documentId, desk), true),
       isDecided: false,
       hasHeads: false,
       isOpening: false,
@@ -258,7 +261,10 @@ export class AutomergeSession {
   async #open(documentId: string, desk: Desk): Promise<void> {
     desk.isOpening = true;
     try {
-      const { room, leave } = await this.#environment.rooms.enter(this.#environment.groupOf(documentId));
+      const { room, leave } = await this.#environment.rooms.enter(
+        this.#environment.groupOf(documentId),
+        this.#grant.user,
+      );
       desk.leave = () => {
         room.leave(desk.client);
         leave();

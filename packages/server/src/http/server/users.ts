@@ -7,10 +7,13 @@ import { type Grant, forbidden } from "../../auth/grant.ts";
 import { UserGrant } from "../../auth/user-grant.ts";
 import { rateLimited } from "./rate-limited.ts";
 
+/** As on a link: rechecks that come faster than `identify` answers must not hold a request back for ever. */
+const REPEATS_MAX = 3;
+
 /** The grants of the requests that are open, so that `recheckAccess` reaches them. */
 export class Users {
   readonly #access: AccessControl;
-  readonly #countNewGroup: (user: User) => void;
+  readonly #countNewGroup: (user: User, reply: FastifyReply) => void;
   readonly #open = new Set<UserGrant>();
   readonly close: () => void;
 
@@ -18,8 +21,11 @@ export class Users {
     const internals = new NodeInternals(node);
     const [take, waitMs] = [internals.newGroupRate(), 60_000 / internals.limits.clientNewGroupsPerMinuteMax];
     this.#access = internals.access;
-    this.#countNewGroup = (user) => {
-      if (!take([{ user }])) throw rateLimited("too many new groups of this user", waitMs);
+    this.#countNewGroup = (user, { request, raw }) => {
+      if (!take([{ user }], 1)) throw rateLimited("too many new groups of this user", waitMs);
+      // A refused request has created nothing.
+      if (request.method === "POST")
+        raw.once("finish", () => raw.statusCode >= 400 && raw.statusCode < 500 && take([{ user }], -1));
     };
     this.close = this.#access.onRecheck((user, prefix) => {
       for (const grant of this.#open) if (user === "" || grant.user.id === user) grant.recheck(prefix);
@@ -27,7 +33,7 @@ export class Users {
   }
 
   /** A grant that lasts as long as the response; undefined for a refused credential. Rejects with `ACCESS_UNAVAILABLE`. */
-  async identify(credential: string, reply: FastifyReply, mayRepeat: boolean = true): Promise<Grant | undefined> {
+  async identify(credential: string, reply: FastifyReply, repeats: number = REPEATS_MAX): Promise<Grant | undefined> {
     const { socket } = reply.request.raw;
     const rechecked = new Set<string>();
     const stop = this.#access.onRecheck((id) => void rechecked.add(id));
@@ -40,12 +46,12 @@ export class Users {
     if (user === undefined) return undefined;
     // The answer may predate a revocation, and a list of groups relies on its rules alone.
     const isStale = rechecked.has("") || rechecked.has(user.id);
-    if (isStale && mayRepeat) return await this.identify(credential, reply, false);
+    if (isStale && repeats > 0) return await this.identify(credential, reply, repeats - 1);
     const grant: UserGrant = new UserGrant(credential, user, {
       access: this.#access,
       isConnected: () => !socket.destroyed,
       closed: () => void this.#open.delete(grant),
-      countNewGroup: () => this.#countNewGroup(user),
+      countNewGroup: () => this.#countNewGroup(user, reply),
     });
     this.#open.add(grant);
     reply.raw.once("close", () => grant.close());

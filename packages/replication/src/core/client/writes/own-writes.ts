@@ -174,6 +174,7 @@ export class OwnWrites {
       isAnswered: server !== undefined,
       isReplaceable: group.phase === "deleted" || engine?.hasUnknownType === false,
       owes: this.owes(group),
+      mayConfirm: runs.length > 0 && server?.features.has("bundle") === true,
       hasOnlyForeignWrites: runs.length > 0 && runs.every((run) => this.authors.isForeignRun(group, run)),
       isForeignDeletion: this.epochs.owes(group) && this.authors.isForeign(group),
       isLacking: this.isLacking(group),
@@ -193,7 +194,7 @@ export class OwnWrites {
       this.records.of(group).plan = undefined;
       this.uploads.retry(group);
       if (step === "wait-for-author")
-        this.#reportWaiting(group, "another user wrote them; use a storage for each user");
+        this.#reportWaiting(group, "another user wrote them; use a storage for each user, and the option user");
       if (facts.mayRead) this.#environment.antiEntropy.ask(server, group);
     } else if (step === "plan") this.plan(server, group);
     else if (step === "set-aside") this.#replace(group, ref);
@@ -205,7 +206,8 @@ export class OwnWrites {
     else if (step === "request-fence") {
       askForTime(server);
       const id = this.#environment.catchUp.nextQuestion();
-      server.post(encodeMessage({ kind: "point", key: group.key, epoch: 0, id, isReply: false, vector }));
+      for (const { actor, lastSeq } of facts.mayRead ? [] : (group.engine?.ownRuns() ?? [])) vector.set(actor, lastSeq);
+      server.post(encodeMessage({ kind: "point", key: group.key, epoch: group.epoch, id, isReply: false, vector }));
     }
   }
 
@@ -259,6 +261,8 @@ export class OwnWrites {
     const { plan } = this.records.of(group);
     if (plan === undefined || id < plan.question || plan.fence?.server === server) return;
     plan.fence = { server, epoch, vector };
+    if (epoch === group.epoch && this.#environment.levels.get(group.key) === "none")
+      this.#acknowledge(server, group, vector);
     this.advance(server, group);
   }
 
@@ -401,10 +405,15 @@ export class OwnWrites {
       const message = `group ${formatGroupId(group.id)}: the server lacks earlier writes that this client holds; it was restored, or is behind another member`;
       this.#core.notice("NOT_REPLICATED", message, { group: group.id });
     }
-    // A document loses nothing by a rebase, so it need not wait for a server that is only behind.
-    const isHarmless = answers === DOCUMENT_ANSWERS && theirs !== undefined && group.engine?.isDocument === true;
+    // A document and a guest lose nothing by a rebase, so they need not wait for a server that is only behind.
+    const isHarmless =
+      answers === DOCUMENT_ANSWERS && theirs !== undefined && (group.engine?.isDocument || this.#guestOf(group));
     if (this.#isOverdue(group) || (isHarmless && this.#mayWrite(group))) this.plan(server, group);
     return false;
+  }
+
+  #guestOf(group: Group): string | undefined {
+    return this.authors.isGuest(group) && this.#mayWrite(group) ? this.#link.outbox.record.guest : undefined;
   }
 
   #isOverdue(group: Group): boolean {
@@ -440,6 +449,10 @@ export class OwnWrites {
       this.uploads.checkClock(group, false);
     }
     if (step !== "rebase" && step !== "replace" && step !== "set-aside") return false;
+    // Another member may hold the originals, which would later take the place of their copies without an acknowledgement.
+    for (const run of step === "rebase" ? (group.engine?.ownRuns() ?? []) : [])
+      if (!this.#sent.isUnsent(group, { actor: run.actor, seq: run.firstSeq }, server))
+        this.#link.retention.retain(group, run);
     this.#replace(group, ref, state, rebase);
     this.#environment.antiEntropy.ask(server, group);
     return true;
@@ -460,6 +473,7 @@ export class OwnWrites {
       base,
       runs,
       mayWrite: this.#mayWrite(group),
+      guest: this.#guestOf(group),
       shift: this.#link.clock.shiftFor(
         runs,
         toleranceMs,
@@ -470,6 +484,7 @@ export class OwnWrites {
       refusalOf: ({ actor, seq }) => invalid?.get(actor + seq),
       notes: this.#core.notes.in(group),
       mirrors: (undo, step) => this.#core.notes.mirrors(undo, step),
+      isForeign: (event) => this.authors.isForeign(group, event),
       isExcluded: (event) =>
         rebasedBefore.has(event.actor) ||
         this.authors.isForeign(group, event) ||
@@ -508,6 +523,7 @@ export class OwnWrites {
     });
     // Only now: a tombstone that is unloaded registers as a deletion once more.
     this.epochs.replaced(ref);
+    this.#link.retention.runs.replaced(group.key);
   }
 
   /** The groups with notes in the outbox. */
