@@ -191,22 +191,34 @@ describe("floods", () => {
   const start = Date.now();
   const frozen = { now: () => start };
 
-  test.each([
-    ["selections", (index: number) => select(`s${index}!`)],
-    ["credentials", (index: number) => credential("mal", index + 2)],
-  ])("of a million %s end the link long before", async (_, make) => {
+  test("of a million credentials end the link long before", async () => {
     await using siege = new Siege();
     let identified = 0;
     const access = { identify: () => (identified++, { id: "mal" }) };
-    const server = await siege.begin("none", { ...frozen, access, limits: { clientSelectionsMax: 100 } });
+    const server = await siege.begin("none", { ...frozen, access });
     let sent = 0;
     while (sent < 1_000_000 && server.clients().length > 0) {
-      expect(server.clients()[0]?.selections).toBeLessThanOrEqual(100);
-      siege.mal.say(...Array.from({ length: 1000 }, () => make(sent++)));
+      siege.mal.say(...Array.from({ length: 1000 }, () => credential("mal", 2 + sent++)));
       await new Promise(setImmediate);
     }
     expect(sent).toBeLessThan(200_000);
     expect(identified).toBeLessThanOrEqual(10);
+  });
+
+  test("of selections are read at the rate, and each is answered", async () => {
+    await using siege = new Siege();
+    let now = start;
+    const limits = { clientSelectionsMax: 100, clientEventsPerSecondMax: 1 };
+    const server = await siege.begin("none", { now: () => now, limits });
+    const answers = (): number => siege.mal.heard("access").length;
+    const before = answers();
+    for (let sent = 0; sent < 12_000; await new Promise(setImmediate))
+      siege.mal.say(...Array.from({ length: 1000 }, () => select(`s${sent++}!`)));
+    await expect.poll(answers, SOON).toBeGreaterThan(9000);
+    expect(answers()).toBeLessThan(11_000);
+    now += 1000;
+    await expect.poll(answers, SOON).toBe(before + 12_000);
+    expect(server.clients()[0]?.selections).toBe(100);
   });
 
   test("of new groups and tombstones stop at the user's limit", async () => {

@@ -39,7 +39,8 @@ async function identify(
   if (fleet !== undefined) await fleet.round();
   const user = await access.identify(credential, peer);
   if (user !== undefined && accounts?.link(user, peer) === false) return "unavailable";
-  if (fleet !== undefined && user !== undefined) await fleet.claimClient(peer);
+  if (fleet !== undefined && user !== undefined)
+    await Promise.all([fleet.claimClient(peer), accounts?.ledger.read(user.id)]);
   return user ?? "refused";
 }
 

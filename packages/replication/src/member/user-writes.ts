@@ -66,7 +66,7 @@ export class UserWrites {
     const needsHearing =
       guard.covers(engine.key) ||
       engine.bytes + clientMessageBytesMax > userGroupBytesMax ||
-      this.accounts?.isTight(user, REQUEST_BYTES) === true;
+      this.accounts?.isTight(user, engine.key, REQUEST_BYTES) === true;
     const event = needsHearing ? rehearse(engine, replica.type, prepared) : undefined;
     const objection = event && retried(() => guard.hear(user, engine, true).judge(event));
     this.#raise(user, replica.id, objection);
@@ -81,19 +81,31 @@ export class UserWrites {
     return guard.record(user, group, () => write(charged));
   }
 
-  /** Calls `write`, which adds an update of so many bytes to a document, if there is room. */
-  edit<Result>(user: User | undefined, replica: AnyReplica, bytes: number, write: () => Result): Result {
+  /**
+   * Calls `write`, which adds so many bytes to a document, if there is room.
+   *
+   * @param update what `write` applies. It is charged even if it only deletes
+   */
+  edit<Result>(
+    user: User | undefined,
+    replica: AnyReplica,
+    bytes: number,
+    write: () => Result,
+    update?: Uint8Array,
+  ): Result {
     if (user === undefined) return write();
     const engine = this.#engineFor(user, replica);
+    if (update !== undefined) this.#raise(user, replica.id, this.accounts?.judgeUpdate(user, engine, update));
     if (bytes > 0 && !this.guard.sizes.hasRoom(engine, bytes)) this.#raise(user, replica.id, this.guard.full(engine));
     if (bytes > 0) this.#raise(user, replica.id, this.accounts?.judge(user, engine, bytes));
     const { version } = engine;
     const result = this.guard.record(user, known(this.#driver, replica.id), write);
-    if (engine.version !== version) this.accounts?.charge(user, engine, bytes);
+    if (engine.version !== version) this.accounts?.charge(user, engine, update?.length ?? bytes);
     return result;
   }
 
   #engineFor(user: User, replica: AnyReplica): GroupEngine {
+    this.accounts?.work(user);
     const host = Replica.host(replica);
     const engine = host.engine();
     host.checkWritable();

@@ -118,6 +118,9 @@ export class Peer {
     this.#answersBytesMax = Math.min(FIRST_ANSWERS_BYTES, ANSWERS_PART * limits.queueBytesMax);
   }
 
+  /** Of a client: whether a request must wait for memory. */
+  defers?(key: string, isResponse: boolean): boolean;
+
   get id(): PeerId {
     return this.link.peer;
   }

@@ -2,16 +2,29 @@
 import type { Run } from "../events/run.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import type { User } from "../permissions/rules.ts";
+import type { Client, WaitingMessage } from "./client.ts";
 import type { Objection, WrittenEvent } from "./write-guard.ts";
+
+export interface Lack extends Objection {
+  readonly cause: "invalid" | "unavailable";
+}
 
 export interface Budgets {
   /** Whether a write of so many bytes must be judged event by event. */
-  isTight(user: User, bytes: number): boolean;
+  isTight(user: User, key: string, bytes: number): boolean;
   /** Returns a function that judges consecutive events. */
   admission(user: User, engine: GroupEngine): (event: WrittenEvent) => Objection | undefined;
+  /** Whether the runs of a transaction are small enough to be applied together. */
+  judgeTogether(runs: readonly (readonly [GroupEngine, Run])[]): Lack | undefined;
   /** Call before a run is applied. */
   chargeRun(user: User, engine: GroupEngine, run: Run): void;
   /** Whether there is memory to load a group for a user now. */
   mayLoad(user: User, key: string): boolean;
+  /** The same for a response, which may be large. */
+  mayRespond(user: User, client: Client, key: string): boolean;
+  /** Whether the account has had its share of the server's time. */
+  mustWait(user: User): boolean;
+  /** Call before a link's messages are handled, and the result after them. That throws if the link must end. */
+  serving(user: User, client: Client): (held: readonly WaitingMessage[]) => void;
   deleted(user: User, key: string): void;
 }

@@ -4,17 +4,20 @@ import { decodeGroupKey } from "@coppice/storage";
 import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
 import { Run } from "../events/run.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import type { GroupTable } from "../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { AntiEntropy } from "../sync/anti-entropy.ts";
 import type { Bundle, Events, GroupRef } from "../wire/messages.ts";
 import type { Client } from "./client.ts";
+import type { WriteGuard } from "./write-guard.ts";
 import { type ClientWrites, userOf } from "./writes.ts";
 
 const CREDITS_MAX = 10_000;
 
 export interface ClientBundlesEnvironment {
   readonly writes: ClientWrites;
+  readonly guard: WriteGuard;
   readonly table: GroupTable;
   readonly antiEntropy: AntiEntropy;
 }
@@ -52,6 +55,7 @@ export class ClientBundles {
     const created = this.#create(client, shares);
     const isAccepted =
       shares.every(({ ref }) => groups.get(ref.key)?.engine !== undefined) &&
+      this.#fitsMemory(client, shares) &&
       all(shares, (share) => this.#passesChecks(client, share));
     if (!isAccepted) return created.forEach((group) => this.#environment.table.released(group));
     this.#setCredit(client, (this.#credits.get(client.id) ?? 0) - created.length);
@@ -134,6 +138,19 @@ export class ClientBundles {
     if (credit > 0) this.#credits.set(id, credit);
     const [oldest] = this.#credits.keys();
     if (oldest !== undefined && this.#credits.size > CREDITS_MAX) this.#credits.delete(oldest);
+  }
+
+  #fitsMemory(client: Client, shares: readonly Share[]): boolean {
+    const engineOf = ({ key }: GroupRef): GroupEngine => this.#core.groups.get(key)?.engine as GroupEngine;
+    const runs = shares.flatMap(({ ref, fresh }) => fresh.map((run) => [engineOf(ref), run] as const));
+    const objection = this.#environment.guard.budgets?.judgeTogether(runs);
+    if (objection === undefined) return true;
+    for (const { ref, fresh } of shares) {
+      const actor = fresh[0]?.actor;
+      const event = actor && { actor, seq: engineOf(ref).vector.get(actor) + 1 };
+      if (event) this.#environment.writes.refuseEvent(client, ref, event, objection);
+    }
+    return false;
   }
 
   #passesChecks(client: Client, { ref, fresh: [run, ...later] }: Share): boolean {

@@ -22,6 +22,7 @@ export interface ClientEnvironment {
   answered(client: Client, keys: readonly string[] | undefined): void;
   /** Something is queued for the client. */
   queued(client: Client): void;
+  defers(client: Client, key: string, isResponse: boolean): boolean;
 }
 
 /**
@@ -144,6 +145,11 @@ export class Client extends Peer {
       if (this.login.ruledLevelOf(`${prefix}!`) !== "none") prefixes.add(prefix);
     }
     return { groups: this.selections.groups, prefixes };
+  }
+
+  /** Whether its account lacks the memory to load a group, or to answer a request for it. It is served again soon. */
+  override defers(key: string, isResponse: boolean): boolean {
+    return this.#environment.defers(this, key, isResponse);
   }
 
   override post(message: Uint8Array, key?: string): void {

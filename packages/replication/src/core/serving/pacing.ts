@@ -1,4 +1,4 @@
-// Holds back the messages of a client whose next write has to wait: for a rate limit, or for its turn in a fleet.
+// Holds back the messages of a client that has to wait: for a rate limit, for its account's share of the time, or for its turn in a fleet.
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { allows } from "../permissions/rules.ts";
 import type { GroupRef, Message } from "../wire/messages.ts";
@@ -6,7 +6,6 @@ import { type Client, type WaitingMessage, mayWrite } from "./client.ts";
 import type { ClientLookups } from "./levels.ts";
 import type { UserRate } from "./user-rates.ts";
 import type { WriteGuard } from "./write-guard.ts";
-import { userOf } from "./writes.ts";
 
 /** Each costs a statement, and the first stays locked until the last is. */
 const TURN_GROUPS_MAX = 32;
@@ -52,6 +51,10 @@ export class Pacing {
     return this.#held.has(client);
   }
 
+  heldOf(client: Client): readonly WaitingMessage[] {
+    return this.#held.get(client) ?? [];
+  }
+
   /** Whether a message may be handled now. If not, it is held. */
   admits(client: Client, message: Message, bytes: number): boolean {
     const held = this.#held.get(client);
@@ -65,7 +68,7 @@ export class Pacing {
   }
 
   take(client: Client): readonly WaitingMessage[] {
-    const held = this.#held.get(client) ?? [];
+    const held = this.heldOf(client);
     this.#held.delete(client);
     return held;
   }
@@ -80,22 +83,19 @@ export class Pacing {
   }
 
   #mustWait(client: Client, message: Message): boolean {
-    if (client.user === undefined || !mayWrite(message)) return false;
+    const user = client.login.rights[0]?.user;
+    if (user === undefined) return false;
     const { guard, lookups, takeNewGroup } = this.#environment;
     const { groups, limits } = this.#core;
     const now = this.#core.now();
+    if (!client.work.take(0, now) || guard.budgets?.mustWait(user) === true) return true;
+    if (!mayWrite(message)) return false;
     const hasEvents = message.kind === "events" || message.kind === "bundle";
-    if (hasEvents && (!client.events.take(0, now) || !client.work.take(0, now) || this.#awaitsRoom(client, now)))
-      return true;
-    if (
-      "group" in message &&
-      message.group.epoch % 2 === 1 &&
-      guard.budgets?.mayLoad(userOf(client, message.group.key), message.group.key) === false
-    )
-      return true;
+    if (hasEvents && (!client.events.take(0, now) || this.#awaitsRoom(client, now))) return true;
     const keys = this.#written(client, message);
     const isPaced = limits.clientNewGroupsPerMinuteMax >= PACED_GROUPS_PER_MINUTE_MIN;
-    if (isPaced && keys.some((key) => !groups.has(key)) && !takeNewGroup(client.login.rights, 0)) return true;
+    const creates = (key: string): boolean => (groups.get(key)?.phase ?? "deleted") === "deleted";
+    if (isPaced && keys.some(creates) && !takeNewGroup(client.login.rights, 0)) return true;
     const turn = this.#turns.get(client);
     if (lookups !== undefined && keys.some((key) => guard.covers(key) && turn?.includes(key) !== true)) {
       this.#needsTurn.add(client);

@@ -96,6 +96,8 @@ export class ClientProtocol {
   /** Those whose recheck is still to begin. */
   readonly #rechecked = new Set<Client>();
   readonly #paused = new Set<Client>();
+  /** Those that wait for memory. */
+  readonly #deferred = new Set<Client>();
   #uncommittedBytes = 0;
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
 
@@ -123,6 +125,7 @@ export class ClientProtocol {
       decide: effects.decide,
       answered: (client, keys) => this.#answered(client, keys),
       queued: (client) => void this.#due.add(client),
+      defers: (client, key, isResponse) => this.#defers(client, key, isResponse),
     };
     const clientPresence = (this.#presence = new ClientPresence(core, environment));
     const holds = (key: string): boolean =>
@@ -147,7 +150,7 @@ export class ClientProtocol {
       ...environment,
       clientPresence,
       writes,
-      bundles: new ClientBundles(core, { ...environment, writes }),
+      bundles: new ClientBundles(core, { ...environment, writes, guard: effects.guard }),
       holds,
       ready: (client) => void this.#ready.add(client),
     });
@@ -197,7 +200,7 @@ export class ClientProtocol {
 
   #remove(client: Client): void {
     this.#clients.delete(client.id);
-    for (const set of [this.#unidentified, this.#paused]) set.delete(client);
+    for (const set of [this.#unidentified, this.#paused, this.#deferred]) set.delete(client);
     this.#levels.former.keep(client.id, client.selections);
     this.downloads.left(client);
     this.uploads.left(client, this.#core.now());
@@ -254,7 +257,15 @@ export class ClientProtocol {
 
   /** Call several times a second: the rate limits may admit held messages again. */
   pace(): void {
-    for (const client of this.#pacing.clients) this.#ready.add(client);
+    for (const client of [...this.#pacing.clients, ...this.#deferred]) this.#ready.add(client);
+    this.#deferred.clear();
+  }
+
+  #defers(client: Client, key: string, isResponse: boolean): boolean {
+    const [user, { budgets }] = [client.login.rights[0]?.user, this.#effects.guard];
+    const may = user && (isResponse ? budgets?.mayRespond(user, client, key) : budgets?.mayLoad(user, key));
+    if (may === false) this.#deferred.add(client);
+    return may === false;
   }
 
   /** Sends a group's version vector to its clients, after a change that came without events. */
@@ -271,10 +282,13 @@ export class ClientProtocol {
   #serve(client: Client, frame?: Uint8Array): void {
     this.#checkExpiry(client);
     this.#due.add(client);
+    const user = client.login.rights[0]?.user;
+    const served = user && this.#effects.guard.budgets?.serving(user, client);
     try {
       if (this.#ready.delete(client)) this.#takeWaiting(client);
       if (frame !== undefined) for (const encoded of unpackFrame(frame)) this.#receive(client, encoded);
       this.#pacing.served(client);
+      served?.(this.#pacing.heldOf(client));
     } catch (error) {
       // Whatever a stranger's bytes cause ends that link, not the process.
       this.#core.counts.framesRejected++;
@@ -305,14 +319,12 @@ export class ClientProtocol {
 
   #receive(client: Client, encoded: Uint8Array): void {
     if (client.dropped > DROPPED_MAX) throw new ReplicationError("LIMIT_EXCEEDED", "it keeps sending more than it may");
-    const hasCredit = client.work.take(1, this.#core.now());
-    if (!hasCredit && client.user === undefined) return void client.dropped++;
-    const message = decodeAnyMessage(encoded);
-    if (!hasCredit) {
-      // Writes are paced instead.
-      if (message?.kind !== "events" && message?.kind !== "bundle") return void client.dropped++;
+    if (!client.work.take(1, this.#core.now())) {
+      if (client.user === undefined) return void client.dropped++;
+      // A user is paced instead.
       client.work.charge(1);
     }
+    const message = decodeAnyMessage(encoded);
     if (message !== undefined) this.#take(client, message, encoded.length);
   }
 
@@ -321,6 +333,8 @@ export class ClientProtocol {
   }
 
   #take(client: Client, message: Message, bytes: number): void {
+    // Credentials have a rate of their own.
+    if (message.kind !== "credential" && !this.#pacing.admits(client, message, bytes)) return;
     switch (message.kind) {
       case "hello":
         checkProtocol(message);
@@ -343,7 +357,6 @@ export class ClientProtocol {
         return whole === undefined ? undefined : this.#receive(client, whole);
       }
       default:
-        if (!this.#pacing.admits(client, message, bytes)) return;
         if (client.user === undefined) return client.wait(message, bytes);
         if (message.kind === "selections") {
           this.#levels.onSelections(client, message);

@@ -63,6 +63,7 @@ export class Responses {
     for (const line of [urgent, waiting]) {
       for (const key of line.keys()) {
         if (!peer.hasRoom || reading.size >= READS_MAX || bytes >= READ_BYTES_MAX) return;
+        if (peer.defers?.(key, true) === true) return;
         bytes += this.#core.groups.get(key)?.bytes ?? 0;
         this.#next(peer, key);
       }

@@ -4,17 +4,22 @@ import { eventsOf } from "../../core/events/run-parts.ts";
 import type { Run } from "../../core/events/run.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
 import type { User } from "../../core/permissions/rules.ts";
-import type { Budgets } from "../../core/serving/budgets.ts";
+import type { Budgets, Lack } from "../../core/serving/budgets.ts";
+import type { Client, WaitingMessage } from "../../core/serving/client.ts";
 import { isBuiltIn } from "../../core/serving/group-sizes.ts";
 import type { Objection, WriteGuard, WrittenEvent } from "../../core/serving/write-guard.ts";
 import type { MemberProtocol } from "../../core/member-protocol.ts";
+import { ReplicationError } from "../../error.ts";
 import type { Fleet } from "../fleet.ts";
 import type { Driver } from "../../node/driver.ts";
 import type { PeerId } from "../../transport.ts";
 import { type Account, GROUP_BYTES } from "./account.ts";
 import { heapBytesMax } from "./heap.ts";
 import { Ledger } from "./ledger.ts";
-import { MemoryGuard, WRITE_PART, decodedBytes } from "./memory-guard.ts";
+import { LinkMemory } from "./link-memory.ts";
+import { MemoryGuard } from "./memory-guard.ts";
+import { TimeShares } from "./time-shares.ts";
+import { EXPANSION_MAX, deltaMemory, isYjs, yjsMemory } from "./write-memory.ts";
 
 const GROUPS_MAX = 250_000;
 const CONNECTIONS_MAX = 5000;
@@ -23,16 +28,15 @@ const UNSAVED_PART = 1 / 256;
 /** A recount that takes over a few milliseconds is not repeated for this many times as long. */
 const RECOUNT_REST = 20;
 const RECOUNT_FREE_MS = 5;
+/** What one write may take of the heap. */
+const WRITE_PART = 1 / 4;
 const NOTICE_MS = 10_000;
 const NO_MEMORY: Objection = {
   cause: "unavailable",
   reason: "the server is short of memory, and this account has much data in it; delete data or try again later",
 };
 
-const TOO_COMPLEX: Objection = {
-  cause: "invalid",
-  reason: "the write has too many parts for the server's memory; divide it",
-};
+const TOO_MANY: Objection = { cause: "unavailable", reason: "the writes have too many parts for the server's memory" };
 
 export interface AccountsEnvironment {
   readonly members: MemberProtocol;
@@ -52,6 +56,8 @@ export class Accounts implements Budgets {
   readonly #driver: Driver;
   readonly #environment: AccountsEnvironment;
   readonly #memory: MemoryGuard;
+  readonly #linkMemory = new LinkMemory((client) => this.#clientOf(client.id) === client);
+  readonly #time = new TimeShares();
   readonly #links = new Map<PeerId, Set<Account>>();
   #noticedAt = -Infinity;
 
@@ -70,22 +76,34 @@ export class Accounts implements Budgets {
     return 2 * (account.bytes + bytes) > this.#bytesMax(user) || 2 * account.groups >= groupsMax(user);
   }
 
-  isTight(user: User, bytes: number): boolean {
+  #fits(memoryBytes: number): boolean {
+    return memoryBytes <= WRITE_PART * this.heapBytesMax;
+  }
+
+  isTight(user: User, key: string, bytes: number): boolean {
     const account = this.ledger.of(user.id);
-    return this.#isHalfFull(user, account, bytes) || this.#memory.isFull(account, bytes) || this.#memory.isLarge(bytes);
+    return (
+      this.#isHalfFull(user, account, bytes) ||
+      this.#memory.isFull(account, key, bytes) ||
+      !this.#fits(EXPANSION_MAX * bytes)
+    );
   }
 
   admission(user: User, engine: GroupEngine): (event: WrittenEvent) => Objection | undefined {
     let measure: ReturnType<typeof growthOf> | undefined;
     let [total, decoded] = [0, 0];
     return (event) => {
-      const { delta } = event;
-      if (isBuiltIn(engine.type) && (decoded += decodedBytes(delta)) > WRITE_PART * this.heapBytesMax)
-        return TOO_COMPLEX;
-      if (rebaserOf(engine.type)?.onlyDeletes?.(delta) === true) return undefined;
+      const [{ delta }, { type, key }] = [event, engine];
+      const own = deltaMemory(type, delta);
+      if (!this.#fits(own)) return tooComplex(isBuiltIn(type));
+      // Nothing is wrong with this event. It is sent again once the earlier ones are applied.
+      if (!this.#fits((decoded += own))) return TOO_MANY;
+      const isFull = this.#memory.isFull(this.ledger.of(user.id), key, total + delta.length);
+      // A deletion in Yjs splits items, and so may take memory.
+      if (isFull && isYjs(type)) return NO_MEMORY;
+      if (rebaserOf(type)?.onlyDeletes?.(delta) === true) return undefined;
       // Measuring would take the memory.
-      if (this.#memory.isFull(this.ledger.of(user.id), total + delta.length))
-        return onlyRemoves(engine.state, delta, event) ? undefined : NO_MEMORY;
+      if (isFull) return onlyRemoves(engine.state, delta, event) ? undefined : NO_MEMORY;
       if (this.#isHalfFull(user, this.ledger.of(user.id), total + delta.length)) measure ??= growthOf(engine);
       const added = measure?.(event) ?? delta.length;
       total += added;
@@ -93,10 +111,25 @@ export class Accounts implements Budgets {
     };
   }
 
+  judgeTogether(runs: readonly (readonly [GroupEngine, Run])[]): Lack | undefined {
+    if (this.#fits(EXPANSION_MAX * runs.reduce((sum, [, { bytes }]) => sum + bytes.length, 0))) return undefined;
+    let decoded = 0;
+    for (const [{ type }, run] of runs) for (const { delta } of eventsOf(run)) decoded += deltaMemory(type, delta);
+    return this.#fits(decoded) ? undefined : tooComplex(runs.every(([{ type }]) => isBuiltIn(type)));
+  }
+
+  /** The objection to the memory that an update of Yjs from HTTP or an editor takes. */
+  judgeUpdate(user: User, { type, key }: GroupEngine, update: Uint8Array): Objection | undefined {
+    // An editor that has nothing to add sends two zeros.
+    if (!isYjs(type) || update.length <= 2) return undefined;
+    if (!this.#fits(EXPANSION_MAX * update.length) && !this.#fits(yjsMemory(update))) return tooComplex(false);
+    return this.#memory.isFull(this.ledger.of(user.id), key, update.length) ? NO_MEMORY : undefined;
+  }
+
   /** The objection to making a group so much larger. */
   judge(user: User, engine: GroupEngine, bytes: number): Objection | undefined {
     const account = this.ledger.of(user.id);
-    if (this.#memory.isFull(account, bytes)) return NO_MEMORY;
+    if (this.#memory.isFull(account, engine.key, bytes)) return NO_MEMORY;
     const lack = (): string | undefined => {
       if (account.bytes + bytes > this.#bytesMax(user)) return `${this.#bytesMax(user)} bytes`;
       return account.groups >= groupsMax(user) && !account.shares.has(engine.key)
@@ -164,11 +197,47 @@ export class Accounts implements Budgets {
 
   /** Whether the heap is short, and much of it is this user's. */
   fillsMemory(user: User): boolean {
-    return this.#memory.isFull(this.ledger.of(user.id), 0);
+    return this.#memory.isFilledBy(this.ledger.of(user.id));
   }
 
   mayLoad(user: User, key: string): boolean {
     return this.#memory.mayLoad(this.ledger.of(user.id), key);
+  }
+
+  mayRespond(user: User, client: Client, key: string): boolean {
+    const group = this.#driver.core.groups.get(key);
+    const bytes = group?.engine?.bytes ?? group?.bytes ?? 0;
+    return this.#linkMemory.mayDownload(this.ledger.of(user.id), client, bytes) && this.mayLoad(user, key);
+  }
+
+  mustWait(user: User): boolean {
+    return this.#time.mustWait(user, this.ledger.of(user.id));
+  }
+
+  serving(user: User, client: Client): (held: readonly WaitingMessage[]) => void {
+    const account = this.ledger.of(user.id);
+    this.#time.beginTask(user, account);
+    return (held) => {
+      const fits = this.#linkMemory.fits(account, client, held);
+      this.#time.end();
+      if (fits) return;
+      const message = `the links of user ${JSON.stringify(user.id)} hold too much memory in open groups and unhandled messages`;
+      throw new ReplicationError("LIMIT_EXCEEDED", message);
+    };
+  }
+
+  /** Charges the time of the running callback, and of the promises that continue it. */
+  work(user: User): void {
+    this.#time.beginTask(user, this.ledger.of(user.id));
+  }
+
+  /** Resolves when the account has time for a request. False if too many wait for that already. */
+  async turn(user: User): Promise<boolean> {
+    const account = await this.ledger.read(user.id);
+    const turn = this.#time.waiting(account) < CONNECTIONS_MAX && this.#time.turn(user, account);
+    await turn;
+    this.work(user);
+    return turn !== false;
   }
 
   /** How many more bytes of results may be kept. */
@@ -212,7 +281,7 @@ export class Accounts implements Budgets {
   link(user: User, peer: PeerId): boolean {
     const account = this.ledger.of(user.id);
     const counted = this.#links.get(peer) ?? new Set();
-    if (counted.has(account) || !this.#isLinked(peer)) return true;
+    if (counted.has(account) || this.#clientOf(peer) === undefined) return true;
     if (account.connections < this.connectionsMax(user)) {
       account.connections++;
       this.#links.set(peer, counted.add(account));
@@ -227,14 +296,23 @@ export class Accounts implements Budgets {
 
   /** Call when a link has ended. */
   unlink(peer: PeerId): void {
-    if (this.#isLinked(peer)) return;
+    if (this.#clientOf(peer) !== undefined) return;
+    this.#linkMemory.forget(peer);
     for (const account of this.#links.get(peer) ?? []) account.connections--;
     this.#links.delete(peer);
   }
 
-  #isLinked(peer: PeerId): boolean {
-    return this.#environment.members.clients?.linked.has(peer) === true;
+  #clientOf(peer: PeerId): Client | undefined {
+    return this.#environment.members.clients?.linked.get(peer);
   }
+}
+
+/** Only built-in types can set a write aside. */
+function tooComplex(isFinal: boolean): Lack {
+  return {
+    cause: isFinal ? "invalid" : "unavailable",
+    reason: "the write has too many parts for the server's memory; divide it",
+  };
 }
 
 function groupsMax({ budget }: User): number {

@@ -4,6 +4,8 @@ import { getHeapStatistics } from "node:v8";
 
 /** Snapshots, responses and the growth until the next collection need the rest. */
 const LIVE_PART_MAX = 0.35;
+/** With garbage. While few objects live, V8 collects well before this. */
+const USED_PART_MAX = 0.75;
 /** Assumed where the runtime reports no fixed limit. */
 const USUAL_BYTES = 4 * 2 ** 30;
 
@@ -34,5 +36,7 @@ export function isHeapShort(): boolean {
     });
     observer.observe({ entryTypes: ["gc"] });
   }
-  return liveBytes > LIVE_PART_MAX * heapBytesMax();
+  if (liveBytes > LIVE_PART_MAX * heapBytesMax()) return true;
+  // The observer is called only in a later turn, and many links can deliver in one.
+  return observer !== undefined && getHeapStatistics().used_heap_size > USED_PART_MAX * heapBytesMax();
 }

@@ -8,7 +8,7 @@ import { type UsageStore, usageInFleet, usageInSecrets } from "./usage-store.ts"
 const SYNC_MS = 1000;
 /** Small changes wait so long. */
 const UNSAVED_MS = 5 * 60_000;
-const CLOSE_MS = 2000;
+const WAIT_MS = 2000;
 
 export class Ledger {
   readonly accounts: Map<string, Account> = new Map();
@@ -19,6 +19,7 @@ export class Ledger {
   /** Those that may have to be saved or forgotten. */
   readonly #recent = new Set<Account>();
   readonly #urgent = new Set<Account>();
+  readonly #reads = new WeakMap<Account, Promise<void>>();
   #syncing: Promise<void> | undefined;
   #syncedAt = performance.now();
   #isFailing = false;
@@ -45,6 +46,21 @@ export class Ledger {
       this.accounts.set(user, (account = new Account(user)));
       this.touch(account, this.#isShared);
     }
+    return account;
+  }
+
+  /** In a fleet, waits for the stored usage of an account that is new here. After a failure or a delay, the next sync brings it. */
+  async read(user: string): Promise<Account> {
+    const account = this.of(user);
+    if (!this.#isShared) return account;
+    if (!this.#reads.has(account)) {
+      const reading = abortable(this.#store.sync([account], []), AbortSignal.timeout(WAIT_MS));
+      this.#reads.set(
+        account,
+        reading.catch(() => {}),
+      );
+    }
+    await this.#reads.get(account);
     return account;
   }
 
@@ -84,6 +100,6 @@ export class Ledger {
 
   async close(): Promise<void> {
     const saving = Promise.resolve(this.#syncing).then(() => this.#sync(true));
-    await (this.#isShared ? abortable(saving, AbortSignal.timeout(CLOSE_MS)).catch(() => {}) : saving);
+    await (this.#isShared ? abortable(saving, AbortSignal.timeout(WAIT_MS)).catch(() => {}) : saving);
   }
 }

@@ -9,65 +9,105 @@ const HEAVY_PART = 1 / 512;
 /** How long a sum is used, and how long an admitted load may take to begin. */
 const MOMENT_MS = 50;
 
-/** What one write may take of the heap, by {@link decodedBytes}. */
-export const WRITE_PART: number = 1 / 4;
-const TAG_BYTES = 48;
-
-/** A high estimate for the delta of a built-in type. Each operation and object has tags, which text lacks. */
-export function decodedBytes(delta: Uint8Array): number {
-  let tags = 0;
-  for (let at = 0; at < delta.length; at++) if ((delta[at] as number) < 16) tags++;
-  return delta.length + TAG_BYTES * tags;
-}
-
 interface Groups {
   readonly groups: Pick<GroupDirectory, "get">;
   readonly active: ReadonlySet<Group>;
+  unloadIdle(): void;
+}
+
+/** Encoded bytes in loaded groups. */
+interface Loaded {
+  readonly at: number;
+  /** What the account has written. */
+  written: number;
+  /** That, and the groups that were loaded for it. */
+  used: number;
+  /** Whether its idle groups were unloaded after these sums. */
+  isReleased: boolean;
+}
+
+/** The loads that were admitted, and may not have ended. */
+interface Loads {
+  readonly groups: Map<string, { readonly at: number; readonly bytes: number }>;
+  bytes: number;
 }
 
 export class MemoryGuard {
   readonly #core: Groups;
   readonly #heavyBytes = HEAVY_PART * heapBytesMax();
-  readonly #loaded = new WeakMap<Account, { readonly at: number; readonly bytes: number }>();
-  /** When each load was admitted. */
-  readonly #loads = new WeakMap<Account, Map<string, number>>();
+  readonly #loaded = new WeakMap<Account, Loaded>();
+  readonly #loads = new WeakMap<Account, Loads>();
+  readonly #loadedFor = new WeakMap<Group, Account>();
 
   constructor(core: Groups) {
     this.#core = core;
   }
 
-  /** Whether a write of so many bytes may be too large to decode. */
-  isLarge(bytes: number): boolean {
-    return (1 + TAG_BYTES) * bytes > WRITE_PART * heapBytesMax();
-  }
-
-  /** Whether an account must not add so many bytes to the memory. */
-  isFull(account: Account, bytes: number): boolean {
+  /** Whether an account must not add so many bytes to a loaded group. */
+  isFull(account: Account, key: string, bytes: number): boolean {
     if (account.bytes + bytes < this.#heavyBytes || !isHeapShort()) return false;
-    let loaded = this.#loaded.get(account);
-    if (loaded === undefined || performance.now() - loaded.at > MOMENT_MS) {
-      let sum = 0;
-      for (const { key, engine } of this.#core.active)
-        sum += Math.min(account.shares.get(key) ?? 0, engine?.bytes ?? 0);
-      this.#loaded.set(account, (loaded = { at: performance.now(), bytes: sum }));
-    }
-    return loaded.bytes + bytes >= this.#heavyBytes;
+    // The group may have been loaded after the sum.
+    const own = Math.min(account.shares.get(key) ?? 0, this.#core.groups.get(key)?.engine?.bytes ?? 0);
+    return Math.max(own, this.#loadedOf(account).written) + bytes >= this.#heavyBytes;
   }
 
-  /** An account's large groups are loaded one after the other, so that the heap shows the effect of each. */
-  mayLoad(account: Account, key: string): boolean {
-    const { groups } = this.#core;
-    if (account.bytes < this.#heavyBytes || !account.shares.has(key) || groups.get(key)?.phase !== "stored")
-      return true;
-    if (this.isFull(account, 0)) return false;
-    const loads = this.#loads.get(account) ?? new Map<string, number>();
-    let bytes = 0;
-    for (const [other, at] of loads) {
-      if (performance.now() - at > MOMENT_MS && groups.get(other)?.phase !== "loading") loads.delete(other);
-      else if (other !== key) bytes += account.shares.get(other) ?? 0;
+  /** Whether the heap is short, and much of it is there for an account. */
+  isFilledBy(account: Account): boolean {
+    return isHeapShort() && this.#loadedOf(account).used >= this.#heavyBytes;
+  }
+
+  #loadedOf(account: Account): Loaded {
+    const known = this.#loaded.get(account);
+    if (known !== undefined && performance.now() - known.at <= MOMENT_MS) return known;
+    const loaded = { at: performance.now(), written: 0, used: 0, isReleased: false };
+    for (const group of this.#core.active) {
+      const bytes = group.engine?.bytes ?? 0;
+      const written = Math.min(account.shares.get(group.key) ?? 0, bytes);
+      loaded.written += written;
+      loaded.used += this.#loadedFor.get(group) === account ? bytes : written;
     }
-    if (bytes >= this.#heavyBytes) return false;
-    this.#loads.set(account, loads.set(key, performance.now()));
+    this.#loaded.set(account, loaded);
+    return loaded;
+  }
+
+  /** An account's groups are loaded a few at a time, so that the heap shows the effect of each. */
+  mayLoad(account: Account, key: string): boolean {
+    const group = this.#core.groups.get(key);
+    if (group?.phase !== "stored") return true;
+    if (this.isFilledBy(account)) {
+      this.#release(account);
+      return false;
+    }
+    const loads = this.#loads.get(account) ?? { groups: new Map(), bytes: 0 };
+    this.#loads.set(account, loads);
+    if (loads.bytes >= this.#heavyBytes) this.#dropEnded(loads);
+    const former = loads.groups.get(key)?.bytes ?? 0;
+    if (loads.bytes - former >= this.#heavyBytes) return false;
+    // The entry of a small group counts too, which bounds the map.
+    const bytes = Math.max(group.bytes, this.#heavyBytes / 1024);
+    loads.groups.set(key, { at: performance.now(), bytes });
+    loads.bytes += bytes - former;
+    this.#loadedFor.set(group, account);
     return true;
+  }
+
+  #dropEnded(loads: Loads): void {
+    for (const [key, { at, bytes }] of loads.groups) {
+      const phase = this.#core.groups.get(key)?.phase;
+      if (phase === "loading" || (phase === "stored" && performance.now() - at <= MOMENT_MS)) continue;
+      loads.groups.delete(key);
+      loads.bytes -= bytes;
+    }
+  }
+
+  /** Unloads the idle groups of an account, so that it can go on with others. */
+  #release(account: Account): void {
+    const loaded = this.#loadedOf(account);
+    if (loaded.isReleased) return;
+    loaded.isReleased = true;
+    for (const group of this.#core.active)
+      if (this.#loadedFor.get(group) === account || account.shares.has(group.key)) group.usedAt = -Infinity;
+    // The caller may be within the core.
+    queueMicrotask(() => this.#core.unloadIdle());
   }
 }

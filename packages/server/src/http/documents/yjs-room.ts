@@ -30,7 +30,7 @@ export interface YjsClient {
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
   /** Calls `write`, which applies an update of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
-  edit<Result>(replica: AnyReplica, bytes: number, write: () => Result): Result;
+  edit<Result>(replica: AnyReplica, bytes: number, write: () => Result, update: Uint8Array): Result;
   /** The group was deleted or restored. */
   gone(): void;
 }
@@ -194,9 +194,8 @@ export class YjsRoom {
     const bytes = update[0] === 0 ? 0 : update.length;
     let write: Write<boolean>;
     try {
-      write = client.edit(this.#replica, bytes, () =>
-        this.#replica.mutate(({ doc }) => this.#yjs.applyYjsUpdate(doc, update, client)),
-      );
+      const apply = () => this.#replica.mutate(({ doc }) => this.#yjs.applyYjsUpdate(doc, update, client));
+      write = client.edit(this.#replica, bytes, apply, update);
     } finally {
       this.#news = undefined;
     }

@@ -68,6 +68,7 @@ export class WatchHub {
   async watch(group: GroupStatus, watcher: Watcher, after: string | undefined, user?: User): Promise<Watch> {
     const leave = this.#context.watchers.take(user);
     try {
+      if (user !== undefined) await this.#context.budgets?.mayLoad(user, group.id);
       let watch = await this.#group(group);
       // Its last watcher may have left while this one was on its way.
       while (!watch.add(watcher, after)) watch = await this.#group(group);

@@ -67,14 +67,16 @@ export function documentRoutes(
         produces: [BINARY],
       },
     },
-    async ({ params, query, headers }, reply) => {
+    async ({ params, query, headers, grant }, reply) => {
       const status = findGroup(context, params.id);
       const format = formatOf(formats, status.type);
       return await withReplica(context, status, (replica): FastifyReply => {
+        context.budgets?.work(grant.user);
         const tag = entityTag(replica.digest());
         void reply.headers({ ...REVALIDATED, etag: tag });
         if (isKnown(headers["if-none-match"], tag)) return reply.code(304).send();
         const bytes = replica.read((view) => format.encode(view, query.since));
+        context.budgets?.sentBytes(reply, bytes.length);
         return reply.type(BINARY).send(Buffer.from(bytes));
       });
     },
@@ -127,12 +129,12 @@ async function apply(
     const replica = await openFound(context, id, crdt, { signal });
     try {
       checkConditions(headers, isNew && replica.status.events === 0 ? undefined : replica.digest());
-      const write = context.userWrites.edit(user, replica, body.length, () =>
+      const mutate = () =>
         replica.mutate((mutator) => format.apply(mutator, new Uint8Array(body)), {
           signal,
           ...(ack === undefined ? {} : { ack }),
-        }),
-      );
+        });
+      const write = context.userWrites.edit(user, replica, body.length, mutate, body);
       const digest = replica.digest();
       await write.catch((error: unknown) => Promise.reject(unacknowledged(error)));
       return write.result === undefined ? { digest } : { digest, warning: write.result };

@@ -77,7 +77,11 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
         response: { 200: pageSchema },
       },
     },
-    ({ query, grant }) => listGroups(context, query, grant),
+    async ({ query, grant }, reply) => {
+      const page = await listGroups(context, query, grant);
+      context.budgets?.sent(reply, page);
+      return page;
+    },
   );
   app.get<{ Params: IdParams }>(
     "/v1/groups/:id",
@@ -161,6 +165,7 @@ function valueRoute(app: FastifyInstance, context: RouteContext): void {
       return await withReplica(context, status, async (replica): Promise<ValueBody | FastifyReply> => {
         await wait.before(context, replica);
         grant.checkValid();
+        context.budgets?.work(grant.user);
         wait.answer(reply, context.limits, () => replica.sessionToken());
         const digest = replica.digest();
         const tag = entityTag(digest);

@@ -51,10 +51,12 @@ export function presenceRoutes(app: FastifyInstance, context: RouteContext): voi
         response: { 200: presenceSchema },
       },
     },
-    async ({ params }): Promise<PresenceBody> => {
+    async ({ params }, reply): Promise<PresenceBody> => {
       const group = findGroup(context, params.id);
       const present = await withReplica(context, group, presentIn);
-      return { present: (await shared?.complete(group, present)) ?? present };
+      const body = { present: (await shared?.complete(group, present)) ?? present };
+      context.budgets?.sent(reply, body);
+      return body;
     },
   );
   app.post<{ Params: { readonly id: string }; Body: { readonly user: string; readonly state: unknown } }>(

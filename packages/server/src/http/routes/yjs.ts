@@ -68,7 +68,7 @@ async function serveEditor(
   const client: YjsClient = {
     send: (message) => socket.send(message),
     mayWrite: () => allows(grant.levelOf(id), "write"),
-    edit: (replica, bytes, write) => userWrites.edit(grant.user, replica, bytes, write),
+    edit: (...edit) => userWrites.edit(grant.user, ...edit),
     gone: () =>
       restoredEpoch(node, id) === undefined && !isReloaded()
         ? socket.refuse(groupDeleted(id))

@@ -38,6 +38,12 @@ export class UserBudgets {
       // oxlint-disable-next-line promise/no-callback-in-promise -- an async hook would slow the requests of tokens too
       this.#admit(user, reply, bytes).then(() => done(), done);
     });
+    app.addHook("preParsing", (request, _reply, body, done) => {
+      const user = (request.grant as Grant | undefined)?.user;
+      // Before the parser's listener.
+      if (user !== undefined) body.once("end", () => accounts.work(user));
+      done();
+    });
   }
 
   async #admit(user: User, reply: FastifyReply, bytes: number): Promise<void> {
@@ -52,11 +58,21 @@ export class UserBudgets {
       this.#atEnd(reply, () => this.#bodies.give(user.id, bytes));
     }
     const group = loadedBy(reply.request);
-    if (group === undefined) return;
+    if (group !== undefined) await this.mayLoad(user, group);
+  }
+
+  /** Charges the time of the running callback. */
+  work(user: User | undefined): void {
+    if (user !== undefined) this.#accounts.work(user);
+  }
+
+  /** Waits until there is memory to load a group. Rejects with `RATE_LIMITED`. */
+  async mayLoad(user: User, group: GroupId): Promise<void> {
     for (let waitedMs = 0; !this.#accounts.mayLoad(user, encodeGroupId(group)); waitedMs += LOOK_MS) {
       if (waitedMs >= RETRY_MS) throw rateLimited("this account has too much data in the server's memory", RETRY_MS);
       await sleep(LOOK_MS);
     }
+    this.#accounts.work(user);
   }
 
   /**
@@ -91,6 +107,14 @@ export class UserBudgets {
   /** Counts a value that is sent in a response. Throws as a {@link meter}. */
   sent(reply: FastifyReply, json: unknown): void {
     this.meter(reply)?.(jsonBytes(json));
+  }
+
+  /** Counts a response of bytes, which are outside the heap. Throws `RATE_LIMITED`. */
+  sentBytes(reply: FastifyReply, bytes: number): void {
+    const user = reply.request.grant.user?.id;
+    if (user === undefined || bytes <= SMALL_BYTES) return;
+    if (!this.#responses.tryTake(user, bytes)) throw tooMuchAtOnce();
+    this.#atEnd(reply, () => this.#responses.give(user, bytes));
   }
 
   /** A pipelined request is not told when its connection ends. */

@@ -1,6 +1,6 @@
 /** Requests of an application's users, whose credentials the node's option `access` identifies. */
 import { type AccessControl, type Level, type Node, type User, allows } from "@coppice/replication";
-import { NodeInternals } from "@coppice/replication/internal";
+import { type Accounts, NodeInternals } from "@coppice/replication/internal";
 import type { GroupId } from "@coppice/storage";
 import type { FastifyReply } from "fastify";
 import { type Grant, forbidden } from "../../auth/grant.ts";
@@ -9,10 +9,12 @@ import { rateLimited } from "./rate-limited.ts";
 
 /** As on a link: rechecks that come faster than `identify` answers must not hold a request back for ever. */
 const REPEATS_MAX = 3;
+const RETRY_MS = 5000;
 
 /** The grants of the requests that are open, so that `recheckAccess` reaches them. */
 export class Users {
   readonly #access: AccessControl;
+  readonly #accounts: Accounts | undefined;
   readonly #countNewGroup: (user: User, reply: FastifyReply) => void;
   readonly #open = new Set<UserGrant>();
   readonly close: () => void;
@@ -21,6 +23,7 @@ export class Users {
     const internals = new NodeInternals(node);
     const [take, waitMs] = [internals.newGroupRate(), 60_000 / internals.limits.clientNewGroupsPerMinuteMax];
     this.#access = internals.access;
+    this.#accounts = internals.userWrites.accounts;
     this.#countNewGroup = (user, { request, raw }) => {
       if (!take([{ user }], 1)) throw rateLimited("too many new groups of this user", waitMs);
       // A refused request has created nothing.
@@ -40,6 +43,9 @@ export class Users {
     let user: User | undefined;
     try {
       user = await this.#access.identify(credential);
+      // Before anything can refuse the request, which takes time too.
+      if (user !== undefined && (await this.#accounts?.turn(user)) === false)
+        throw rateLimited("this account has had its share of the server's time", RETRY_MS);
     } finally {
       stop();
     }
