@@ -92,9 +92,11 @@ export class WriteGuard {
    * subscribers may change or delete any group.
    */
   showAccepted(key: string, group: Group | undefined): void {
-    if (group !== undefined && group.watchers > 0 && this.covers(key)) this.#environment.tell?.(group);
-    if (this.#untold.size === 0 || !this.covers(key)) return;
+    if (!this.covers(key)) return;
+    if (group !== undefined && group.watchers > 0) this.#environment.tell?.(group);
     for (const each of this.#untold) {
+      // It stays, because a set that is emptied for each event allocates each time.
+      if (each === group) continue;
       this.#untold.delete(each);
       this.#environment.tell?.(each);
     }

@@ -13,6 +13,8 @@ import { decodeGroupKey, formatGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import { divideRun, prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
+import type { FreshRun } from "../group/changes.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import { HeldWrites, actorsWith } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { PeerMeter } from "../peers/peer-meter.ts";
@@ -173,18 +175,20 @@ export class ClientWrites {
       return this.#check(client, user, group, message, run);
     const { engine } = group;
     const unanswered: Events = { ...message, wants: "nothing" };
-    let applied: Run | undefined;
+    const applied: Run[] = [];
     let refused: RefusedEvent | undefined;
     for (const single of divideRun(run, 0)) {
       if (engine === undefined || group.engine !== engine || client.user === undefined) return;
       refused = this.checks.judge(client, user, engine, single);
       if (refused === undefined) this.apply(client, user, group, unanswered, single);
       if (!engine.vector.covers(single.actor, single.lastSeq)) break;
-      applied = single;
+      applied.push(single);
       if (single.lastSeq < run.lastSeq) guard.showAccepted(group.key, group);
     }
-    if (applied !== undefined && message.wants !== "nothing")
-      confirmations.answer(client, group, applied, message.wants === "durable");
+    const last = applied.at(-1);
+    if (last !== undefined && engine !== undefined) rejoin(engine, applied, prefixOf(run, last.lastSeq) as Run);
+    if (last !== undefined && message.wants !== "nothing")
+      confirmations.answer(client, group, last, message.wants === "durable");
     if (refused !== undefined) this.refuseRun(client, group, message.group, run, refused);
   }
 
@@ -259,6 +263,14 @@ export class ClientWrites {
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
     return false;
   }
+}
+
+/** Lets the journal and the readers get one run for its single events, unless a subscriber has written between them. */
+function rejoin(engine: GroupEngine, singles: readonly Run[], run: Run): void {
+  const fresh = engine.takeFresh();
+  const from = fresh.length - singles.length;
+  const isWhole = singles.every((single, index) => fresh[from + index]?.run === single);
+  engine.putBack(isWhole ? [...fresh.slice(0, from), { ...(fresh[from] as FreshRun), run }] : fresh);
 }
 
 /** The author of a write: the user of the first credential that permits it. The gate passes only identified clients. */

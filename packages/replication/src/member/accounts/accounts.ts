@@ -91,10 +91,10 @@ export class Accounts implements Budgets {
 
   admission(user: User, engine: GroupEngine): (event: WrittenEvent) => Objection | undefined {
     let measure: ReturnType<typeof growthOf> | undefined;
-    let [total, decoded] = [0, 0];
+    let [total, encoded, decoded] = [0, 0, 0];
     return (event) => {
       const [{ delta }, { type, key }] = [event, engine];
-      const own = deltaMemory(type, delta);
+      const own = this.#fits(EXPANSION_MAX * (encoded += delta.length)) ? 0 : deltaMemory(type, delta);
       if (!this.#fits(own)) return tooComplex(isBuiltIn(type));
       // Nothing is wrong with this event. It is sent again once the earlier ones are applied.
       if (!this.#fits((decoded += own))) return TOO_MANY;
