@@ -105,6 +105,17 @@ test("the servers of a fleet add up what a user stores", { tags: "deep" }, async
   expect(await b.post("bob", "3", "set", ["k", text("c")])).toBe(422);
 });
 
+test("a server of a fleet knows the usage at a user's first write", async () => {
+  const database = memoryFleet();
+  const server = () => start({ bytesMax: 6000 }, { fleet: database.journal() });
+  const first = await server();
+  await first.post("bob", "1", "set", ["k", text("a")]);
+  await first.close();
+  expect(await (await server()).post("bob", "2", "set", ["k", text("b")])).toBe(422);
+  const map = await (await (await server()).link()).open(["m", "2"], lwwMap());
+  await expect(map.mutate((each) => each.set("k", text("b")), STORED)).rejects.toThrow("budget");
+});
+
 test("a budget that is no number is reported", async () => {
   const { post, notices } = await start({ bytesMax: "1 GB" as never });
   expect(await post("bob", "1", "set", ["k", 1])).toBe(503);

@@ -3,6 +3,7 @@ import { checkRows, defineTable, openTable, transact } from "@coppice/collection
 import { type StoredRow, builtinTypes, pnCounter } from "@coppice/crdt";
 import { type NodeOptions, createMemoryNetwork, createNode, saveState } from "@coppice/replication";
 import { memoryFleet } from "@coppice/storage/fleet";
+import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
 import { serve } from "./serve.ts";
@@ -177,6 +178,22 @@ describe.each([
     await expect.poll(() => saveState(bob.node).getSnapshot().status, { interval: 2 }).toBe("saved on the server");
     expect([sold.size, bob.table.size]).toEqual([2, 2]);
   });
+});
+
+test("a batch that is checked row by row is stored in order with what a subscriber writes", async () => {
+  const disk = new SimulatedDisk();
+  const checks = [checkRows(cards, ({ after }) => (after?.id === "3" ? "no" : undefined))];
+  const access = { identify: (id: string) => ({ id, rules: { write: [[]] } }), checks };
+  const { a } = await start(false, { access, storage: disk.backend() });
+  const table = await openTable(a.node, cards);
+  table.subscribe(() => void (table.has("5") && !table.has("own") && table.put({ id: "own", author: "server" })));
+  const [bob, ann] = [await a.link("bob"), await a.link("ann")];
+  await Promise.all(["1", "2", "3"].map((id) => bob.send([bobs(id)])));
+  await Promise.all(["4", "5", "6"].map((id) => bob.send([bobs(id)])));
+  await expect.poll(() => ann.table.size, { interval: 2 }).toBe(6);
+  await a.node.sync();
+  const { a: reopened } = await start(false, { storage: disk.clone().backend() });
+  expect(Object.keys(await reopened.stored()).toSorted()).toEqual(["1", "2", "4", "5", "6", "own"]);
 });
 
 test("HTTP stores the schema's output, without values for merged fields", async () => {

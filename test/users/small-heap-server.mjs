@@ -1,8 +1,10 @@
 // A server with default limits, whose users write below their own name. Prints its address.
-import { builtinTypes as types, createNode } from "coppice";
+import { builtinTypes, createNode } from "coppice";
 import { startGateway, webSocketClients } from "coppice/http";
 import { levelStorage } from "coppice/level";
+import { yjsDoc } from "coppice/yjs";
 
+const types = [...builtinTypes, yjsDoc()];
 const clients = webSocketClients();
 const access = { identify: (id) => ({ id, rules: { delete: [["notes", id]] } }) };
 const node = await createNode({ types, clients, access, storage: levelStorage(process.argv[2]) });

@@ -4,9 +4,13 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Writer } from "@coppice/crdt";
 import { createClient, lwwMap, memoryStorage } from "coppice";
+import { transact } from "coppice/collections";
 import { webSocketTransport } from "coppice/websocket";
 import { expect, onTestFinished, test } from "vitest";
+import { WebSocket } from "ws";
+import * as Y from "yjs";
 import { caller } from "./serve.ts";
 
 async function start() {
@@ -30,7 +34,18 @@ async function start() {
         body: { type, operations, timeoutMs: 60_000 },
       })
     ).status;
-  return { url, call, post };
+  const messages: string[] = [];
+  const link = async () => {
+    const bob = await createClient({
+      storage: memoryStorage(),
+      transport: webSocketTransport([`${url.replace("http", "ws")}/v1/link`]),
+      credential: "bob",
+      onNotice: ({ message }) => messages.push(message),
+    });
+    onTestFinished(() => bob.close());
+    return bob;
+  };
+  return { url, call, post, link, messages };
 }
 
 const set = (key: unknown, value: unknown) => [{ op: "set", args: [String(key), value] }];
@@ -81,19 +96,37 @@ test.each([
   expect((await call("DELETE", "/v1/groups/notes%2Fbob", { token: "bob" })).status).toBe(204);
 });
 
-test("one write of a client with millions of objects", async () => {
-  const { post, url } = await start();
-  const messages: string[] = [];
-  const transport = webSocketTransport([`${url.replace("http", "ws")}/v1/link`]);
-  await using bob = await createClient({
-    storage: memoryStorage(),
-    transport,
-    credential: "bob",
-    onNotice: ({ message }) => messages.push(message),
+test.each([
+  ["one write", 1, 7, 500_000],
+  ["a transaction of many groups", 40, 1, 90_000],
+])("%s of a client with millions of objects", async (_, groups, keys, length) => {
+  const { post, link, messages } = await start();
+  const bob = await link();
+  const maps = await Promise.all(times(groups, (index) => bob.open(["notes", "bob", index], lwwMap())));
+  const objects = times(length, () => ({}));
+  await transact(() => {
+    for (const notes of maps) void notes.mutate((map) => void times(keys, (key) => map.set(String(key), objects)));
   });
-  const notes = await bob.open(["notes", "bob"], lwwMap());
-  const objects = times(500_000, () => ({}));
-  await notes.mutate((map) => void times(7, (key) => map.set(String(key), objects)));
   await expect.poll(() => messages.join()).toContain("memory");
+  expect(await post("ann", set("k", 1))).toBe(200);
+});
+
+/** A V1 update of Yjs, from its numbers. */
+function updateOf(numbers: readonly number[]): Uint8Array {
+  const writer = new Writer();
+  for (const number of numbers) writer.uint(number);
+  return writer.take();
+}
+
+test("an editor that cuts a text into millions of pieces", async () => {
+  const { post, url } = await start();
+  const editor = new WebSocket(`${url.replace("http", "ws")}/v1/yjs/notes%2Fbob%2Fdoc`, ["bearer.bob"]);
+  await once(editor, "open");
+  const doc = new Y.Doc();
+  doc.getText("t").insert(0, "x".repeat(3e6));
+  const cuts = [0, 1, doc.clientID, 1.5e6].concat(times(3e6, (index) => (index % 2 === 0 ? index : 1)));
+  for (const update of [Y.encodeStateAsUpdate(doc), updateOf(cuts)])
+    editor.send(Buffer.concat([updateOf([0, 2, update.length]), update]));
+  expect(String((await once(editor, "close"))[1])).toBe("WRITE_REFUSED");
   expect(await post("ann", set("k", 1))).toBe(200);
 });

@@ -2,7 +2,7 @@
 import type { Figure } from "../replication/figure.ts";
 import { type SystemName, isOurs } from "./system.ts";
 
-interface Row extends Pick<Figure, "name" | "unit"> {
+export interface Row extends Pick<Figure, "name" | "unit"> {
   /** The goal, as a ratio to the best peer. */
   readonly ratio: number;
   readonly isMoreBetter?: true;

@@ -1,7 +1,9 @@
 // How fast single writes reach another process: one by one, and in a burst.
 import { type Figure, median, quantile } from "../replication/figure.ts";
+import type { Worker } from "../replication/worker.ts";
 import { inTurns } from "./cluster.ts";
-import { compare } from "./compare.ts";
+import { type Row, compare } from "./compare.ts";
+import { CountingProxy } from "./counting-proxy.ts";
 import type { SystemName } from "./system.ts";
 
 const TURNS = 20;
@@ -33,40 +35,53 @@ export async function latency(names: readonly SystemName[], way: Way): Promise<F
   );
 }
 
-/** From a client to the host, each round in fresh processes: some systems go on storing long after the last write. */
-export async function burst(names: readonly SystemName[]): Promise<Figure[]> {
-  const results = await inTurns(names, 3, async (name, cluster) => async () => {
-    const hosted = await cluster.host(name, { maps: 1, keys: 1 });
-    const { host } = hosted;
-    const { client } = await cluster.join(name, hosted);
+type Upload = (name: SystemName, host: Worker, client: Worker) => Promise<number>;
+
+/**
+ * Each round has fresh processes, because some systems go on storing long after the last write. A further round counts the
+ * client's bytes at a proxy.
+ */
+async function uploads(names: readonly SystemName[], row: Row, upload: Upload): Promise<Figure[]> {
+  const measure = (rounds: number, isCounted: boolean): Promise<Map<SystemName, number[]>> =>
+    inTurns(names, rounds, async (name, cluster) => async () => {
+      using proxy = new CountingProxy();
+      const hosted = await cluster.host(name, { maps: 1, keys: 1 });
+      const address = isCounted ? await proxy.before(hosted.address) : hosted.address;
+      const { client } = await cluster.join(name, { ...hosted, address });
+      proxy.reset();
+      const value = await upload(name, hosted.host, client);
+      if (isCounted) await proxy.quiet();
+      await Promise.all([client.kill(), hosted.host.kill()]);
+      return isCounted ? proxy.up / 1000 : value;
+    });
+  return [
+    ...compare(row, await measure(3, false), median),
+    ...compare({ name: `${row.name}, sent`, unit: "kB", ratio: 1 }, await measure(1, true), median),
+  ];
+}
+
+/** From a client to the host. */
+export function burst(names: readonly SystemName[]): Promise<Figure[]> {
+  const row: Row = { name: `${WRITES} single writes reach a peer`, unit: "/s", ratio: 4, isMoreBetter: true };
+  return uploads(names, row, async (name, host, client) => {
     const keys = name === "automerge-repo" ? FEW_WRITES : WRITES;
     await host.ask("watch");
     await host.ask("expect", { key: `new${keys - 1}` });
     const startNs = await client.ask<number>("write", { prefix: "new", keys });
-    const endNs = await host.ask<number>("reached");
-    await Promise.all([client.kill(), host.kill()]);
-    return (keys * 1e9) / (endNs - startNs);
+    return (keys * 1e9) / ((await host.ask<number>("reached")) - startNs);
   });
-  return compare(
-    { name: `${WRITES} single writes reach a peer`, unit: "/s", ratio: 4, isMoreBetter: true },
-    results,
-    median,
-  );
 }
 
 /** A client creates many maps. Not for automerge-repo, which chooses the ids itself. */
-export async function importing(names: readonly SystemName[]): Promise<Figure[]> {
+export function importing(names: readonly SystemName[]): Promise<Figure[]> {
   const contents = { ids: Array.from({ length: 1000 }, (_, index) => `imported-${index}`), keys: 10 };
   const able = names.filter((name) => name !== "automerge-repo");
-  const results = await inTurns(able, 3, async (name, cluster) => async () => {
-    const hosted = await cluster.host(name, { maps: 1, keys: 1 });
-    const { client } = await cluster.join(name, hosted);
+  const row = { name: `a client imports ${contents.ids.length} maps`, unit: "ms", ratio: 1 };
+  return uploads(able, row, async (_name, host, client) => {
     const [endNs, startNs] = await Promise.all([
-      hosted.host.ask<number>("imported", contents),
+      host.ask<number>("imported", contents),
       client.ask<number>("importAll", contents),
     ]);
-    await Promise.all([client.kill(), hosted.host.kill()]);
     return (endNs - startNs) / 1e6;
   });
-  return compare({ name: `a client imports ${contents.ids.length} maps`, unit: "ms", ratio: 1 }, results, median);
 }
