@@ -7,7 +7,7 @@ import { DELETED, JOURNAL_TAIL, VACANT } from "./group-rows.ts";
 /** The domain of a living group whose state is not in memory and has this digest. Cheaper than `Groups.view`. */
 export function domainIfStoredAt(groups: Groups, key: string, digest: Digest): string | undefined {
   const { rows, awake, indexes } = groups.contents();
-  const [row, group] = [rows.find(key), awake.get(key)];
+  const [row, group] = [rows.records.find(key), awake.get(key)];
   if (row === undefined || rows.has(row, VACANT) || rows.has(row, JOURNAL_TAIL)) return undefined;
   const isStored = group === undefined ? !rows.has(row, DELETED) : group.phase === "stored";
   const isEqual = isStored && equalDigest(group?.digest() ?? rows.digest(row), digest);

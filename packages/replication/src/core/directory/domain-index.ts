@@ -80,7 +80,7 @@ export class DomainIndex {
       this.#add(row, -1);
     } else {
       rows.set(row, COUNTED, true);
-      this.#insert(row, rows.hash(row));
+      this.#insert(row, rows.records.hash(row));
     }
     rows.setDigest(row, digest);
     this.#add(row, 1, digest);
@@ -91,7 +91,7 @@ export class DomainIndex {
   #add(row: RowNumber, sign: 1 | -1, digest: Digest = this.#rows.digest(row)): void {
     this.#first = (this.#first + sign * digest[0]) >>> 0;
     this.#second = (this.#second + sign * digest[1]) >>> 0;
-    this.#sketch?.toggle(this.#rows.hash(row), digest);
+    this.#sketch?.toggle(this.#rows.records.hash(row), digest);
   }
 
   /** Takes a row out of the sum. */
@@ -110,7 +110,7 @@ export class DomainIndex {
       members.set(this.#members);
       this.#members = members;
     }
-    const last = this.#size === 0 ? -1 : this.#rows.hash(this.#members[this.#size - 1] as number);
+    const last = this.#size === 0 ? -1 : this.#rows.records.hash(this.#members[this.#size - 1] as number);
     if (hash < last) this.#isSorted = false;
     this.#members[this.#size++] = row;
   }
@@ -153,13 +153,13 @@ export class DomainIndex {
     while (cells < length) cells *= SKETCH_GROWTH;
     const sketch = new Sketch(Math.min(cells, SKETCH_CELLS_MAX));
     for (const row of this.#members.subarray(0, this.#size))
-      sketch.toggle(this.#rows.hash(row), this.#rows.digest(row));
+      sketch.toggle(this.#rows.records.hash(row), this.#rows.digest(row));
     return (this.#sketch = sketch);
   }
 
   /** The groups of this domain with a hash: mostly one or none. */
   withHash(hash: number): readonly RowNumber[] {
-    return this.#rows.withHash(hash).filter((row) => this.has(row));
+    return this.#rows.records.withHash(hash).filter((row) => this.has(row));
   }
 
   /**
@@ -172,7 +172,7 @@ export class DomainIndex {
     const theirs = new Map(list.entries.map(({ hash, digest }) => [hash, digest]));
     const ours = new Set<number>();
     const members = this.sorted();
-    const start = lowerBound(members, (row) => this.#rows.hash(row) < list.from);
+    const start = lowerBound(members, (row) => this.#rows.records.hash(row) < list.from);
     let end = start;
     while (end < members.length && this.hashAt(members, end) <= list.to) end++;
     for (const { hash, digest } of this.entries(members.subarray(start, end))) {
@@ -190,7 +190,7 @@ export class DomainIndex {
     const rows = this.#rows;
     for (let at = 0; at < this.#size; at++) {
       const row = this.#members[at] as number;
-      const hash = rows.hash(row);
+      const hash = rows.records.hash(row);
       if (hash < from || hash > to || except.has(hash) || busy.has(row)) continue;
       rows.set(row, COMPARED, true);
     }
@@ -199,20 +199,20 @@ export class DomainIndex {
   /** The rows of all groups, in order of hashes; valid until the next change. */
   sorted(): Uint32Array {
     const members = this.#members.subarray(0, this.#size);
-    if (!this.#isSorted) members.sort((a, b) => this.#rows.hash(a) - this.#rows.hash(b));
+    if (!this.#isSorted) members.sort((a, b) => this.#rows.records.hash(a) - this.#rows.records.hash(b));
     this.#isSorted = true;
     return members;
   }
 
   hashAt(members: Uint32Array, at: number): number {
-    return this.#rows.hash(members[at] as number);
+    return this.#rows.records.hash(members[at] as number);
   }
 
   /** The entries of a list for some of the sorted rows. */
   entries(members: Uint32Array): { readonly hash: number; digest: Digest }[] {
     const entries: { readonly hash: number; digest: Digest }[] = [];
     for (const row of members) {
-      const [hash, digest] = [this.#rows.hash(row), this.#rows.digest(row)];
+      const [hash, digest] = [this.#rows.records.hash(row), this.#rows.digest(row)];
       const last = entries.at(-1);
       if (last?.hash === hash) last.digest = addDigest(last.digest, digest);
       else entries.push({ hash, digest });

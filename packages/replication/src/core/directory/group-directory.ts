@@ -6,7 +6,7 @@ import { Group, type GroupView, emptyMeta } from "./group.ts";
 import { COUNTED, DEGRADED, DELETED, GroupRows, type RowNumber, STORED, JOURNAL_TAIL, VACANT } from "./group-rows.ts";
 import { lowerBound } from "../../lower-bound.ts";
 import { KeyOrder } from "./key-order.ts";
-import { RestingCodec, type RestingGroup, recordKey } from "./resting-group.ts";
+import type { RestingGroup } from "./resting-group.ts";
 
 const DOZING_LOOKS = 8192;
 
@@ -40,7 +40,7 @@ export interface Groups {
 }
 
 /**
- * Every group that a node knows, by key and by domain. Most are resting: they are stored as a row of bytes, and become
+ * Every group that a node knows, by key and by domain. Most are resting: they are kept as a row, and become
  * a `Group` object (wake) when requested. Unused groups return to rest with the next call of `rest`.
  *
  * There is never more than one object of a group: waking returns the former object if one still exists. So the
@@ -49,7 +49,7 @@ export interface Groups {
 export class GroupDirectory implements Groups {
   readonly #isInterestedIn: (domain: string) => boolean;
   readonly #rows = new GroupRows();
-  readonly #codec = new RestingCodec();
+  readonly #records = this.#rows.records;
   readonly #awake = new Map<string, Group>();
   readonly #dozing = new Map<string, WeakRef<Group>>();
   #dozingCursor = this.#dozing.entries();
@@ -106,13 +106,13 @@ export class GroupDirectory implements Groups {
   }
 
   #find(key: string): RowNumber | undefined {
-    const row = this.#rows.find(key);
+    const row = this.#records.find(key);
     return row === undefined || this.#rows.has(row, VACANT) ? undefined : row;
   }
 
   /** The groups whose keys have this hash; mostly one or none. */
   withHash(hash: number): Group[] {
-    const rows = this.#rows.withHash(hash).filter((row) => !this.#rows.has(row, VACANT));
+    const rows = this.#records.withHash(hash).filter((row) => !this.#rows.has(row, VACANT));
     return rows.map((row) => this.#wake(row));
   }
 
@@ -121,12 +121,12 @@ export class GroupDirectory implements Groups {
   }
 
   *keys(): Generator<string> {
-    for (const row of this.#rows.taken()) yield recordKey(this.#rows.record(row));
+    for (const row of this.#rows.taken()) yield this.#records.key(row);
   }
 
   *views(): Generator<GroupView> {
     for (const row of this.#rows.taken()) {
-      const awake = this.#awake.size === 0 ? undefined : this.#awake.get(recordKey(this.#rows.record(row)));
+      const awake = this.#awake.size === 0 ? undefined : this.#awake.get(this.#records.key(row));
       yield awake ?? this.#read(row);
     }
   }
@@ -153,26 +153,22 @@ export class GroupDirectory implements Groups {
       if (isWanted(key, this.#indexOf(row).name)) found.add(row);
     };
     for (const key of groups) {
-      const row = this.#awake.get(key)?.row ?? rows.find(key);
+      const row = this.#awake.get(key)?.row ?? this.#records.find(key);
       if (row !== undefined) take(row, key);
     }
-    for (const prefix of prefixes) for (const row of this.#below(prefix)) take(row, this.#keyOf(row));
+    for (const prefix of prefixes) for (const row of this.#below(prefix)) take(row, this.#records.key(row));
     return DomainIndex.ofSelection(name, rows, found);
   }
 
   nextKey(prefix: string, after: string): string | undefined {
     const rows = this.#below(prefix);
-    const row = rows[lowerBound(rows, (other) => this.#keyOf(other) <= after)];
-    return row === undefined ? undefined : this.#keyOf(row);
+    const row = rows[lowerBound(rows, (other) => this.#records.key(other) <= after)];
+    return row === undefined ? undefined : this.#records.key(row);
   }
 
   #below(prefix: string): Uint32Array {
-    this.#order ??= new KeyOrder(this.#rows.all(), (row) => this.#keyOf(row));
+    this.#order ??= new KeyOrder(this.#rows.all(), (row) => this.#records.key(row));
     return this.#order.below(prefix);
-  }
-
-  #keyOf(row: RowNumber): string {
-    return recordKey(this.#rows.record(row));
   }
 
   /** The one object of a group that rests; to be used by whoever changes a group that may have gone to rest meanwhile. */
@@ -180,7 +176,7 @@ export class GroupDirectory implements Groups {
     if (!this.#awake.has(group.key)) this.#wake(group.row, group.key);
   }
 
-  #wake(row: RowNumber, key: string = recordKey(this.#rows.record(row))): Group {
+  #wake(row: RowNumber, key: string = this.#records.key(row)): Group {
     const awake = this.#awake.get(key);
     if (awake !== undefined) return awake;
     const group = this.#dozing.get(key)?.deref() ?? this.#read(row);
@@ -194,7 +190,7 @@ export class GroupDirectory implements Groups {
   }
 
   #read(row: RowNumber): Group {
-    const resting = this.#codec.decode(this.#rows.record(row), this.#rows.digest(row));
+    const resting = this.#records.read(row, this.#rows.digest(row));
     return new Group(this.#rows, row, this.#indexOf(row).name, resting);
   }
 
@@ -220,7 +216,7 @@ export class GroupDirectory implements Groups {
 
   /** A group that was not known so far, with no events. */
   add(id: GroupId, key: string, type: string, epoch: number): Group {
-    const vacant = this.#rows.find(key);
+    const vacant = this.#records.find(key);
     const group = vacant === undefined ? this.#added(id, key, type, epoch) : this.#wake(vacant, key);
     if (vacant !== undefined) group.restart(epoch, type);
     this.update(group);
@@ -239,7 +235,7 @@ export class GroupDirectory implements Groups {
   #add(resting: RestingGroup): RowNumber {
     this.#version++;
     const number = this.#domainOf(resting.key);
-    const row = this.#rows.add(resting.key, number, this.#codec.encode(resting), resting.meta.digest);
+    const row = this.#rows.add(resting, number);
     if (resting.meta.epoch % 2 === 0) this.#rows.set(row, DELETED, true);
     this.#order?.add(row);
     return row;
@@ -310,7 +306,7 @@ export class GroupDirectory implements Groups {
     this.#forgetCollected();
     const rows = this.#rows.size;
     for (const row of this.#vacant) {
-      if (this.#dozing.has(recordKey(this.#rows.record(row)))) continue;
+      if (this.#dozing.has(this.#records.key(row))) continue;
       this.#vacant.delete(row);
       this.#order?.remove(row);
       this.#rows.remove(row);
@@ -320,7 +316,7 @@ export class GroupDirectory implements Groups {
       if (!group.canRest) continue;
       const { key, row } = group;
       this.update(group);
-      this.#rows.replace(row, this.#codec.encode(group.resting()));
+      this.#records.replace(row, group.resting());
       this.#awake.delete(key);
       this.#dozing.set(key, new WeakRef(group));
     }

@@ -1,37 +1,43 @@
-import { Writer } from "@coppice/crdt";
+import { parseActor } from "@coppice/crdt";
+import { type Digest, encodeGroupId } from "@coppice/storage";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { GroupRows, VACANT } from "./group-rows.ts";
+import { emptyMeta } from "./group.ts";
+import { Records as PackedRecords } from "./packed-records.ts";
+import { Records as PlainRecords } from "./plain-records.ts";
 
-function recordOf(key: string): Writer {
-  const record = new Writer();
-  record.string(key);
-  record.raw(new Uint8Array(key.length % 7));
-  return record;
+function resting(key: string, digest: Digest = [1, 2]) {
+  const meta = { ...emptyMeta(key, key, "gcounter", 1), digest };
+  return { key, meta, snapshotAt: 0, snapshotBytes: key.length, journalBytes: 0, issued: undefined };
 }
 
-describe("rows", () => {
+describe.for([
+  { name: "packed", Records: PackedRecords },
+  { name: "plain", Records: PlainRecords },
+])("rows with $name records", ({ Records }) => {
   it("finds each group by its key whatever was removed before, and gives the places of those to others", () => {
     const steps = fc.array(fc.record({ key: fc.nat(60), isRemoved: fc.boolean() }), { maxLength: 300 });
     fc.assert(
       fc.property(steps, (taken) => {
-        const rows = new GroupRows();
+        const rows = new GroupRows(new Records());
         const model = new Map<string, number>();
         let most = 0;
         for (const { key: number, isRemoved } of taken) {
           const key = `s-${number}`;
           const row = model.get(key);
-          if (row === undefined) model.set(key, rows.add(key, number, recordOf(key), [number, 1]));
+          if (row === undefined) model.set(key, rows.add(resting(key, [number, 1]), number));
           else if (isRemoved) {
             rows.set(row, VACANT, true);
             rows.remove(row);
             rows.trim();
             model.delete(key);
-          } else rows.replace(row, recordOf(key));
+          } else rows.records.replace(row, resting(key));
           most = Math.max(most, model.size);
           expect(rows.size).toBe(model.size);
         }
-        for (let number = 0; number <= 60; number++) expect(rows.find(`s-${number}`)).toBe(model.get(`s-${number}`));
+        for (let number = 0; number <= 60; number++)
+          expect(rows.records.find(`s-${number}`)).toBe(model.get(`s-${number}`));
         for (const [key, row] of model)
           expect([rows.domain(row), rows.digest(row)[0]]).toEqual([+key.slice(2), +key.slice(2)]);
         expect(new Set(rows.taken())).toEqual(new Set(model.values()));
@@ -42,8 +48,8 @@ describe("rows", () => {
   });
 
   it("shrinks after a peak, also if the last group of the peak is the last to leave", () => {
-    const rows = new GroupRows();
-    const add = (key: string) => rows.add(key, 0, recordOf(key), [1, 2]);
+    const rows = new GroupRows(new Records());
+    const add = (key: string) => rows.add(resting(key), 0);
     const remove = (row: number) => {
       rows.set(row, VACANT, true);
       rows.remove(row);
@@ -51,12 +57,35 @@ describe("rows", () => {
     for (let number = 0; number < 1000; number++) add(`s-${number}`);
     for (let row = 2; row < 999; row++) remove(row);
     rows.trim();
-    expect([add("s-a"), rows.find("s-999")]).toEqual([2, 999]);
+    expect([add("s-a"), rows.records.find("s-999")]).toEqual([2, 999]);
     remove(999);
     rows.trim();
-    expect(rows.hash(999)).toBeUndefined();
-    expect(["s-0", "s-1", "s-a", "s-999"].map((key) => rows.find(key))).toEqual([0, 1, 2, undefined]);
+    expect(rows.records.hash(999)).toBeUndefined();
+    expect(["s-0", "s-1", "s-a", "s-999"].map((key) => rows.records.find(key))).toEqual([0, 1, 2, undefined]);
     for (let number = 3; number < 100; number++) expect(add(`s-new-${number}`)).toBe(number);
-    expect([rows.size, rows.find("s-a"), rows.digest(2)]).toEqual([100, 2, [1, 2]]);
+    expect([rows.size, rows.records.find("s-a"), rows.digest(2)]).toEqual([100, 2, [1, 2]]);
+  });
+
+  it("returns a group as it was when it went to rest, with the digest of its row", () => {
+    const rows = new GroupRows(new Records());
+    const [key, actor] = [encodeGroupId("a"), parseActor("1".repeat(32))];
+    const row = rows.add(resting(key), 0);
+    const meta = { ...emptyMeta("a", key, "lwwmap", 3), frontier: [actor], time: 77 };
+    meta.vector.set(actor, 5);
+    const facts = { key, snapshotAt: 9, snapshotBytes: 8, journalBytes: 7, issued: { actor, seq: 5 } };
+    rows.records.replace(row, { ...facts, meta });
+    meta.vector.set(actor, 6);
+    const read = rows.records.read(row, [3, 4]);
+    expect(read).toMatchObject(facts);
+    const { id, type, epoch, time, digest, vector, frontier } = read.meta;
+    expect([id, type, epoch, time, digest, [...vector], frontier]).toEqual([
+      "a",
+      "lwwmap",
+      3,
+      77,
+      [3, 4],
+      [[actor, 5]],
+      [actor],
+    ]);
   });
 });

@@ -111,7 +111,7 @@ export class Group {
 
   /** Its place in catalogue lists. */
   get hash(): number {
-    return this.#rows.hash(this.row);
+    return this.#rows.records.hash(this.row);
   }
 
   /** Whether the stored group has a journal tail: its digest is unknown until it is loaded. */

@@ -1,28 +1,8 @@
-/**
- * What a node keeps in memory of a group whose state is not: one record in a `ByteArena`.
- *
- * | field          | bytes                                                                      |
- * |----------------|----------------------------------------------------------------------------|
- * | key            | string                                                                     |
- * | type           | uint: its number among the types that this process has seen                |
- * | epoch, time    | uint, uint                                                                 |
- * | snapshot       | int milliseconds from the time to then, uint its bytes                     |
- * | journal bytes  | uint                                                                       |
- * | issued         | byte: 1 when this process issued something; then actor, uint seq: the last |
- * | history        | uint count, (actor, uint seq) each; uint count, the frontier's actors      |
- *
- * Actors are written as in `actor-numbers.ts`.
- * Digest, domain, hash and flags stand beside it, in columns (`group-rows.ts`). Nothing of this is stored or sent.
- */
-import { type Actor, type HybridTime, Reader, VersionVector, Writer, unixMs } from "@coppice/crdt";
-import { type Digest, type GroupId, type GroupMeta, decodeGroupKey } from "@coppice/storage";
+import type { Digest, GroupMeta } from "@coppice/storage";
 import type { Issued } from "../group/incarnation.ts";
-import { ActorNumbers } from "./actor-numbers.ts";
 
-/** Within what an int holds, whatever a clock said. */
-const DISTANCE_MS_MAX = 2 ** 50;
-
-const NO_HISTORY = Uint8Array.of(0, 0);
+/** A group's row: the same for as long as there is an object of the group. */
+export type RowNumber = number;
 
 /** A group without its state. */
 export interface RestingGroup {
@@ -36,132 +16,19 @@ export interface RestingGroup {
   readonly issued: Issued | undefined;
 }
 
-/** Meta data whose id, vector and frontier are decoded when they are asked for. */
-class RestingMeta implements GroupMeta {
-  declare readonly type: string;
-  declare readonly epoch: number;
-  declare readonly time: HybridTime;
-  declare readonly digest: Digest;
-  readonly #key: string;
-  readonly #actors: ActorNumbers;
-  /** The history as it is in the record. */
-  declare readonly packed: Uint8Array;
-  #id: GroupId | undefined;
-  #decoded: { readonly vector: VersionVector; readonly frontier: readonly Actor[] } | undefined;
-
-  constructor(
-    key: string,
-    fixed: Pick<GroupMeta, "type" | "epoch" | "time" | "digest">,
-    packed: Uint8Array,
-    actors: ActorNumbers,
-  ) {
-    this.#key = key;
-    this.type = fixed.type;
-    this.epoch = fixed.epoch;
-    this.time = fixed.time;
-    this.digest = fixed.digest;
-    this.packed = packed;
-    this.#actors = actors;
-  }
-
-  get id(): GroupId {
-    return (this.#id ??= decodeGroupKey(this.#key));
-  }
-
-  get vector(): VersionVector {
-    return this.#history.vector;
-  }
-
-  get frontier(): readonly Actor[] {
-    return this.#history.frontier;
-  }
-
-  get #history(): { readonly vector: VersionVector; readonly frontier: readonly Actor[] } {
-    if (this.#decoded !== undefined) return this.#decoded;
-    const reader = new Reader(this.packed);
-    const vector = new VersionVector();
-    for (let left = reader.uint(); left > 0; left--) vector.set(this.#actors.read(reader), reader.uint());
-    const frontier = Array.from({ length: reader.uint() }, () => this.#actors.read(reader));
-    return (this.#decoded = { vector, frontier });
-  }
-}
-
-/** Writes and reads the records of one node. */
-export class RestingCodec {
-  readonly #types: string[] = [];
-  readonly #numbers = new Map<string, number>();
-  readonly #actors = new ActorNumbers();
-  readonly #record = new Writer(256);
-
-  /** Writes the record of a group; valid until the next one. */
-  encode({ key, meta, snapshotAt, snapshotBytes, journalBytes, issued }: RestingGroup): Writer {
-    const body = this.#record;
-    body.reset();
-    body.string(key);
-    body.uint(this.#number(meta.type));
-    body.uint(meta.epoch);
-    body.uint(meta.time);
-    body.int(Math.min(snapshotAt - unixMs(meta.time), DISTANCE_MS_MAX));
-    body.uint(snapshotBytes);
-    body.uint(journalBytes);
-    body.byte(issued === undefined ? 0 : 1);
-    if (issued !== undefined) {
-      this.#actors.write(body, issued.actor);
-      body.uint(issued.seq);
-    }
-    const { history } = meta;
-    if (meta instanceof RestingMeta) body.raw(meta.packed);
-    else if (history !== undefined) this.#actors.copyHistory(body, history);
-    else if (meta.vector.size === 0) body.raw(NO_HISTORY);
-    else {
-      const entries = [...meta.vector].filter(([, seq]) => seq > 0);
-      body.uint(entries.length);
-      for (const [actor, seq] of entries) {
-        this.#actors.write(body, actor);
-        body.uint(seq);
-      }
-      body.uint(meta.frontier.length);
-      for (const actor of meta.frontier) this.#actors.write(body, actor);
-    }
-    return body;
-  }
-
-  #number(type: string): number {
-    let number = this.#numbers.get(type);
-    if (number === undefined) {
-      number = this.#types.push(type) - 1;
-      this.#numbers.set(type, number);
-    }
-    return number;
-  }
-
-  decode(record: Uint8Array, digest: Digest): RestingGroup {
-    const reader = new Reader(record);
-    const key = reader.string();
-    const fixed = {
-      type: this.#types[reader.uint()] as string,
-      epoch: reader.uint(),
-      time: reader.uint(),
-      digest,
-    };
-    const [snapshotAt, snapshotBytes, journalBytes] = [unixMs(fixed.time) + reader.int(), reader.uint(), reader.uint()];
-    const issued = reader.byte() === 0 ? undefined : { actor: this.#actors.read(reader), seq: reader.uint() };
-    // A copy: the arena may be left behind meanwhile, and must not be kept alive.
-    const meta = new RestingMeta(key, fixed, reader.raw(reader.left).slice(), this.#actors);
-    return { key, meta, snapshotAt, snapshotBytes, journalBytes, issued };
-  }
-}
-
-/** The key of the group that a record is of. */
-export function recordKey(record: Uint8Array): string {
-  return new Reader(record).string();
-}
-
-/** Whether a record is that of the group with this key. */
-export function isRecordOf(record: Uint8Array, key: string): boolean {
-  const reader = new Reader(record);
-  if (reader.uint() !== key.length) return false;
-  const start = reader.at;
-  for (let index = 0; index < key.length; index++) if (record[start + index] !== key.charCodeAt(index)) return false;
-  return true;
+/** The resting group of each row. `#records` packs them on Node.js; a page, which knows few groups, keeps objects. */
+export interface RestingRecords {
+  /** The row must be unused, and at most one above the highest in use so far. */
+  add(row: RowNumber, resting: RestingGroup): void;
+  /** The key must stay the same. */
+  replace(row: RowNumber, resting: RestingGroup): void;
+  remove(row: RowNumber): void;
+  /** Frees the memory of the rows from `size` on, which are all removed. */
+  trim(size: number): void;
+  read(row: RowNumber, digest: Digest): RestingGroup;
+  key(row: RowNumber): string;
+  hash(row: RowNumber): number;
+  find(key: string): RowNumber | undefined;
+  /** The rows of groups whose keys have this hash; mostly one or none. */
+  withHash(hash: number): readonly RowNumber[];
 }

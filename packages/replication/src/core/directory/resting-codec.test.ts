@@ -1,7 +1,8 @@
 import { VersionVector, Writer, hybridTime, parseActor } from "@coppice/crdt";
 import { expect, test } from "vitest";
 import { emptyMeta } from "./group.ts";
-import { RestingCodec, type RestingGroup } from "./resting-group.ts";
+import { RestingCodec } from "./resting-codec.ts";
+import type { RestingGroup } from "./resting-group.ts";
 
 const NOW_MS = 1_800_000_000_000;
 

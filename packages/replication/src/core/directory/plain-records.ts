@@ -1,0 +1,56 @@
+import type { Digest } from "@coppice/storage";
+import { groupHash } from "../group/digest.ts";
+import type { RestingGroup, RestingRecords, RowNumber } from "./resting-group.ts";
+
+/** Resting groups as objects, for pages. Same name as in `packed-records.ts`. */
+export class Records implements RestingRecords {
+  readonly #groups: (RestingGroup | undefined)[] = [];
+  readonly #hashes: number[] = [];
+  readonly #rows = new Map<number, readonly RowNumber[]>();
+
+  add(row: RowNumber, resting: RestingGroup): void {
+    const hash = (this.#hashes[row] = groupHash(resting.key));
+    this.#rows.set(hash, [...this.withHash(hash), row]);
+    this.replace(row, resting);
+  }
+
+  replace(row: RowNumber, resting: RestingGroup): void {
+    // A row of the catalogue refers to the bytes of its snapshot, so only its facts are kept.
+    const { id, type, epoch, time, digest, vector, frontier } = resting.meta;
+    const meta = { id, type, epoch, time, digest, vector: vector.clone(), frontier: [...frontier] };
+    this.#groups[row] = { ...resting, meta };
+  }
+
+  remove(row: RowNumber): void {
+    const hash = this.hash(row);
+    const others = this.withHash(hash).filter((other) => other !== row);
+    if (others.length > 0) this.#rows.set(hash, others);
+    else this.#rows.delete(hash);
+    this.#groups[row] = undefined;
+  }
+
+  trim(size: number): void {
+    this.#groups.length = this.#hashes.length = size;
+  }
+
+  read(row: RowNumber, digest: Digest): RestingGroup {
+    const resting = this.#groups[row] as RestingGroup;
+    return { ...resting, meta: { ...resting.meta, digest } };
+  }
+
+  key(row: RowNumber): string {
+    return (this.#groups[row] as RestingGroup).key;
+  }
+
+  hash(row: RowNumber): number {
+    return this.#hashes[row] as number;
+  }
+
+  find(key: string): RowNumber | undefined {
+    return this.withHash(groupHash(key)).find((row) => this.key(row) === key);
+  }
+
+  withHash(hash: number): readonly RowNumber[] {
+    return this.#rows.get(hash) ?? [];
+  }
+}
