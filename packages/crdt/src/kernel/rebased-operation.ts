@@ -1,10 +1,10 @@
 import type { Actor } from "../actor.ts";
 import type { Cursor } from "./cursor.ts";
-import type { Details, Path } from "./delta-reader.ts";
+import type { Details, Operations, Path } from "./delta-reader.ts";
 import type { KernelState } from "./state.ts";
 import type { Stored } from "./store.ts";
 import type { Stamp } from "../type.ts";
-import type { RebaseContext } from "../rebase/rebaser.ts";
+import type { Intent, Omissions, RebaseContext } from "../rebase/rebaser.ts";
 
 /** One operation of an event that is being rebased. */
 export interface Operation {
@@ -21,4 +21,27 @@ export interface Operation {
   /** The original event. */
   readonly at: Stamp;
   readonly context: RebaseContext<KernelState>;
+}
+
+/** What is still visible of one event. */
+export interface Remains extends Stamp {
+  readonly operations: Operations;
+}
+
+export interface Decoded extends Stamp {
+  readonly operations: Operations;
+  readonly actors: readonly Actor[];
+}
+
+export interface RewriteOptions extends Pick<RebaseContext<unknown>, "carries"> {
+  /** Which operations are rewritten, if not all. */
+  only?(operation: Operation): boolean;
+}
+
+export type RewriteOperations = (event: Decoded, more?: RewriteOptions) => boolean;
+
+/** The omissions of a type that is built on the kernel. */
+export interface KernelOmissions extends Omissions {
+  /** Rewrites an event together with what it takes over from omitted ones. */
+  rewrite(event: Decoded, rewrite: RewriteOperations, intent?: Intent): boolean;
 }

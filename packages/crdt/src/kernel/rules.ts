@@ -1,9 +1,9 @@
 import type { collect, gcInfo } from "./collect.ts";
 import type { addToCounter } from "./counter.ts";
-import type { Operation } from "./rebased-operation.ts";
+import type { Decoded, KernelOmissions, Operation, Remains } from "./rebased-operation.ts";
 import type { recountRows } from "./recount.ts";
-import type { Decoded, OmissionFacts, Omissions, WrittenEvent } from "../rebase/rebaser.ts";
-import type { completeRows } from "../rebase/remains.ts";
+import type { OmissionFacts, WrittenEvent } from "../rebase/rebaser.ts";
+import type { Store } from "./store.ts";
 
 /** What only some built-in types need. Each type brings its own, so that a page loads only those of its types. */
 export interface KernelRules {
@@ -15,9 +15,9 @@ export interface KernelRules {
   /** For types whose root is a counter. */
   readonly add?: typeof addToCounter;
   /** See `Rebaser.omissions`. */
-  readonly omissions?: (facts: OmissionFacts, read: (event: WrittenEvent) => Decoded) => Omissions;
+  readonly omissions?: (facts: OmissionFacts, read: (event: WrittenEvent) => Decoded) => KernelOmissions;
   /** Takes the result of `remainsOf`, and its oldest event under each key. Returns false if that cannot be rewritten. */
-  readonly completeRemains?: typeof completeRows;
+  readonly completeRemains?: (events: readonly Remains[], oldest: ReadonlyMap<string, Remains>, root: Store) => boolean;
   readonly gcInfo?: typeof gcInfo;
   /** These two are for types in which a counter can be removed. */
   readonly collect?: typeof collect;

@@ -10,16 +10,20 @@ import type { KernelState } from "../kernel/state.ts";
 import type { Store } from "../kernel/store.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
 import { STAMP } from "../types/schema-stamp.ts";
-import type { Operation } from "../kernel/rebased-operation.ts";
+import type {
+  Decoded,
+  KernelOmissions,
+  Operation,
+  RewriteOperations,
+  RewriteOptions,
+} from "../kernel/rebased-operation.ts";
 import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import {
   type RebaseContext,
   type Rebaser,
   type RecoveredEvent,
-  type Decoded,
   type OmissionFacts,
   type Omissions,
-  type RewriteOperations,
   type WrittenEvent,
   documentRebasers,
 } from "./rebaser.ts";
@@ -90,7 +94,9 @@ class KernelRebaser implements Rebaser<KernelState> {
     const decoded = this.#read(delta, at);
     const rewrite: RewriteOperations = (event, more) =>
       this.#rewrite(state, event, transaction, { ...context, ...more });
-    return context.omissions?.rewrite(decoded, rewrite, context.intent) ?? rewrite(decoded);
+    return (
+      (context.omissions as KernelOmissions | undefined)?.rewrite(decoded, rewrite, context.intent) ?? rewrite(decoded)
+    );
   }
 
   remains(former: KernelState, node: string, now: number): RecoveredEvent<KernelState>[] | undefined {
@@ -104,7 +110,7 @@ class KernelRebaser implements Rebaser<KernelState> {
     state: KernelState,
     { operations, actors, ...at }: Decoded,
     transaction: Transaction,
-    context: RebaseContext<KernelState>,
+    context: RebaseContext<KernelState> & RewriteOptions,
   ): boolean {
     const roots = [
       new Cursor(state, transaction, this.#root.kind),

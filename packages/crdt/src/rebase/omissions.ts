@@ -9,7 +9,8 @@ import { reveal } from "../kernel/register.ts";
 import type { Cancels } from "../kernel/removal.ts";
 import { type MapStore, type Stored, isChainAlive } from "../kernel/store.ts";
 import { STAMP } from "../types/schema-stamp.ts";
-import type { Decoded, Intent, OmissionFacts, Omissions, RewriteOperations, WrittenEvent } from "./rebaser.ts";
+import type { Decoded, KernelOmissions, RewriteOperations } from "../kernel/rebased-operation.ts";
+import type { Intent, OmissionFacts, WrittenEvent } from "./rebaser.ts";
 
 /** What an operation does to a row. `put` writes all plain fields of an existing one, and `merge` changes a merged field. */
 type RowEffect = "insert" | "put" | "update" | "merge" | "delete";
@@ -21,7 +22,7 @@ interface RowOperation {
 }
 
 /** For all types with parts. The rules about rows apply only to a map of rows. */
-export class NestedOmissions implements Omissions {
+export class NestedOmissions implements KernelOmissions {
   readonly #facts: OmissionFacts;
   readonly #read: (event: WrittenEvent) => Decoded;
   readonly #hasRows: boolean;

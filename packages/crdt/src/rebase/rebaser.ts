@@ -2,8 +2,6 @@
 import type { Actor } from "../actor.ts";
 import type { HybridTime } from "../clock.ts";
 import type { Dot } from "../dotted-version-vector.ts";
-import type { Operations } from "../kernel/delta-reader.ts";
-import type { Operation } from "../kernel/rebased-operation.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
 
@@ -43,8 +41,6 @@ export interface RebaseContext<State> {
   retired(actor: Actor): readonly Actor[];
   /** Asks to add the initial values of a row's omitted insertion to this event. Returns false if there are none to add. */
   carries?(key: string): boolean;
-  /** Which operations are rewritten, if not all. */
-  only?(operation: Operation): boolean;
   readonly omissions?: Omissions | undefined;
   readonly intent?: Intent | undefined;
 }
@@ -56,11 +52,6 @@ export interface RecoveredEvent<State> extends Stamp {
 
 export interface WrittenEvent extends Stamp {
   readonly delta: Uint8Array;
-}
-
-export interface Decoded extends Stamp {
-  readonly operations: Operations;
-  readonly actors: readonly Actor[];
 }
 
 /** What the writer has noted of an event; see `WriteNote`. */
@@ -79,8 +70,6 @@ export interface OmissionFacts {
   readonly isLost: ((event: Dot) => boolean) | undefined;
 }
 
-export type RewriteOperations = (event: Decoded, more?: Pick<RebaseContext<unknown>, "carries" | "only">) => boolean;
-
 /** Follows the events of one rebase in order. */
 export interface Omissions {
   /** Whether the event must be set aside. */
@@ -88,8 +77,6 @@ export interface Omissions {
   counts(event: WrittenEvent, intent?: Intent): void;
   /** `isRefused`: the server has objected to this very event, so that an update may correct it. */
   setAside(event: WrittenEvent, isRefused: boolean, intent?: Intent): void;
-  /** Rewrites an event together with what it takes over from omitted ones. */
-  rewrite(event: Decoded, rewrite: RewriteOperations, intent?: Intent): boolean;
 }
 
 /** @internal For the other packages of this project. */

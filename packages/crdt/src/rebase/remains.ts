@@ -2,6 +2,7 @@
 import type { Actor } from "../actor.ts";
 import { Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
 import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_MAP } from "../kernel/kinds.ts";
+import type { Remains } from "../kernel/rebased-operation.ts";
 import { reveal } from "../kernel/register.ts";
 import type { KernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
@@ -12,11 +13,6 @@ import { rowOf } from "../types/row-version.ts";
 import { dotsOf } from "./overwrites.ts";
 
 const ROOT: Path = { keys: [], kinds: [] };
-
-/** What is still visible of one event. */
-export interface Remains extends Stamp {
-  readonly operations: Operations;
-}
 
 /** The remains of the events of one node, the oldest first; undefined if they cannot be rewritten. */
 export function remainsOf(

@@ -17,9 +17,8 @@ import { activate, known, nextMove, tryToLoad } from "./groups.ts";
 import { type PeerStatus, peerStatus } from "./node-reports.ts";
 import { PeerWaits } from "./peer-waits.ts";
 import { Pins } from "./pins.ts";
-import type { NodeHooks, OpenOptions, Role } from "./role.ts";
+import type { NodeHooks, OpenOptions, Role, SaveFacts } from "./role.ts";
 import { type Roster, rosterOf } from "./settings.ts";
-import type { SaveFacts } from "./unsent-groups.ts";
 
 /** By itself this is the role of a `createClient` without a transport. */
 export class LocalRole implements Role {

@@ -11,7 +11,17 @@ import type { Watchers } from "../watchers.ts";
 import type { Driver, DriverHooks } from "./driver.ts";
 import type { CollectionReport, Lag, PeerStatus, VerificationReport } from "./node-reports.ts";
 import type { LinkConditions, PeerWaits } from "./peer-waits.ts";
-import type { SaveFacts } from "./unsent-groups.ts";
+
+/** What save states are made of. Groups are named by their keys. */
+export interface SaveFacts {
+  readonly isOnline: boolean;
+  readonly hasFailed: boolean;
+  /** Groups with own writes that no server is known to have, and those of them that are not stored either. */
+  readonly unsent: readonly string[];
+  readonly unstored: readonly string[];
+  /** A group once for each of its superseded states; absent from the status of a tab that runs a released version. */
+  readonly setAside?: readonly string[] | undefined;
+}
 
 /** Options of `Node.open`. */
 export interface OpenOptions {

@@ -4,8 +4,8 @@ import { checkFunction } from "../error.ts";
 import { type Layered, isLayered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
 import { type BaseNode, openRole } from "./base-node.ts";
-import type { Role } from "./role.ts";
-import { type SaveFacts, saveFacts } from "./unsent-groups.ts";
+import type { Role, SaveFacts } from "./role.ts";
+import { saveFacts } from "./unsent-groups.ts";
 
 export interface SaveState {
   /**

@@ -2,22 +2,11 @@
 import { encodeGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import type { Driver } from "./driver.ts";
-import type { Role } from "./role.ts";
+import type { Role, SaveFacts } from "./role.ts";
 
 /** A group that the server has confirmed gets a checkpoint when nobody has written to it for so long. */
 const QUIET_MS = 1000;
 const ASK_AGAIN_MS = 500;
-
-/** What save states are made of. Groups are named by their keys. */
-export interface SaveFacts {
-  readonly isOnline: boolean;
-  readonly hasFailed: boolean;
-  /** Groups with own writes that no server is known to have, and those of them that are not stored either. */
-  readonly unsent: readonly string[];
-  readonly unstored: readonly string[];
-  /** A group once for each of its superseded states; absent from the status of a tab that runs a released version. */
-  readonly setAside?: readonly string[] | undefined;
-}
 
 const trackers = new WeakMap<Role, UnsentGroups>();
 

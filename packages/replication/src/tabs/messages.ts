@@ -18,7 +18,7 @@ import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";
 import type { Notice } from "../node/settings.ts";
 import type { Lag, PeerStatus } from "../node/node-reports.ts";
-import type { SaveFacts } from "../node/unsent-groups.ts";
+import type { SaveFacts } from "../node/role.ts";
 import type { PeerId } from "../transport.ts";
 import type { Rename } from "./released-renames.ts";
 

@@ -5,7 +5,7 @@ import type { Group } from "../core/directory/group.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import { keptBody } from "../core/group/kept-state.ts";
 import { Driver, type DriverHooks, type DriverParts } from "../node/driver.ts";
-import type { SaveFacts } from "../node/unsent-groups.ts";
+import type { SaveFacts } from "../node/role.ts";
 import { invalid } from "../option-checks.ts";
 import type { GroupHost, HostEnvironment } from "../replica/group-host.ts";
 import { GroupCopy } from "./group-copy.ts";
