@@ -11,15 +11,19 @@ export interface HashedFile extends OpenedFile {
 interface Terms {
   readonly name?: string;
   readonly replace?: boolean;
+  readonly row?: unknown;
   readonly signal?: AbortSignal;
 }
 
-/** Opens a source. A stream whose rows are written before its end has no identity, unless `load` has a name. */
+/**
+ * Opens a source. Without `replace`, rows are written before the rest of a stream or the later results of `row` are known,
+ * so such a load has no identity unless it has a name.
+ */
 export async function openHashed(source: FileSource, load: LoadSource | undefined, terms: Terms): Promise<HashedFile> {
   const file = await openSource(source, terms.name);
   if (load?.needsContent !== true) return { ...file, load };
   const isStream = file.size === undefined;
-  if (isStream && terms.replace !== true) return file;
+  if ((isStream || terms.row !== undefined) && terms.replace !== true) return file;
   const chunks: Uint8Array[] = [];
   for await (const chunk of file.chunks) {
     checkAborted(terms.signal);

@@ -242,7 +242,6 @@ class Import {
         }
       }
       this.#checkFooter();
-      this.#file.load?.finish();
       // Only now, because `row` may count its calls.
       for (const checked of omitting.values()) this.#removeEmptied(replacement, checked);
     };

@@ -98,6 +98,7 @@ const bytes = new TextEncoder().encode(HEAD);
 const column = (name: string): ImportOptions<never> => ({
   row: (line) => ({ id: line["id"], visits: line[name] }) as never,
 });
+const named = (name: string): ImportOptions<never> => ({ ...column(name), sourceId: name });
 type Load = [file: string | Uint8Array[], options?: ImportOptions<never>];
 
 it.for<[string, Load, Load, number]>([
@@ -106,20 +107,27 @@ it.for<[string, Load, Load, number]>([
   ["one file with sourceId: false", [HEAD, { sourceId: false }], [HEAD, { sourceId: false }], 2],
   ["a file, and a stream with replace", [HEAD], [[bytes.slice(0, 7), bytes.slice(7)], { replace: true }], 1],
   ["streams without replace", [[bytes]], [[bytes]], 2],
-  ["one column of a file", [HEAD, column("east")], [HEAD, column("east")], 1],
-  ["that with and without replace", [HEAD, column("east")], [HEAD, { ...column("east"), replace: true }], 1],
+  ["a file with and without replace", [HEAD], [HEAD, { replace: true }], 1],
+  ["one column of a file", [HEAD, column("east")], [HEAD, column("east")], 2],
+  ["that under one sourceId", [HEAD, named("east")], [HEAD, { ...named("east"), replace: true }], 1],
+  ["two equal columns", [HEAD, column("east")], [HEAD, column("west")], 2],
   [
     "two columns of a file",
     [HEAD.replace("\n7,,,", "\n7,,1,2"), { ...column("east"), replace: true }],
     [HEAD.replace("\n7,,,", "\n7,,1,2"), { ...column("west"), replace: true }],
     2,
   ],
-  ["that without and with replace", [HEAD, { ...column("east"), replace: true }], [HEAD, column("east")], 1],
-  ["that with replace", [HEAD, { ...column("east"), replace: true }], [HEAD, { ...column("east"), replace: true }], 1],
+  ["one column with replace", [HEAD, { ...column("east"), replace: true }], [HEAD, { ...column("east"), replace: true }], 1],
   [
     "two columns that agree for a batch",
     [`${HEAD}last,,1,2\n`, { ...column("east"), replace: true }],
     [`${HEAD}last,,1,2\n`, { ...column("west"), replace: true }],
+    2,
+  ],
+  [
+    "that with and without replace",
+    [`${HEAD}last,,1,2\n`, { ...column("east"), replace: true }],
+    [`${HEAD}last,,1,2\n`, column("west")],
     2,
   ],
   [
@@ -143,14 +151,14 @@ it.for([false, true])("a key that a later batch repeats counts once after an abo
   const { pair, a, b } = await apart();
   const file = new File([`${HEAD}home,1,1,1\n`], "pages.csv");
   const stop = new AbortController();
-  const stopped = importRows(a, file, { ...column("east"), signal: stop.signal, onProgress: () => stop.abort() });
+  const stopped = importRows(a, file, { ...named("east"), signal: stop.signal, onProgress: () => stop.abort() });
   await expect(stopped).rejects.toThrow("aborted");
-  for (const table of repeats ? [a, b] : [b]) await importRows(table, file, column("east"));
+  for (const table of repeats ? [a, b] : [b]) await importRows(table, file, named("east"));
   await pair.heal();
   for (const table of [a, b]) expect(table.get("home")?.visits).toBe(1);
 });
 
-it.for<ImportOptions<never>>([{}, { replace: true }, column("east"), { ...column("east"), replace: true }])(
+it.for<ImportOptions<never>>([{}, { replace: true }, named("east"), { ...named("east"), replace: true }])(
   "the last line of a key wins against an aborted load: %o",
   async (options) => {
     const { pair, a, b } = await apart();

@@ -9,15 +9,15 @@ export interface LoadOptions {
   /**
    * Names the source. If members load a new row from one source concurrently, its merged fields get their initial values
    * once. With `false` they add up, as they always do on clients, where a name causes a `TypeError`. Default: a hash of
-   * the content.
+   * the content, or `false` for an import without `replace` that reads a stream or has the option `row`.
    */
   readonly sourceId?: string | false;
 }
 
 /** Where the initial values of one row come from. */
 export interface LoadMark {
-  /** The id when the row was read, and a different one that `finish` adds. */
-  readonly sources: string[];
+  /** Its id is final when the row is written. */
+  readonly source: LoadSource;
   /** How many earlier lines of the source have given values to the same key. */
   readonly repeats: number;
 }
@@ -29,7 +29,7 @@ export class LoadSource {
   /** Whether the caller has to add the content. */
   readonly needsContent: boolean;
   readonly #writer = new Writer();
-  readonly #marks = new Map<string, LoadMark>();
+  readonly #repeats = new Map<string, number>();
   #hash: ReturnType<typeof hashText>;
   /** Less than a block, so that the hash does not depend on how a stream is divided. */
   #rest = "";
@@ -46,17 +46,10 @@ export class LoadSource {
       .join("."));
   }
 
-  /** The id may change from batch to batch. A key keeps that of its first values, after which another member may stop. */
   mark(key: string, merged: object): LoadMark {
-    const last = this.#marks.get(key);
-    const mark = { sources: last?.sources ?? [this.id], repeats: last === undefined ? 0 : last.repeats + 1 };
-    if (Object.values(merged).some(Boolean)) this.#marks.set(key, mark);
-    return mark;
-  }
-
-  /** Adds the final id to marks that are not yet written. It tells apart loads that only begin alike. */
-  finish(): void {
-    for (const { sources } of this.#marks.values()) if (sources[0] !== this.id) sources.push(this.id);
+    const repeats = this.#repeats.get(key) ?? 0;
+    if (Object.values(merged).some(Boolean)) this.#repeats.set(key, repeats + 1);
+    return { source: this, repeats };
   }
 
   addBytes(bytes: Uint8Array): void {

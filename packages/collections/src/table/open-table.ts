@@ -400,7 +400,7 @@ export class OpenTable {
     const replacement = new Replacement(this.#store, leniency);
     await fill(replacement);
     this.#checkOpen();
-    await replacement.commit(this.#author, load && { sources: [load.id], repeats: 0 });
+    await replacement.commit(this.#author, load && { source: load, repeats: 0 });
   }
 
   *conflicts(): Generator<readonly AnyRow[], undefined, undefined> {

@@ -60,7 +60,7 @@ export function storeRow(
   const fields = mutator.at(key);
   for (const [field, value] of initial) fromJSON(typeOf(field), fields[field], value);
   if (load !== undefined && !Array.from(initial.keys(), typeOf).some(enclosesEdits))
-    noteLoad(mutator, key, load.sources, group.events, load.repeats);
+    noteLoad(mutator, key, load.source.id, group.events, load.repeats);
   return differs;
 }
 

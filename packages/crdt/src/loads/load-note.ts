@@ -15,7 +15,7 @@ import { writeOwn } from "../undo/own-operations.ts";
 export type Count = readonly [amount: number, ...path: string[]];
 
 export interface Load extends RegisterDot {
-  /** Several for the beginning and the whole of a source, or if an undo has restored the loads of several sources. */
+  /** Several only if an undo has restored the loads of several sources. */
   readonly sources: readonly string[];
   /** How many events of the group its writer knew. */
   readonly known: number;
@@ -103,21 +103,15 @@ export function newCounts(note: Cursor): Count[] | undefined {
 }
 
 /**
- * Notes that the open event has loaded a new row from a source with the ids `sources`.
+ * Notes that the open event has loaded a new row from `source`.
  *
  * @param known how many events of the group this replica has
  * @internal For the other packages of this project.
  */
-export function noteLoad(
-  rows: RowMapView<unknown>,
-  key: string,
-  sources: readonly string[],
-  known: number,
-  repeats = 0,
-): void {
+export function noteLoad(rows: RowMapView<unknown>, key: string, source: string, known: number, repeats = 0): void {
   const note = noteAt(rows, key);
   if (note === undefined) return;
   // The list may have outlived a concurrent deletion.
   if (dotsAt(sharedAt(note)).length > 0) writeRegister(sharedAt(note), []);
-  writeOwn(note, [sources, known, newCounts(note) ?? null, repeats]);
+  writeOwn(note, [[source], known, newCounts(note) ?? null, repeats]);
 }

@@ -24,7 +24,7 @@ function member(number: number) {
       replica.mutate((rows) => {
         if (rows.has("p")) return;
         crdt.fromJSON(type, rows, { p: ROW });
-        crdt.noteLoad(rows, "p", ["file"], replica.vector.total());
+        crdt.noteLoad(rows, "p", "file", replica.vector.total());
       }),
     count: () => unrecorded((rows) => [rows.at("p").visits.increment(), rows.at("p").likes.increment()]),
     edit: (title: string) => unrecorded((rows) => rows.set("p", { title })),

@@ -51,7 +51,7 @@ function repeatedLoads(note: Cursor): Load[] {
   // The note of a load may outlive its values.
   const loads = loadsOf(dots.toReversed())
     .filter((load) => includes(held, load) || load.counts === undefined || liveCounts(note, load, counters).length > 0)
-    .sort((a, b) => b.repeats - a.repeats || b.sources.length - a.sources.length || b.known - a.known);
+    .sort((a, b) => b.repeats - a.repeats || b.known - a.known);
   const isFirst = (load: Load): boolean =>
     load.sources.some((source) => loads.find(({ sources }) => sources.includes(source)) === load);
   return loads.filter((load) => load.counts !== undefined && !isFirst(load));
