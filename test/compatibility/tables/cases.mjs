@@ -118,15 +118,11 @@ const LINES = {
     ),
   },
   "row omits a field of some lines": {
-    like: FIRST,
+    ...whole,
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n2,Bolt,new\n"], { row: optional, replace: true }),
   },
-  "row omits a field with keepOmitted": {
-    ...whole,
-    run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: optional, replace: true, keepOmitted: true }),
-  },
   "row omits a field of all lines": {
-    like: FIRST,
+    ...whole,
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: optional, replace: true }),
   },
   "row omits a field whose column has another name and no values": {
@@ -142,7 +138,7 @@ const LINES = {
     run: imports(item, [NOTED, "id,name,note\n1,Nut,-\n"], { row: longer, replace: true }),
   },
   "row omits a field under another condition": {
-    like: FIRST,
+    ...whole,
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n2,Bolt,new\n"], { row: longer, replace: true }),
   },
   "row omits a field without replace": { ...whole, run: imports(item, [german("a"), german("")], { row: sparse }) },
