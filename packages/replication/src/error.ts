@@ -23,6 +23,7 @@ export type ReplicationErrorCode =
   | "NO_MEMBERSHIP"
   | "OUT_OF_REACH"
   | "RELAY_LIMITED"
+  | "RESTORE_PENDING"
   | "STORAGE_FAILED"
   | "TIMEOUT"
   | "TYPE_CONFLICT"

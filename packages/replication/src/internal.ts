@@ -84,6 +84,11 @@ class Internals {
     this.#role.driver.core.pipeline.check();
   }
 
+  /** Throws `RESTORE_PENDING` if a restore would drop the writes to only some of these groups. */
+  checkTogether(keys: readonly string[]): void {
+    this.#role.driver.core.role.checkTogether?.(keys);
+  }
+
   /** Calls `fn` when the node closes; returns how to stop. */
   onClose(fn: () => void): () => void {
     return this.#open.driver.onStop(fn);

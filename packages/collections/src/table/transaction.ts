@@ -169,6 +169,11 @@ class Transaction {
   commit(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
     for (const { write } of this.#open.values()) write.check();
+    if (this.#node !== undefined && this.#open.size + this.#reliesOn.size > 1)
+      internalsOf(this.#node).checkTogether([
+        ...this.#open.keys(),
+        ...Array.from(this.#reliesOn.keys(), ({ key }) => key),
+      ]);
     for (const [{ key: name, table }, { keys, replaced }] of this.#groups) {
       const write = this.#open.get(name)?.write;
       if (write?.isPrechecked !== true) continue;

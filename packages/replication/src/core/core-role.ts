@@ -43,6 +43,8 @@ export interface CoreRole extends PeerRole, TableRole {
   hasClients?(group: Group): boolean;
   /** Throws while own writes are refused. */
   checkWritable?(): void;
+  /** Throws while one transaction must not write to all of these groups. */
+  checkTogether?(keys: readonly string[]): void;
   /** An own run is complete. `isNew`: it cannot have left this node before. */
   wrote?(group: Group, run: Run, isNew: boolean): void;
   arrivalOf?(engine: GroupEngine): number | undefined;

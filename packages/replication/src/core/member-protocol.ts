@@ -31,6 +31,7 @@ import { Router } from "./peers/router.ts";
 import type { GroupRef, Heartbeat, Hello, Message } from "./wire/messages.ts";
 import { encodeEvents, wantedFor } from "./sync/acknowledgements.ts";
 import { ActorWarnings } from "./sync/actor-warnings.ts";
+import { AwaitedRestores } from "./sync/awaited-restores.ts";
 import type { CensusReport } from "./sync/census.ts";
 import { Collection } from "./sync/collection.ts";
 import { ClosedMembership } from "./sync/closed-membership.ts";
@@ -69,6 +70,7 @@ export class MemberProtocol implements CoreRole {
   readonly #meters = new Map<PeerId, PeerMeter>();
   readonly #quiet: QuietComparisons;
   readonly #warnings: ActorWarnings;
+  readonly #restores: AwaitedRestores;
   readonly #environment: RoleEnvironment;
   readonly #verification: Verification;
   readonly #stability: Stability;
@@ -122,6 +124,7 @@ export class MemberProtocol implements CoreRole {
     this.#quiet = new QuietComparisons(environment.syncIntervalMs);
     environment.table.changeListeners.add(() => this.#quiet.changed());
     this.#warnings = new ActorWarnings(core);
+    this.#restores = new AwaitedRestores(core, antiEntropy.requests);
     this.#compareAt = core.now() + environment.syncIntervalMs;
   }
 
@@ -213,6 +216,10 @@ export class MemberProtocol implements CoreRole {
     this.clock.check();
   }
 
+  checkTogether(keys: readonly string[]): void {
+    this.#restores.check(keys);
+  }
+
   beat(): void {
     this.neighbours.beat("interval");
   }
@@ -221,6 +228,7 @@ export class MemberProtocol implements CoreRole {
     const { core, antiEntropy, syncIntervalMs, random } = this.#environment;
     if (isBeat) {
       this.collection.tick();
+      this.#restores.tick(now);
       this.clients?.tick();
     }
     this.clients?.pace();
@@ -262,9 +270,10 @@ export class MemberProtocol implements CoreRole {
     return this.membership.admit(peer, message);
   }
 
-  left({ responses }: Peer): void {
-    responses.waiting.clear();
-    responses.isEncoding = false;
+  left(peer: Peer): void {
+    peer.responses.waiting.clear();
+    peer.responses.isEncoding = false;
+    this.#restores.left(peer);
     this.neighbours.beat("link");
   }
 

@@ -1,0 +1,101 @@
+// A member moves a row between partitions while their restored states arrive one by one.
+import { setTimeout } from "node:timers/promises";
+import { createMemoryNetwork, createNode, digestOf } from "@coppice/replication";
+import { createGroupStore, exportGroups, importGroups, memoryStorage } from "@coppice/storage";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { defineTable, openTable, transact, unchecked } from "../index.ts";
+
+const schema = unchecked<{ list: string; id: string }>();
+const cards = defineTable({ name: "cards", key: ["list", "id"], partitionBy: "list", schema });
+const PENDING = expect.objectContaining({ code: "RESTORE_PENDING" }) as Error;
+const until = (condition: () => boolean) => vi.waitUntil(condition, { timeout: 60_000, interval: 5 });
+
+/** The writer has the restored partition x, and has just heard of the restored y. */
+async function halfRestored() {
+  const network = createMemoryNetwork({ faults: { delayMs: [10, 10] } });
+  let skipped = 0;
+  const start = async (name: string, storage: ReturnType<typeof createGroupStore>) => {
+    const options = { types: [cards.type], storage, now: () => Date.now() + skipped, onNotice: () => {} };
+    const node = await createNode({ ...options, transport: network.transport(name) });
+    onTestFinished(() => node.close());
+    return node;
+  };
+  const store = createGroupStore(memoryStorage());
+  const node = await start("writer", store);
+  const table = await openTable(node, cards);
+  await table.putAll(["x", "y"].map((list) => ({ list, id: list })));
+  await node.snapshot();
+
+  let now = Date.UTC(2026, 0);
+  const restore = async (list: string) => {
+    const backend = memoryStorage();
+    const target = createGroupStore(backend);
+    await target.open();
+    const backup = exportGroups(store, { prefix: ["cards", list] });
+    await importGroups(target, backup, { renew: { digest: digestOf }, now: () => (now += 10_000) });
+    await target.close();
+    await table.put({ list, id: "mistake" });
+    return start(list, createGroupStore(backend));
+  };
+  const [first, second] = [await restore("x"), await restore("y")];
+  await first.connect("memory:/writer");
+  await until(() => !table.has(["x", "mistake"]));
+
+  const move = (id: string, from: string, list: string): void =>
+    void transact(() => {
+      table.delete([from, id]);
+      table.put({ list, id });
+    });
+  const isRefused = (): boolean => {
+    try {
+      // It changes nothing, but relies on the absence of a row that the restored y may have.
+      move("x", "y", "x");
+      return false;
+    } catch (error) {
+      expect(error).toEqual(PENDING);
+      return true;
+    }
+  };
+  void second.connect("memory:/writer").catch(() => {});
+  while (!isRefused() && table.has(["y", "mistake"])) await setTimeout(1);
+  const rows = () => Array.from(table.rows(), ({ list, id }) => `${list}:${id}`);
+  const cut = async (): Promise<void> => {
+    network.partition("y", "writer");
+    network.reset("y", "writer");
+    await until(() => node.peers().every(({ id }) => id !== second.id));
+  };
+  const reconnect = (): Promise<unknown> => (network.heal(), second.connect("memory:/writer"));
+  return { table, move, isRefused, rows, cut, reconnect, skip: (ms: number) => (skipped += ms) };
+}
+
+test("a move is refused in both directions until the second state arrives", async () => {
+  const { table, move, rows } = await halfRestored();
+  expect(() => move("x", "x", "y")).toThrow(PENDING);
+  expect(() => move("y", "y", "x")).toThrow(PENDING);
+  expect(() => move("y", "y", "new")).toThrow(PENDING);
+  expect(rows()).toEqual(["x:x", "y:mistake", "y:y"]);
+  move("x", "x", "new");
+  await until(() => !table.has(["y", "mistake"]));
+  move("x", "new", "y");
+  expect(rows()).toEqual(["y:x", "y:y"]);
+});
+
+test("the refusal outlasts a short loss of the link", async () => {
+  const { table, move, rows, cut, reconnect } = await halfRestored();
+  await cut();
+  expect(() => move("x", "x", "y")).toThrow(PENDING);
+  await reconnect();
+  await until(() => !table.has(["y", "mistake"]));
+  move("x", "x", "y");
+  expect(rows()).toEqual(["y:x", "y:y"]);
+});
+
+test("the refusal ends if the restored node does not return", async () => {
+  const { move, isRefused, rows, cut, skip } = await halfRestored();
+  await cut();
+  expect(isRefused()).toBe(true);
+  skip(30_000);
+  await until(() => !isRefused());
+  move("x", "x", "y");
+  expect(rows()).toEqual(["y:mistake", "y:x", "y:y"]);
+});
