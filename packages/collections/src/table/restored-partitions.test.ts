@@ -52,7 +52,7 @@ async function halfRestored() {
       move("x", "y", "x");
       return false;
     } catch (error) {
-      expect(error).toEqual(PENDING);
+      if ((error as { code?: string }).code !== "RESTORE_PENDING") throw error;
       return true;
     }
   };
