@@ -118,11 +118,15 @@ const LINES = {
     ),
   },
   "row omits a field of some lines": {
-    ...whole,
+    like: FIRST,
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n2,Bolt,new\n"], { row: optional, replace: true }),
   },
-  "row omits a field of all lines": {
+  "row omits a field with keepOmitted": {
     ...whole,
+    run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: optional, replace: true, keepOmitted: true }),
+  },
+  "row omits a field of all lines": {
+    like: FIRST,
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n"], { row: optional, replace: true }),
   },
   "row omits a field whose column has another name and no values": {
@@ -138,7 +142,7 @@ const LINES = {
     run: imports(item, [NOTED, "id,name,note\n1,Nut,-\n"], { row: longer, replace: true }),
   },
   "row omits a field under another condition": {
-    ...whole,
+    like: FIRST,
     run: imports(item, [NOTED, "id,name,note\n1,Nut,\n2,Bolt,new\n"], { row: longer, replace: true }),
   },
   "row omits a field without replace": { ...whole, run: imports(item, [german("a"), german("")], { row: sparse }) },

@@ -126,6 +126,13 @@ export function programOf(seed) {
     stored: wrapper === "optional" ? ["0", "1", "other"].map((id) => ({ id, note: "old" })) : [],
     length: rows.length,
     text: format === "csv" ? csvOf(rows, random) : rows.map((each) => JSON.stringify(each)).join("\n"),
-    options: { format, replace: chance(0.5), row: ROWS[row], ...(chance(0.3) && pick(OPTIONS)) },
+    options: {
+      format,
+      replace: chance(0.5),
+      row: ROWS[row],
+      // The one function for which the upgrade notes ask programs of 0.2.0 to set an option.
+      ...(row === "omits" && { keepOmitted: true }),
+      ...(chance(0.3) && pick(OPTIONS)),
+    },
   };
 }

@@ -126,7 +126,7 @@ describe("replace", () => {
   });
 
   it.each([false, true])(
-    "removes a field that the option row leaves out only with wholeRows: %s",
+    "removes a field that the option row leaves out for an empty cell; wholeRows: %s",
     async (wholeRows) => {
       const { table, load } = await start();
       await load("id,email,cents,note\n1,a,1,\n2,b,2,new\n", {
@@ -134,20 +134,9 @@ describe("replace", () => {
         wholeRows,
         row: ({ note, ...rest }) => ({ ...rest, ...(note !== "" && { note: note as string }) }),
       });
-      expect(Array.from(table.rows(), ({ note }) => note)).toEqual([wholeRows ? undefined : "keep", "new"]);
+      expect(Array.from(table.rows(), ({ note }) => note)).toEqual([undefined, "new"]);
     },
   );
-
-  it.each([false, true])("calls a function that omits an empty cell once; wholeRows: %s", async (wholeRows) => {
-    const { load } = await start();
-    const calls: unknown[] = [];
-    await load("id,email,cents,note\n1,a,1,\n", {
-      replace: true,
-      wholeRows,
-      row: ({ note, ...rest }) => (calls.push(note), { ...rest, ...(note !== "" && { note: note as string }) }),
-    });
-    expect(calls).toEqual([""]);
-  });
 
   it("calls the option row once for each line, and keeps a field whose cell it does not read", async () => {
     const { table, load, first } = await start();
@@ -291,11 +280,12 @@ describe("replace", () => {
   );
 
   it.each(["1,\n2,x\n", "2,x\n1,\n"])(
-    "keeps a field if the option row filters out all empty cells: %j",
+    "keeps a field with keepOmitted if the option row filters out all empty cells: %j",
     async (lines) => {
       const { table, load, first } = await start();
       await load(`id,note\n${lines}`, {
         replace: true,
+        keepOmitted: true,
         row: (line) => Object.fromEntries(Object.entries(line).filter(([, cell]) => cell !== "")),
       });
       expect(table.get(1)).toEqual(first);

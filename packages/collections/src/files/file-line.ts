@@ -1,9 +1,13 @@
+import type { WatchedLine } from "./emptied-fields.ts";
+
 /** What is read of one line, or of the lines that a row of a table takes. */
 export interface FileLine {
   /** Counted from 1. */
   readonly line: number;
   /** Its fields; undefined where it could not be read. */
   readonly row: Readonly<Record<string, unknown>> | undefined;
+  /** The cells that the option `row` was given, if an empty one may remove a field. */
+  readonly cells?: WatchedLine | undefined;
   /** Why it could not be read. */
   readonly trouble?: string;
   /** Why it is probably no row, although it has cells. The option `row` may still skip it. */

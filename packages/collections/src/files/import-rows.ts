@@ -7,6 +7,7 @@ import { knownPart } from "../table/foreign-values.ts";
 import type { LoadMark, LoadOptions } from "../table/load-source.ts";
 import type { OpenTable } from "../table/open-table.ts";
 import { keyOf, rowKeyText } from "../order/row-key.ts";
+import { without } from "../table/read-row.ts";
 import type { Replacement } from "../table/replacement.ts";
 import type { Table } from "../table/table.ts";
 import type { AnyRow } from "../table/table-index.ts";
@@ -16,6 +17,7 @@ import type { FileStyle } from "./cell-readings.ts";
 import { CellError, CellValues, type LineValues, type ReadLine } from "./cell-values.ts";
 import { noteOrders } from "./coerced-dates.ts";
 import { CsvTrouble } from "./csv-cells.ts";
+import { type OmittedField, followsCell, watchEmptyCells, withEmptyCell } from "./emptied-fields.ts";
 import type { FileLine } from "./file-line.ts";
 import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, formatOf } from "./format.ts";
@@ -87,6 +89,11 @@ export interface ImportOptions<Input> extends DateOptions, LoadOptions {
    */
   readonly wholeRows?: boolean;
   /**
+   * Whether, with `replace`, a field stays that `row` leaves out because its cell is empty. `row` is then called only
+   * once for each line. Default false.
+   */
+  readonly keepOmitted?: boolean;
+  /**
    * Whether the first form of a cell that the schema accepts is final, so that `z.coerce` and `.catch()` receive the
    * string, an empty cell gets the default rather than null, and `""` is an empty cell. Default false.
    */
@@ -114,6 +121,7 @@ const OPTIONS: OptionNames<ImportOptions<never>> = {
   row: true,
   replace: true,
   wholeRows: true,
+  keepOmitted: true,
   trustSchema: true,
   onBad: true,
   onProgress: true,
@@ -160,6 +168,7 @@ interface CheckedLine {
   /** Undefined where a line is a whole row. */
   readonly part: RowPart | undefined;
   readonly load: LoadMark | undefined;
+  readonly omitted: readonly OmittedField[];
 }
 
 /** One file on its way into a table. */
@@ -215,9 +224,11 @@ class Import {
 
   async replace(): Promise<void> {
     const lineOf = new Map<string, number>();
+    const omitting = new Map<string, CheckedLine>();
     const fill = async (replacement: Replacement): Promise<void> => {
       for await (const batch of this.#batches()) {
-        for (const { line, row, key, part, load } of batch) {
+        for (const checked of batch) {
+          const { line, row, key, part, load } = checked;
           try {
             replacement.add(row, part, load);
           } catch (error) {
@@ -225,10 +236,14 @@ class Import {
             continue;
           }
           lineOf.set(key, line);
+          if (checked.omitted.length > 0) omitting.set(key, checked);
+          else omitting.delete(key);
           this.#count(key);
         }
       }
       this.#checkFooter();
+      // Only now, because `row` may count its calls.
+      for (const checked of omitting.values()) this.#removeEmptied(replacement, checked);
     };
     await this.#table.replaceWith(undefined, fill, {
       // A file that has bad lines only is probably the wrong file.
@@ -240,6 +255,20 @@ class Import {
         this.#report(lineOf.get(key) ?? 0, ofRow(error));
       },
     });
+  }
+
+  #removeEmptied(replacement: Replacement, { line, row, part, load, omitted }: CheckedLine): void {
+    const make = (cells: AnyRow): AnyRow | undefined => this.#options.row?.(cells, { file: this.#file.name, line });
+    let fields = part?.fields ?? [];
+    for (const { field } of omitted.filter((each) => followsCell(each, make))) {
+      try {
+        replacement.add(row, part && { ...part, fields: [...fields, field] }, load);
+        fields = [...fields, field];
+      } catch (error) {
+        // The schema requires the field, so it stays.
+        ofRow(error);
+      }
+    }
   }
 
   /** Refuses a skipped last line if rows would be deleted: nothing tells a footer from a cut before those rows. */
@@ -294,7 +323,7 @@ class Import {
       isFirst = false;
       if (isCsv && this.#style.isWhole) this.#style.presumedMarks &&= /[.,]/;
       const lines = found.flatMap((line) =>
-        this.#mapped(wholeRows ? { ...line, missing: undefined, cut: undefined } : line),
+        this.#mapped(wholeRows ? { ...line, missing: undefined, cut: undefined } : line, isCsv && !wholeRows),
       );
       if (isCsv) values.learn(lines.filter(isRead));
       for (const { row } of lines) noteOrders(row, this.#style.seenOrders);
@@ -326,11 +355,13 @@ class Import {
   }
 
   /** Applies the option `row`. */
-  #mapped(found: FileLine): FileLine | [] {
-    const { row: make } = this.#options;
+  #mapped(found: FileLine, isPart: boolean): FileLine | [] {
+    const { row: make, replace = false, keepOmitted = false } = this.#options;
     const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
     const doubt = found.cut ?? found.doubt;
     if (make === undefined || !isRead(found)) return doubt === undefined ? found : refused(doubt);
+    const cells =
+      isPart && replace && !keepOmitted && found.missing === undefined ? watchEmptyCells(found.row) : undefined;
     let row: AnyRow | undefined;
     try {
       const made = make(found.row, { file: this.#file.name, line: found.line });
@@ -349,7 +380,7 @@ class Import {
     const { keyFields, fieldNames } = this.#definition;
     this.#file.load?.addValues([...keyFields, ...fieldNames].map((field) => row[field]));
     // Any empty field may come from a cell that a short line lacks.
-    return { ...found, row: { ...row }, missing: found.missing && Object.keys(row) };
+    return { ...found, row: { ...row }, cells, missing: found.missing && Object.keys(row) };
   }
 
   #checked(found: FileLine, values: CellValues, isCsv: boolean): CheckedLine | undefined {
@@ -363,11 +394,12 @@ class Import {
       if (found.missing !== undefined) this.#checkShortLine(found.missing, read);
       const isPart = isCsv && this.#options.wholeRows !== true;
       const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
+      const omitted = part && found.cells?.read.size ? withEmptyCell(found.cells, this.#omitted(part)) : [];
       if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues)
-        return { line, row: given, key, part, load: undefined };
+        return { line, row: given, key, part, omitted, load: undefined };
       const onIgnored = (field: string): void => void this.#ignored.add(field);
       const merged = mergedCells(this.#definition, found.row, { style: this.#style, isCsv, onIgnored });
-      return { line, row: { ...given, ...merged }, key, part, load: this.#file.load?.mark(key, merged) };
+      return { line, row: { ...given, ...merged }, key, part, omitted, load: this.#file.load?.mark(key, merged) };
     } catch (error) {
       // Cells are in the wrong columns if one before them is missing.
       const hasKey = error instanceof CellError && !this.#definition.keyFields.includes(error.field ?? "");
@@ -379,6 +411,11 @@ class Import {
         cells,
       );
     }
+  }
+
+  /** The stored plain fields that a line does not determine. */
+  #omitted({ keyed, fields }: RowPart): AnyRow {
+    return without(this.#held(keyed) ?? {}, [...fields, ...this.#definition.fieldNames]);
   }
 
   /** The table's row with the key of `row`; undefined also if that key is invalid or its partition is not open. */
