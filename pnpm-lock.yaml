@@ -527,6 +527,9 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      yjs:
+        specifier: 13.6.33
+        version: 13.6.33
 
   packages/server:
     dependencies:

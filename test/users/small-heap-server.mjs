@@ -6,6 +6,6 @@ import { yjsDoc } from "coppice/yjs";
 
 const types = [...builtinTypes, yjsDoc()];
 const clients = webSocketClients();
-const access = { identify: (id) => ({ id, rules: { delete: [["notes", id]] } }) };
+const access = { identify: (id) => ({ id, rules: { read: [["public"]], delete: [["notes", id]] } }) };
 const node = await createNode({ types, clients, access, storage: levelStorage(process.argv[2]) });
 process.stdout.write((await startGateway({ node, types, clients, port: 0 })).url);

@@ -5,16 +5,18 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Writer } from "@coppice/crdt";
-import { createClient, lwwMap, memoryStorage } from "coppice";
+import { createClient, createNode, lwwMap, memoryStorage } from "coppice";
 import { transact } from "coppice/collections";
+import { levelStorage } from "coppice/level";
 import { webSocketTransport } from "coppice/websocket";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import * as Y from "yjs";
 import { caller } from "./serve.ts";
 
-async function start() {
+async function start(fill?: (folder: string) => Promise<void>) {
   const folder = mkdtempSync(join(tmpdir(), "coppice-heap-"));
+  await fill?.(folder);
   const script = join(import.meta.dirname, "small-heap-server.mjs");
   const child = spawn(process.execPath, ["--max-old-space-size=256", script, folder], {
     stdio: ["ignore", "pipe", "ignore"],
@@ -108,6 +110,23 @@ test.each([
     for (const notes of maps) void notes.mutate((map) => void times(keys, (key) => map.set(String(key), objects)));
   });
   await expect.poll(() => messages.join()).toContain("memory");
+  expect(await post("ann", set("k", 1))).toBe(200);
+});
+
+test("many groups that others have written, read at once", async () => {
+  const { post, call, link } = await start(async (folder) => {
+    await using node = await createNode({ storage: levelStorage(folder) });
+    const objects = times(200_000, () => ({}));
+    for (let index = 0; index < 24; index++)
+      await (await node.open(["public", String(index)], lwwMap())).mutate((map) => map.set("k", objects));
+  });
+  const read = (index: number) => call("GET", `/v1/groups/public%2F${index}/value?key=none`, { token: "bob" });
+  const statuses = (await Promise.all(times(24, read))).map(({ status }) => status);
+  expect(statuses).toContain(200);
+  expect([200, 429]).toEqual(expect.arrayContaining(statuses));
+  const bob = await link();
+  const maps = await Promise.all(times(24, (index) => bob.open(["public", String(index)], lwwMap())));
+  await expect.poll(() => maps.filter(({ status }) => status.events > 0).length, { timeout: 120_000 }).toBe(24);
   expect(await post("ann", set("k", 1))).toBe(200);
 });
 
