@@ -17,7 +17,7 @@ const WORKER = new URL("pressure/worker-main.js", import.meta.url);
 const RATIO_MAX = 2;
 const [ROUNDS, ROUND_MS, PAUSE_MS] = [2, 3000, 10];
 /** The other account has used up its burst by then. */
-const ONSET_MS = Number(process.env["ONSET_MS"] ?? 3000);
+const ONSET_MS = 5000;
 
 async function measure(kind: string, stops: (() => Promise<unknown>)[]): Promise<Figure> {
   const path = await mkdtemp(join(tmpdir(), "coppice-pressure-"));

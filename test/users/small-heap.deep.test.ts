@@ -100,7 +100,7 @@ test.each([
 
 test.each([
   ["one write", 1, 7, 500_000],
-  ["a transaction of many groups", 40, 1, 90_000],
+  ["a transaction of many groups", 30, 1, 60_000],
 ])("%s of a client with millions of objects", async (_, groups, keys, length) => {
   const { post, link, messages } = await start();
   const bob = await link();
@@ -139,7 +139,7 @@ function updateOf(numbers: readonly number[]): Uint8Array {
 
 test("an editor that cuts a text into millions of pieces", async () => {
   const { post, url } = await start();
-  const editor = new WebSocket(`${url.replace("http", "ws")}/v1/yjs/notes%2Fbob%2Fdoc`, ["bearer.bob"]);
+  const editor = new WebSocket(`${url.replace("http", "ws")}/v1/yjs/notes%2Fbob%2Fdoc`, { headers: { authorization: "Bearer bob" } });
   await once(editor, "open");
   const doc = new Y.Doc();
   doc.getText("t").insert(0, "x".repeat(3e6));

@@ -17,7 +17,7 @@ import { type Account, GROUP_BYTES } from "./account.ts";
 import { heapBytesMax } from "./heap.ts";
 import { Ledger } from "./ledger.ts";
 import { LinkMemory } from "./link-memory.ts";
-import { MemoryGuard } from "./memory-guard.ts";
+import { MemoryGuard, encodedBytes } from "./memory-guard.ts";
 import { TimeShares } from "./time-shares.ts";
 import { EXPANSION_MAX, deltaMemory, isYjs, yjsMemory } from "./write-memory.ts";
 
@@ -206,7 +206,7 @@ export class Accounts implements Budgets {
 
   mayRespond(user: User, client: Client, key: string): boolean {
     const group = this.#driver.core.groups.get(key);
-    const bytes = group?.engine?.bytes ?? group?.bytes ?? 0;
+    const bytes = group === undefined ? 0 : encodedBytes(group);
     return this.#linkMemory.mayDownload(this.ledger.of(user.id), client, bytes) && this.mayLoad(user, key);
   }
 

@@ -9,6 +9,14 @@ const HEAVY_PART = 1 / 512;
 /** How long a sum is used, and how long an admitted load may take to begin. */
 const MOMENT_MS = 50;
 
+/** A snapshot is stored compressed, and its catalogue row has only that size. */
+const COMPRESSION_MAX = 256;
+
+/** A high estimate for a group that is not loaded. */
+export function encodedBytes({ engine, stateBytes, journalBytes }: Group): number {
+  return engine?.bytes ?? COMPRESSION_MAX * stateBytes + journalBytes;
+}
+
 interface Groups {
   readonly groups: Pick<GroupDirectory, "get">;
   readonly active: ReadonlySet<Group>;
@@ -84,7 +92,7 @@ export class MemoryGuard {
     const former = loads.groups.get(key)?.bytes ?? 0;
     if (loads.bytes - former >= this.#heavyBytes) return false;
     // The entry of a small group counts too, which bounds the map.
-    const bytes = Math.max(group.bytes, this.#heavyBytes / 1024);
+    const bytes = Math.max(encodedBytes(group), this.#heavyBytes / 1024);
     loads.groups.set(key, { at: performance.now(), bytes });
     loads.bytes += bytes - former;
     this.#loadedFor.set(group, account);

@@ -16,13 +16,15 @@ const RESPONSES_PART = 1 / 16;
 /** Smaller bodies and results never wait behind large ones. */
 const SMALL_BYTES = 512;
 const WAIT_MS = 30_000;
-const LOOK_MS = 50;
+const LOOK_MS = 2;
 const RETRY_MS = 5000;
 
 export class UserBudgets {
   readonly #accounts: Accounts;
   readonly #bodies: BytePool;
   readonly #responses: BytePool;
+  /** The last request of each user that waits to load a group. */
+  readonly #loads = new Map<string, Promise<void>>();
   readonly #open = new WeakMap<Socket, Set<() => void>>();
 
   /** Add it after the guard. */
@@ -66,12 +68,21 @@ export class UserBudgets {
     if (user !== undefined) this.#accounts.work(user);
   }
 
-  /** Waits until there is memory to load a group. Rejects with `RATE_LIMITED`. */
+  /** Waits until there is memory to load a group. Only the oldest request of a user asks. Rejects with `RATE_LIMITED`. */
   async mayLoad(user: User, group: GroupId): Promise<void> {
-    for (let waitedMs = 0; !this.#accounts.mayLoad(user, encodeGroupId(group)); waitedMs += LOOK_MS) {
-      if (waitedMs >= RETRY_MS) throw rateLimited("this account has too much data in the server's memory", RETRY_MS);
-      await sleep(LOOK_MS);
-    }
+    const may = (): boolean => this.#accounts.mayLoad(user, encodeGroupId(group));
+    if (may()) return;
+    const [former, endAt] = [this.#loads.get(user.id), performance.now() + WAIT_MS];
+    const wait = async (): Promise<void> => {
+      await former?.catch(() => {});
+      while (!may()) {
+        if (performance.now() > endAt) throw rateLimited("this account has too much data in the server's memory", RETRY_MS);
+        await sleep(LOOK_MS);
+      }
+    };
+    const waiting = wait();
+    this.#loads.set(user.id, waiting);
+    await waiting.finally(() => this.#loads.get(user.id) === waiting && this.#loads.delete(user.id));
     this.#accounts.work(user);
   }
 
