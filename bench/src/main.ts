@@ -34,7 +34,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["fleet", "servers on one PostgreSQL, which it starts: scaling, a million groups, deploys: five minutes"],
   ["clients", "a node with up to 10 000 clients, beside a bare WebSocket server: six minutes"],
   ["checks", "the server's CPU time for a row write with a check, beside one without: half a minute"],
-  ["pressure", "a user's latency while another account presses against the limits: three minutes"],
+  ["pressure", "a user's latency while another account presses against the limits: six minutes"],
   ["fleet-editors", "Yjs editors on a fleet beside Hocuspocus with Redis, needs redis-server: four minutes"],
   ["http", "the HTTP server of a daemon beside bare node:http: a minute"],
 ]);

@@ -15,9 +15,9 @@ import { Worker } from "./replication/worker.ts";
 
 const WORKER = new URL("pressure/worker-main.js", import.meta.url);
 const RATIO_MAX = 2;
-const [ROUNDS, ROUND_MS, PAUSE_MS] = [2, 3000, 10];
-/** The other account has used up its burst by then. */
-const ONSET_MS = 5000;
+const [ROUNDS, ROUND_MS, PAUSE_MS] = [2, 5000, 10];
+/** The other account has used up its burst by then, also on a busy machine. */
+const ONSET_MS = 15_000;
 
 async function measure(kind: string, stops: (() => Promise<unknown>)[]): Promise<Figure> {
   const path = await mkdtemp(join(tmpdir(), "coppice-pressure-"));
@@ -41,6 +41,7 @@ async function measure(kind: string, stops: (() => Promise<unknown>)[]): Promise
     return samples;
   };
   const [idle, pressed]: [number[], number[]] = [[], []];
+  let busy = 0;
   for (let round = 0; round < ROUNDS; round++) {
     const bob = new Worker(WORKER);
     stops.push(() => bob.kill());
@@ -49,7 +50,9 @@ async function measure(kind: string, stops: (() => Promise<unknown>)[]): Promise
     idle.push(...(await probe(ROUND_MS)));
     await bob.ask("press", { url, kind, user: `bob${round}` });
     await probe(ONSET_MS);
+    await server.ask("utilization");
     pressed.push(...(await probe(ROUND_MS)));
+    busy += (await server.ask<number>("utilization")) / ROUNDS;
     await bob.kill();
   }
   const [base, value] = [median(idle), median(pressed)];
@@ -61,7 +64,7 @@ async function measure(kind: string, stops: (() => Promise<unknown>)[]): Promise
     unit: "ms",
     raw: { name: "idle", value: base },
     goal: { text: `at most ${RATIO_MAX} x`, isMet: value <= RATIO_MAX * base },
-    note: `p90; p99: ${tail(pressed)} ms, idle ${tail(idle)} ms`,
+    note: `p90; p99: ${tail(pressed)} ms, idle ${tail(idle)} ms; the server was busy for ${Math.round(100 * busy)} %`,
   };
 }
 

@@ -50,9 +50,14 @@ test("an account gets all the time alone, and its share beside another", () => {
   expect(partOf(bob)).toBe(1);
 });
 
-test("waiting for a core is not charged", () => {
+test("with a tenth of a core, the burst takes ten times as long and the share is the same", () => {
   const { userOf, partOf } = start(1 / 10);
-  expect(partOf(userOf("bob"), userOf("ann"))).toBe(1);
+  const [bob, ann] = [userOf("bob"), userOf("ann")];
+  ann.work(0);
+  bob.work(9000);
+  expect(bob.mustWait()).toBe(false);
+  partOf(bob, ann);
+  expect(partOf(bob, ann)).toBeCloseTo(1 / 8, 2);
 });
 
 test("waiting requests go on in order, each once the one before is paid for", async () => {

@@ -12,6 +12,8 @@ const DEBT_MS_MAX = 1000;
 const ACTIVE_MS = 10_000;
 /** Shorter work is not checked against the CPU time, which takes a system call. */
 const BRIEF_MS = 1;
+const SPEED_WINDOW_MS = 1000;
+const SPEED_MIN = 1 / 32;
 const LOOK_MS = 50;
 
 interface Credit {
@@ -40,13 +42,15 @@ export class TimeShares {
   #latest: Activity | undefined;
   #before: Activity | undefined;
   #work: Work | undefined;
+  /** The part of a core that the process has got lately. Credit is CPU time, so a busy machine does not shorten the burst. */
+  #speed = 1;
 
   #creditOf(user: User, account: Account): Credit {
     const now = performance.now();
     let credit = this.#credits.get(account);
     if (credit === undefined) this.#credits.set(account, (credit = { ms: BURST_MS, at: now, waiting: [] }));
     const share = Math.min(1, user.budget?.timeShareMax ?? SHARE_MAX);
-    credit.ms = Math.min(BURST_MS, credit.ms + share * (now - credit.at));
+    credit.ms = Math.min(BURST_MS, credit.ms + share * this.#speed * (now - credit.at));
     credit.at = now;
     return credit;
   }
@@ -73,14 +77,16 @@ export class TimeShares {
     const { user, account, startedAt, usage } = this.#work;
     this.#work = undefined;
     const ms = performance.now() - startedAt;
-    // On a busy machine the process may have waited for a core.
-    this.#charge(user, account, ms > BRIEF_MS ? Math.min(ms, millisecondsOf(process.cpuUsage(usage))) : ms);
+    if (ms <= BRIEF_MS) return this.#charge(user, account, ms * this.#speed);
+    const cpuMs = Math.min(ms, millisecondsOf(process.cpuUsage(usage)));
+    this.#speed += (Math.max(SPEED_MIN, cpuMs / ms) - this.#speed) * Math.min(1, ms / SPEED_WINDOW_MS);
+    this.#charge(user, account, cpuMs);
   }
 
   #charge(user: User, account: Account, ms: number): void {
     const credit = this.#creditOf(user, account);
     // Time that nobody else has wanted is not owed.
-    credit.ms = Math.max(credit.ms - ms, this.#isContested(account) ? -DEBT_MS_MAX : 0);
+    credit.ms = Math.max(credit.ms - ms, this.#isContested(account) ? -DEBT_MS_MAX * this.#speed : 0);
     if (credit.ms < BURST_MS / 2) return;
     if (this.#latest?.account !== account) this.#before = this.#latest;
     this.#latest = { account, at: credit.at };
