@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { temporaryDirectory } from "../support/temporary.ts";
 
@@ -64,6 +64,31 @@ test(
     expect(node("example.js")).toBe("12\n");
   },
 );
+
+test("the server and the page of the README replicate, in at most eight statements", { tags: "deep" }, () => {
+  const blocks = readFileSync(join(root, "README.md"), "utf8").matchAll(/^```js\n(.*?)^```$/gms);
+  const [server = "", page = ""] = Array.from(blocks, ([, code]) => code ?? "");
+  expect((server + page).match(/;$/gm)?.length).toBeLessThanOrEqual(8);
+  const folder = projectWith("");
+  writeFileSync(join(folder, "server.js"), server.replace("await createNode", "export const node = await createNode"));
+  writeFileSync(join(folder, "page.js"), page);
+  const locks = pathToFileURL(join(root, "test/dist/checkers/clients/web-locks.js"));
+  const program = `
+    import { once } from "node:events";
+    import { createServer } from "node:http";
+    import { lwwMap } from "coppice";
+    (await import("${locks.href}")).provideWebLocks();
+    const httpServer = createServer().listen(0, "127.0.0.1");
+    await once(httpServer, "listening");
+    const location = { href: "http://127.0.0.1:" + httpServer.address().port };
+    Object.assign(globalThis, { httpServer, location, sessions: new Map([["secret", "ann"]]), token: "secret" });
+    const board = await (await import("./server.js")).node.open(["board", "main"], lwwMap());
+    board.subscribe(() => process.stdout.write(JSON.stringify(board.value()), () => process.exit()));
+    await import("./page.js");`;
+  writeFileSync(join(folder, "main.js"), program);
+  const printed = execFileSync(process.execPath, ["main.js"], { cwd: folder, encoding: "utf8", timeout: 120_000 });
+  expect(printed).toBe('{"title":"Hello"}');
+});
 
 test("the types compile in a page, without those of Node and without the newest libraries", { tags: "deep" }, () => {
   const folder = projectWith(`

@@ -1,5 +1,6 @@
 // Gives an unknown name to every public function that takes options, and to every nested options object.
 import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import * as coppice from "coppice";
 import * as collections from "coppice/collections";
@@ -15,7 +16,7 @@ import { changeFeed, removeFeed } from "coppice/feeds";
 import { startRelay } from "coppice/relay";
 import { s3Storage } from "coppice/s3";
 import { createKeyRing, reseal } from "coppice/sealed";
-import { sharedTabs } from "coppice/tabs";
+import { connectPage, sharedTabs } from "coppice/tabs";
 import * as testing from "coppice/testing";
 import { webSocketTransport } from "coppice/websocket";
 import { yjsDoc } from "coppice/yjs";
@@ -127,6 +128,8 @@ const THROWING: Calls = {
   "WebSocketClientsOptions webSocketClients": (odd) => http.webSocketClients(odd),
   "UpgradeOptions upgrade": (odd) => http.webSocketClients().upgrade(odd, odd, odd, odd),
   "JwtOptions jwt": (odd) => http.jwt(odd),
+  "AttachOptions attach": (odd) => http.webSocketClients().attach(createServer(), odd),
+  "PageOptions connectPage": (odd) => connectPage(plus(odd, { credential: "ann", url: "ws://127.0.0.1:1" })),
   "SharedTabsOptions sharedTabs": (odd) => sharedTabs(odd),
   "HttpClientOptions createHttpClient": (odd) => createHttpClient(odd),
 };

@@ -59,8 +59,7 @@ async function start(port: number, data: string): Promise<void> {
   await servePage(app);
 
   const url = new URL(await app.listen({ host: "127.0.0.1", port }));
-  const hosts = [url.host, `localhost:${url.port}`];
-  app.server.on("upgrade", (request, socket, head) => clients.upgrade(request, socket, head, { hosts }));
+  clients.attach(app.server);
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void Promise.all([node.close(), app.close()]));
   console.log(`Notes: ${url.href}\nFor a second user in the same browser: http://localhost:${url.port}/`);
 }

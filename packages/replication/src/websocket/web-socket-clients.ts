@@ -1,11 +1,13 @@
 // The transport by which a node takes clients: WebSockets that an HTTP server hands to it. For Node.js only.
 import { verify } from "node:crypto";
 import type { IncomingMessage } from "node:http";
+import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
 import { ReplicationError } from "../error.ts";
 import { type SignalOptions, checkNames, checkStrings, invalid } from "../option-checks.ts";
 import type { Link, LinkEnd, PeerId, Transport, TransportContext, TransportEvents } from "../transport.ts";
+import { type AttachOptions, attachPath } from "./attach.ts";
 import { Channel, checkFrame, checkHeartbeat } from "./channel.ts";
 import { FrameCompressor } from "./frame-compressor.ts";
 import { loadIdentity, peerIdOf } from "../identity.ts";
@@ -21,6 +23,8 @@ import {
   createChallenge,
   readProof,
 } from "./wire.ts";
+
+export type { AttachOptions } from "./attach.ts";
 
 /** Options of {@link webSocketClients}. */
 export interface WebSocketClientsOptions {
@@ -46,15 +50,20 @@ export interface UpgradeOptions {
 
 /** A transport for the option `clients` of a node. It neither listens nor dials. */
 export interface WebSocketClients extends Transport {
-  /** Handles the `upgrade` event of an HTTP server. `startGateway` calls it automatically. */
+  /**
+   * Takes the WebSockets of one path of an HTTP or HTTPS server until the node closes, and leaves other paths to their
+   * listeners. Returns this transport. Throws `INVALID_OPTIONS`.
+   */
+  attach(server: Server, options?: AttachOptions): this;
+  /** Handles the `upgrade` event of an HTTP server, whatever its path. `startGateway` calls it automatically. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, options: UpgradeOptions): void;
   /** Ends all links, so that the HTTP server can close; the clients dial their next address. */
   disconnectAll(): void;
 }
 
 /**
- * Returns the server side of `webSocketTransport`. Pass it to both `createNode` and `startGateway`. Throws
- * `INVALID_OPTIONS`.
+ * Returns the server side of `webSocketTransport`. Pass it to `createNode`, and either to `startGateway` or to your own
+ * server with `attach`. Throws `INVALID_OPTIONS`.
  */
 export function webSocketClients(options: WebSocketClientsOptions = {}): WebSocketClients {
   checkNames("webSocketClients", options, { heartbeatMs: true, compression: true });
@@ -94,6 +103,7 @@ class Clients implements WebSocketClients {
   readonly #channels = new Map<PeerId, Channel>();
   /** The oldest first. */
   readonly #handshakes = new Map<WebSocket, { readonly since: number; readonly end: () => void }>();
+  readonly #detachers: (() => void)[] = [];
   #running: Running | undefined;
   #isStarted = false;
   #isStopped = false;
@@ -113,6 +123,13 @@ class Clients implements WebSocketClients {
     const heartbeat = setInterval(() => this.#channels.forEach((channel) => channel.beat()), this.#heartbeatMs);
     this.#running = { id, context, events: context.events, heartbeat: heartbeat.unref() };
     return id;
+  }
+
+  attach(server: Server, options: AttachOptions = {}): this {
+    this.#detachers.push(
+      attachPath(server, options, (request, socket, head, hosts) => this.upgrade(request, socket, head, { hosts })),
+    );
+    return this;
   }
 
   upgrade(request: IncomingMessage, raw: Duplex, head: Buffer, options: UpgradeOptions): void {
@@ -164,10 +181,10 @@ class Clients implements WebSocketClients {
   }
 
   #refuseHost(socket: WebSocket, host: string, events: TransportEvents): void {
-    socket.close(REFUSED, "the node does not accept this host; allow it with --allow-host");
+    socket.close(REFUSED, "the node does not accept this host; allow it with --allow-host or the option hosts");
     if (performance.now() - this.#noticedAt < NOTICE_INTERVAL_MS) return;
     this.#noticedAt = performance.now();
-    const message = `refused a client that dialled ${JSON.stringify(host)}: if that is this node, add it to --allow-host`;
+    const message = `refused a client that dialled ${JSON.stringify(host)}: if that is this node, add it to --allow-host or the option hosts`;
     events.notice("NOT_ADMITTED", message);
   }
 
@@ -226,6 +243,7 @@ class Clients implements WebSocketClients {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
+    for (const detach of this.#detachers.splice(0)) detach();
     clearInterval(this.#running?.heartbeat);
     this.#running = undefined;
     this.#endAll("stopped");

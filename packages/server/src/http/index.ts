@@ -4,6 +4,7 @@
  * @module
  */
 export {
+  type AttachOptions,
   type UpgradeOptions,
   type WebSocketClients,
   type WebSocketClientsOptions,

@@ -4,3 +4,4 @@
  * @module
  */
 export { type SharedTabsOptions, sharedTabs } from "@coppice/replication/tabs";
+export { type PageOptions, connectPage } from "./connect-page.ts";

@@ -1,0 +1,63 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { WebSocket, WebSocketServer } from "ws";
+import { createNode } from "../create-node.ts";
+import type { AttachOptions } from "./attach.ts";
+import { webSocketClients } from "./web-socket-clients.ts";
+import { webSocketTransport } from "./web-socket-transport.ts";
+
+async function start(options?: AttachOptions) {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const clients = webSocketClients().attach(server, options);
+  const notices: string[] = [];
+  const onNotice = ({ message }: { message: string }) => void notices.push(message);
+  const node = await createNode({ clients, access: { identify: (id) => ({ id }) }, onNotice });
+  onTestFinished(() => node.close().then(() => void server.close()));
+  return { server, node, notices, origin: `ws://127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+async function dial(url: string) {
+  const client = await createNode({ transport: webSocketTransport([url]), credential: "ann", onNotice: () => {} });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+test("clients link beside another WebSocket, which keeps working", async () => {
+  const { server, node, origin } = await start();
+  const other = new WebSocketServer({ noServer: true });
+  server.on("upgrade", (request, socket, head) => {
+    if (request.url === "/hot")
+      other.handleUpgrade(request, socket, head, (hot) => hot.on("message", () => hot.send("pong")));
+  });
+  const hot = new WebSocket(`${origin}/hot`);
+  onTestFinished(() => hot.terminate());
+  await once(hot, "open");
+  await dial(`${origin}/v1/link?v=2`);
+  await expect.poll(() => node.clients()).toHaveLength(1);
+  hot.send("ping");
+  expect(String((await once(hot, "message"))[0])).toBe("pong");
+});
+
+test("an upgrade that nobody handles is answered, and a closed node leaves no listener", async () => {
+  const { server, node, origin } = await start({ path: "/sync" });
+  expect(String((await once(new WebSocket(`${origin}/v1/link`), "error"))[0])).toContain("404");
+  await dial(`${origin}/sync`);
+  await expect.poll(() => node.clients()).toHaveLength(1);
+  await node.close();
+  expect(server.listenerCount("upgrade")).toBe(0);
+});
+
+test("the option hosts replaces the loopback names", async () => {
+  const { node, notices, origin } = await start({ hosts: ["app.example"] });
+  await dial(`${origin}/v1/link`);
+  await expect.poll(() => notices.join()).toContain("the option hosts");
+  expect(node.clients()).toEqual([]);
+});
+
+test("what is no server, or no path, is refused with a remedy", () => {
+  expect(() => webSocketClients().attach((() => {}) as never)).toThrow("app.listen()");
+  expect(() => webSocketClients().attach(createServer(), { path: "sync" })).toThrow('begin with "/"');
+});

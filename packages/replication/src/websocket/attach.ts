@@ -1,0 +1,48 @@
+// Takes the WebSocket upgrades of one path from an HTTP server that others use too.
+import type { IncomingMessage } from "node:http";
+import type { Server } from "node:net";
+import type { Duplex } from "node:stream";
+import { checkNames, checkStrings, invalid } from "../option-checks.ts";
+
+/** Options of {@link WebSocketClients.attach}. */
+export interface AttachOptions {
+  /** The path that clients dial. Default `/v1/link`. */
+  readonly path?: string;
+  /**
+   * The hosts that clients dial, as in their URLs: `api.example`, `localhost:3000`. The `Host` header is not trusted. Default:
+   * `localhost`, `127.0.0.1` and `[::1]`, with the server's port.
+   */
+  readonly hosts?: readonly string[];
+}
+
+type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer, hosts: readonly string[]) => void;
+
+/** Returns a function that removes the listener. */
+export function attachPath(server: Server, options: AttachOptions, upgrade: Upgrade): () => void {
+  checkNames("attach", options, { path: true, hosts: true });
+  const { path = "/v1/link" } = options;
+  const hosts = options.hosts === undefined ? undefined : checkStrings("hosts", options.hosts);
+  if (typeof path !== "string" || !path.startsWith("/")) throw invalid('path must begin with "/", as in "/v1/link"');
+  // An Express application has `listen` and `on` too, but never emits `upgrade`.
+  if (typeof server?.address !== "function")
+    throw invalid("attach needs an HTTP server: the result of Express's app.listen(), or Fastify's app.server");
+  const listener = (request: IncomingMessage, socket: Duplex, head: Buffer): void => {
+    if (request.url?.split("?", 1)[0] === path) upgrade(request, socket, head, hosts ?? loopbackHosts(request));
+    // Node.js leaves an upgrade to the listeners, so without another one the socket would stay open.
+    else if (server.listenerCount("upgrade") === 1) refuse(socket);
+  };
+  server.on("upgrade", listener);
+  return () => void server.off("upgrade", listener);
+}
+
+function loopbackHosts({ socket }: IncomingMessage): string[] {
+  const scheme = "encrypted" in socket ? "wss" : "ws";
+  // A URL omits the default port, as the client's does.
+  return ["localhost", "127.0.0.1", "[::1]"].map(
+    (name) => new URL(`${scheme}://${name}:${socket.localPort ?? 0}`).host,
+  );
+}
+
+function refuse(socket: Duplex): void {
+  socket.on("error", () => {}).end("HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n", () => socket.destroy());
+}
