@@ -216,11 +216,11 @@ export class Accounts implements Budgets {
 
   serving(user: User, client: Client): (held: readonly WaitingMessage[]) => void {
     const account = this.ledger.of(user.id);
+    // One callback can deliver many frames, and each is to be paid for before the next.
+    this.#time.end();
     this.#time.beginTask(user, account);
     return (held) => {
-      const fits = this.#linkMemory.fits(account, client, held);
-      this.#time.end();
-      if (fits) return;
+      if (this.#linkMemory.fits(account, client, held)) return;
       const message = `the links of user ${JSON.stringify(user.id)} hold too much memory in open groups and unhandled messages`;
       throw new ReplicationError("LIMIT_EXCEEDED", message);
     };

@@ -2,7 +2,7 @@
 import type { User } from "../../core/permissions/rules.ts";
 import type { Account } from "./account.ts";
 
-/** Commits and garbage collection are not measured, and take about as long again. */
+/** Storage and the encoding of large states are not measured, and take about as long again. */
 const SHARE_MAX = 1 / 8;
 /** An import of thousands of documents takes less. */
 const BURST_MS = 1000;
