@@ -54,7 +54,7 @@ test("with a tenth of a core, the burst takes ten times as long and the share is
   const { userOf, partOf } = start(1 / 10);
   const [bob, ann] = [userOf("bob"), userOf("ann")];
   ann.work(0);
-  bob.work(9000);
+  bob.work(4000);
   expect(bob.mustWait()).toBe(false);
   partOf(bob, ann);
   expect(partOf(bob, ann)).toBeCloseTo(1 / 8, 2);
@@ -64,7 +64,7 @@ test("waiting requests go on in order, each once the one before is paid for", as
   const { userOf, pass } = start();
   const [bob, ann] = [userOf("bob"), userOf("ann")];
   ann.work(0);
-  bob.work(1200);
+  bob.work(700);
   const served: number[] = [];
   const turns = [1, 2].map((number) => bob.turn()?.then(() => (served.push(number), bob.work(500))));
   expect(ann.turn()).toBeUndefined();

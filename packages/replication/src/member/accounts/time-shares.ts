@@ -2,10 +2,10 @@
 import type { User } from "../../core/permissions/rules.ts";
 import type { Account } from "./account.ts";
 
-/** Storage and the encoding of large states are not measured, and take about as long again. */
+/** Storage and the encoding of large states are not measured, and can take twice as long again. */
 const SHARE_MAX = 1 / 8;
-/** An import of thousands of documents takes less. */
-const BURST_MS = 1000;
+/** An import of a thousand documents takes less. */
+const BURST_MS = 500;
 /** The wait for it to be repaid stays below the default timeout of a write. */
 const DEBT_MS_MAX = 1000;
 /** How long an account counts as active after its last work. */
