@@ -2,7 +2,7 @@
  * Coppice beside other systems, in one run: the same maps, in processes of their own on loopback. A host stores them, and
  * clients hold them in memory.
  *
- * Run: `npm run bench -- peers [--only section,…] [--systems name,…] [--json FILE]`.
+ * Run: `npm run bench -- peers [SECTION…] [--systems name,…] [--json FILE]`.
  */
 import { parseArgs } from "node:util";
 import { installPeers } from "./peers/install.ts";
