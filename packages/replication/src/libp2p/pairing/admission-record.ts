@@ -92,7 +92,7 @@ export function parseAdmission(text: string, where: string): AdmissionRecord {
   } catch (error) {
     cause = error;
   }
-  const advice = "restore it, or remove it: then the peers that came with invites are not admitted any more";
+  const advice = "restore it, or remove it and invite the peers again";
   throw new ReplicationError("INVALID_OPTIONS", `${where} is damaged; ${advice}`, { cause });
 }
 

@@ -2,7 +2,7 @@ import { bytesToHex, randomBytes, sha256 } from "../../bytes.ts";
 import { ReplicationError } from "../../error.ts";
 import type { Admission } from "../admission-types.ts";
 import type { AdmissionRecord, InviteInfo, Joined, StoredInvite } from "./admission-record.ts";
-import type { Greeting } from "./greeting.ts";
+import { type Greeting, encodeGreeting } from "./greeting.ts";
 import { CODE_BYTES, inviteIdOf } from "./invite-text.ts";
 import { AdmissionRoll, type StoredEntry, type Trust } from "./roll.ts";
 
@@ -13,7 +13,6 @@ const INVITES_MAX = 100;
 /** Wrong invites in a time, from all peers together; beyond, nobody unknown is let in for a while. */
 const FAILURES_MAX = 20;
 const FAILURES_MS = 60_000;
-const DEFAULT_TRUST: Trust = { takesIntroductions: true, isNewcomer: false };
 
 /** Whom a node admits because of invites, and the invites that are open. Each own change is stored before it is told. */
 export class AdmissionStore implements Admission {
@@ -29,13 +28,14 @@ export class AdmissionStore implements Admission {
   constructor(
     record: AdmissionRecord,
     write: (record: AdmissionRecord) => Promise<void>,
-    trust: Trust = DEFAULT_TRUST,
+    trust: Trust = {},
+    Roll: typeof AdmissionRoll = AdmissionRoll,
   ) {
     const { invites, joined } = record;
     this.#write = write;
     for (const invite of invites) this.#invites.set(invite.id, invite);
     const isNewcomer = trust.isNewcomer || joined.length > 0;
-    this.roll = new AdmissionRoll(entriesOf(record), { ...trust, isNewcomer }, () => this.save());
+    this.roll = new Roll(entriesOf(record), { ...trust, isNewcomer }, () => this.save());
     this.#joined = [...joined];
   }
 
@@ -44,7 +44,7 @@ export class AdmissionStore implements Admission {
   }
 
   isOpen(): boolean {
-    return this.isListening() && this.invites().length > 0;
+    return this.isListening() && this.open().length > 0;
   }
 
   isListening(): boolean {
@@ -59,6 +59,12 @@ export class AdmissionStore implements Admission {
     const { readmits, createdAt } = invite;
     const entry = this.roll.get(peer);
     return !entry?.isRemoved || entry.at <= (readmits ? (readmits[peer] ?? -1) : createdAt);
+  }
+
+  /** The answer to a joiner that asks when its code was made. It changes nothing. */
+  date(peer: string, code: Uint8Array, told: Greeting): Uint8Array | undefined {
+    if (!told.asks || !this.isValid(code, peer)) return undefined;
+    return encodeGreeting(this.roll, peer, { made: this.#invites.get(inviteIdOf(code))?.createdAt, now: Date.now() });
   }
 
   /** Whether a joiner has to discard its roll before it may redeem its code. */
@@ -97,11 +103,8 @@ export class AdmissionStore implements Admission {
   }
 
   /** Those that are open, oldest first. */
-  invites(): InviteInfo[] {
-    const now = Date.now();
-    return [...this.#invites.values()]
-      .filter(({ expiresAt }) => expiresAt > now)
-      .map(({ id, label, createdAt, expiresAt }) => ({ id, label, createdAt, expiresAt }));
+  protected open(): StoredInvite[] {
+    return [...this.#invites.values()].filter(({ expiresAt }) => expiresAt > Date.now());
   }
 
   joined(): readonly Joined[] {
@@ -158,7 +161,7 @@ export class AdmissionStore implements Admission {
   /** Keeps what an invite has said, for the next starts. */
   async join(joined: Joined): Promise<void> {
     if (!this.#joined.some(({ id }) => id === joined.id)) this.#joined.push(joined);
-    this.roll.becomeNewcomer();
+    this.roll.trust = { ...this.roll.trust, isNewcomer: true };
     await this.save();
   }
 

@@ -1,15 +1,17 @@
 import type { AdmittingTransport, Attachment } from "../admission-types.ts";
-import type { AdmissionRecord, AdmittedPeer } from "./admission-record.ts";
+import type { AdmissionRecord, AdmittedPeer, InviteInfo } from "./admission-record.ts";
 import { AdmissionStore } from "./admission-store.ts";
+import { DaemonRoll } from "./daemon-roll.ts";
 import { decodeGreeting, encodeGreeting } from "./greeting.ts";
 import type { Trust } from "./roll.ts";
 
 /** The store of a daemon. It forwards vouchers but accepts none, and never discards its roll, which is the operator's. */
 export class DaemonAdmission extends AdmissionStore {
+  declare readonly roll: DaemonRoll;
   #answersUntil: number;
 
   constructor(record: AdmissionRecord, write: (record: AdmissionRecord) => Promise<void>, trust?: Trust) {
-    super(record, (changed) => write({ ...changed, answersUntil: this.#answersUntil }), trust);
+    super(record, (changed) => write({ ...changed, answersUntil: this.#answersUntil }), trust, DaemonRoll);
     this.#answersUntil = record.answersUntil ?? 0;
   }
 
@@ -30,10 +32,17 @@ export class DaemonAdmission extends AdmissionStore {
 
   async answer(peer: string, code: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
     const told = decodeGreeting(greeting);
-    if (this.mustReset(peer, code, told)) return encodeGreeting(this.roll, peer, true);
+    const date = this.date(peer, code, told);
+    if (date !== undefined) return date;
+    if (this.mustReset(peer, code, told)) return encodeGreeting(this.roll, peer, { reset: true });
     if (code.length === 0 || !(await this.redeem(peer, code))) return undefined;
     this.roll.takeEntries(peer, told.roll);
     return encodeGreeting(this.roll, peer);
+  }
+
+  /** Those that are open, oldest first. */
+  invites(): InviteInfo[] {
+    return this.open().map(({ id, label, createdAt, expiresAt }) => ({ id, label, createdAt, expiresAt }));
   }
 
   /** With the time at which this node admitted each. */

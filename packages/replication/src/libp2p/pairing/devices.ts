@@ -6,6 +6,7 @@ import type { Link, PeerId } from "../../transport.ts";
 import type { AdmittingTransport, Attachment, PeerAddresses } from "../admission-types.ts";
 import { type AdmissionRecord, EMPTY_ADMISSION, type PairedDevice, parseAdmission } from "./admission-record.ts";
 import { AdmissionStore } from "./admission-store.ts";
+import { removalsAfter } from "./entry.ts";
 import { encodeGreeting } from "./greeting.ts";
 import { Handshake } from "./handshake.ts";
 import { createSigningKey } from "./vouchers.ts";
@@ -46,8 +47,6 @@ export class Devices implements Attachment {
     const onReturned = (peer: PeerId): void =>
       transport.notice("MEMBERS_CHANGED", `the removed device ${peer} was paired again on another device`);
     this.store = new AdmissionStore(record, write, {
-      takesIntroductions: true,
-      isNewcomer: false,
       onExpelled,
       onReturned,
     });
@@ -122,7 +121,13 @@ export class Devices implements Attachment {
       timer = setTimeout(resolve, isLinked ? LEAVE_MS_MAX : 0, false);
       stopListening = onAbort(this.signal, () => resolve(false));
       roll.onLeft = () => resolve(true);
-      roll.own &&= { ...roll.own, isRemoved: true, isBanned: true, keeps: undefined };
+      roll.own &&= {
+        ...roll.own,
+        isRemoved: true,
+        isBanned: true,
+        keeps: undefined,
+        removals: removalsAfter(roll.own),
+      };
       roll.decided();
     });
     clearTimeout(timer);

@@ -1,5 +1,5 @@
 // An entry of the roll with all its fields: its JSON form, and the merge of two entries about one peer.
-import { encodeJson } from "../../bytes.ts";
+import { bytesToHex, encodeJson, randomBytes } from "../../bytes.ts";
 import type { RollEntry } from "../admission-types.ts";
 
 /** Releases up to 0.2.0 pass on only the fields of `RollEntry`. */
@@ -14,13 +14,15 @@ export interface Entry extends RollEntry {
   readonly vouchers?: readonly string[] | undefined;
   /** The ids of the invites that the peer made as a member. They do not undo its removal. */
   readonly invites?: readonly string[] | undefined;
+  /** The ids of the peer's removals so far. An admission undoes only those that it lists. */
+  readonly removals?: readonly string[] | undefined;
 }
 
 /** Of labels, and of names of members. */
 export const NAME_LENGTH_MAX = 100;
 /** These limits keep one entry below `PART_BYTES_MAX`. */
 const VOUCHERS_MAX = 200;
-const KEEPS_MAX = 2100;
+const KEEPS_MAX = 2050;
 const PART_BYTES_MAX = 220_000;
 const PEER_ID = /^[1-9A-HJ-NP-Za-km-z]{40,70}$/;
 const KEY_OR_VOUCHER = /^[\w .-]{1,310}$/;
@@ -32,6 +34,11 @@ export function isPeerId(text: string): boolean {
 /** The least `at` that overrules an entry. A stored record with an unsafe integer would be rejected. */
 export function after(known: RollEntry | undefined): number {
   return Math.min((known?.at ?? 0) + 1, Number.MAX_SAFE_INTEGER);
+}
+
+/** The `removals` of a new removal. */
+export function removalsAfter(known?: Entry): string[] | undefined {
+  return union(known?.removals, [bytesToHex(randomBytes(6))]);
 }
 
 /** Truncates a label, and replaces lone surrogates, which the binary form cannot hold. */
@@ -49,13 +56,17 @@ export function compare(one: RollEntry, other: RollEntry): number {
 export function merge<Stored extends Entry>(known: Stored | undefined, told: Stored): Stored {
   if (known === undefined) return told;
   const order = compare(told, known);
+  const [high, low] = order > 0 ? [told, known] : [known, told];
+  // The admission has missed this removal, whose `at` is lower only because of a clock.
+  const isMissed =
+    low.isRemoved && !high.isRemoved && low.removals?.some((id) => high.removals?.includes(id) === false);
+  const winner = isMissed ? { ...low, at: after(high) } : high;
+  const same = order === 0 ? told : winner;
+  const { inviter = same.inviter, keeps = same.keeps, key = same.key } = winner;
   const vouchers = union(known.vouchers, told.vouchers);
-  if (order > 0)
-    return { ...told, vouchers, invites: told.isRemoved ? union(known.invites, told.invites) : told.invites };
-  const same = order === 0 ? told : known;
-  const { inviter = same.inviter, keeps = same.keeps, key = same.key } = known;
-  const invites = union(known.invites, same.invites);
-  const merged = { ...known, label: known.label || same.label, inviter, keeps, key, vouchers, invites };
+  const removals = union(known.removals, told.removals);
+  const invites = order === 0 || winner.isRemoved ? union(known.invites, told.invites) : winner.invites;
+  const merged = { ...winner, label: winner.label || same.label, inviter, keeps, key, vouchers, invites, removals };
   return JSON.stringify(merged) === JSON.stringify(known) ? known : merged;
 }
 
@@ -65,9 +76,10 @@ function union(known: readonly string[] = [], told: readonly string[] = []): str
 }
 
 /** Drops local and unknown fields. */
-function shared({ peer, at, isRemoved, isBanned, label, inviter, keeps, key, vouchers, invites }: Entry): Entry {
+function shared(entry: Entry): Entry {
+  const { peer, at, isRemoved, isBanned, label, inviter, keeps, key, vouchers, invites, removals } = entry;
   const ban = isRemoved && isBanned === true && { isBanned };
-  return { peer, at, isRemoved, ...ban, label: labelOf(label), inviter, keeps, key, vouchers, invites };
+  return { peer, at, isRemoved, ...ban, label: labelOf(label), inviter, keeps, key, vouchers, invites, removals };
 }
 
 /** Splits entries, in their order, into lists whose JSON fits into a message. */
@@ -87,7 +99,7 @@ export function parseEntries(json: unknown): Entry[] {
       typeof isRemoved === "boolean" &&
       areTexts([peer, inviter], 2, PEER_ID) &&
       areTexts(keeps, KEEPS_MAX, PEER_ID) &&
-      areTexts(invites, VOUCHERS_MAX, /^\w{12}$/) &&
+      [invites, entry.removals ?? []].every((ids) => areTexts(ids, VOUCHERS_MAX, /^\w{12}$/)) &&
       areTexts([key], 1, KEY_OR_VOUCHER) &&
       areTexts(vouchers, VOUCHERS_MAX, KEY_OR_VOUCHER);
     if (!isWhole) throw new TypeError("a malformed entry");

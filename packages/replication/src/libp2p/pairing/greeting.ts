@@ -7,16 +7,21 @@ export interface Greeting {
   /** The sender's roll. The rest of a very long one follows on the link. */
   readonly roll: readonly Entry[];
   /** From the host: the joiner must discard its roll and present the invite again. From the joiner: it has done so. */
-  readonly reset: boolean;
+  readonly reset?: boolean;
+  /** From a joiner that has removed the host: it wants `made` and `now` first, and presents the invite again. */
+  readonly asks?: boolean;
+  /** When the invite was made, and the present time, by the host's clock. */
+  readonly made?: number | undefined;
+  readonly now?: number;
 }
 
-export function encodeGreeting(roll: AdmissionRoll, to: string, reset = false): Uint8Array {
+export function encodeGreeting(roll: AdmissionRoll, to: string, more?: Omit<Greeting, "roll">): Uint8Array {
   const entries = new Set([roll.own, roll.get(to), ...roll.entries()]);
-  return encodeJson({ roll: toParts([...entries].filter((entry) => entry !== undefined))[0], reset });
+  return encodeJson({ roll: toParts([...entries].filter((entry) => entry !== undefined))[0], ...more });
 }
 
 /** Throws for a malformed greeting. */
 export function decodeGreeting(bytes: Uint8Array): Greeting {
-  const { roll, reset } = decodeJson(bytes) as Record<string, unknown>;
-  return { roll: parseEntries(roll), reset: reset === true };
+  const told = decodeJson(bytes) as Greeting;
+  return { ...told, roll: parseEntries(told.roll) };
 }

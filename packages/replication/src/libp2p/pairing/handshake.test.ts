@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { encodeJson } from "../../bytes.ts";
+import { type Entry, removalsAfter } from "./entry.ts";
 import { encodeGreeting } from "./greeting.ts";
 import { takeVouched } from "./vouchers.ts";
 import { World } from "./world.test-support.ts";
@@ -18,6 +19,7 @@ test.for([
   ["joins", 0],
   ["joins", 1],
   ["invites", 0],
+  ["invites", 1],
 ] as const)("a removed device that %s brings no decisions if answer %i is lost", async ([role, answersLeft]) => {
   const { world, laptop, phone, tablet, all } = await three();
   await world.remove(laptop, phone);
@@ -153,18 +155,50 @@ test.for(["G+F G+E E-F E+F G+D G-D F=G D+F D=B", "E+D F+E F-D D+F F=B F-D D+F", 
   },
 );
 
-test("a device whose clock is behind reports that a pairing which it had missed overrules its removal", async () => {
-  const { world, laptop, phone, tablet } = await three();
+test.for([
+  ["behind", 1.8e12, 0],
+  ["behind, like the other's", 0, 0],
+  ["ahead", 0, 1.8e12],
+] as const)("a pairing does not undo a removal that it missed, by a clock that is %s", async ([, first, second]) => {
+  const { world, laptop, phone, tablet, all } = await three();
+  onTestFinished(() => void vi.useRealTimers());
+  vi.setSystemTime(first);
   await world.remove(laptop, phone);
   await world.pair(laptop, phone);
-  vi.setSystemTime(0);
-  onTestFinished(() => void vi.useRealTimers());
+  vi.setSystemTime(second);
   await world.remove(tablet, phone);
+  for (const peer of all) await world.restart(peer);
+  // One frame in one direction must do, because a write may follow it.
+  world.roll(laptop).takeEntries(tablet, world.roll(tablet).entries());
+  expect(world.view(laptop)).toEqual([laptop, tablet]);
   await world.settle();
-  expect(world.notices.slice(1)).toEqual([`the removed device ${phone} was paired again on another device`]);
+  expect(world.view(tablet)).toEqual([laptop, tablet]);
+  await world.pair(tablet, phone);
+  await world.settle();
+  expect(all.map((peer) => world.view(peer))).toEqual([all, all, all]);
+});
+
+test("a slow clock's removal holds against a device that has left and returned", async () => {
+  const { world, laptop, phone, tablet } = await three();
+  onTestFinished(() => void vi.useRealTimers());
+  vi.setSystemTime(0);
+  const left = { ...(world.roll(phone).own as Entry), isRemoved: true, removals: removalsAfter() };
+  world.roll(laptop).takeEntries(phone, [left]);
+  await world.pair(laptop, phone);
   await world.remove(tablet, phone);
   await world.settle();
   expect(world.view(laptop)).toEqual([laptop, tablet]);
+});
+
+test("a removal that a pairing has undone stays undone, however many follow", async () => {
+  const { world, laptop, phone, tablet, all } = await three();
+  await world.remove(tablet, phone);
+  await world.meet(tablet, laptop);
+  await world.pair(laptop, phone);
+  await world.remove(laptop, phone);
+  await world.pair(phone, laptop);
+  await world.settle();
+  expect(all.map((peer) => world.view(peer))).toEqual([all, all, all]);
 });
 
 test.for(["laptop", "tablet"] as const)("an earlier code of the %s admits all but a removed device", async (name) => {
@@ -203,4 +237,30 @@ test("a code that a device issued before its removal does not readmit it", async
   await world.remove(laptop, phone);
   await expect(world.pair(phone, laptop, code)).rejects.toThrow("has been removed");
   expect(world.view(laptop)).toEqual([laptop, tablet]);
+});
+
+test.for([0, -3e10, 3e10])("nor does one that it never announced, with its clock %i ms ahead", async (aheadMs) => {
+  const { world, laptop, phone, tablet, all } = await three();
+  onTestFinished(() => void vi.useRealTimers());
+  vi.setSystemTime(1.8e12);
+  const onPhone = async <Result>(call: () => Promise<Result>): Promise<Result> => {
+    vi.setSystemTime(Date.now() + aheadMs);
+    return await call().finally(() => vi.setSystemTime(Date.now() - aheadMs));
+  };
+  const { handshake } = world.at(phone);
+  const answer = handshake.answer.bind(handshake);
+  handshake.answer = (...given) => onPhone(() => answer(...given));
+  const earlier = await onPhone(() => world.invite(phone));
+  vi.setSystemTime(Date.now() + 1);
+  await world.remove(laptop, phone);
+  await world.settle([laptop, tablet]);
+  const later = await onPhone(() => world.invite(phone));
+  vi.setSystemTime(Date.now() + 60_000);
+  await world.restart(laptop);
+  for (const joiner of [laptop, tablet])
+    await expect(world.pair(phone, joiner, earlier)).rejects.toThrow("has been removed");
+  expect([world.view(laptop), world.view(phone), world.notices]).toEqual([[laptop, tablet], all, []]);
+  await world.pair(phone, laptop, later);
+  await world.settle();
+  expect(all.map((peer) => world.view(peer))).toEqual([all, all, all]);
 });

@@ -17,6 +17,17 @@ function removed(host: PeerId): ReplicationError {
   return new ReplicationError("NOT_ADMITTED", `${host} has been removed; ask it for a new code`);
 }
 
+/**
+ * Whether an invite that its maker never announced is older than that device's removal. Each side measures an age with its
+ * own clock, so the two need not agree. A removal in the future has no age.
+ */
+function isEarlier({ made = 0, now = 0 }: Greeting, askedAt: number, removedAt: number): boolean {
+  const ours = Date.now();
+  // Where the clocks agree, the delay of the answer must not make the invite seem younger.
+  const madeAt = now >= askedAt && now <= ours ? made : made + ours - now;
+  return made > now || (madeAt < removedAt && removedAt <= ours);
+}
+
 export class Handshake {
   readonly #store: AdmissionStore;
   readonly #transport: AdmittingTransport;
@@ -32,26 +43,32 @@ export class Handshake {
     const { roll } = this.#store;
     this.signingKey = key;
     // `keeps` is for the devices that hear of the return without having heard of the removal.
-    const details = { key: publicKeyOf(key), keeps: removal?.keeps, inviter };
+    const details = { key: publicKeyOf(key), keeps: removal?.keeps, removals: removal?.removals, inviter };
     roll.own = { peer: roll.self, at: after(removal), isRemoved: false, label: "", ...details };
   }
 
   /** The joiner's side. */
   async join(host: PeerId, invitation: Invitation, signal: AbortSignal): Promise<void> {
     const store = this.#store;
-    const greet = async (reset: boolean): Promise<Greeting | undefined> => {
+    const greet = async (more?: Omit<Greeting, "roll">): Promise<Greeting | undefined> => {
       // A transport written for release 0.2.0 can only present the invite.
       if (this.#transport.greet === undefined) await this.#transport.present(invitation, signal);
-      const answer = await this.#transport.greet?.(invitation, encodeGreeting(store.roll, host, reset), signal);
+      const answer = await this.#transport.greet?.(invitation, encodeGreeting(store.roll, host, more), signal);
       return answer && decodeGreeting(answer);
     };
     const wasRemoved = store.roll.isRemoved(host);
-    if (wasRemoved && store.roll.get(host)?.invites?.includes(inviteIdOf(invitation.invite))) throw removed(host);
-    let told = await greet(false);
+    const { invites, since = 0 } = store.roll.get(host) ?? {};
+    if (wasRemoved && invites?.includes(inviteIdOf(invitation.invite))) throw removed(host);
+    const askedAt = Date.now();
+    let told = await greet({ asks: wasRemoved });
+    if (told?.made !== undefined) {
+      if (isEarlier(told, askedAt, since)) throw removed(host);
+      told = await greet();
+    }
     if (told?.reset === true) {
       this.#startOver(host, told, await createSigningKey());
       await store.save();
-      told = await greet(true);
+      told = await greet({ reset: true });
     }
     // The host has not discarded its roll for a removal that arrived meanwhile.
     if (!wasRemoved && store.roll.isRemoved(host)) throw removed(host);
@@ -68,6 +85,8 @@ export class Handshake {
       await takeVouched(roll, peer, told.roll);
       return roll.admits(peer) ? encodeGreeting(roll, peer) : undefined;
     }
+    const date = store.date(peer, code, told);
+    if (date !== undefined) return date;
     const removal = this.#removalIn(told);
     if (removal !== undefined) {
       const key = await createSigningKey();
@@ -77,7 +96,7 @@ export class Handshake {
         if (roll.own?.at !== after(removal)) return undefined;
       } else if (roll.get(peer)?.isRemoved !== true || isAlone) this.#startOver(peer, told, key, code);
     }
-    if (store.mustReset(peer, code, told)) return encodeGreeting(roll, peer, true);
+    if (store.mustReset(peer, code, told)) return encodeGreeting(roll, peer, { reset: true });
     if (!(await store.redeem(peer, code))) return undefined;
     await this.#finish(peer, told.roll);
     return encodeGreeting(roll, peer);

@@ -42,6 +42,41 @@ test("linked devices agree, whatever any of them did", async () => {
   await fc.assert(property, RUNS);
 });
 
+test("a removal holds unless a later pairing knew of it", async () => {
+  const property = fc.asyncProperty(
+    histories("remove", "remove", "pair", "pair", "meet", "restart"),
+    async (history) => {
+      const world = new World();
+      const [phone, ...members] = [await world.add(), await world.add(), await world.add(), await world.add()];
+      for (const member of members) await world.pair(phone, member);
+      await world.settle();
+      const heard = new Map(members.map((member) => [member, new Set<number>()]));
+      const open = new Set<number>();
+      for (const [step, { kind, x, y, clock }] of history.entries()) {
+        vi.setSystemTime(clock);
+        const [one, other] = [pick(members, x), pick(members, y)];
+        const known = heard.get(one) as Set<number>;
+        if (kind === "restart") await world.restart(one);
+        else if (kind === "meet" && one !== other) {
+          await world.meet(one, other);
+          for (const removal of heard.get(other) ?? []) known.add(removal);
+          heard.set(other, new Set(known));
+        } else if (kind === "remove" && world.roll(one).admits(phone)) {
+          await world.remove(one, phone);
+          for (const set of [known, open]) set.add(step);
+        } else if (kind === "pair" && world.roll(one).isRemoved(phone)) {
+          await world.pair(one, phone);
+          for (const removal of known) open.delete(removal);
+        }
+      }
+      await world.settle();
+      if (open.size > 0) for (const member of members) expect(world.view(member)).toEqual(members);
+      for (const member of members) expect(world.view(member)).toEqual(world.view(pick(members, 0)));
+    },
+  );
+  await fc.assert(property, RUNS);
+});
+
 test("the members are those that the owner paired and did not remove", async () => {
   const steps = histories("add", "add", "meet", "meet", "meet", "lose", "stranger", "sneak", "return", "restart");
   const property = fc.asyncProperty(steps, async (history) => {

@@ -132,7 +132,7 @@ export class DevicePairing implements Pairing {
       const advice = transport.isLent
         ? "its libp2p node must listen or have a relay"
         : "give its transport `relays` or `listen`";
-      throw invalid(`this node has no address for another device to dial; ${advice}`);
+      throw invalid(`this node has no address to dial; ${advice}`);
     }
     const expiresAt = Date.now() + expiresInSeconds * 1000;
     const { code } = await store.invite(label, expiresAt);
@@ -235,6 +235,6 @@ function checkUsable({ expiresAt, networkKey }: Invite, host: PeerId, transport:
   }
   if (networkKey !== undefined && !transport.isLent && swarmKey(parseNetworkKey(networkKey)) !== transport.networkKey) {
     const advice = "create the transport with `networkKey: parseInvite(code).networkKey`";
-    throw invalid(`the invite is for a network whose key this node does not have; ${advice}`);
+    throw invalid(`this node lacks the network key of the invite; ${advice}`);
   }
 }

@@ -1,14 +1,15 @@
 import { expect, test } from "vitest";
 import type { RollEntry } from "../admission-types.ts";
+import { DaemonRoll } from "./daemon-roll.ts";
 import { parseEntries, toParts } from "./entry.ts";
-import { AdmissionRoll, type StoredEntry, type Trust } from "./roll.ts";
+import type { AdmissionRoll, StoredEntry, Trust } from "./roll.ts";
 
 const HOST = `12D3KooW${"H".repeat(44)}`;
 const ANN = `12D3KooW${"A".repeat(44)}`;
 const BOB = `12D3KooW${"B".repeat(44)}`;
 
 function roll(trust: Partial<Trust> = {}, entries: readonly StoredEntry[] = []): AdmissionRoll {
-  return new AdmissionRoll(entries, { takesIntroductions: true, isNewcomer: false, ...trust }, async () => {});
+  return new DaemonRoll(entries, { takesIntroductions: true, isNewcomer: false, ...trust }, async () => {});
 }
 
 function entry(peer: string, at: number, isRemoved = false): RollEntry {

@@ -1,22 +1,16 @@
 import { decodeJson, encodeJson } from "../../bytes.ts";
 import type { Introductions, Roll, RollEntry } from "../admission-types.ts";
-import { type Entry, after, compare, isPeerId, labelOf, merge, parseEntries, toParts } from "./entry.ts";
+import { type Entry, after, compare, isPeerId, labelOf, merge, parseEntries, removalsAfter, toParts } from "./entry.ts";
 
 /** A decision, and which member told of it; undefined for one that was made here. */
 export interface StoredEntry extends Entry {
   readonly by?: string;
   /** The member that first told of the peer. Unlike `by` and `inviter`, later decisions do not change it. */
   readonly via?: string | undefined;
-  /** When this node took the decision, for display. Absent in records of releases up to 0.2.0, where `at` is a time. */
+  /** When this node took the decision, by its own clock. Absent in records of releases up to 0.2.0, where `at` is a time. */
   readonly since?: number;
   /** It ended a ban on a node that takes no introductions, and admits nobody there. */
   readonly isUnheeded?: true;
-}
-
-/** What is told and heard along with the roll: the members' reports. */
-export interface Reporter {
-  reports(): Uint8Array;
-  hear(by: string, told: Introductions): void;
 }
 
 /** Entries taken from members, beside those made here. */
@@ -26,15 +20,15 @@ const NAMED_MAX = 1000;
 
 /** Which members a node believes. */
 export interface Trust {
-  /** Whether members may introduce others; else it is only remembered who was introduced. Bans count either way. */
-  readonly takesIntroductions: boolean;
+  /** Whether members may introduce others to a daemon; else it only remembers who was introduced. Bans count either way. */
+  readonly takesIntroductions?: boolean;
   /** Whether this node came by an invite: then it admits whom its members are linked with, for it knows nobody else. */
-  readonly isNewcomer: boolean;
+  readonly isNewcomer?: boolean;
   /** Told of each decision of another node that counts here from now on. */
   readonly onTold?: (entry: StoredEntry) => void;
   /** Told of each peer that this node removes because it entered through a removed one. */
   readonly onExpelled?: (peer: string, through: string) => void;
-  /** Told when another node's pairing overrules a removal made here. With a wrong clock, that pairing can be the earlier one. */
+  /** Told when another node's pairing undoes a removal made here. */
   readonly onReturned?: (peer: string) => void;
 }
 
@@ -51,21 +45,16 @@ export class AdmissionRoll implements Roll {
   onLeft: (() => void) | undefined;
   /** The peers of a discarded roll. They are refused until they have an entry again, and no member is told. */
   readonly discarded: Set<string> = new Set();
-  #trust: Trust;
+  declare trust: Trust;
   readonly #entries = new Map<string, StoredEntry>();
   readonly #named = new Map<string, string>();
-  /** Introduced to a node that takes no introductions, and by whom. */
-  readonly #unheeded = new Map<string, string>();
   readonly #watchers = new Set<() => void>();
   readonly #save: () => Promise<void>;
-  #reporter: Reporter | undefined;
-  /** What was told while the node was starting: it is told again only when it changes. */
-  readonly #early = new Map<string, Introductions>();
 
   /** @param save stores the entries; what was heard of counts once it is done */
   constructor(entries: readonly StoredEntry[], trust: Trust, save: () => Promise<void>) {
     for (const entry of entries) this.#entries.set(entry.peer, entry);
-    this.#trust = trust;
+    this.trust = trust;
     this.#save = save;
   }
 
@@ -104,25 +93,8 @@ export class AdmissionRoll implements Roll {
     this.takeDecisions(by, [{ peer, at: 1, isRemoved: false, label: "" }]);
   }
 
-  get takesIntroductions(): boolean {
-    return this.#trust.takesIntroductions;
-  }
-
-  /** This node has used an invite while it runs. */
-  becomeNewcomer(): void {
-    this.#trust = { ...this.#trust, isNewcomer: true };
-  }
-
-  /** Returns how to detach it. */
-  attach(reporter: Reporter): () => void {
-    this.#reporter = reporter;
-    for (const [by, told] of this.#early) reporter.hear(by, told);
-    this.#early.clear();
-    return () => (this.#reporter = undefined);
-  }
-
   reports(): Uint8Array {
-    return this.#reporter?.reports() ?? new Uint8Array(0);
+    return new Uint8Array(0);
   }
 
   entries(): readonly StoredEntry[] {
@@ -132,18 +104,19 @@ export class AdmissionRoll implements Roll {
   /** Decides here; takes effect at once. Returns what takes it back, should it not be stored. */
   decide(peer: string, isRemoved: boolean, label: string, isBanned = false): () => void {
     const known = this.get(peer);
-    const entry = { peer, at: after(known), isRemoved, label: labelOf(label), vouchers: known?.vouchers };
+    const { inviter, key, invites, vouchers, removals } = known ?? {};
+    const entry = { peer, at: after(known), isRemoved, label: labelOf(label), vouchers, removals, since: Date.now() };
     if (isRemoved) {
       // Only a device knows all members: those of a daemon may be in its settings.
       const keeps = this.own && [this.self, ...this.members().filter((other) => other !== peer)];
       // The time lets it overrule the admissions of older nodes that have not arrived yet.
-      const at = Math.max(Date.now(), entry.at);
-      const { inviter, key, invites } = known ?? {};
-      this.#entries.set(peer, { ...entry, at, ...(isBanned && { isBanned }), inviter, key, keeps, invites });
+      const at = Math.max(entry.since, entry.at);
+      const details = { inviter, key, keeps, invites, removals: removalsAfter(known) };
+      this.#entries.set(peer, { ...entry, at, ...(isBanned && { isBanned }), ...details });
     } else if (known?.isRemoved === false) {
       const { isUnheeded: _, by: _by, ...rest } = known;
       this.#entries.set(peer, { ...rest, label: entry.label || known.label });
-    } else this.#entries.set(peer, { ...entry, inviter: this.self || undefined, since: Date.now() });
+    } else this.#entries.set(peer, { ...entry, inviter: this.self || undefined });
     return () => {
       if (known === undefined) this.#entries.delete(peer);
       else this.#entries.set(peer, known);
@@ -160,12 +133,10 @@ export class AdmissionRoll implements Roll {
     // It may have been removed while its message was being read.
     if (this.isBanned(by)) return;
     // A node that an operator has added knows as few as one that came by an invite.
-    if (this.takesIntroductions && (this.#trust.isNewcomer || own?.isRemoved === false)) {
+    if (this.trust.isNewcomer || own?.isRemoved === false) {
       for (const peer of members) if (isPeerId(peer)) remember(this.#named, peer, by);
     }
     this.takeDecisions(by, roll);
-    if (this.#reporter === undefined) this.#early.set(by, told);
-    else this.#reporter.hear(by, told);
   }
 
   encodeDetails(entries: readonly RollEntry[]): Uint8Array[] {
@@ -199,22 +170,13 @@ export class AdmissionRoll implements Roll {
 
   takeDecisions(by: string, roll: readonly Entry[]): void {
     if (this.isBanned(by)) return;
-    if (this.takesIntroductions) return this.#take(by, roll);
-    for (const { peer, isRemoved } of roll) if (!isRemoved) remember(this.#unheeded, peer, by);
-    this.#take(
-      by,
-      roll.filter(({ peer, isBanned }) => isBanned === true || this.isBanned(peer)),
-    );
-  }
-
-  #take(by: string, roll: readonly Entry[]): void {
     const isNews = (told: Entry): boolean => merge(this.get(told.peer), told) !== this.get(told.peer);
     let news = roll.filter((told) => isPeerId(told.peer) && told.peer !== this.self && isNews(told));
     if (news.length === 0) return;
     // Before the merge: what arrives together with a removal did not come from the removed device.
     for (const told of news) {
       const known = this.get(told.peer);
-      const order = known === undefined ? 1 : compare(told, known);
+      const order = known === undefined ? 1 : compare(merge(known, told), known) || compare(told, known);
       if (order > 0 || (order === 0 && told.isRemoved && known?.keeps === undefined)) this.#expel(told, true);
       if (!this.isBanned(by)) continue;
       news = [told];
@@ -229,14 +191,13 @@ export class AdmissionRoll implements Roll {
   }
 
   #merge(by: string, told: Entry): void {
-    const { peer, isRemoved, label } = told;
+    const { peer, label } = told;
     const known = this.get(peer);
     if (known === undefined && this.#entries.size >= ENTRIES_MAX) return;
-    const isUnheeded = !isRemoved && !this.takesIntroductions;
-    const local = { by: peer === by ? (known?.by ?? by) : by, since: Date.now(), ...(isUnheeded && { isUnheeded }) };
+    const local = { by: peer === by ? (known?.by ?? by) : by, since: Date.now() };
     const entry = merge(known, { ...told, label: labelOf(label), ...local, via: known?.via ?? by });
     this.#entries.set(peer, entry);
-    if (known === undefined || compare(told, known) > 0) this.#trust.onTold?.(entry);
+    if (known === undefined || compare(entry, known) > 0) this.trust.onTold?.(entry);
   }
 
   /** What a removed device and its guests have decided may arrive long after the removal, and overrule its entry. */
@@ -250,7 +211,7 @@ export class AdmissionRoll implements Roll {
     // A return names the remover that it answers. The next removal always counts, so that two cannot overrule each other forever.
     const follows = now.at <= after(removal) && (now.isRemoved || (now.keeps ?? keeps)[0] === keeps[0]);
     if (!follows && !this.#descends(maker, peer, keeps)) this.#entries.set(peer, { ...removal, at: after(now) });
-    else if (hasReturned) return now.isRemoved || removal.by ? undefined : this.#trust.onReturned?.(peer);
+    else if (hasReturned) return now.isRemoved || removal.by ? undefined : this.trust.onReturned?.(peer);
     this.#expel(removal, false);
   }
 
@@ -274,7 +235,7 @@ export class AdmissionRoll implements Roll {
         if (by !== through || kept.has(peer) || this.#entries.has(peer)) continue;
         // No ban: the settings of a daemon may name it.
         this.#entries.set(peer, { peer, at: 1, isRemoved: true, label: "", inviter: by });
-        this.#trust.onExpelled?.(peer, through);
+        this.trust.onExpelled?.(peer, through);
       }
       for (const entry of this.#entries.values()) {
         const { peer, inviter, by, via, isRemoved } = entry;
@@ -283,14 +244,15 @@ export class AdmissionRoll implements Roll {
         suspects.add(peer);
         // A guest's removal of another is replaced, or that guest could undo it.
         if (isRemoved && (!isNew || kept.has(entry.keeps?.[0] ?? this.self))) continue;
-        this.#entries.set(peer, { ...entry, at: after(entry), isRemoved: true, isBanned: true, keeps, via: undefined });
-        if (!isRemoved) this.#trust.onExpelled?.(peer, through);
+        const details = { keeps, via: undefined, since: Date.now() };
+        this.#entries.set(peer, { ...entry, at: after(entry), isRemoved: true, isBanned: true, ...details });
+        if (!isRemoved) this.trust.onExpelled?.(peer, through);
       }
     }
   }
 
-  introducerOf(peer: string): string | undefined {
-    return this.#unheeded.get(peer);
+  introducerOf(_peer: string): string | undefined {
+    return undefined;
   }
 
   onChange(fn: () => void): () => void {
@@ -299,6 +261,6 @@ export class AdmissionRoll implements Roll {
   }
 }
 
-function remember(names: Map<string, string>, peer: string, by: string): void {
+export function remember(names: Map<string, string>, peer: string, by: string): void {
   if (names.size < NAMED_MAX && !names.has(peer)) names.set(peer, by);
 }

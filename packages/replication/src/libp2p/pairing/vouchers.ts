@@ -3,7 +3,7 @@
  * the admitted device's public key as the `x.y` of its JWK, and the inviter's ECDSA P-256 signature of these three in hexadecimal.
  */
 import { bytesToHex, hexToBytes, utf8ToBytes } from "../../bytes.ts";
-import type { Entry } from "./entry.ts";
+import { type Entry, merge } from "./entry.ts";
 import type { AdmissionRoll } from "./roll.ts";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
@@ -46,21 +46,23 @@ async function isSigned(text: string, signature: string, key: string): Promise<b
  * stranger. Each admission in the chain must overrule what is known, so a removed device can neither use nor sign one.
  */
 export async function takeVouched(roll: AdmissionRoll, stranger: string, told: readonly Entry[]): Promise<void> {
-  const signed = new Map(told.map(({ peer, vouchers }) => [peer, vouchers]));
-  const isCurrent = ({ peer, at, key }: Entry): boolean => {
+  const shown = new Map(told.map((entry) => [entry.peer, entry]));
+  const isCurrent = (entry: Entry): boolean => {
+    const { peer, at, key } = entry;
     const known = roll.get(peer);
     // This device has no entry, and may have had another key.
     if (known === undefined) return peer !== roll.self;
-    return at > known.at || (at === known.at && !known.isRemoved && (known.key ?? key) === key);
+    return !merge(known, entry).isRemoved && (at > known.at || (at === known.at && (known.key ?? key) === key));
   };
   const chains = roll.entries().map((root) => ({ root: root.peer, signer: root as Entry, before: [] as Entry[] }));
   const reached = new Set(roll.entries().map(({ peer, key }) => peer + key));
   let checks = 0;
   for (const { root, signer, before } of chains) {
     if (signer.isRemoved || signer.key === undefined) continue;
-    for (const voucher of signed.get(signer.peer) ?? []) {
+    for (const voucher of shown.get(signer.peer)?.vouchers ?? []) {
       const [peer = "", at, key, signature = ""] = voucher.split(" ");
-      const entry = { peer, at: Number(at), isRemoved: false, label: "", inviter: signer.peer, key };
+      const removals = shown.get(peer)?.removals;
+      const entry = { peer, at: Number(at), isRemoved: false, label: "", inviter: signer.peer, key, removals };
       if (reached.has(peer + key) || !Number.isSafeInteger(entry.at) || entry.at < 1 || !isCurrent(entry)) continue;
       if (++checks > CHECKS_MAX) return;
       if (!(await isSigned(`${peer} ${at} ${key}`, signature, signer.key).catch(() => false))) continue;
