@@ -17,6 +17,7 @@ export type { FeedSink } from "./node/feed.ts";
 export { forgetFeed } from "#fleet";
 export { checkFunction } from "./error.ts";
 export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";
+export { TabKeys, type TabKeysEnvironment } from "./keys/tab-keys.ts";
 export { KeyStore } from "./keys/key-store.ts";
 export { resealGroups } from "./keys/reseal.ts";
 export { hasUnconfirmed, sharedPresence, unchangedWrite } from "./replica/open-write.ts";

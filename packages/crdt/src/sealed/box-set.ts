@@ -5,10 +5,10 @@
  * order, the uint step from the previous sequence number (from 0 for the first), the uint time, and the box as bytes.
  */
 import type { Actor } from "../actor.ts";
-import { Reader, Writer, malformed } from "../codec.ts";
+import { Reader, Writer } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import { SEQ_MAX, type VersionVector } from "../vector.ts";
-import { type Box, CIPHER_BYTES, type Checkpoint, isCheckpoint, readBox, replaces } from "./box.ts";
+import { type Box, CIPHER_BYTES, type Checkpoint, damaged, isCheckpoint, readBox, replaces } from "./box.ts";
 
 const VERSION = 1;
 
@@ -65,11 +65,11 @@ export function decodeBoxes(body: Uint8Array): Box[] {
   const boxes: Box[] = [];
   for (let actors = reader.count(CIPHER_BYTES), last = ""; actors > 0; actors--) {
     const actor = reader.actor();
-    if (actor <= last) throw malformed("the actors of an encrypted state are out of order");
+    if (actor <= last) throw damaged();
     last = actor;
     for (let count = reader.count(CIPHER_BYTES), seq = 0; count > 0; count--) {
       const step = reader.uintMax(SEQ_MAX - seq, "a sequence number");
-      if (step === 0) throw malformed("an encrypted state repeats a write");
+      if (step === 0) throw damaged();
       seq += step;
       boxes.push(readBox({ actor, seq, time: reader.uint() }, reader.bytes()));
     }

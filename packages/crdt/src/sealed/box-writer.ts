@@ -12,6 +12,8 @@ import type { Opened } from "./opened.ts";
 export const TAIL_BYTES_MIN: number = 32 * 1024;
 /** Half of what a server accepts from a client by default. It also bounds the time that a write takes. */
 const CHECKPOINT_BYTES_MAX = 4 * 1024 * 1024;
+const LOCKED = "some writes cannot be decrypted, and are kept but not shown; add their key";
+const DISPUTED = "another device has the keys in the opposite order; put the newest key first, and reseal";
 const NOTHING = new Uint8Array(0);
 
 /** The inner type writes into a buffer, never into the engine's delta. Without a call of `settle`, nothing is sent. */
@@ -28,10 +30,10 @@ export class BoxWriter {
   isResealing = false;
   tailBytesMin: number = TAIL_BYTES_MIN;
   /** Why the last checkpoint that was due was not made. */
-  obstacle: string | undefined;
+  declare obstacle: string | undefined;
   /** The inner delta of the last box, if that was too large to be sent. */
-  oversize: Uint8Array | undefined;
-  watcher: DocumentWatcher | undefined;
+  declare oversize: Uint8Array | undefined;
+  declare watcher: DocumentWatcher | undefined;
   readonly #opened: Opened;
   /** From 1.25 to 1.5, so that writers who work together rarely make checkpoints at the same time. */
   #patience: number | undefined;
@@ -39,7 +41,7 @@ export class BoxWriter {
   #retryAtBytes = 0;
   /** The transaction, and so the tick, of the last checkpoint. */
   #checkpointIn: Transaction | undefined;
-  #hasReportedLocked = false;
+  readonly #reported = new Set<string>();
 
   constructor(opened: Opened) {
     this.#opened = opened;
@@ -63,7 +65,8 @@ export class BoxWriter {
   /** Emits one box with what the inner type has written, if anything. */
   settle(outer: Transaction, bytesMax: number): void {
     const { type, state } = this.#opened;
-    this.#reportLocked();
+    if (this.#opened.isDisputed) this.#report(DISPUTED);
+    if (this.#opened.locked > 0) this.#report(LOCKED);
     if (this.delta.length === 0) {
       this.time = outer.time;
       if (!this.isQuiet) type.settle?.(state, this.within(outer));
@@ -75,20 +78,21 @@ export class BoxWriter {
     if (this.delta.length > 0 || body !== undefined) this.emit(outer, body);
   }
 
-  #reportLocked(): void {
-    if (this.#hasReportedLocked || this.watcher?.notice === undefined || this.#opened.locked === 0) return;
-    this.#hasReportedLocked = true;
-    const cause = "their key is missing or wrong, or they are damaged";
-    this.watcher.notice("NO_KEY", `some writes cannot be decrypted, and are kept but not shown: ${cause}`);
+  #report(message: string): void {
+    if (this.watcher?.notice === undefined || this.#reported.has(message)) return;
+    this.#reported.add(message);
+    this.watcher.notice("NO_KEY", message);
   }
 
   #isCheckpointDue(outer: Transaction): boolean {
-    const { tailBytes, boxes, underOldKeys, keys } = this.#opened;
+    const { tailBytes, boxes, underOldKeys, keys, isDisputed } = this.#opened;
     if (this.#checkpointIn === outer || tailBytes < this.#retryAtBytes) return false;
     let largest = 0;
     for (const { bytes } of boxes.checkpoints) largest = Math.max(largest, bytes.length);
     // A device that goes on with the old key must not turn every write of the others into a large checkpoint.
-    if (underOldKeys !== undefined && (!this.hasRotated || largest < this.tailBytesMin / 8)) return true;
+    const mayRotate = !this.hasRotated || largest < this.tailBytesMin / 8;
+    // In a dispute, the first key may be the retired one.
+    if (underOldKeys !== undefined && mayRotate && !isDisputed) return true;
     this.#patience ??= 1.25 + keys.cipher.random() / 4;
     return tailBytes > this.#patience * Math.max(this.tailBytesMin, largest);
   }
@@ -108,7 +112,7 @@ export class BoxWriter {
       this.hasRotated ||= opened.underOldKeys !== undefined;
       return body;
     }
-    const obstacle = `a checkpoint would have ${bytes} bytes, over the limit of ${max}, so the group is neither compacted nor resealed; divide it into several groups, or give the table partitions`;
+    const obstacle = `the group cannot be compacted or resealed: it has ${bytes} bytes, over the limit of ${max}; divide it into groups or partitions`;
     if (this.obstacle === undefined) this.watcher?.notice?.("LIMIT_EXCEEDED", obstacle);
     this.obstacle = obstacle;
     return undefined;

@@ -9,6 +9,7 @@
  * |            | inner delta as bytes, which may be empty; in a checkpoint, the inner state after that delta        |
  *
  * The actor, uint sequence number, uint time and head are associated data, so a box opens only in its own place.
+ * If the writer has several keys, the nonce begins with the marks of its second and its last. Releases up to 0.2.0 ignore them.
  */
 import { Reader, Writer, malformed } from "../codec.ts";
 import type { Stamp } from "../type.ts";
@@ -24,8 +25,8 @@ export const CIPHER_BYTES = 40;
 export interface Cipher {
   /** Derives the key for one purpose from a key of the program. */
   derive(key: Uint8Array, purpose: Uint8Array): Uint8Array;
-  /** Returns a random nonce, the encrypted bytes and the tag. */
-  encrypt(key: Uint8Array, plain: Uint8Array, associated: Uint8Array): Uint8Array;
+  /** Returns a nonce, the encrypted bytes and the tag. The nonce begins with `marks`, and the rest of it is random. */
+  encrypt(key: Uint8Array, plain: Uint8Array, associated: Uint8Array, marks?: readonly number[]): Uint8Array;
   /** Returns undefined if the key, the bytes or the associated data are wrong. */
   decrypt(key: Uint8Array, sealed: Uint8Array, associated: Uint8Array): Uint8Array | undefined;
   /** Returns a number from 0 up to 1. Nothing secret depends on it. */
@@ -65,13 +66,16 @@ export function isCheckpoint(box: Box): box is Checkpoint {
   return box.covers !== undefined;
 }
 
+export function damaged(): Error {
+  return malformed("an encrypted write is damaged");
+}
+
 /** Reads the head, and keeps `bytes`. Throws `MALFORMED`. */
 export function readBox({ actor, seq, time }: Stamp, bytes: Uint8Array): Box {
   const reader = new Reader(bytes);
   const kind = reader.byte();
-  if (kind !== CHANGE && kind !== CHECKPOINT) throw malformed(`an encrypted write is of the unknown kind ${kind}`);
   const covers = kind === CHECKPOINT ? VersionVector.decode(reader) : undefined;
-  if (reader.left < CIPHER_BYTES) throw malformed("an encrypted write is too short");
+  if ((kind !== CHANGE && kind !== CHECKPOINT) || reader.left < CIPHER_BYTES) throw damaged();
   return { actor, seq, time, bytes, covers, headBytes: reader.at, key: undefined };
 }
 
@@ -86,8 +90,8 @@ export function replaces(checkpoint: Checkpoint, box: Box): boolean {
 
 /** The most bytes that a change has beside its inner delta. */
 export function overheadBytes(follows: number): number {
-  const [head, time, count, entry, length] = [1, 8, 3, 21, 5];
-  return head + CIPHER_BYTES + time + count + follows * entry + length;
+  // The head, the time, the count of the vector, the length of the delta; and each entry of the vector.
+  return CIPHER_BYTES + 1 + 8 + 3 + 5 + follows * 21;
 }
 
 /** Valid until the next call. */
@@ -105,7 +109,9 @@ export class BoxKeys {
   declare readonly cipher: Cipher;
   declare readonly list: readonly [Uint8Array, ...Uint8Array[]];
   /** The keys that the group has continued with. Its earlier handles follow this chain. */
-  successor: BoxKeys | undefined;
+  declare successor: BoxKeys | undefined;
+  /** Four bytes each of the second, the last and the first key; none for a single key. */
+  readonly #marks: readonly number[];
   readonly #associated = new Writer();
   readonly #head = new Writer();
   readonly #plain = new Writer();
@@ -113,6 +119,15 @@ export class BoxKeys {
   constructor(cipher: Cipher, list: readonly [Uint8Array, ...Uint8Array[]]) {
     this.cipher = cipher;
     this.list = list;
+    this.#marks = (list.length > 1 ? [1, -1, 0] : []).flatMap((at) => [
+      ...cipher.derive(list.at(at) as Uint8Array, new Uint8Array()).subarray(0, 4),
+    ]);
+  }
+
+  /** Whether the writer of a box has listed this list's first key as an older one. */
+  contradicts({ bytes, headBytes }: Box): boolean {
+    const first = this.#marks.slice(8).join();
+    return [headBytes, headBytes + 4].some((at) => bytes.subarray(at, at + 4).join() === first);
   }
 
   /** Encrypts with the newest key. With `covers`, the box is a checkpoint. */
@@ -128,7 +143,8 @@ export class BoxKeys {
     content.follows.encode(plain);
     plain.bytes(content.delta);
     plain.raw(content.body);
-    const sealed = this.cipher.encrypt(this.list[0], plain.peek(), associatedData(this.#associated, at, head.peek()));
+    const associated = associatedData(this.#associated, at, head.peek());
+    const sealed = this.cipher.encrypt(this.list[0], plain.peek(), associated, this.#marks.slice(0, 8));
     const bytes = new Uint8Array(head.length + sealed.length);
     head.copyTo(bytes, 0);
     bytes.set(sealed, head.length);
@@ -148,7 +164,7 @@ export class BoxKeys {
 
 function readContent(box: Box, key: Uint8Array, reader: Reader): OpenBox | undefined {
   try {
-    const time = box.time - reader.uintMax(box.time, "a time difference");
+    const time = box.time - reader.uintMax(box.time, "a time");
     return {
       box,
       key,

@@ -22,7 +22,9 @@ export class Opened {
   /** The size of the open changes that no checkpoint replaces. */
   tailBytes = 0;
   /** Covers the open boxes that an older key encrypts; undefined if there are none. */
-  underOldKeys: VersionVector | undefined;
+  declare underOldKeys: VersionVector | undefined;
+  /** Whether another device lists the keys in the opposite order. Nothing tells which of the two is right. */
+  declare isDisputed?: boolean;
   /** Boxes that no key opens, or whose content is malformed. Only other keys make it worth trying them again. */
   #locked: Box[] = [];
   /** Decrypted changes that follow a box that is not open: by actor and sequence number. */
@@ -90,6 +92,7 @@ export class Opened {
       this.writer.hasRotated = false;
     }
     this.keys = this.keys.successor = keys;
+    this.isDisputed = boxesOf(this.boxes).some((box) => keys.contradicts(box));
     this.take(this.#locked.splice(0), touched);
   }
 
@@ -151,8 +154,11 @@ export class Opened {
     this.frontier.set(box.actor, box.seq);
     this.vector.set(box.actor, box.seq);
     if (box.covers === undefined) this.tailBytes += box.bytes.length;
-    if (key !== this.keys.list[0]) (this.underOldKeys ??= new VersionVector()).set(box.actor, box.seq);
-    else if (this.underOldKeys !== undefined && box.covers?.includes(this.underOldKeys)) this.underOldKeys = undefined;
+    if (key !== this.keys.list[0]) {
+      (this.underOldKeys ??= new VersionVector()).set(box.actor, box.seq);
+      this.isDisputed ||= this.keys.contradicts(box);
+    } else if (this.underOldKeys !== undefined && box.covers?.includes(this.underOldKeys))
+      this.underOldKeys = undefined;
   }
 
   /** Forgets what checkpoints have replaced. */

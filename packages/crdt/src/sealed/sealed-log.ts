@@ -1,9 +1,8 @@
 // The type of encrypted groups for a node without keys. It imports no code that decrypts.
-import { malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import type { CrdtType } from "../type.ts";
 import { type BoxSet, addBox, boxesOf, decodeBoxes, encodeBoxes } from "./box-set.ts";
-import { type Box, isCheckpoint, readBox } from "./box.ts";
+import { type Box, damaged, isCheckpoint, readBox } from "./box.ts";
 
 /** The state of an encrypted group. Programs do not look into it. */
 export interface SealedState extends BoxSet {
@@ -46,8 +45,7 @@ export const sealedLog: CrdtType<SealedState, SealedSummary, object> = {
   join(state, body, ours, theirs, touched) {
     const boxes = decodeBoxes(body).filter(({ actor, seq }) => !ours.covers(actor, seq));
     // Such a box would arrive again as an event.
-    if (boxes.some(({ actor, seq }) => !theirs.covers(actor, seq)))
-      throw malformed("an encrypted state has a write that its vector lacks");
+    if (boxes.some(({ actor, seq }) => !theirs.covers(actor, seq))) throw damaged();
     // A few new boxes must not keep the whole body in memory.
     take(
       state,
@@ -69,10 +67,7 @@ export const sealedLog: CrdtType<SealedState, SealedSummary, object> = {
     }),
   messages: {
     seal() {
-      throw new CrdtError(
-        "NO_KEY",
-        "presence and broadcasts of an encrypted group need its key: open it with sealed()",
-      );
+      throw new CrdtError("NO_KEY", "presence and broadcasts need the key: open the group with sealed()");
     },
     open: () => undefined,
   },

@@ -88,12 +88,12 @@ function messageCipher(first: BoxKeys): MessageCipher {
     while (keys.successor !== undefined) keys = keys.successor;
     return keys.list.map((key) => messageKeys.get(key)?.()) as unknown as Keys;
   };
-  const associated = { presence: Uint8Array.of(1), broadcast: Uint8Array.of(2) };
+  const associated = (kind: string): Uint8Array => Uint8Array.of(kind === "presence" ? 1 : 2);
   return {
-    seal: (message, kind) => cipher.encrypt(own()[0], message, associated[kind]),
+    seal: (message, kind) => cipher.encrypt(own()[0], message, associated(kind)),
     open(message, kind) {
       let plain: Uint8Array | undefined;
-      for (const key of own()) plain ??= cipher.decrypt(key, message, associated[kind]);
+      for (const key of own()) plain ??= cipher.decrypt(key, message, associated(kind));
       return plain;
     },
   };
@@ -101,7 +101,7 @@ function messageCipher(first: BoxKeys): MessageCipher {
 
 export function openedOf({ opened }: SealedState): Opened {
   if (opened instanceof Opened) return opened;
-  throw new CrdtError("NO_KEY", "this encrypted state was not opened with a key");
+  throw new CrdtError("NO_KEY", "the group was opened without a key");
 }
 
 /** The members that use the keys which a state was opened with. `open` decrypts a new state. */
@@ -118,7 +118,7 @@ function withoutKeys(inner: AnyCrdtType, open: (state: SealedState) => SealedSta
     };
   return {
     ...sealedLog,
-    ...(inner.operations !== undefined && { operations: inner.operations }),
+    ...(inner.operations && { operations: inner.operations }),
     isKeyless: false,
     create: () => open(sealedLog.create()),
     decode: (body) => open(sealedLog.decode(body)),
@@ -197,7 +197,7 @@ function unlock(
 ): void {
   const check = (opensSome: () => boolean): void => {
     if (allowsLocked || state.checkpoints.length + state.changes.length === 0 || opensSome()) return;
-    throw noKey(binding, `none of the ${keys.list.length} given keys decrypts it as ${binding.inner.name}`);
+    throw noKey(binding, `none of the given keys decrypts it as ${binding.inner.name}`);
   };
   const opened = state.opened && openedOf(state);
   const isSameType = opened?.type.name === binding.inner.name;
@@ -239,7 +239,7 @@ function noKey({ sealing, group }: Binding, cause: string): CrdtError {
 }
 
 function noKeyFor(subject: string, cause: string): CrdtError {
-  const remedy = "give the keys and the type that it was written with; nothing was changed";
+  const remedy = "give the keys and the type that it was written with";
   return new CrdtError("NO_KEY", `${subject} is encrypted, and ${cause}; ${remedy}`);
 }
 

@@ -27,7 +27,7 @@ export class ReadableCopies {
       readers: () => this.#readers(key),
       opened: () => this.dropNeedless(group),
       keep: (body) => {
-        const message = `group ${formatGroupId(id)} cannot be decrypted any more; add the newest key, or see superseded()`;
+        const message = `group ${formatGroupId(id)} cannot be decrypted; add the newest key, or see superseded()`;
         // An open group reports its locked writes itself.
         if (group.handles === 0) this.#driver.notice("NO_KEY", message, { group: id });
         // Tabs arrive at the same serial, and so store one copy.

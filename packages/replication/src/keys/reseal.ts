@@ -21,8 +21,9 @@ export async function resealGroups(
   { allowLocked, ...options }: MutateOptions & { readonly allowLocked?: boolean },
 ): Promise<void> {
   for (const replica of replicas()) {
-    Replica.host(replica).checkWritable();
-    Replica.host(replica).checkAck(options);
+    const host = Replica.host(replica);
+    host.checkWritable();
+    host.checkAck(options);
   }
   if (isLayered(source)) await findPartitions(source, options);
   await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
@@ -62,7 +63,7 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   const failure = `group ${formatGroupId(replica.id)} was not resealed`;
   if (locked > 0) {
     const remedy = "add their key, or pass allowLocked";
-    throw new CrdtError("NO_KEY", `${failure}: ${locked} of its writes cannot be decrypted; ${remedy}`);
+    throw new CrdtError("NO_KEY", `${failure}: ${locked} writes cannot be decrypted; ${remedy}`);
   }
   const write = replica.mutate(() => sealedState.reseal(state), options);
   write.result();

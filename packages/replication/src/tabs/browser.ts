@@ -5,7 +5,10 @@ import { invalid } from "../option-checks.ts";
 // The compiler's library for Node.js lacks the names that only browsers have.
 interface Browser extends Partial<EventTarget> {
   readonly navigator?: {
-    readonly locks?: { request(name: string, options: { signal: AbortSignal }, hold: () => unknown): Promise<unknown> };
+    readonly locks?: {
+      request(name: string, options: { signal: AbortSignal }, hold: () => unknown): Promise<unknown>;
+      query(): Promise<{ readonly held: readonly { readonly name: string }[] }>;
+    };
   };
   /** Absent in workers. */
   readonly document?: EventTarget & { readonly hidden: boolean };

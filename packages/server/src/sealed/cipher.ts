@@ -2,6 +2,7 @@
 import type { Cipher } from "@coppice/crdt";
 import { concatBytes, sha256 } from "@coppice/replication/internal";
 import { xchacha20poly1305 } from "@noble/ciphers/chacha.js";
+import { hmac } from "@oslojs/crypto/hmac";
 
 export const KEY_BYTES = 32;
 const NONCE_BYTES = 24;
@@ -26,18 +27,28 @@ function nextNonce(): Uint8Array {
   return nonces.subarray(used - NONCE_BYTES, used);
 }
 
-/** RFC 2104, for a key of at most one block. It uses the SHA-256 that every page has, which saves a second one. */
-function hmac(key: Uint8Array, ...message: Uint8Array[]): Uint8Array {
-  const padded = (pad: number): Uint8Array => new Uint8Array(64).map((_, index) => pad ^ (key[index] ?? 0));
-  return sha256(concatBytes(padded(0x5c), sha256(concatBytes(padded(0x36), ...message))));
+/** Gives the HMAC the SHA-256 that every page has. A second one would cost over 2 kB. */
+class Sha256 {
+  readonly blockSize = 64;
+  declare readonly size: number;
+  #message: Uint8Array = new Uint8Array();
+
+  update(part: Uint8Array): void {
+    this.#message = concatBytes(this.#message, part);
+  }
+
+  digest(): Uint8Array {
+    return sha256(this.#message);
+  }
 }
 
 export const cipher: Cipher = {
   // HKDF (RFC 5869) without a salt, for one block of output.
-  derive: (key, purpose) => hmac(hmac(new Uint8Array(0), key), purpose, Uint8Array.of(1)),
-  encrypt(key, plain, associated) {
+  derive: (key, purpose) => hmac(Sha256, hmac(Sha256, new Uint8Array(), key), concatBytes(purpose, Uint8Array.of(1))),
+  encrypt(key, plain, associated, marks = []) {
     const sealed = new Uint8Array(NONCE_BYTES + plain.length + TAG_BYTES);
     const nonce = nextNonce();
+    nonce.set(marks);
     sealed.set(nonce);
     xchacha20poly1305(key, nonce, associated).encrypt(plain, sealed.subarray(NONCE_BYTES));
     return sealed;

@@ -22,7 +22,14 @@ import { type KeyRing, rings } from "./key-ring.ts";
 
 export { type SealedState, type SealedSummary, sealedLog } from "@coppice/crdt";
 export { createKey } from "./cipher.ts";
-export { type KeyInfo, type KeyRing, type KeyRingOptions, createKeyRing } from "./key-ring.ts";
+export {
+  type KeyInfo,
+  type KeyRing,
+  type KeyRingOptions,
+  type SharedKeys,
+  createKeyRing,
+  sharedKeys,
+} from "./key-ring.ts";
 
 /**
  * Keys of 32 bytes each, the newest first; or a function that returns those of a group, which is called at each `open` and
@@ -60,8 +67,8 @@ export function sealed<Value, Mutator extends View, View>(
   keys: KeyRing | SealKeys | ((group: GroupId) => KeyRing | readonly Uint8Array[] | undefined),
 ): CrdtType<SealedState, Value, Mutator, View> {
   const { name, create } = (type ?? {}) as Partial<AnyCrdtType>;
-  if (typeof create !== "function") throw new TypeError("sealed takes a CRDT type, such as gCounter or lwwMap()");
-  if (name === "sealed") throw new TypeError("this type is encrypted already: wrap the plain type");
+  if (typeof create !== "function") throw new TypeError("sealed takes a CRDT type, such as lwwMap()");
+  if (name === "sealed") throw new TypeError("this type is encrypted already");
   const fixed = typeof keys === "function" || rings.has(keys) ? keys : copyKeys(keys);
   const idOf = (group: string): GroupId => (group === "" ? group : decodeGroupKey(group));
   const nameOf = (group: string): string => formatGroupId(idOf(group));
@@ -88,14 +95,12 @@ export function sealed<Value, Mutator extends View, View>(
 /** Copies, so that a program may erase its own arrays. Errors never contain a key. */
 function copyKeys(keys: unknown): Uint8Array[] {
   if (!Array.isArray(keys))
-    throw new TypeError(
-      "the keys of sealed are a list, such as [createKey()], a key ring, or a function that returns one without a promise",
-    );
+    throw new TypeError("sealed takes a list of keys, a key ring, or a function that returns one without a promise");
   return keys.map((key: unknown, index) => {
     if (isBytes(key) && key.length === KEY_BYTES) return new Uint8Array(key);
     const given = isBytes(key) ? `has ${key.length} bytes` : `is of type ${typeof key}`;
     throw new TypeError(
-      `key ${index} of sealed ${given}; a key is a Uint8Array of ${KEY_BYTES} random bytes, as createKey() returns`,
+      `key ${index} of sealed ${given}; a key is a Uint8Array of ${KEY_BYTES} bytes: use createKey()`,
     );
   });
 }
@@ -103,7 +108,7 @@ function copyKeys(keys: unknown): Uint8Array[] {
 function sealedReplicas(source: unknown, caller: string): Replica<unknown, unknown>[] {
   const replicas = replicasOf(source);
   if (replicas?.every(({ type }) => type.encryption !== undefined) === true) return replicas;
-  throw new TypeError(`${caller} takes a replica or a table that was opened with a type of sealed()`);
+  throw new TypeError(`${caller} takes a replica or a table of a sealed() type`);
 }
 
 /**

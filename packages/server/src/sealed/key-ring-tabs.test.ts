@@ -1,36 +1,48 @@
 import { abortable } from "@coppice/storage/basics";
-import { afterEach, expect, it, vi } from "vitest";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { createNode, lwwMap } from "../index.ts";
 import { sharedTabs } from "../tabs/index.ts";
-import { createKeyRing, reseal, sealed } from "./index.ts";
+import { createKeyRing, reseal, sealed, sharedKeys } from "./index.ts";
 import { ID, Keeper, until } from "./keeper.test-support.ts";
 
 const SENT = { ack: { replicas: 1 }, timeoutMs: 120_000 } as const;
 
 afterEach(() => void vi.unstubAllGlobals());
 
-it.for([true, false])("tabs share a key ring, with store: %s", async (store) => {
+/** Returns how to open a tab. */
+function browser(keeper: Keeper, store: boolean) {
   const lines = new Map<string, Promise<unknown>>();
+  const names = new Set<string>();
   const request = (name: string, { signal }: { signal: AbortSignal }, hold: () => unknown): Promise<unknown> => {
-    const held = abortable(lines.get(name) ?? Promise.resolve(), signal).then(hold);
+    const held = abortable(lines.get(name) ?? Promise.resolve(), signal).then(async () => {
+      names.add(name);
+      await hold();
+      names.delete(name);
+    });
     lines.set(name, Promise.allSettled([lines.get(name), held]));
     return held;
   };
-  vi.stubGlobal("navigator", { locks: { request } });
-  await using keeper = await Keeper.start();
-  const tab = async () => {
+  const query = async () => ({ held: [...names].map((name) => ({ name })) });
+  vi.stubGlobal("navigator", { locks: { request, query } });
+  return async () => {
     const ring = createKeyRing();
     const type = sealed(lwwMap<string>(), ring);
     const tabs = sharedTabs({ transport: () => keeper.transport("a") });
     const node = await createNode({ ...keeper.disk("a"), tabs, types: [type], credential: "a", onNotice() {} });
-    await ring.attach(node, { store });
+    await expect(ring.attach(node, { store })).rejects.toThrow(/needs the option tabs/);
+    await ring.attach(node, { store, tabs: sharedKeys() });
     return { ring, type, node, [Symbol.asyncDispose]: () => node.close() };
   };
+}
+
+it.for([true, false])("tabs share a key ring, with store: %s", async (store) => {
+  await using keeper = await Keeper.start();
+  const tab = browser(keeper, store);
   await using leader = await tab();
   await leader.node.connect("memory:/keeper");
   await leader.ring.rotate();
   await using second = await tab();
-  await until(() => second.ring.keys()).toHaveLength(1);
+  expect(second.ring.keys()).toHaveLength(1);
   const [here, there] = [await leader.node.open(ID, leader.type), await second.node.open(ID, second.type)];
   await here.mutate((m) => m.set("a", "1"), SENT);
   const changed = vi.fn<() => void>();
@@ -46,4 +58,51 @@ it.for([true, false])("tabs share a key ring, with store: %s", async (store) => 
   for (const { node } of [second, leader]) await node.close();
   await using later = await tab();
   expect(later.ring.export()).toEqual(store ? leader.ring.export() : []);
+});
+
+it.for([
+  ["rotate", true],
+  ["rotate", false],
+  ["add", true],
+  ["add", false],
+] as const)("no tab writes under the old key once %s has resolved, with store: %s", async ([call, store]) => {
+  await using keeper = await Keeper.start();
+  const tab = browser(keeper, store);
+  await using leader = await tab();
+  await using second = await tab();
+  await leader.node.connect("memory:/keeper");
+  await leader.ring.rotate();
+  for (const [round, changer, writer] of [
+    ["a", leader, second],
+    ["b", second, leader],
+  ] as const) {
+    const replica = await writer.node.open(["notes", round], writer.type);
+    const [old, other] = [createKeyRing(), createKeyRing()];
+    for (const ring of [old, other]) await ring.add(...changer.ring.export());
+    await (call === "add" ? changer.ring.add(await other.rotate()) : changer.ring.rotate());
+    await replica.mutate((m) => m.set("after", "1"), SENT);
+    await expect(keeper.node.open(replica.id, sealed(lwwMap(), old))).rejects.toMatchObject({ code: "NO_KEY" });
+  }
+});
+
+it("a rotation does not wait for a frozen tab, and fails for one that does not answer", async () => {
+  await using keeper = await Keeper.start();
+  const tab = browser(keeper, false);
+  await using leader = await tab();
+  const document = new EventTarget();
+  vi.stubGlobal("document", document);
+  await using second = await tab();
+  const post = vi.spyOn(BroadcastChannel.prototype, "postMessage").mockImplementation(() => {});
+  onTestFinished(() => void vi.restoreAllMocks());
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  const unanswered = leader.ring.rotate();
+  const timeout = () => timers.mock.calls.find(([, ms]) => ms === 10_000)?.[0];
+  await until(timeout).toBeDefined();
+  timeout()?.();
+  await expect(unanswered).rejects.toMatchObject({ code: "TIMEOUT" });
+  document.dispatchEvent(new Event("freeze"));
+  await leader.ring.rotate();
+  post.mockRestore();
+  document.dispatchEvent(new Event("resume"));
+  await until(() => second.ring.keys()).toHaveLength(2);
 });

@@ -268,3 +268,63 @@ it.for(["before", "after"])("the node's ring overrules a stale ring that opens a
   await expect(keeper.node.open(ID, sealed(map, [K1]))).rejects.toMatchObject(NO_KEY);
   expect((await keeper.node.open(ID, sealed(map, ring))).value()).toEqual({ a: "1" });
 });
+
+describe("lists of keys in opposite orders", () => {
+  const [K3, REPORT] = [createKey(), /opposite order/];
+  const reports = ({ notices }: Keeper): string[] =>
+    notices.flatMap(({ node, message }) => (REPORT.test(message) ? node : []));
+
+  it.for([
+    ["rotated", [K2, K1]],
+    ["rotated", [K3, K2, K1]],
+    ["created", [K2, K1]],
+  ] as const)("are reported, and copy nothing to the old key: a %s group", async ([how, keys]) => {
+    await using keeper = await Keeper.start();
+    const node = await keeper.client("right");
+    if (how === "rotated") await (await node.open(ID, sealed(map, [K1]))).mutate((m) => m.set("a", "1"), SENT);
+    const right = await node.open(ID, sealed(map, keys));
+    await right.mutate((m) => m.set("secret", "1"), SENT);
+    const wrong = await (await keeper.client("wrong")).open(ID, sealed(map, keys.toReversed()));
+    await wrong.synced();
+    await until(() => reports(keeper)).toEqual(["wrong"]);
+    await wrong.mutate((m) => m.set("b", "1"), SENT);
+    await expect(keeper.node.open(ID, sealed(map, [K1])).then((old) => old.value())).rejects.toMatchObject(NO_KEY);
+    await until(() => reports(keeper)).toEqual(["wrong", "right"]);
+    await reseal(right, SENT);
+    expect((await keeper.node.open(ID, sealed(map, keys.slice(0, 1)))).value()).toEqual(right.value());
+  });
+
+  it("are reported when a further handle brings one, and not for rotations", async () => {
+    await using keeper = await Keeper.start();
+    const [a, b] = [await keeper.client("a"), await keeper.client("b")];
+    for (const keys of [[K1], [K2, K1], [K3, K2, K1]]) {
+      for (const node of [a, b]) {
+        const replica = await node.open(ID, sealed(map, keys));
+        await replica.synced();
+        await replica.mutate((m) => m.set("a", "1"), SENT);
+      }
+    }
+    expect(reports(keeper)).toEqual([]);
+    await (await b.open(ID, sealed(map, [K1, K2, K3]))).mutate((m) => m.set("b", "1"), SENT);
+    expect(reports(keeper)[0]).toBe("b");
+    await expect(keeper.node.open(ID, sealed(map, [K1])).then((old) => old.value())).rejects.toMatchObject(NO_KEY);
+  });
+});
+
+it("a ring that takes the keys of a list does not dispute their order", async () => {
+  await using keeper = await Keeper.start();
+  const node = await keeper.client("a");
+  for (const [index, keys] of [
+    [K1, K2],
+    [K2, K1],
+  ].entries()) {
+    const [id, ring] = [["notes", `n${index}`], createKeyRing()];
+    using listed = await node.open(id, sealed(map, keys));
+    await listed.mutate((m) => m.set("a", "1"), SENT);
+    const text = await ring.rotate();
+    await ring.add(...keys);
+    await (await node.open(id, sealed(map, ring))).mutate((m) => m.set("b", "1"), SENT);
+    expect((await keeper.node.open(id, sealed(map, await ringOf(text)))).value()).toEqual({ a: "1", b: "1" });
+  }
+  expect(keeper.codes("a")).toEqual([]);
+});

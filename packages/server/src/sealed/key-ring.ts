@@ -1,6 +1,12 @@
 // The keys of a device, in the order of their generations.
 import type { BaseNode } from "@coppice/replication";
-import { type ChangingKeys, KeyStore, checkFunction } from "@coppice/replication/internal";
+import {
+  type ChangingKeys,
+  KeyStore,
+  TabKeys,
+  type TabKeysEnvironment,
+  checkFunction,
+} from "@coppice/replication/internal";
 import { createKey } from "./cipher.ts";
 import { type RingKey, inOrder, parseKey, ringKey } from "./key-text.ts";
 
@@ -18,13 +24,31 @@ export interface KeyRingOptions {
   readonly store?: boolean;
   /** Distinguishes several rings of one node: up to 59 lower-case letters, digits and hyphens. Default `keys`. */
   readonly name?: string;
+  /** `sharedKeys()`. A node with the option `tabs` requires it, and others ignore it. */
+  readonly tabs?: SharedKeys;
 }
 
-/** The keys of a device. The newest encrypts, and all decrypt. Open groups and tables follow every change. */
+/** What {@link sharedKeys} returns. */
+export interface SharedKeys {
+  /** @internal */
+  readonly start?: (environment: TabKeysEnvironment) => TabKeys;
+}
+
+/** Returns the option `tabs` of {@link KeyRing.attach}, with which the rings of a node's tabs have the same keys. */
+export function sharedKeys(): SharedKeys {
+  return { start: (environment) => new TabKeys(environment) };
+}
+
+/**
+ * The keys of a device. The newest encrypts, and all decrypt. Open groups and tables follow every change. With shared tabs,
+ * `attach`, `rotate` and `add` resolve once all tabs encrypt with the newest key. They reject with `TIMEOUT` if one does not
+ * within ten seconds; added keys then stay.
+ */
 export interface KeyRing {
   /**
    * Makes this the ring of a node: loads the stored keys, and shares all keys with the node's other tabs. Rejects with
-   * `TypeError` if the ring is attached to a running node, and with `INVALID_OPTIONS` if the node has a ring of that name.
+   * `TypeError` if the ring is attached to a running node, and with `INVALID_OPTIONS` if the node has a ring of that name, or has
+   * tabs and the option `tabs` is missing.
    */
   attach(node: BaseNode, options?: KeyRingOptions): Promise<void>;
   /** Adds a random key of the next generation, and resolves to its text. With `store`, it is stored before it is used. */
@@ -54,7 +78,7 @@ export function createKeyRing(): KeyRing {
   let queue: Promise<unknown> = Promise.resolve();
 
   /** Stores keys and then uses them, one change at a time. `told`: how many keys the tab has that has sent them. */
-  const extend = (more: (known: RingKey[]) => RingKey[], told = -1): Promise<string[]> => {
+  const extend = async (more: (known: RingKey[]) => RingKey[], told?: number): Promise<string[]> => {
     const change = (stored: string[]): string[] => {
       const known = inOrder([...keys, ...stored.map(parseKey)]);
       // A text that cannot be read back, as after the highest generation, would make all stored keys unusable.
@@ -68,11 +92,14 @@ export function createKeyRing(): KeyRing {
         for (const device of shared.devices) device.changed();
         for (const subscriber of subscribers) queueMicrotask(subscriber);
       }
-      if (texts.length > told) store?.post?.(texts);
+      await store?.tabs?.show(texts, told);
       return texts;
     });
     queue = done.catch(() => {});
-    return done;
+    const texts = await done;
+    // Outside the queue, because this tab may be the one that lacks a key.
+    await store?.tabs?.agree(told);
+    return texts;
   };
 
   const ring: KeyRing = {
@@ -95,7 +122,7 @@ export function createKeyRing(): KeyRing {
       await extend((known) => {
         const [newest, second] = inOrder([...known, ...added]);
         if (newest?.generation !== 0 || second === undefined) return added;
-        throw new TypeError("keys given as bytes have no order: add a key of rotate() first");
+        throw new TypeError("keys as bytes have no order: call rotate() first");
       });
     },
     keys: () => keys.map(({ id, generation }) => ({ id, generation })),

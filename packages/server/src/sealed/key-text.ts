@@ -24,9 +24,7 @@ export function parseKey(given: unknown, index: number): RingKey {
   const [, generation, digits] = /^key-(\d{1,15})-([\da-f]{64})/.exec(text) ?? [];
   const key = digits === undefined ? undefined : ringKey(Number(generation), hexToBytes(digits));
   if (key?.text === text) return key;
-  throw new TypeError(
-    `key ${index} is mistyped or damaged; a key ring takes the text of export(), or ${KEY_BYTES} bytes`,
-  );
+  throw new TypeError(`key ${index} is mistyped or damaged; give a text of export(), or ${KEY_BYTES} bytes`);
 }
 
 /** Without duplicates, the newest first. Keys of one generation have the same order on every device. */
