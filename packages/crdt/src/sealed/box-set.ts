@@ -36,7 +36,7 @@ export function encodeBoxes(set: BoxSet, known?: VersionVector): Uint8Array {
   const byActor = new Map<Actor, Box[]>();
   let size = 16;
   for (const box of boxesOf(set)) {
-    if (known?.covers(box.actor, box.seq) === true) continue;
+    if (known?.covers(box.actor, box.seq)) continue;
     if (byActor.get(box.actor)?.push(box) === undefined) byActor.set(box.actor, [box]);
     size += box.bytes.length + 16;
   }

@@ -28,7 +28,7 @@ export class BoxWriter {
   hasRotated = false;
   /** Whether the next box must be a checkpoint, even without a delta. */
   isResealing = false;
-  tailBytesMin: number = TAIL_BYTES_MIN;
+  declare tailBytesMin: number;
   /** Why the last checkpoint that was due was not made. */
   declare obstacle: string | undefined;
   /** The inner delta of the last box, if that was too large to be sent. */

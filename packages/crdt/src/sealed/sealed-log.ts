@@ -67,7 +67,7 @@ export const sealedLog: CrdtType<SealedState, SealedSummary, object> = {
     }),
   messages: {
     seal() {
-      throw new CrdtError("NO_KEY", "presence and broadcasts need the key: open the group with sealed()");
+      throw new CrdtError("NO_KEY", "presence and broadcasts need the key: use sealed()");
     },
     open: () => undefined,
   },

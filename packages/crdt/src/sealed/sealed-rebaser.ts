@@ -88,7 +88,7 @@ function documentMembers(
       const delta = inner.difference?.(openedOf(state).state, openedOf(former).state);
       return delta && placeholder(openedOf(state), delta);
     },
-    ...(inner.divide !== undefined && { divide }),
+    ...(inner.divide && { divide }),
     keepDocument(state, former, touched) {
       const [opened, { state: document }] = [openedOf(state), openedOf(former)];
       opened.type.join(document, opened.type.encode(opened.state), new VersionVector(), opened.vector, touched);

@@ -101,7 +101,7 @@ function messageCipher(first: BoxKeys): MessageCipher {
 
 export function openedOf({ opened }: SealedState): Opened {
   if (opened instanceof Opened) return opened;
-  throw new CrdtError("NO_KEY", "the group was opened without a key");
+  throw new CrdtError("NO_KEY", "the group has no key");
 }
 
 /** The members that use the keys which a state was opened with. `open` decrypts a new state. */
@@ -111,7 +111,7 @@ function withoutKeys(inner: AnyCrdtType, open: (state: SealedState) => SealedSta
     (state, transaction) => {
       const opened = openedOf(state);
       if (!opened.canFollow(transaction.actor, transaction.seq)) {
-        const message = "this node's last write to the group cannot be decrypted; add the newest key";
+        const message = "this node's last write cannot be decrypted; add the newest key";
         throw new CrdtError("NO_KEY", message);
       }
       return mutator(opened.state as Inner, opened.writer.within(transaction));
@@ -208,7 +208,7 @@ function unlock(
     state.opened = fresh;
     return;
   }
-  if (!isSameType) throw noKey(binding, `it is open on this node as ${opened.type.name}, not ${binding.inner.name}`);
+  if (!isSameType) throw noKey(binding, `it is open as ${opened.type.name}, not ${binding.inner.name}`);
   check(() => boxesOf(state).some((box) => keys.open(box) !== undefined));
   const list = merge(opened.keys.list, keys.list);
   if (!isSameList(list, opened.keys.list)) opened.rekey(new BoxKeys(keys.cipher, list), touched);

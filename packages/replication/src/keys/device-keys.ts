@@ -75,7 +75,7 @@ export class DeviceKeys {
   }
 
   hasRing(key: string): boolean {
-    return this.#uses.get(key)?.ring !== undefined;
+    return !!this.#uses.get(key)?.ring;
   }
 
   /** Gives an open group the keys that its type has now. */

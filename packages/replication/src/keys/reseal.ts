@@ -49,7 +49,9 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   const host = Replica.host(replica);
   const role = host.environment as LocalRole;
   const { driver } = role;
-  const [{ ack, ...wait }, { key }, device] = [options, host.engine(), DeviceKeys.of(driver)];
+  const { ack, ...wait } = options;
+  const { key } = host.engine();
+  const device = DeviceKeys.of(driver);
   const group = driver.core.groups.get(key);
   // The core of a tab has no peers.
   const peers = group === undefined || "holder" in driver ? role.peers() : driver.core.peersOf(group);
@@ -69,8 +71,5 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   write.result();
   await write;
   if (write.result(host.loaded?.state as SealedState | undefined)) return;
-  throw new ReplicationError(
-    "WRITE_REFUSED",
-    `${failure}: the server has refused a write; keep the old keys, and try again`,
-  );
+  throw new ReplicationError("WRITE_REFUSED", `${failure}: a write was refused; keep the old keys, and try again`);
 }

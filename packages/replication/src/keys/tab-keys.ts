@@ -35,10 +35,14 @@ export class TabKeys {
     const release = (): void => this.#release?.();
     this.#post = openChannel(name, signal, take);
     onAbort(signal, release);
-    onPageCache("pageshow", signal, () => take([]));
+    const wake = (): void => {
+      this.#post([]);
+      take([]);
+    };
+    onPageCache("pageshow", signal, wake);
     // A frozen tab writes nothing, and would keep the others waiting.
     browser.document?.addEventListener("freeze", release, { signal });
-    browser.document?.addEventListener("resume", () => take([]), { signal });
+    browser.document?.addEventListener("resume", wake, { signal });
   }
 
   /** Reads the stored keys, and lets `replace` write them before any other tab does. */

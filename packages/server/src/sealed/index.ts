@@ -77,7 +77,7 @@ export function sealed<Value, Mutator extends View, View>(
     const list = rings.get(source)?.list ?? copyKeys(source);
     if (list.length > 0) return list as [Uint8Array];
     const remedy = "add its key";
-    throw new CrdtError("NO_KEY", `group ${nameOf(group)} is encrypted, and no key was given for it; ${remedy}`);
+    throw new CrdtError("NO_KEY", `group ${nameOf(group)} is encrypted, and no key was given; ${remedy}`);
   };
   const attend: Sealing["attend"] = (driver, use) => {
     const [device, ring] = [DeviceKeys.of(driver), rings.get(use?.keys ?? keys)];
@@ -95,7 +95,7 @@ export function sealed<Value, Mutator extends View, View>(
 /** Copies, so that a program may erase its own arrays. Errors never contain a key. */
 function copyKeys(keys: unknown): Uint8Array[] {
   if (!Array.isArray(keys))
-    throw new TypeError("sealed takes a list of keys, a key ring, or a function that returns one without a promise");
+    throw new TypeError("the keys are a list, a key ring, or a function that returns one without a promise");
   return keys.map((key: unknown, index) => {
     if (isBytes(key) && key.length === KEY_BYTES) return new Uint8Array(key);
     const given = isBytes(key) ? `has ${key.length} bytes` : `is of type ${typeof key}`;
