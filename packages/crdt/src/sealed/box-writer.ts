@@ -13,7 +13,7 @@ export const TAIL_BYTES_MIN: number = 32 * 1024;
 /** Half of what a server accepts from a client by default. It also bounds the time that a write takes. */
 const CHECKPOINT_BYTES_MAX = 4 * 1024 * 1024;
 const LOCKED = "some writes cannot be decrypted, and are kept but not shown; add their key";
-const DISPUTED = "another device has the keys in the opposite order; put the newest key first, and reseal";
+const DISPUTED = "another device has the keys in the opposite order; put the newest first, and reseal";
 const NOTHING = new Uint8Array(0);
 
 /** The inner type writes into a buffer, never into the engine's delta. Without a call of `settle`, nothing is sent. */
@@ -112,7 +112,7 @@ export class BoxWriter {
       this.hasRotated ||= opened.underOldKeys !== undefined;
       return body;
     }
-    const obstacle = `the group cannot be compacted or resealed: it has ${bytes} bytes, over the limit of ${max}; divide it into groups or partitions`;
+    const obstacle = `the group cannot be compacted or resealed: it has ${bytes} bytes, over the limit of ${max}; divide or partition it`;
     if (this.obstacle === undefined) this.watcher?.notice?.("LIMIT_EXCEEDED", obstacle);
     this.obstacle = obstacle;
     return undefined;

@@ -134,7 +134,8 @@ export class BoxKeys {
   seal(at: Stamp, content: Content, covers: VersionVector | undefined): Box {
     const size = content.delta.length + content.body.length;
     // The reused buffer must not grow to the size of the largest write.
-    const [head, plain] = [this.#head, size > 1024 ? new Writer(size + 64) : this.#plain];
+    const plain = size > 1024 ? new Writer(size + 64) : this.#plain;
+    const head = this.#head;
     head.reset();
     head.byte(covers === undefined ? CHANGE : CHECKPOINT);
     covers?.encode(head);
@@ -156,24 +157,22 @@ export class BoxKeys {
     const associated = associatedData(this.#associated, box, box.bytes.subarray(0, box.headBytes));
     for (const key of this.list) {
       const plain = this.cipher.decrypt(key, box.bytes.subarray(box.headBytes), associated);
-      if (plain !== undefined) return readContent(box, key, new Reader(plain));
+      if (plain === undefined) continue;
+      try {
+        const reader = new Reader(plain);
+        const time = box.time - reader.uintMax(box.time, "a time");
+        return {
+          box,
+          key,
+          time,
+          follows: VersionVector.decode(reader),
+          delta: reader.bytes(),
+          body: reader.raw(reader.left),
+        };
+      } catch {
+        break;
+      }
     }
-    return undefined;
-  }
-}
-
-function readContent(box: Box, key: Uint8Array, reader: Reader): OpenBox | undefined {
-  try {
-    const time = box.time - reader.uintMax(box.time, "a time");
-    return {
-      box,
-      key,
-      time,
-      follows: VersionVector.decode(reader),
-      delta: reader.bytes(),
-      body: reader.raw(reader.left),
-    };
-  } catch {
     return undefined;
   }
 }

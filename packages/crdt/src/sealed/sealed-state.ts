@@ -40,7 +40,8 @@ function guard(state: SealedState, device: CheckpointGuard): void {
     if (state.opened !== undefined) states?.push(state);
     const opens = (box: Box): boolean | undefined => states?.some((each) => openedOf(each).keys.open(box));
     if (checkpoints.every(opens)) return;
-    const [readable, left] = [former.filter((box) => opens(box) ?? true), new Set(boxesOf(state))];
+    const readable = former.filter((box) => opens(box) ?? true);
+    const left = new Set(boxesOf(state));
     if (readable.every((box) => left.has(box))) return;
     const copy: BoxSet = { checkpoints: [], changes: [] };
     for (const box of new Set([...kept, ...readable])) addBox(copy, box);

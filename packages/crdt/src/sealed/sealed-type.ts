@@ -208,7 +208,7 @@ function unlock(
     state.opened = fresh;
     return;
   }
-  if (!isSameType) throw noKey(binding, `it is open as ${opened.type.name}, not ${binding.inner.name}`);
+  if (!isSameType) throw noKey(binding, `it is open on this node as ${opened.type.name}, not ${binding.inner.name}`);
   check(() => boxesOf(state).some((box) => keys.open(box) !== undefined));
   const list = merge(opened.keys.list, keys.list);
   if (!isSameList(list, opened.keys.list)) opened.rekey(new BoxKeys(keys.cipher, list), touched);

@@ -58,7 +58,8 @@ export class DeviceKeys {
 
   /** A group is about to be opened, or is open now. */
   use(key: string, use: Use, isOpen: boolean, keys: readonly Uint8Array[]): void {
-    const [known, group] = [this.#uses.get(key), this.#driver.core.groups.get(key)];
+    const known = this.#uses.get(key);
+    const group = this.#driver.core.groups.get(key);
     // A further handle with a list must not stop the group from following its ring.
     if (!known || (isOpen && (use.ring || !known.ring || group?.handles === 1))) this.#uses.set(key, use);
     if (!isOpen || !group) return;
@@ -104,7 +105,8 @@ export class DeviceKeys {
   }
 
   #readers(key: string): AnyCrdtType[] | undefined {
-    const [rings, used] = [[...this.#rings], this.#uses.get(key)?.type()];
+    const rings = [...this.#rings];
+    const used = this.#uses.get(key)?.type();
     if (!used && rings.some(({ list }) => list.length === 0)) return undefined;
     const types = new Set([used, ...this.#driver.options.types, ...rings.flatMap((ring) => [...ring.types.values()])]);
     return [...types].flatMap((type) => {

@@ -59,7 +59,7 @@ export class KeyStore {
       if (texts.join("\n") !== stored) await storage.writeSecret(this.#name, utf8ToBytes(texts.join("\n")));
       return texts;
     };
-    return await (this.tabs?.alone(read, replace) ?? read().then(replace));
+    return this.tabs?.alone(read, replace) ?? read().then(replace);
   }
 
   close(): void {

@@ -70,7 +70,7 @@ export function sealed<Value, Mutator extends View, View>(
   if (typeof create !== "function") throw new TypeError("sealed takes a CRDT type, such as lwwMap()");
   if (name === "sealed") throw new TypeError("this type is encrypted already");
   const fixed = typeof keys === "function" || rings.has(keys) ? keys : copyKeys(keys);
-  const idOf = (group: string): GroupId => (group === "" ? group : decodeGroupKey(group));
+  const idOf = (group: string): GroupId => group && decodeGroupKey(group);
   const nameOf = (group: string): string => formatGroupId(idOf(group));
   const keysOf: Sealing["keysOf"] = (group) => {
     const source = typeof fixed === "function" ? (fixed(idOf(group)) ?? []) : fixed;
@@ -80,9 +80,10 @@ export function sealed<Value, Mutator extends View, View>(
     throw new CrdtError("NO_KEY", `group ${nameOf(group)} is encrypted, and no key was given; ${remedy}`);
   };
   const attend: Sealing["attend"] = (driver, use) => {
-    const [device, ring] = [DeviceKeys.of(driver), rings.get(use?.keys ?? keys)];
-    if (ring !== undefined) device.follow(ring);
-    if (use === undefined) return;
+    const device = DeviceKeys.of(driver);
+    const ring = rings.get(use?.keys ?? keys);
+    if (ring) device.follow(ring);
+    if (!use) return;
     const ordered = (group: string) => device.order(keysOf(group)) as [Uint8Array];
     const current = (): AnyCrdtType => sealedType(type, { cipher, keysOf: ordered, nameOf });
     device.use(use.group, { type: current, ring }, use.isOpen, use.keys);
@@ -99,15 +100,13 @@ function copyKeys(keys: unknown): Uint8Array[] {
   return keys.map((key: unknown, index) => {
     if (isBytes(key) && key.length === KEY_BYTES) return new Uint8Array(key);
     const given = isBytes(key) ? `has ${key.length} bytes` : `is of type ${typeof key}`;
-    throw new TypeError(
-      `key ${index} of sealed ${given}; a key is a Uint8Array of ${KEY_BYTES} bytes: use createKey()`,
-    );
+    throw new TypeError(`key ${index} of sealed ${given}; a key is a Uint8Array of ${KEY_BYTES} bytes`);
   });
 }
 
 function sealedReplicas(source: unknown, caller: string): Replica<unknown, unknown>[] {
   const replicas = replicasOf(source);
-  if (replicas?.every(({ type }) => type.encryption !== undefined) === true) return replicas;
+  if (replicas?.every(({ type }) => type.encryption !== undefined)) return replicas;
   throw new TypeError(`${caller} takes a replica or a table of a sealed() type`);
 }
 
