@@ -75,10 +75,15 @@ export class TabKeys {
     const differs = (lock: { readonly name: string }): boolean =>
       lock.name.startsWith(`${name} `) && !lock.name.startsWith(this.#using);
     const begin = (done: (failure?: Error) => void): (() => void) => {
-      const check = (): unknown =>
-        browser.navigator?.locks?.query().then(({ held }) => held.some(differs) || done(), done);
-      check();
-      const timer = setInterval(check, POLL_MS);
+      const check = async (): Promise<void> => {
+        try {
+          if (!(await browser.navigator?.locks?.query())?.held.some(differs)) done();
+        } catch (error) {
+          done(error as Error);
+        }
+      };
+      void check();
+      const timer = setInterval(() => void check(), POLL_MS);
       return () => clearInterval(timer);
     };
     const late = (): Error => new ReplicationError("TIMEOUT", "another tab has not taken the newest key: close it");

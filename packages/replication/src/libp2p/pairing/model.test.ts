@@ -70,8 +70,8 @@ test("a removal holds unless a later pairing knew of it", async () => {
         }
       }
       await world.settle();
-      if (open.size > 0) for (const member of members) expect(world.view(member)).toEqual(members);
-      for (const member of members) expect(world.view(member)).toEqual(world.view(pick(members, 0)));
+      const expected = open.size > 0 ? members : world.view(pick(members, 0));
+      for (const member of members) expect(world.view(member)).toEqual(expected);
     },
   );
   await fc.assert(property, RUNS);
