@@ -1,11 +1,13 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { gCounter } from "@coppice/crdt";
 import { StorageError, encodeGroupId } from "@coppice/storage";
-import { StatementFailed } from "@coppice/storage/fleet";
-import { describe, expect, it } from "vitest";
+import { type SharedJournal, StatementFailed } from "@coppice/storage/fleet";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { parseShareLink } from "../access/share-link.ts";
-import { notes } from "../node/nodes.test-support.ts";
+import { CommitPipeline } from "../core/lifecycle/commit-pipeline.ts";
+import { gate, notes } from "../node/nodes.test-support.ts";
 import { FleetLab, fleetOf } from "./fleet.test-support.ts";
+import { Rounds } from "./rounds.ts";
 
 const SOON = { interval: 2 };
 const ID = ["team", "a"];
@@ -186,6 +188,43 @@ describe("clients of a fleet", () => {
       await expect.poll(() => calls, SOON).toBeGreaterThan(1);
     },
   );
+
+  it.each([1, 5000])("lose a right after an outage with rechecks of %i users, which wait together", async (users) => {
+    await using lab = new FleetLab();
+    let outage: Promise<void> | undefined;
+    const slow = (journal: SharedJournal): Partial<SharedJournal> => ({
+      append: async (append) => (await outage, await journal.append(append)),
+      poll: async (...args) => (await outage, await journal.poll(...args)),
+    });
+    const identify: typeof lab.access.identify = () => ({
+      id: "bob",
+      rules: bans.value() === 0 ? { write: [["team"]] } : {},
+    });
+    const [a, b] = [await lab.fleetServer("a", {}, slow), await lab.fleetServer("b", { access: { identify } })];
+    const [bans, bansOfA, other] = [
+      await b.open("bans", gCounter),
+      await a.open("bans", gCounter),
+      await a.open("other", gCounter),
+    ];
+    const ofBob = await (await lab.client("bob", {}, ["b"])).open(ID, gCounter);
+    await ofBob.mutate((count) => count.increment(1), CONFIRMED);
+    const [end, waits] = [
+      gate(),
+      [vi.spyOn(Rounds.prototype, "wait"), vi.spyOn(CommitPipeline.prototype, "whenSettled")],
+    ];
+    onTestFinished(() => void vi.restoreAllMocks());
+    outage = end.opened;
+    void other.mutate((count) => count.increment(1));
+    for (let count = 0; count < 5000; count++) {
+      if (count === 10) void bansOfA.mutate((each) => each.increment(1));
+      a.recheckAccess({ user: count === 10 ? "bob" : `user${count % users}` });
+      await Promise.resolve();
+    }
+    const waiting = waits.reduce((sum, { mock }) => sum + mock.calls.length, 0);
+    end.open();
+    expect(waiting).toBeLessThan(10);
+    await expect.poll(() => ofBob.access, SOON).toBe("none");
+  });
 
   it("use a sharing link on any server, until any server revokes it", async () => {
     await using lab = new FleetLab();

@@ -99,7 +99,7 @@ export class FleetServer implements Fleet {
       begin: () => {
         this.clients.begin();
         this.#clientClaims.begin();
-        void this.notes.send();
+        this.notes.begin();
       },
       hear: (changes) => this.notes.hear(changes),
       clientPrefixes: () => this.clients.wanted(),

@@ -12,13 +12,12 @@ import type { Broadcast, Message, Presence } from "../core/wire/messages.ts";
 import type { Link } from "../transport.ts";
 import { type FleetEnvironment, isFatal } from "./environment.ts";
 import type { Follower } from "./follower.ts";
+import { type Recheck, RecheckSet } from "./recheck-set.ts";
 
 /** Broadcasts are dropped while this much waits. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 /** As in `PresenceTable`. */
 const PRESENCE_MS = 15_000;
-/** More waiting rechecks are replaced by one of everything. */
-const RECHECKS_MAX = 1000;
 const LINK: Link = { peer: "fleet", incarnation: "0".repeat(16), addresses: [] };
 /** Each server has limited its own clients. */
 const UNLIMITED = { eventsPerSecondMax: 2 ** 40, newActorsPerMinuteMax: 0 };
@@ -35,7 +34,14 @@ export class Notes {
   #waiting = new Map<string, Map<unknown, Message>>();
   #waitingBytes = 0;
   #questions = new Set<string>();
-  #rechecks: Message[] = [];
+  /** Rechecks to send now, and to send again after a commit. */
+  readonly #unsent = new RecheckSet();
+  readonly #uncommitted = new RecheckSet();
+  #awaitsCommit = false;
+  /** Rechecks to repeat here after the next round, and after the one that has begun. */
+  readonly #unread = new RecheckSet();
+  readonly #inRound = new RecheckSet();
+  #awaitsRound = false;
   #sending: Promise<void> | undefined;
   #isRechecking = false;
   #expiredAt = 0;
@@ -48,7 +54,7 @@ export class Notes {
   }
 
   get isEmpty(): boolean {
-    return this.#waiting.size + this.#questions.size + this.#rechecks.length === 0 && this.#sending === undefined;
+    return this.#waiting.size + this.#questions.size === 0 && this.#unsent.isEmpty && this.#sending === undefined;
   }
 
   /** The core passes a message on. */
@@ -81,22 +87,37 @@ export class Notes {
   /** `Node.recheckAccess` was called here. */
   rechecked(user: string, prefix: string): void {
     if (this.#isRechecking) return;
-    const { core, ended } = this.#environment;
-    this.#queueRecheck(user, prefix);
+    const recheck = { user, prefix, taken: this.#follower.taken };
+    this.#queueRechecks([recheck]);
     this.#repeatOnceRead(user, prefix);
-    // The note may overtake the write that has changed the permissions. The caller may be a watcher of that write.
+    this.#uncommitted.add(recheck);
+    this.#awaitCommit();
+  }
+
+  #queueRechecks(rechecks: readonly Recheck[]): void {
+    this.#unsent.add(...rechecks);
+    this.#environment.wake();
+  }
+
+  /**
+   * A note may overtake the write that has changed the permissions, so it is sent again after the commit. `isLate` is for
+   * rechecks that came during a former wait: their writes may have been committed since their notes left.
+   */
+  #awaitCommit(isLate = false): void {
+    if (this.#awaitsCommit || this.#uncommitted.isEmpty) return;
+    this.#awaitsCommit = true;
+    const { core, ended } = this.#environment;
+    // The caller may be a watcher of that write.
     queueMicrotask(() => {
       if (ended.aborted) return;
       core.flush();
-      if (!core.pipeline.isIdle) core.pipeline.whenSettled(() => this.#queueRecheck(user, prefix));
+      const [rechecks, mustRepeat] = [this.#uncommitted.take(), isLate || !core.pipeline.isIdle];
+      core.pipeline.whenSettled(() => {
+        if (mustRepeat) this.#queueRechecks(rechecks);
+        this.#awaitsCommit = false;
+        this.#awaitCommit(true);
+      });
     });
-  }
-
-  #queueRecheck(user: string, prefix: string): void {
-    if (this.#rechecks.length < RECHECKS_MAX)
-      this.#rechecks.push({ kind: "recheck", origin: LINK.peer, clock: 0, user, prefix });
-    else this.#rechecks = [{ kind: "recheck", origin: LINK.peer, clock: 0, user: "", prefix: "" }];
-    this.#environment.wake();
   }
 
   /** Rechecks rights on this server only. */
@@ -113,12 +134,28 @@ export class Notes {
   }
 
   #repeatOnceRead(user: string, prefix: string): void {
-    const { taken, failed } = this.#follower;
+    this.#unread.add({ user, prefix, taken: this.#follower.taken });
+    this.#awaitRound();
+  }
+
+  /** One waiter serves all rechecks, because an outage may last for any number of them. */
+  #awaitRound(): void {
+    if (this.#awaitsRound || this.#unread.isEmpty) return;
+    this.#awaitsRound = true;
     this.#afterRound(() => {
-      if (this.#follower.taken !== taken) this.recheckHere(user, prefix);
+      this.#awaitsRound = false;
+      for (const { user, prefix, taken } of this.#inRound.take())
+        if (this.#follower.taken !== taken) this.recheckHere(user, prefix);
       // A round does not wait for unavailable groups. One recheck of everything stands for all that they miss.
-      for (const followed of failed) followed.onRecovered = () => this.#repeatOnceRead("", "");
+      for (const followed of this.#follower.failed) followed.onRecovered = () => this.#repeatOnceRead("", "");
+      this.#awaitRound();
     });
+  }
+
+  /** Call before each poll. */
+  begin(): void {
+    if (!this.#unread.isEmpty) this.#inRound.add(...this.#unread.take());
+    void this.send();
   }
 
   /** Sends what waits, unless the former notes are still on their way. Never rejects. */
@@ -129,17 +166,17 @@ export class Notes {
   }
 
   async #send(): Promise<void> {
-    const rechecks = this.#rechecks;
+    const rechecks = this.#unsent.take();
     const notes = [...this.#waiting].map(([key, messages]) => noteOf(key, messages.values()));
     for (const key of this.#questions) notes.push(noteOf(key, []));
-    if (rechecks.length > 0) notes.push(noteOf("", rechecks));
-    [this.#waiting, this.#waitingBytes, this.#questions, this.#rechecks] = [new Map(), 0, new Set(), []];
+    if (rechecks.length > 0) notes.push(noteOf("", rechecks.map(messageOf)));
+    [this.#waiting, this.#waitingBytes, this.#questions] = [new Map(), 0, new Set()];
     try {
       await this.#environment.journal.append({ notes });
     } catch (error) {
       if (isFatal(error)) this.#environment.lose(error);
       // Presence is repeated anyway, and a broadcast arrives at most once.
-      this.#rechecks = [...rechecks, ...this.#rechecks];
+      this.#unsent.add(...rechecks);
     }
   }
 
@@ -180,6 +217,10 @@ export class Notes {
       else if (message?.kind === "recheck") this.#heardRecheck(message.user, message.prefix);
     }
   }
+}
+
+function messageOf({ user, prefix }: Recheck): Message {
+  return { kind: "recheck", origin: LINK.peer, clock: 0, user, prefix };
 }
 
 function noteOf(key: string, messages: Iterable<Message>): SharedNote {
