@@ -3,16 +3,19 @@ import type { Claims, StoredReceipt } from "./claims.ts";
 import { type ClientClaims, inLockOrder, isLocked } from "./client-claims.ts";
 import { type FleetEnvironment, endEra } from "./environment.ts";
 import type { Follower } from "./follower.ts";
-import type { Part } from "./parts.ts";
+import { type Part, othersFirst, withRuns } from "./parts.ts";
 import type { Rollback } from "./rollback.ts";
-import { splitting } from "./splitting.ts";
+import { REPEATS, type Splittable, splitting } from "./splitting.ts";
 
 const APPEND_BYTES = 2 * 1024 * 1024;
 /** Stands for the work of a group's row. */
 const PART_BYTES = 256;
-/** A group gets the long wait once, and alone: a waiting statement keeps its other groups locked for all servers. */
-const LOCK_MS = 2000;
-const BRIEF_LOCK_MS = 250;
+/** How long a commit waits for all its locked groups together. Each waits alone, as a statement keeps its other groups locked. */
+const PATIENCE_MS = 1500;
+/** For groups that have failed before, or directly follow one that has: their locks have probably lasted as long. */
+const SHORT_PATIENCE_MS = 400;
+/** The waits of a statement with all groups, of one that only looks for the locked ones, and the bounds for a repeat. */
+const LOCK_MS = { whole: 250, part: 10, least: 50, most: 2000 };
 /** The search for a failing group counts as progress, but not for ever: all groups may be failing. */
 const PROBES_MAX = 6;
 /** A group counts as contended for this long after another server has written it. */
@@ -32,6 +35,7 @@ export class Appender {
   readonly #claims: Claims;
   readonly #clients: ClientClaims;
   readonly #rollback: Rollback;
+  #gaveUpAt = Number.NEGATIVE_INFINITY;
 
   constructor(
     environment: FleetEnvironment,
@@ -49,24 +53,16 @@ export class Appender {
 
   /** Resolves once the backlog is empty, no group is suspect, and all in the commit is durable. Call it again after a failure. */
   async drain(backlog: Backlog): Promise<void> {
-    const { journal, health, eras } = this.#environment;
+    const { journal, eras } = this.#environment;
     const { parts, receipts, heads } = backlog;
-    let probes = 0;
+    const work = this.#workOn(backlog);
     let confirmedIn: number | undefined;
     for (;;) {
       for (const part of parts.values()) if (this.#rollback.hasLostClient(part)) this.#follower.doubt(part.followed);
       const [era, accepted] = [eras.count, heads.size];
       if (this.#follower.suspects.size > 0) await this.#rollback.settle(parts);
       else if (parts.size + receipts.size > 0) {
-        await splitting(this.#nextUnits(backlog), {
-          attempt: (units, isRepeat) => this.#append(units.flat(), backlog, units.length === 1 && !isRepeat),
-          probe: () =>
-            journal.append({ lockMs: LOCK_MS }).then(() => ++probes > PROBES_MAX || health.progress("commits")),
-          giveUp: (keys, cause, tookMs) => {
-            for (const key of keys) receipts.delete(key);
-            for (const key of keys) this.#rollback.discard(this.#follower.follow(key), parts, cause, tookMs);
-          },
-        });
+        await splitting(this.#nextUnits(backlog), work);
         if (heads.size > accepted) confirmedIn = era;
       } else if (confirmedIn === era) return;
       else {
@@ -75,6 +71,41 @@ export class Appender {
         confirmedIn = era;
       }
     }
+  }
+
+  #workOn(backlog: Backlog): Splittable<string[]> {
+    const { journal, health } = this.#environment;
+    const { parts, receipts } = backlog;
+    const startedAt = performance.now();
+    const isAfterFailure = startedAt - this.#gaveUpAt < PATIENCE_MS;
+    let [probes, failedAt] = [0, Number.POSITIVE_INFINITY];
+    const repeatMs = (keys: readonly string[], suspects: number): number => {
+      const groups = keys.flatMap((key) => parts.get(key)?.followed ?? []);
+      // While other servers append, a lock is only busy. Those of 0.2.0 queue for it with their whole commits.
+      if (groups.length > 0 && groups.every(({ sharedAt }) => sharedAt > failedAt)) return LOCK_MS.most;
+      const isShort = isAfterFailure || groups.some(({ failures }) => failures > 0);
+      return Math.max(LOCK_MS.least, (isShort ? SHORT_PATIENCE_MS : PATIENCE_MS) / (REPEATS * suspects));
+    };
+    return {
+      attempt: (units, stage) =>
+        this.#append(
+          units,
+          backlog,
+          typeof stage === "string" ? LOCK_MS[stage] : repeatMs(units.flat(), stage.suspects),
+        ),
+      probe: async () => {
+        failedAt = Math.min(failedAt, performance.now());
+        await journal.append({ lockMs: LOCK_MS.most });
+        if (++probes <= PROBES_MAX) health.progress("commits");
+      },
+      giveUp: (keys, cause, tookMs) => {
+        this.#gaveUpAt = performance.now();
+        // Locked groups have shared one wait, which each of them could cause again.
+        const heldUpMs = Math.max(tookMs, Math.min(PATIENCE_MS, this.#gaveUpAt - startedAt));
+        for (const key of keys) receipts.delete(key);
+        for (const key of keys) this.#rollback.discard(this.#follower.follow(key), parts, cause, heldUpMs);
+      },
+    };
   }
 
   #nextUnits({ parts, receipts }: Backlog): string[][] {
@@ -86,17 +117,21 @@ export class Appender {
     });
   }
 
-  /** Leaves the groups in the backlog if something must be rolled back first. */
-  async #append(keys: readonly string[], backlog: Backlog, mayWait: boolean): Promise<void> {
+  /** Leaves the groups in the backlog if something must be rolled back first, or this server's own runs have yet to follow. */
+  async #append(units: readonly (readonly string[])[], backlog: Backlog, lockMs: number): Promise<void> {
     const { journal, counts, eras, health } = this.#environment;
-    const parts = keys.flatMap((key) => backlog.parts.get(key) ?? []);
+    const steps = units.map((unit) => {
+      const whole = unit.flatMap((key) => backlog.parts.get(key) ?? []);
+      const first = othersFirst(whole, (part) => this.#rollback.claimsOf([part]).length > 0);
+      return { parts: first ?? whole, finished: first === undefined ? unit : [] };
+    });
+    const [parts, finished] = [steps.flatMap((step) => step.parts), steps.flatMap((step) => step.finished)];
     const clients = this.#rollback.claimsOf(parts);
     if (this.#follower.suspects.size > 0 || clients.some(({ isLost }) => isLost)) return;
-    const receipts = keys.flatMap((key) => backlog.receipts.get(key) ?? []);
+    const receipts = finished.flatMap((key) => backlog.receipts.get(key) ?? []);
     const known = new Map(parts.map(({ key, followed }) => [key, followed.head]));
     for (const part of parts) part.sentIn ??= eras.count;
     const isContended = parts.some(({ followed }) => performance.now() - followed.sharedAt < CONTENDED_MS);
-    const lockMs = mayWait && parts.every(({ followed }) => followed.failures === 0) ? LOCK_MS : BRIEF_LOCK_MS;
     counts.appends++;
     let heads: ReadonlyMap<string, number>;
     try {
@@ -105,7 +140,7 @@ export class Appender {
       );
     } catch (error) {
       if (!isLocked(error)) throw error;
-      await Promise.all([this.#clients.check(clients), this.#claims.check(new Set(keys))]);
+      await Promise.all([this.#clients.check(clients), this.#claims.check(new Set(units.flat()))]);
       if (this.#follower.suspects.size > 0 || clients.some(({ isLost }) => isLost)) return;
       throw new Error("a claim was missing, and is taken again", { cause: error });
     }
@@ -113,7 +148,18 @@ export class Appender {
     health.progress("commits");
     for (const part of parts) this.#appended(part, heads.get(part.key));
     for (const [key, head] of heads) backlog.heads.set(key, head);
-    for (const key of keys) for (const remaining of [backlog.parts, backlog.receipts]) remaining.delete(key);
+    for (const key of finished) for (const remaining of [backlog.parts, backlog.receipts]) remaining.delete(key);
+    for (const { key, runs } of parts) {
+      const whole = backlog.parts.get(key);
+      if (whole === undefined) continue;
+      const sent = new Set(runs);
+      const rest = withRuns(
+        whole,
+        whole.runs.filter((run) => !sent.has(run)),
+      );
+      if (rest === undefined) backlog.parts.delete(key);
+      else backlog.parts.set(key, rest);
+    }
   }
 
   #appended({ followed, epoch, runs }: Part, head: number | undefined): void {

@@ -75,19 +75,37 @@ test.each(["append", "read"] as const)("only the writes of a group whose %s fail
   expect([counters[1]?.value(), await values(await lab.fleetServer("b"))]).toEqual([2, [3, 2, 3, 3]]);
 });
 
-test("a locked group gets one long wait, in which no other group is locked", async () => {
+test.each([1, 2, 8])("%i locked groups share one wait, in which no other group is locked", async (count) => {
   await using lab = new FleetLab();
-  const longWaits: string[][] = [];
+  const ids = Array.from({ length: 16 }, (_, index) => [index % 2 === 0 && index < 2 * count ? "bad" : "good", index]);
+  const locked = new Set(ids.filter(([name]) => name === "bad").map((id) => encodeGroupId(id)));
+  const waits: { readonly groups: number; readonly lockMs: number }[] = [];
   const a = await lab.fleetServer("a", {}, (journal) => ({
     async append(append) {
-      const keys = append.parts?.map(({ key }) => key) ?? [];
-      if (!hasBad(keys)) return await journal.append(append);
-      if ((append.lockMs ?? Number.POSITIVE_INFINITY) > 250) longWaits.push(keys);
+      const { parts = [], lockMs = Number.POSITIVE_INFINITY } = append;
+      if (!parts.some(({ key }) => locked.has(key))) return await journal.append(append);
+      waits.push({ groups: parts.length, lockMs });
       throw new StatementFailed("lock timeout");
     },
   }));
-  expect(await incrementAll(await openAll(a))).toEqual(["counts", UNAVAILABLE, "counts", "counts"]);
-  expect(longWaits).toEqual([[encodeGroupId(["bad"])]]);
+  const outcomes = await incrementAll(await Promise.all(ids.map((id) => a.open(id, gCounter))));
+  expect(outcomes).toEqual(ids.map(([name]) => (name === "bad" ? UNAVAILABLE : "counts")));
+  expect(waits.filter(({ groups, lockMs }) => groups > 1 && lockMs > 250)).toEqual([]);
+  expect(waits.reduce((sum, { lockMs }) => sum + lockMs, 0)).toBeLessThan(2000);
+});
+
+test("a group that other servers keep writing gets a long wait for its lock", async () => {
+  await using lab = new FleetLab();
+  const ofB = await (await lab.fleetServer("b")).open(["bad"], gCounter);
+  const a = await lab.fleetServer("a", {}, (journal) => ({
+    async append(append) {
+      if ((append.lockMs ?? 2000) >= 2000) return await journal.append(append);
+      await incrementAll([ofB]);
+      await a.find(["bad"]);
+      throw new StatementFailed("lock timeout");
+    },
+  }));
+  expect(await incrementAll([await a.open(["bad"], gCounter)])).toEqual(["counts"]);
 });
 
 test("a lock is released after an outage", { tags: "deep" }, async () => {

@@ -44,6 +44,33 @@ test.each(["before", "after"] as const)("writes under way in a crash count once:
   await lab.expectAll([ofA, ofB, ofAnn], { lamp: 11, keyed: 1, sofa: 1 });
 });
 
+test.each([1, 2])("an own write that follows a client's counts after a switchover in append %i", async (nth) => {
+  await using lab = new StallLab();
+  lab.users.set("ann", { id: "ann", rules: { write: [[]] } });
+  const held = gate();
+  let appends: number | undefined;
+  const a = await lab.fleetServer("a", { types: [stock] }, (journal) => ({
+    async append(append) {
+      if (appends === undefined || append.parts?.[0]?.key === undefined) return await journal.append(append);
+      if (append.parts[0].key !== encodeGroupId(STOCK)) await held.opened;
+      else if (++appends === nth) lab.database.backUp()();
+      return await journal.append(append);
+    },
+  }));
+  const [ofA, other] = [await openStock(a), await openStock(a, ["other"])];
+  const ofAnn = await openStock(await lab.client("ann", {}, ["a"]));
+  await add(ofAnn, "lamp", 1);
+  appends = 0;
+  // Both writes wait for this commit, and so get into the same one.
+  const writes = [put(other, "first"), add(ofAnn, "lamp", 10)];
+  await expect.poll(() => ofA.value()["lamp"], SOON).toBe(11);
+  writes.push(put(ofA, "sofa"));
+  held.open();
+  expect(await Promise.all(writes)).toEqual(["counts", "counts", "counts"]);
+  await lab.expectAll([ofA, ofAnn, await openStock(await lab.fleetServer("b"))], { lamp: 11, sofa: 1 });
+  expect([fleetOf(a).stats().reloads, await a.superseded()]).toEqual([1, []]);
+});
+
 test("a restore takes back writes, creations and deletions, also where the journal has grown again", async () => {
   await using lab = new StallLab();
   const a = await lab.sleepyServer("a");

@@ -13,7 +13,7 @@ import { type FleetEnvironment, pause } from "./environment.ts";
 import type { Followed } from "./followed.ts";
 import type { Follower } from "./follower.ts";
 import { SOURCE } from "./intake.ts";
-import { type Part, entryOf } from "./parts.ts";
+import { type Part, withRuns } from "./parts.ts";
 import { Reissue } from "./reissue.ts";
 
 const RESTORING_MS = 10;
@@ -262,12 +262,6 @@ function hasOwnBeyond(engine: GroupEngine, stored: VersionVector): boolean {
 /** Takes the runs that have reached this server since the commit began. */
 function laterRuns(engine: GroupEngine | undefined): Run[] {
   return engine?.takeFresh().flatMap(({ run, source }) => (source === SOURCE ? [] : [run])) ?? [];
-}
-
-function withRuns(part: Part, runs: readonly Run[]): Part | undefined {
-  if (runs.length > 0) return { ...part, runs, entry: entryOf(part, runs) };
-  // The part may also stand for the deletion that has preceded its epoch.
-  return part.epoch > Math.max(1, part.followed.epoch) ? { ...part, runs, entry: undefined } : undefined;
 }
 
 function rejection(key: string, why: string): Error {
