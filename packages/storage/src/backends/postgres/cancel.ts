@@ -4,6 +4,8 @@ import type { Client } from "pg";
 
 const CANCEL_REQUEST = 80_877_102;
 const CANCEL_MS = 2000;
+/** PgBouncer 1.18 exits if the connection of a request ends while it passes the request on, so the receiver gets time to end it. */
+const LINGER_MS = 120_000;
 
 /** Never rejects. Keep the client connected until it resolves: a pooler finds the session through that connection. */
 export function cancelStatement(client: Client): Promise<void> {
@@ -13,8 +15,14 @@ export function cancelStatement(client: Client): Promise<void> {
   // The name may lead to another server by now.
   const { remoteAddress = host } = client.connection.stream as Socket;
   const socket = host.startsWith("/") ? connect(`${host}/.s.PGSQL.${port}`) : connect(port, remoteAddress);
-  const timer = setTimeout(() => socket.destroy(), CANCEL_MS);
   socket.on("error", () => {}).resume();
   socket.write(request);
-  return new Promise((resolve) => socket.once("close", () => resolve(clearTimeout(timer))));
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => {
+      if (socket.connecting) socket.destroy();
+      else socket.unref().setTimeout(LINGER_MS, () => socket.destroy());
+      resolve();
+    }, CANCEL_MS);
+    socket.once("close", () => resolve(clearTimeout(timer)));
+  });
 }
