@@ -3,6 +3,7 @@ import { createNode, gCounter } from "coppice";
 import { postgresFleet } from "coppice/postgres";
 import { describe, expect, test } from "vitest";
 import { NO_FLEETS, canRunFleets, fleetUrl } from "../support/fleet-database.ts";
+import { LoopbackProxy } from "../support/loopback-proxy.ts";
 import { type Daemon, coppice } from "./daemon.test-support.ts";
 import { INCREMENT, TOKEN, call, fleetDatabase, startServer } from "./fleet.test-support.ts";
 
@@ -28,6 +29,12 @@ test("settings that a fleet cannot honour are refused together, each with its re
   const unreachable = await coppice(start, { COPPICE_TOKEN: TOKEN });
   expect(unreachable).toMatchObject({ status: 8, err: expect.stringContaining("nothing listens there") });
   expect(unreachable.out + unreachable.err).not.toContain("secret");
+  const waited = await coppice([...start, "--fleet-wait", "2"], { COPPICE_TOKEN: TOKEN });
+  expect(waited).toMatchObject({ status: 8, err: expect.stringContaining("nothing listens there") });
+  expect(await coppice(["start", "--fleet-wait", "2"])).toMatchObject({
+    status: 2,
+    err: expect.stringContaining("needs --fleet"),
+  });
 });
 
 describe.skipIf(!canRunFleets)(`a fleet (${NO_FLEETS})`, () => {
@@ -64,6 +71,15 @@ describe.skipIf(!canRunFleets)(`a fleet (${NO_FLEETS})`, () => {
       await expect.poll(async () => (await call(server, "GET /v1/ready")).status).toBe(200);
       expect((await call(server, "GET /v1/groups/other%2F:1/value")).body["value"]).toBe(1);
     }
+  });
+
+  test("a server that starts during an outage waits for the database if asked to", async () => {
+    const database = await fleetDatabase();
+    let refusals = 3;
+    await using way = await LoopbackProxy.open(0, () => (refusals-- > 0 ? undefined : database.direct));
+    const server = await startServer(fleetUrl(way.port, "f"), "--fleet-wait", "600");
+    expect(server.events).toContain("start-delayed");
+    expect([(await call(server, OPERATIONS, INCREMENT)).status, (await server.stop()).status]).toEqual([200, 0]);
   });
 
   test("accepts one of two requests that create a group with different types", async () => {

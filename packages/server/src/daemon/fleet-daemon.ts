@@ -1,7 +1,8 @@
 // Runs one server of a fleet as a service. It writes no files.
+import { setTimeout as delay } from "node:timers/promises";
 import { createNode } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
-import { whenAborted } from "@coppice/storage/basics";
+import { backoffMs, whenAborted } from "@coppice/storage/basics";
 import { postgresFleet } from "@coppice/storage/postgres";
 import { TokenStore } from "../auth/token-store.ts";
 import { startGateway } from "../http/gateway.ts";
@@ -16,8 +17,29 @@ import { followRenewals, limitsOf, logFailures, logStopping, nodeLogger, policie
 import { availableTypes, checkDomainTypes } from "./types.ts";
 import { loadViews } from "./view-modules.ts";
 
-/** Runs until `stop` fires. Rejects after an error that no repeat can cure; a failure of the database is none. */
+/** The errors of a start that may end by themselves. */
+const PASSING: ReadonlySet<unknown> = new Set(["IO", "LOCKED", "STORAGE_FAILED"]);
+const RETRY_MS = 250;
+const RETRY_MS_MAX = 2000;
+
+/** Runs until `stop` fires. Once the server is ready, it rejects only after an error that no repeat can cure. */
 export async function runFleetServer(options: FleetOptions, log: Log, stop: AbortSignal): Promise<void> {
+  let deadline = performance.now() + options.waitMs;
+  const onReady = (): void => void (deadline = 0);
+  for (let tries = 0; ; tries++) {
+    try {
+      return await serve(options, log, stop, onReady);
+    } catch (error) {
+      const { code, message } = error as Error & { readonly code?: string };
+      if (!PASSING.has(code) || stop.aborted || performance.now() >= deadline) throw error;
+      log("warn", "start-delayed", `the start is repeated: ${message}`, { code });
+    }
+    await delay(backoffMs(tries, RETRY_MS, RETRY_MS_MAX), undefined, { signal: stop }).catch(() => {});
+    if (stop.aborted) return log("info", "stopped", "stopped");
+  }
+}
+
+async function serve(options: FleetOptions, log: Log, stop: AbortSignal, onReady: () => void): Promise<void> {
   const fleet = postgresFleet(options.fleet);
   log("info", "starting", `coppice ${VERSION} starts on ${fleet.name}`, { version: VERSION, fleet: fleet.name });
   const { tlsFiles: _files, drainMs, ...listening } = options.http;
@@ -67,6 +89,7 @@ export async function runFleetServer(options: FleetOptions, log: Log, stop: Abor
     const unfollow = followRenewals(options.http, gateway, log);
     const lines = [`ready as a server of the fleet ${id}`, `database   ${fleet.name}`, `http       ${gateway.url}`];
     log("info", "ready", lines.join("\n"), { fleet: id, peerId: node.id, url: gateway.url, pid: process.pid });
+    onReady();
     await Promise.race([whenAborted(stop), whenAborted(lost)]);
     unfollow?.();
     lost.throwIfAborted();

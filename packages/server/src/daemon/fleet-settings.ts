@@ -13,6 +13,8 @@ export interface FleetOptions extends Pick<
 > {
   /** The connection string of PostgreSQL. */
   readonly fleet: string;
+  /** How long a start is repeated while the database fails. */
+  readonly waitMs: number;
   readonly adminToken: string;
   readonly http: HttpOptions;
 }
@@ -76,6 +78,7 @@ export async function fleetOptions(
   const snapshotIntervalMs = snapshotInterval === false ? false : snapshotInterval * 1000;
   return {
     fleet,
+    waitMs: 1000 * (settings.fleetWait || 0),
     adminToken,
     http,
     domains,

@@ -40,6 +40,8 @@ export interface Settings extends AccessSettings, BackupSettings, HttpSettings {
   readonly data?: string;
   /** The connection string of a fleet's database. */
   readonly fleet?: string;
+  /** Seconds, false for off. */
+  readonly fleetWait?: number | false;
   readonly name?: string;
   readonly listen: readonly string[];
   readonly announce: readonly string[];
@@ -92,6 +94,12 @@ export const SETTINGS: readonly Setting[] = [
     option: "--fleet <url>",
     description:
       "run as one of many servers on this PostgreSQL database, without a data directory; needs COPPICE_TOKEN",
+  },
+  {
+    name: "fleetWait",
+    kind: "secondsOrOff",
+    option: "--fleet-wait <seconds>",
+    description: "how long a starting server waits for the fleet's database, instead of exiting at once",
   },
   { name: "name", kind: "text", option: "--name <name>", description: "this node's name in the member list" },
   {

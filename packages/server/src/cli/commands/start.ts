@@ -12,6 +12,7 @@ import { readSettingsFile, resolveSettings, settingsOf } from "../../daemon/sett
 import { layoutOf } from "../../daemon/layout.ts";
 import type { Resolved } from "../../daemon/settings.ts";
 import { ServerError } from "../../error.ts";
+import { invalidOptions } from "../../error.ts";
 import type { CliContext } from "../context.ts";
 import { LoggedError, toCliError } from "../failure.ts";
 import { stopSignals } from "../stop-signals.ts";
@@ -83,6 +84,7 @@ export async function prepare(resolved: readonly Resolved[]): Promise<(log: Log,
     const options = await (await import("../../daemon/fleet-settings.ts")).fleetOptions(resolved, adminToken());
     return async (log, stop) => await (await import("../../daemon/fleet-daemon.ts")).runFleetServer(options, log, stop);
   }
+  if (settings.fleetWait) throw invalidOptions("--fleet-wait needs --fleet");
   const options = await daemonOptions(settings);
   return async (log, stop) => await (await import("../../daemon/daemon.ts")).runDaemon(options, log, stop);
 }
