@@ -1,10 +1,9 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { rmSync, writeFileSync } from "node:fs";
-import { adopt } from "../../harness/children.ts";
+import { rmSync } from "node:fs";
+import type { Report } from "../../harness/report.ts";
 import { until } from "../../harness/waiting.ts";
 import { LoopbackProxy } from "../../support/loopback-proxy.ts";
-import { PGBOUNCER, type PostgresServer, sqlAt, startStandby } from "../../support/postgres-server.ts";
-import { unusedPort } from "../../support/reverse-proxy.ts";
+import { type PostgresServer, sqlAt, startStandby } from "../../support/postgres-server.ts";
+import { Pooler } from "./pooler.ts";
 
 const START_MS_MAX = 180_000;
 
@@ -12,7 +11,7 @@ const START_MS_MAX = 180_000;
 export class Database {
   primary: PostgresServer;
   #standby: { readonly server: PostgresServer; readonly way: LoopbackProxy } | undefined;
-  #pooler: { readonly port: number; readonly child: ChildProcess; readonly way: LoopbackProxy } | undefined;
+  #pooler: Pooler | undefined;
 
   constructor(primary: PostgresServer) {
     this.primary = primary;
@@ -23,23 +22,9 @@ export class Database {
     return this.#pooler?.port ?? this.primary.port;
   }
 
-  async addPooler(): Promise<void> {
-    const [port, way] = [await unusedPort(), await LoopbackProxy.open(0, () => this.primary.port)];
-    const { asOwner } = this.primary;
-    const lines = [
-      "[databases]",
-      `postgres = host=127.0.0.1 port=${way.port} user=test password=test-secret`,
-      "[pgbouncer]",
-      "listen_addr = 127.0.0.1",
-      `listen_port = ${port}`,
-      "unix_socket_dir =",
-      "auth_type = any",
-      "pool_mode = transaction",
-      "server_login_retry = 1",
-    ];
-    writeFileSync(`${asOwner.cwd}/pgbouncer.ini`, lines.join("\n"));
-    this.#pooler = { port, way, child: adopt(spawn(PGBOUNCER, ["pgbouncer.ini"], { ...asOwner, stdio: "ignore" })) };
-    await untilTrue(port, "SELECT true");
+  async addPooler(report: Report): Promise<void> {
+    this.#pooler = await Pooler.start(() => this.primary, report);
+    await untilTrue(this.port, "SELECT true");
   }
 
   /** The standby inherits the setting, so after its promotion it confirms nothing until it has a standby itself. */
@@ -72,8 +57,7 @@ export class Database {
   }
 
   async close(): Promise<void> {
-    this.#pooler?.child.kill("SIGKILL");
-    await Promise.all([this.#pooler?.way.close(), this.#standby?.way.close()]);
+    await Promise.all([this.#pooler?.stop(), this.#standby?.way.close()]);
     await Promise.all([this.primary.stop("immediate"), this.#standby?.server.stop("immediate")]);
   }
 }

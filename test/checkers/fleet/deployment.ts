@@ -34,11 +34,11 @@ export class Deployment {
     writeFileSync(keys, JSON.stringify({ keys: [await exportJWK((await this.#keys).publicKey)] }));
     const flags = [
       ["--http", "127.0.0.1:0", "--allow-host", `127.0.0.1:${this.balancer.port}`],
-      ["--log-format", "json", "--snapshot-interval", "2", "--drain", "1"],
+      ["--log-format", "json", "--snapshot-interval", "2", "--drain", "1", "--fleet-wait", String(START_MS_MAX / 1000)],
       ["--access-keys", keys, "--access-audience", "test", "--access-write", "d/"],
     ].flat();
     for (let index = 0; index < size; index++) {
-      this.servers.push(await Server.start(`s${index}`, () => this.database.port, flags, report));
+      this.servers.push(await Server.start(`s${index}`, () => this.database.port, flags, folder, report));
     }
     await this.ready();
   }
@@ -50,7 +50,7 @@ export class Deployment {
   }
 
   async ready(servers: readonly Server[] = this.servers): Promise<void> {
-    const areReady = (): boolean => servers.every(({ port, isEnding }) => port !== undefined && !isEnding);
+    const areReady = (): boolean => servers.every(({ isReady }) => isReady);
     if (!(await until(areReady, START_MS_MAX))) throw new Error("the servers do not start");
   }
 

@@ -24,8 +24,6 @@ export const FAULTS = [
   "failover",
 ] as const;
 export type Fault = (typeof FAULTS)[number];
-/** A server that starts while the database is away reports that and exits, so these wait until all servers run. */
-export const OUTAGES: readonly Fault[] = ["terminate", "restart", "crash", "stall-kill", "switchover", "failover"];
 
 export interface FaultContext {
   readonly deployment: Deployment;
@@ -54,7 +52,7 @@ export async function inject(fault: Fault, { deployment, server, random, roundSe
     case "kill":
       return server.signal("SIGKILL");
     case "term":
-      return server.signal("SIGTERM");
+      return await server.terminate();
     case "freeze":
       server.signal("SIGSTOP");
       await sleep(freezeMs());

@@ -17,7 +17,7 @@ import { Database } from "./database.ts";
 import { Deployment } from "./deployment.ts";
 import { Editor } from "./editor.ts";
 import { Expectations } from "./expectations.ts";
-import { FAULTS, type Fault, OUTAGES, inject } from "./faults.ts";
+import { FAULTS, type Fault, inject } from "./faults.ts";
 import { type Witnesses, judge } from "./oracle.ts";
 
 interface Options {
@@ -52,7 +52,7 @@ export const fleet: Checker<Options, Fault, Plant> = {
     const [clients, editors]: [Client[], Editor[]] = [[], []];
     try {
       if (faults.includes("failover") || faults.includes("switchover")) await database.addStandby();
-      if (options.pgbouncer) await database.addPooler();
+      if (options.pgbouncer) await database.addPooler(report);
       await deployment.start(options.servers, folder, report);
       for (const user of ["ann", "bob", "cy"])
         clients.push(await Client.start(user, join(folder, user), deployment, report));
@@ -130,7 +130,7 @@ async function injectFaults(
   while (!signal.aborted && (performance.now() < end || !deck.hasDealtAll)) {
     const [fault, server] = [deck.deal(), random.pick(deployment.servers)];
     // A fault must meet writes that are under way, so its server first works for a while.
-    await deployment.ready(fault !== undefined && OUTAGES.includes(fault) ? deployment.servers : [server]);
+    await deployment.ready([server]);
     await sleep(1000 + random.int(2000));
     if (fault === undefined) continue;
     report.count("faults", fault);
