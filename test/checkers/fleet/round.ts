@@ -141,7 +141,7 @@ async function injectFaults(
 
 async function plantError({ seed, plant }: FleetRound, deployment: Deployment, callers: Callers): Promise<void> {
   if (plant === undefined) return;
-  if (plant === "exit") return void (await deployment.servers[0]?.fail());
+  if (plant === "exit") return await deployment.servers[0]?.fail();
   await callers.append(new Random(seed, "plant"), "planted", plant === "double" ? 2 : 1);
   if (plant !== "drop") return;
   const deletions = ["groups", "journal", "snapshots"].map(

@@ -191,7 +191,7 @@ describe("clients of a fleet", () => {
 
   it.each([1, 5000])("lose a right after an outage with rechecks of %i users, which wait together", async (users) => {
     await using lab = new FleetLab();
-    let outage: Promise<void> | undefined;
+    let outage = Promise.resolve();
     const slow = (journal: SharedJournal): Partial<SharedJournal> => ({
       append: async (append) => (await outage, await journal.append(append)),
       poll: async (...args) => (await outage, await journal.poll(...args)),
