@@ -139,7 +139,9 @@ function updateOf(numbers: readonly number[]): Uint8Array {
 
 test("an editor that cuts a text into millions of pieces", async () => {
   const { post, url } = await start();
-  const editor = new WebSocket(`${url.replace("http", "ws")}/v1/yjs/notes%2Fbob%2Fdoc`, { headers: { authorization: "Bearer bob" } });
+  const editor = new WebSocket(`${url.replace("http", "ws")}/v1/yjs/notes%2Fbob%2Fdoc`, {
+    headers: { authorization: "Bearer bob" },
+  });
   await once(editor, "open");
   const doc = new Y.Doc();
   doc.getText("t").insert(0, "x".repeat(3e6));

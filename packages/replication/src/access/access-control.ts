@@ -110,7 +110,14 @@ function checkUser({ id, expiresAt, rules, budget }: User): void {
     throw new TypeError("a user's expiresAt must be a number of Unix milliseconds");
   }
   // A released program may return its own data under this name.
-  for (const name of ["bytesMax", "groupsMax", "connectionsMax", "watchersMax", "keptBytesMax", "timeShareMax"] as const) {
+  for (const name of [
+    "bytesMax",
+    "groupsMax",
+    "connectionsMax",
+    "watchersMax",
+    "keptBytesMax",
+    "timeShareMax",
+  ] as const) {
     const max = budget?.[name] ?? 0;
     if (typeof max !== "number" || !(max >= 0))
       throw new TypeError(`a user's budget.${name} must be a number of 0 or more`);

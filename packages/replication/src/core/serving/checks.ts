@@ -56,7 +56,8 @@ export class ClientChecks {
     const hasRoom = isBuiltIn(engine.type)
       ? sizes.seemsToFit(engine, total)
       : sizes.hasRoom(engine, total, charge) || (later.length === 0 && sizes.fitsAsCheckpoint(engine, run, charge));
-    if (hasRoom && !guard.covers(engine.key) && guard.budgets?.isTight(user, engine.key, total) !== true) return undefined;
+    if (hasRoom && !guard.covers(engine.key) && guard.budgets?.isTight(user, engine.key, total) !== true)
+      return undefined;
     const hearing = guard.hear(user, engine, !hasRoom, charge);
     let refused = this.#firstRefused(client, engine, hearing, run);
     for (const each of later) refused ??= this.#firstRefused(client, engine, hearing, each);

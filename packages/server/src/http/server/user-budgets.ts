@@ -76,7 +76,8 @@ export class UserBudgets {
     const wait = async (): Promise<void> => {
       await former?.catch(() => {});
       while (!may()) {
-        if (performance.now() > endAt) throw rateLimited("this account has too much data in the server's memory", RETRY_MS);
+        if (performance.now() > endAt)
+          throw rateLimited("this account has too much data in the server's memory", RETRY_MS);
         await sleep(LOOK_MS);
       }
     };
