@@ -5,7 +5,7 @@ import type { FeedUser } from "@coppice/replication";
 import type { FeedSink } from "@coppice/replication/internal";
 import type { TableChange } from "./options.ts";
 
-/** The key under which a group stores the version of its schema. A row may have it, too. */
+/** The key under which a group stores the version of its schema. A row with that key has another text. */
 const STAMP = "$schema";
 
 /** By the texts of their keys. */
@@ -24,7 +24,7 @@ export function rowsOf(
 export function usersOf(table: TableDefinition, users: readonly FeedUser[]): FeedUser<unknown>[] {
   return users.map((user) => ({
     ...user,
-    keys: user.keys?.includes(STAMP) === true ? undefined : user.keys?.map((text) => keyOfText(table, text)),
+    keys: user.keys?.filter((text) => text !== STAMP).map((text) => keyOfText(table, text)),
   }));
 }
 
