@@ -96,6 +96,13 @@ test("a call that ends after its timeout is corrected, and removeFeed sends all 
   await expect.poll(() => sink.changes[4], WAIT).toMatchObject({ keys: undefined });
 });
 
+test("users keep their keys when they also write the version of the schema", async () => {
+  const [sink, table] = [new Sink(), defineTable({ ...SHAPE, version: 2 })];
+  const [, connect] = await serve({ types: [table.type], feeds: [sink.feed({ table })] });
+  await (await openTable(await connect("ann"), table)).put(card("a", 1));
+  await expect.poll(() => sink.trail(), WAIT).toEqual(["ann a1"]);
+});
+
 test("a member gets the keys of its peers' writes, and a cleared map whole", async () => {
   const [network, type, changes] = [createMemoryNetwork(), lwwMap<number>(), [] as FeedChange[]];
   const feeds = [changeFeed({ name: "all", prefix: ["in"], handle: (batch) => changes.push(...batch) })];
@@ -135,8 +142,11 @@ describe("in a fleet", DEEP, () => {
     const table = await openTable(node, cards);
     await table.putAll([card("a", 1), card("same", 1)]);
     await expectStatus(node, { delivered: 2 });
+    const journal = fleet.journal();
+    await journal.open();
+    await expect.poll(() => journal.listKept("feed", { prefix: "copy/d", limit: 9 }), WAIT).toHaveLength(2);
     const restore = fleet.backUp();
-    const lost = [card("a", 2), ...(state === "running" ? [card("new", 1)] : [])];
+    const lost = [card("a", 2), card("new", 1)];
     await table.putAll(lost);
     await sink.expectRows(card("a", 1), card("same", 1), ...lost);
     await expectStatus(node);
@@ -160,7 +170,7 @@ describe("in a fleet", DEEP, () => {
     const first = await start({ fleet: fleet.journal(), feeds: [sink.feed({ timeoutMs: 600_000 })] });
     await expectStatus(first);
     const [second, connect] = await serve({ fleet: fleet.journal(), feeds: [sink.feed()] });
-    await (await openTable(first, cards)).put(card("z", 1));
+    await (await openTable(first, cards)).put(card("a", 9));
     await hanging;
     const ann = await openTable(await connect("ann"), cards);
     for (let step = 0; step < 150; step++) await transact(() => ann.put(card("a", step % 2, `t${step}`)), ACK);
@@ -172,7 +182,7 @@ describe("in a fleet", DEEP, () => {
     expect(feedStatus(second)[0]?.isActive).toBe(false);
     sink.before = () => {};
     await first.close();
-    await sink.expectRows(card("z", 1), card("a", 0, "t148"), card("a", 1, "t149"));
+    await sink.expectRows(card("a", 9), card("a", 0, "t148"), card("a", 1, "t149"));
     expect(sink.trail()).toEqual(["ann a0", "ann a1"]);
     await expect.poll(() => stored("copy/u"), WAIT).toBe(0);
     await second.close();
@@ -208,6 +218,7 @@ test("bad options are refused with their cause", async () => {
     [{}, "either a function handle"],
     [{ table: cards }, "either table or prefix"],
     [{ handle: down, batchSize: 0 }, "batchSize"],
+    [{ handle: down, versions: down, prune: down }, "prune must"],
     [{ url: "nowhere" }, "url must"],
     [{ url: "http://127.0.0.1/", secret: "short" }, "secret must"],
   ] as const)

@@ -22,19 +22,24 @@ export function card(board: string, id: number, title = "t"): Card {
 export class Sink {
   readonly changes: Change[] = [];
   readonly #boards = new Map<unknown, Map<number, Card>>();
+  readonly #positions = new Map<unknown, number>();
   before: (changes: readonly Change[]) => unknown = () => {};
 
   feed(options: Partial<FeedOptions<Change>> & { table?: typeof cards } = {}): Feed {
-    return changeFeed({ name: "copy", table: cards, handle: (changes) => this.#handle(changes), ...options });
+    const prune = (below: number): void => {
+      for (const [board, position] of this.#positions) if (position < below) this.#boards.delete(board);
+    };
+    return changeFeed({ name: "copy", table: cards, handle: (changes) => this.#handle(changes), prune, ...options });
   }
 
   async #handle(changes: readonly Change[]): Promise<void> {
     await this.before(changes);
-    for (const { group, keys, rows } of changes) {
+    for (const { group, position, keys, rows } of changes) {
       const board = (keys && this.#boards.get(group[1])) ?? new Map<number, Card>();
       for (const [, id] of keys ?? []) board.delete(id);
       for (const row of rows) board.set(row.id, row);
       this.#boards.set(group[1], board);
+      this.#positions.set(group[1], position);
     }
     this.changes.push(...changes);
   }

@@ -25,14 +25,17 @@ interface Change {
 class Receiver {
   readonly changes: Change[] = [];
   readonly requests: { path: unknown; id: unknown; bytes: number }[] = [];
+  readonly prunes: unknown[] = [];
   refuse: ((response: ServerResponse) => void) | undefined;
 
   async listen(): Promise<string> {
     const server = createServer((request, response) => {
       const take = (body: string): void => {
-        const { data } = new Webhook(secret).verify(body, request.headers as Record<string, string>) as {
+        const { type, data } = new Webhook(secret).verify(body, request.headers as Record<string, string>) as {
+          type: string;
           data: { changes: Change[] };
         };
+        if (type === "coppice.prune") return void (this.prunes.push(data), response.end());
         this.requests.push({ path: request.url, id: request.headers["webhook-id"], bytes: Buffer.byteLength(body) });
         if (this.refuse !== undefined) return this.refuse(response);
         this.changes.push(...data.changes);
@@ -83,6 +86,9 @@ test("a large group arrives in bounded, signed pieces", async () => {
   expect(changes.map(({ replaces }) => replaces)).toEqual([true, false, false, false]);
   expect(changes.map(({ version }) => version !== "")).toEqual([false, false, false, true]);
   expect(Math.max(...requests.map(({ bytes }) => bytes))).toBeLessThanOrEqual(16_384);
+  await expect
+    .poll(() => receiver.prunes, WAIT)
+    .toEqual([{ feed: "hook", prefix: ["cards"], position: expect.any(Number), changes: [] }]);
 });
 
 test(

@@ -98,6 +98,12 @@ export interface SideText {
   append(text: string): Promise<void>;
   /** Replaces all of it, or nothing. */
   replace(text: string): Promise<void>;
+  /**
+   * Replaces an empty file in the same directory, and returns the identities of both files. No copy of a file has its identity.
+   *
+   * @internal For the other packages of this project.
+   */
+  renewMark?(): Promise<{ readonly former: string | undefined; readonly own: string }>;
 }
 
 export type BackendStatus = Status;

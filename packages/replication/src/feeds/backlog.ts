@@ -2,8 +2,6 @@
 import { backoffMs } from "@coppice/storage/basics";
 
 const [RETRY_MS, RETRY_MS_MAX] = [100, 30_000];
-/** How many failed groups are compared to choose the next. */
-const LOOKS_MAX = 1000;
 
 export interface Pending {
   readonly key: string;
@@ -12,6 +10,10 @@ export interface Pending {
   changedAt: number | undefined;
   failures: number;
   retryAt: number;
+  /** The batch that has taken it last. */
+  batch: readonly Pending[] | undefined;
+  /** Whether it was in a call that hangs. Each further call with the cause would hang, too. */
+  isAlone: boolean;
   /** The tags of the notes that the last delivery has left for the next. */
   postponed: ReadonlySet<string> | undefined;
 }
@@ -19,6 +21,9 @@ export interface Pending {
 export class Backlog {
   readonly all: Map<string, Pending> = new Map();
   readonly fresh: Set<Pending> = new Set();
+  /** Those that have shared a failed or hanging batch, and may not be the cause. */
+  readonly suspects: Set<Pending> = new Set();
+  /** Those that have failed by themselves. */
   readonly failed: Set<Pending> = new Set();
   /** Those whose notes may have grown since they were folded. */
   readonly unfolded: Set<Pending> = new Set();
@@ -26,40 +31,48 @@ export class Backlog {
   add(key: string): void {
     let pending = this.all.get(key);
     if (pending === undefined) {
-      pending = { key, since: performance.now(), changedAt: undefined, failures: 0, retryAt: 0, postponed: undefined };
+      const attempts = { failures: 0, retryAt: 0, batch: undefined, isAlone: false, postponed: undefined };
+      pending = { key, since: performance.now(), changedAt: undefined, ...attempts };
       this.all.set(key, pending);
       this.fresh.add(pending);
     } else pending.changedAt ??= performance.now();
     this.unfolded.add(pending);
   }
 
-  takeFresh(count: number): Pending[] {
-    const taken: Pending[] = [];
-    for (const pending of this.fresh) {
-      this.fresh.delete(pending);
+  /** Takes groups that are due from `fresh`, `suspects` or `failed`. */
+  take(lane: Set<Pending>, count: number): Pending[] {
+    const [batch, now] = [[] as Pending[], performance.now()];
+    for (const pending of lane) {
+      const { retryAt, isAlone } = pending;
+      if (retryAt > now) continue;
+      if (isAlone && batch.length > 0) break;
+      lane.delete(pending);
       pending.changedAt = undefined;
-      if (taken.push(pending) === count) break;
+      pending.batch = batch;
+      pending.isAlone = false;
+      if (batch.push(pending) === count || isAlone) break;
     }
-    return taken;
+    return batch;
   }
 
-  /** Prefers a group that has failed once: it may only have shared a batch with the cause. */
-  takeFailed(): Pending[] {
-    const now = performance.now();
-    let [chosen, looks] = [undefined as Pending | undefined, 0];
-    for (const pending of this.failed) {
-      if (pending.retryAt > now) continue;
-      if (chosen === undefined || pending.failures === 1) chosen = pending;
-      if (pending.failures === 1 || ++looks === LOOKS_MAX) break;
+  /** Lets other calls take the groups of a call that has not ended. */
+  offer(groups: Iterable<Pending>): void {
+    for (const pending of groups) {
+      pending.isAlone = true;
+      this.suspects.add(pending);
     }
-    if (chosen === undefined) return [];
-    this.failed.delete(chosen);
-    chosen.changedAt = undefined;
-    return [chosen];
+  }
+
+  /** Ends an offer. Returns false if another call has taken the group. */
+  reclaim(pending: Pending, batch: readonly Pending[]): boolean {
+    if (pending.batch !== batch) return false;
+    pending.isAlone = false;
+    this.suspects.delete(pending);
+    return true;
   }
 
   done(pending: Pending): void {
-    pending.failures = 0;
+    pending.failures = pending.retryAt = 0;
     if (pending.changedAt !== undefined) {
       pending.since = pending.changedAt;
       this.fresh.add(pending);
@@ -69,8 +82,9 @@ export class Backlog {
     this.unfolded.delete(pending);
   }
 
-  fail(pending: Pending): void {
-    pending.retryAt = performance.now() + backoffMs(pending.failures++, RETRY_MS, RETRY_MS_MAX);
-    this.failed.add(pending);
+  fail(pending: Pending, wasAlone: boolean): void {
+    pending.retryAt = wasAlone ? performance.now() + backoffMs(pending.failures, RETRY_MS, RETRY_MS_MAX) : 0;
+    pending.failures++;
+    (wasAlone ? this.failed : this.suspects).add(pending);
   }
 }

@@ -1,6 +1,6 @@
 // Competes for the claim of one feed, and delivers while it has it.
 import { decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
-import { abortable, withTimeout } from "@coppice/storage/basics";
+import { abortable, backoffMs, withTimeout } from "@coppice/storage/basics";
 import { Bucket } from "../core/peers/peer-meter.ts";
 import { closed } from "../error.ts";
 import type { FeedStatus, FeedVersion } from "../node/feed.ts";
@@ -16,6 +16,7 @@ const YIELD_MS = 3000;
 /** Doubts of other servers are rare, and the list may be long. */
 const DOUBTS_PER_MS = 1;
 const NOTICES_BURST = 5;
+const PRUNE_RETRY_MS_MAX = 30_000;
 
 /** The time for which this node has the claim. */
 interface Term {
@@ -25,8 +26,12 @@ interface Term {
   claimedAt: number;
   doubtsReadAt: number;
   needsScan: boolean;
-  isScanned: boolean;
+  /** When the first scan ended. */
+  scannedAt: number | undefined;
   isBusy: boolean;
+  /** When `prune` may be called next, and how often it has failed. */
+  pruneAt: number;
+  pruneFailures: number;
 }
 
 export class Consumer {
@@ -84,17 +89,17 @@ export class Consumer {
       oldest = Math.min(oldest, since);
       if (failures > 0) failing++;
     }
-    const error = this.#error;
+    const [error, term] = [this.#error, this.#term];
+    const isStuck = term !== undefined && (term.scannedAt === undefined || term.pruneFailures > 0);
     return {
       name: this.#environment.name,
-      isActive: this.#term?.isScanned === true,
+      isActive: this.#term?.scannedAt !== undefined,
       pending: all?.size ?? 0,
       failing,
       lagMs: Math.round(now - oldest),
       delivered: this.#delivered,
       failures: this.#failures,
-      ...(error &&
-        (failing > 0 || this.#term?.isScanned === false || now - error.at < 2 * TICK_MS) && { error: error.message }),
+      ...(error && (failing > 0 || isStuck || now - error.at < 2 * TICK_MS) && { error: error.message }),
     };
   }
 
@@ -124,6 +129,8 @@ export class Consumer {
       for (const key of this.#forgotten) this.#doubts.add(key);
     }
     this.#isCompared = true;
+    // The next term starts over, when no call of this one can be acknowledged any more.
+    if (this.#term?.ledger.isComplete === true && this.#term.ledger.restarts.size > 0) await this.#resign();
     await this.#storeDoubts();
     const [startedAt, owner] = [performance.now(), this.#owner];
     if (startedAt < this.#yieldsUntil || this.#isStopped) return;
@@ -160,8 +167,12 @@ export class Consumer {
   }
 
   #begin(): Term {
-    const { name, source } = this.#environment;
-    const [ledger, end, { generation }] = [new Ledger(name, source, this.#owner), new AbortController(), source];
+    const { name, source, sink } = this.#environment;
+    const [ledger, end, { generation }] = [
+      new Ledger(name, sink.home, source, this.#owner),
+      new AbortController(),
+      source,
+    ];
     const delivery = new Delivery({
       ...this.#environment,
       ledger,
@@ -171,8 +182,8 @@ export class Consumer {
       failed: (error, key) => generation === source.generation && this.#failed(error, key),
       doubt: (keys) => keys.forEach((key) => this.#doubts.add(key)),
     });
-    const progress = { claimedAt: 0, doubtsReadAt: 0, needsScan: true, isScanned: false, isBusy: false };
-    const term: Term = { ledger, delivery, end, ...progress };
+    const progress = { claimedAt: 0, doubtsReadAt: 0, needsScan: true, scannedAt: undefined, isBusy: false };
+    const term: Term = { ledger, delivery, end, ...progress, pruneAt: 0, pruneFailures: 0 };
     return term;
   }
 
@@ -183,6 +194,8 @@ export class Consumer {
     this.#position = Math.max(this.#position, term.ledger.position);
     if (term.ledger.isComplete) this.#witness = term.ledger;
     term.end.abort(this.#isStopped ? closed() : new Error("this server no longer delivers the feed"));
+    // Otherwise the last deliveries are repeated.
+    await term.ledger.flush().catch(() => {});
     // Otherwise it expires.
     await this.#environment.source.release(this.#environment.name, owner).catch(() => {});
   }
@@ -192,9 +205,11 @@ export class Consumer {
     const { ledger, delivery } = term;
     term.isBusy = true;
     try {
+      await ledger.flush();
       await delivery.fold();
       if (!ledger.isComplete) await this.#load(term);
       if (term.needsScan) await this.#scan(term);
+      void this.#prune(term);
       if (performance.now() - term.doubtsReadAt < ledger.doubts.size / DOUBTS_PER_MS) return;
       for (const key of await ledger.readDoubts()) delivery.add(key);
       term.doubtsReadAt = performance.now();
@@ -206,15 +221,21 @@ export class Consumer {
   }
 
   async #load({ ledger, delivery, end }: Term): Promise<void> {
-    const { name, source, driver } = this.#environment;
+    const { name, source, driver, sink } = this.#environment;
     for (const { key } of await source.list(name, USERS)) delivery.add(key);
     const held = await this.#askSink(end.signal);
-    await ledger.load(
+    const isRestored = await ledger.load(
       Math.max(this.#position, Math.floor(driver.options.now()) * 1000),
       held,
       this.#witness !== undefined,
     );
     end.signal.throwIfAborted();
+    if (isRestored) {
+      const rest =
+        sink.prune === undefined ? "; without prune or versions, groups that have vanished stay in its sink" : "";
+      const message = `the feed ${name} sends every group again, because its storage may have been restored${rest}`;
+      driver.options.logger.warn({ event: "feed-starts-over", feed: name }, message);
+    }
     this.#witness = undefined;
     this.#forgotten.clear();
     for (const key of ledger.doubts.keys()) delivery.add(key);
@@ -252,7 +273,28 @@ export class Consumer {
       throw error;
     }
     for (const key of vanished) delivery.add(key);
-    term.isScanned = true;
+    term.scannedAt ??= performance.now();
+  }
+
+  /** Waits for every group that the first scan has found, so that the sink never lacks one that exists. */
+  async #prune(term: Term): Promise<void> {
+    const { ledger, delivery, end, scannedAt } = term;
+    const { staleBelow } = ledger;
+    if (staleBelow === undefined || scannedAt === undefined || performance.now() < term.pruneAt) return;
+    for (const { since } of delivery.backlog.all.values()) if (since <= scannedAt) return;
+    const { prune, callMs, timeoutMs } = this.#environment.sink;
+    const late = (): Error => new Error(`prune gave no answer within ${timeoutMs} ms (timeoutMs)`);
+    term.pruneAt = Infinity;
+    try {
+      await withTimeout(callMs, late, [end.signal], (signal) =>
+        abortable(Promise.resolve(prune?.(staleBelow, signal)), signal),
+      );
+      await ledger.pruned();
+      term.pruneFailures = 0;
+    } catch (error) {
+      term.pruneAt = performance.now() + backoffMs(term.pruneFailures++, TICK_MS, PRUNE_RETRY_MS_MAX);
+      if (!end.signal.aborted) this.#failed(error);
+    }
   }
 
   #failed(error: unknown, key?: string): void {

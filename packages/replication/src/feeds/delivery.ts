@@ -1,16 +1,14 @@
 // Delivers the backlog of a feed for as long as this node has its claim.
-import { abortable, backoffMs, nextTurn, withTimeout } from "@coppice/storage/basics";
-import { pause } from "../fleet/environment.ts";
+import { abortable, withTimeout } from "@coppice/storage/basics";
 import { Backlog, type Pending } from "./backlog.ts";
 import { type Captured, type FeedEnvironment, capture } from "./capture.ts";
+import { Lanes } from "./lanes.ts";
 import type { Ledger } from "./ledger.ts";
 import { DELIVERED, type FeedRecord, type UserNote, doubtOf, foldNotes, removal } from "./records.ts";
 import type { UserRecord } from "./source.ts";
 import { UserNotes, isFolded } from "./user-notes.ts";
 import { ABSENT } from "./versions.ts";
 
-/** The longest pause between calls while all of them fail. */
-const PAUSE_MS_MAX = 1000;
 const FOLD_AFTER_MS = 500;
 const FOLDED_GROUPS = 100;
 
@@ -29,13 +27,19 @@ export class Delivery {
   readonly backlog: Backlog = new Backlog();
   readonly #environment: DeliveryEnvironment;
   readonly #notes: UserNotes;
-  readonly #running = new Set<ReadonlySet<Pending>>();
-  /** Failed batches since the last that succeeded. */
-  #failures = 0;
+  readonly #lanes: Lanes;
 
   constructor(environment: DeliveryEnvironment) {
     this.#environment = environment;
-    this.#notes = new UserNotes(environment.name, environment.source, environment.ledger);
+    const { name, source, ledger, sink, ended } = environment;
+    this.#notes = new UserNotes(name, ledger);
+    this.#lanes = new Lanes({
+      backlog: this.backlog,
+      batchSize: sink.batchSize,
+      batchMs: source.batchMs,
+      ended,
+      attempt: (batch) => this.#attempt(batch),
+    });
   }
 
   add(key: string): void {
@@ -45,10 +49,7 @@ export class Delivery {
   }
 
   wake(): void {
-    if (!this.#environment.ledger.isComplete) return;
-    const { fresh, failed } = this.backlog;
-    if (fresh.size > 0 && !this.#running.has(fresh)) void this.#run(fresh);
-    if (failed.size > 0 && !this.#running.has(failed)) void this.#run(failed);
+    if (this.#environment.ledger.isComplete) this.#lanes.wake();
   }
 
   /** Keeps the notes of waiting groups from growing with the number of writes. */
@@ -62,31 +63,6 @@ export class Delivery {
     }
   }
 
-  async #run(lane: ReadonlySet<Pending>): Promise<void> {
-    const { ended, sink, source } = this.#environment;
-    const isFresh = lane === this.backlog.fresh;
-    const size = isFresh ? sink.batchSize : 1;
-    this.#running.add(lane);
-    // The caller is within the core.
-    await nextTurn();
-    while (lane.size > 0 && !ended.aborted) {
-      const startedAt = performance.now();
-      const batch = isFresh ? this.backlog.takeFresh(size) : this.backlog.takeFailed();
-      const hasFailed = batch.length > 0 && !(await this.#attempt(batch));
-      this.wake();
-      if (hasFailed) await pause(backoffMs(this.#failures++, 10, PAUSE_MS_MAX), ended);
-      else if (batch.length < size || (isFresh && this.#repeats(startedAt)))
-        await pause(Math.max(0, startedAt + source.batchMs - performance.now()), ended);
-      else await nextTurn();
-    }
-    this.#running.delete(lane);
-  }
-
-  /** Whether all that waits has changed since a batch began. */
-  #repeats(startedAt: number): boolean {
-    return (this.backlog.fresh.values().next().value?.since ?? Infinity) >= startedAt;
-  }
-
   async #attempt(batch: readonly Pending[]): Promise<boolean> {
     const environment = this.#environment;
     const read = new Map<Pending, Captured>();
@@ -97,31 +73,31 @@ export class Delivery {
           if (captured === undefined) this.backlog.done(pending);
           else read.set(pending, captured);
         } catch (error) {
-          this.#fail([pending], error);
+          this.#fail([pending], error, true);
         }
       }),
     );
     if (read.size === 0) return false;
+    const isAlone = read.size === 1;
     try {
-      await this.#deliver(read);
+      await this.#deliver(batch, read);
       for (const pending of read.keys()) this.backlog.done(pending);
-      this.#failures = 0;
       return true;
     } catch (error) {
-      this.#fail([...read.keys()], error);
+      this.#fail([...read.keys()], error, isAlone);
       return false;
     } finally {
       this.#notes.release(Array.from(read.keys(), ({ key }) => key));
     }
   }
 
-  #fail(batch: readonly Pending[], error: unknown): void {
-    for (const pending of batch) this.backlog.fail(pending);
-    if (!this.#environment.ended.aborted)
-      this.#environment.failed(error, batch.length === 1 ? batch[0]?.key : undefined);
+  #fail(groups: readonly Pending[], error: unknown, wasAlone: boolean): void {
+    for (const pending of groups) this.backlog.fail(pending, wasAlone);
+    if (!this.#environment.ended.aborted) this.#environment.failed(error, wasAlone ? groups[0]?.key : undefined);
   }
 
-  async #deliver(read: ReadonlyMap<Pending, Captured>): Promise<void> {
+  /** Removes from `read` the groups that other calls have taken over. */
+  async #deliver(batch: readonly Pending[], read: Map<Pending, Captured>): Promise<void> {
     const { name: feed, ledger, source } = this.#environment;
     await this.#prepare([...read.values()]);
     const groups = Array.from(read.keys(), ({ key }) => key);
@@ -148,18 +124,34 @@ export class Delivery {
         records.push({ feed, kind: DELIVERED, key, tag: "", body });
       for (const record of [...due, ...captured.doubts]) records.push(removal(record));
     }
+    const overtaken = new Set<string>();
+    const reclaim = (): void => {
+      for (const pending of read.keys())
+        if (!this.backlog.reclaim(pending, batch) && read.delete(pending)) overtaken.add(pending.key);
+    };
     try {
-      if (sent.size > 0) await this.#call(sent);
+      if (sent.size > 0) await this.#lanes.watch([...read.keys()], this.#call(sent)).finally(reclaim);
       // The handler may have read later writes from the node. They are stored before the acknowledgement, or were rolled back.
       await this.#committed(groups);
     } finally {
-      const spoilt = [...sent.keys()].filter(({ holds }) => !holds()).map(({ key }) => key);
-      await ledger.write(spoilt.map((key) => doubtOf(feed, key)));
-      for (const key of spoilt) this.backlog.add(key);
+      // This call may have overwritten the work of one that overtook it.
+      const spoilt = [...sent.keys()].filter(({ key, holds }) => overtaken.has(key) || !holds()).map(({ key }) => key);
+      await this.#doubt(spoilt);
     }
-    await ledger.write(records);
-    for (const { key } of sent.keys()) ledger.unanswered.delete(key);
+    await ledger.acknowledge(records.filter(({ key }) => !overtaken.has(key)));
+    for (const { key } of sent.keys()) if (!overtaken.has(key)) ledger.unanswered.delete(key);
     this.#environment.succeeded(sent.size);
+  }
+
+  async #doubt(keys: readonly string[]): Promise<void> {
+    const { name, ledger } = this.#environment;
+    try {
+      await ledger.write(keys.map((key) => doubtOf(name, key)));
+    } catch (error) {
+      this.#environment.doubt(keys);
+      throw error;
+    }
+    for (const key of keys) this.add(key);
   }
 
   /** Unlike `Driver.settled`, this does not wait for the snapshots of a busy node. */

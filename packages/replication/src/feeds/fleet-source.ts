@@ -30,7 +30,7 @@ export class FleetSource implements FeedSource {
     return this.#fleet.stats().reloads;
   }
 
-  get era(): string | undefined {
+  eraOf(): string | undefined {
     return this.#fleet.journal.era;
   }
 

@@ -1,15 +1,25 @@
 // What the consumer of a feed knows about its sink, and how it notices that the sink is ahead of a restored storage.
 import { encodeGroupId } from "@coppice/storage";
 import type { FeedVersion } from "../node/feed.ts";
-import { DELIVERED, DOUBT, type Delivered, type FeedRecord, type FeedState, STATE, doubtOf } from "./records.ts";
-import type { FeedSource } from "./source.ts";
+import {
+  DELIVERED,
+  DOUBT,
+  type Delivered,
+  type FeedRecord,
+  type FeedState,
+  START_OVER,
+  STATE,
+  doubtOf,
+  removal,
+} from "./records.ts";
+import type { FeedSource, UserRecord } from "./source.ts";
 import { ABSENT } from "./versions.ts";
 
-/** A node stores notes only for groups, so the state is that of a group which need not exist. */
-const STATE_KEY = encodeGroupId("feeds");
 /** Positions start at the time in microseconds, so that they also rise across a restore. This is a tenth of a second. */
 const RESERVED_POSITIONS = 100_000;
 const WRITTEN_MAX = 1000;
+/** Notes of users are read again until their removal is stored. */
+const UNSTORED_MAX = 200;
 
 /** Writes any number of records in order, but not atomically. */
 export async function writeAll(source: FeedSource, records: readonly FeedRecord[], owner?: string): Promise<void> {
@@ -24,17 +34,23 @@ export class Ledger {
   readonly doubts: Map<string, Map<string, FeedRecord>> = new Map();
   /** Groups of which the sink may have more than it has acknowledged. */
   readonly unanswered: Set<string> = new Set();
+  /** The calls of `removeFeed` that the next term must carry out. */
+  readonly restarts: Map<string, FeedRecord> = new Map();
   position = 0;
   /** Whether this describes the sink. */
   isComplete = false;
   readonly #feed: string;
+  readonly #home: string;
   readonly #source: FeedSource;
   readonly #owner: string;
   readonly #generation: number;
   #state: FeedState = { ceiling: 0, era: undefined };
+  /** Acknowledgements that count already, by {@link nameOf}. */
+  readonly #unstored = new Map<string, FeedRecord>();
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(feed: string, source: FeedSource, owner: string) {
+  constructor(feed: string, home: string, source: FeedSource, owner: string) {
+    this.#home = home;
     this.#feed = feed;
     this.#source = source;
     this.#owner = owner;
@@ -44,10 +60,11 @@ export class Ledger {
   /**
    * @param held what the sink says that it has, if it can tell
    * @param isWitnessed whether the last consumer has compared its memory with this era of the storage
+   * @returns whether the storage may have been restored, and nothing tells what the sink has
    */
-  async load(floor: number, held: readonly FeedVersion[] | undefined, isWitnessed: boolean): Promise<void> {
+  async load(floor: number, held: readonly FeedVersion[] | undefined, isWitnessed: boolean): Promise<boolean> {
     const [source, feed] = [this.#source, this.#feed];
-    const { era } = source;
+    const era = source.eraOf(this.#home);
     const state = (await source.list<FeedState>(feed, STATE))[0]?.body;
     for (const { key, body } of await source.list<Delivered>(feed, DELIVERED)) this.delivered.set(key, body);
     await this.readDoubts();
@@ -57,10 +74,24 @@ export class Ledger {
     );
     if (held !== undefined)
       await this.doubt(this.#differences(new Map(held.map((each) => [encodeGroupId(each.group), each]))));
-    else if (state?.era !== era && !isWitnessed) await this.doubt([...this.delivered.keys()]);
-    this.#state = { ceiling: 0, era };
+    const isRestored = held === undefined && state !== undefined && state.era !== era && !isWitnessed;
+    // A storage that was restored from an export has no records of feeds.
+    const startsOver = isRestored || this.restarts.size > 0 || this.delivered.size === 0;
+    if (startsOver) await this.doubt([...this.delivered.keys()]);
+    this.#state = { ceiling: 0, era, staleBelow: startsOver ? ++this.position : state?.staleBelow };
     await this.reserve();
+    await this.write(Array.from(this.restarts.values(), removal));
     this.isComplete = true;
+    return isRestored;
+  }
+
+  /** See {@link FeedState.staleBelow}. */
+  get staleBelow(): number | undefined {
+    return this.#state.staleBelow;
+  }
+
+  async pruned(): Promise<void> {
+    await this.#storeState({ ...this.#state, staleBelow: undefined });
   }
 
   /** After the storage may have lost commits: the groups of which it does not know what was sent. */
@@ -80,11 +111,20 @@ export class Ledger {
   /** Returns the groups of which other servers have stored new doubts. */
   readDoubts(): Promise<string[]> {
     return this.#inTurn(async () => {
-      const all = await this.#source.list(this.#feed, DOUBT);
+      const all = this.#remaining(await this.#source.list(this.#feed, DOUBT));
       const added = all.filter(({ key, tag }) => this.doubts.get(key)?.has(tag) !== true);
       this.#apply(added);
       return added.map(({ key }) => key);
     });
+  }
+
+  /** The notes of some groups that have not been acknowledged. */
+  users(keys: readonly string[]): Promise<UserRecord[]> {
+    return this.#inTurn(async () => this.#remaining(await this.#source.users(this.#feed, keys)));
+  }
+
+  #remaining<Stored extends FeedRecord>(records: Stored[]): Stored[] {
+    return this.#unstored.size === 0 ? records : records.filter((record) => !this.#unstored.has(nameOf(record)));
   }
 
   /** The next change of each group will be whole, also after a crash. */
@@ -94,21 +134,45 @@ export class Ledger {
 
   /** Makes sure that no successor uses the positions so far. */
   async reserve(): Promise<void> {
-    if (this.position <= this.#state.ceiling) return;
-    const body = { ...this.#state, ceiling: this.position + RESERVED_POSITIONS };
-    await this.write([{ feed: this.#feed, kind: STATE, key: STATE_KEY, tag: "", body }]);
+    if (this.position > this.#state.ceiling) await this.#storeState(this.#state);
+  }
+
+  async #storeState(state: FeedState): Promise<void> {
+    const body = { ...state, ceiling: this.position + RESERVED_POSITIONS };
+    await this.write([{ feed: this.#feed, kind: STATE, key: this.#home, tag: "", body }]);
     this.#state = body;
   }
 
+  /** Counts at once, and is stored with a later write. A crash before that only repeats the delivery. */
+  async acknowledge(records: readonly FeedRecord[]): Promise<void> {
+    this.#checkGeneration();
+    this.#apply(records);
+    for (const record of records) this.#unstored.set(nameOf(record), record);
+    if (this.#unstored.size > UNSTORED_MAX) await this.flush();
+  }
+
+  async flush(): Promise<void> {
+    if (this.#unstored.size > 0) await this.#store([]);
+  }
+
   async write(records: readonly FeedRecord[]): Promise<void> {
-    if (records.length === 0) return;
-    await this.#inTurn(async () => {
-      // A restored database may have the same claim, but other events at the same positions.
-      if (this.#generation !== this.#source.generation)
-        throw new Error("the database has restarted, failed over or been restored");
-      await writeAll(this.#source, records, this.#owner);
+    if (records.length > 0) await this.#store(records);
+  }
+
+  #store(records: readonly FeedRecord[]): Promise<void> {
+    return this.#inTurn(async () => {
+      this.#checkGeneration();
+      const acknowledged = [...this.#unstored];
+      await writeAll(this.#source, [...acknowledged.map(([, record]) => record), ...records], this.#owner);
+      for (const [name, record] of acknowledged) if (this.#unstored.get(name) === record) this.#unstored.delete(name);
       this.#apply(records);
     });
+  }
+
+  /** A restored database may have the same claim, but other events at the same positions. */
+  #checkGeneration(): void {
+    if (this.#generation !== this.#source.generation)
+      throw new Error("the database has restarted, failed over or been restored");
   }
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -123,9 +187,18 @@ export class Ledger {
       if (kind === DELIVERED && body === undefined) this.delivered.delete(key);
       else if (kind === DELIVERED) this.delivered.set(key, body as Delivered);
       if (kind !== DOUBT) continue;
+      if (tag.startsWith(START_OVER)) {
+        if (body === undefined) this.restarts.delete(tag);
+        else this.restarts.set(tag, record);
+        continue;
+      }
       const tags = this.doubts.get(key) ?? new Map<string, FeedRecord>();
       if (body !== undefined) this.doubts.set(key, tags.set(tag, record));
       else if (tags.delete(tag) && tags.size === 0) this.doubts.delete(key);
     }
   }
+}
+
+function nameOf({ kind, key, tag }: FeedRecord): string {
+  return kind + key + tag;
 }

@@ -1,24 +1,34 @@
 // Keeps the records of feeds as notes of their groups, named kind + the feed's name in hexadecimal + `.` + tag.
-import { type GroupNote, decodeGroupKey, encodeGroupId } from "@coppice/storage";
+import {
+  type GroupNote,
+  type GroupStorage,
+  type StorageBackend,
+  domainOf,
+  decodeGroupKey,
+  encodeGroupId,
+} from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { bytesToHex, encodeJson, utf8ToBytes } from "../bytes.ts";
 import type { Driver } from "../node/driver.ts";
 import type { Authors } from "./authors.ts";
-import { type FeedRecord, type RecordKind, USERS, decodeBody } from "./records.ts";
+import { type Era, type FeedRecord, type RecordKind, STATE, USERS, decodeBody, newTag } from "./records.ts";
 import type { FeedSource, SourceEvents, UserRecord } from "./source.ts";
 import { versionOf } from "./versions.ts";
 
 const SLICE_GROUPS = 2000;
 const MARK = { head: 0, holds: (): boolean => true };
 
+/** A store has one backend, and a router one for each domain. */
+type Backends = GroupStorage & { readonly backend?: StorageBackend; adapter?(domain: string): StorageBackend };
+
 export class NodeSource implements FeedSource {
   readonly batchMs: number = 150;
   readonly isExclusive: boolean = true;
   readonly generation: number = 0;
-  readonly era: undefined = undefined;
   readonly #driver: Driver;
   /** A copy of the stored notes of users, by feed and group, and then by tag. It saves a scan for each delivery. */
   readonly #users = new Map<string, Map<string, UserRecord>>();
+  readonly #eras = new Map<string, string>();
   readonly #hexNames = new Map<string, string>();
 
   constructor(driver: Driver) {
@@ -40,6 +50,32 @@ export class NodeSource implements FeedSource {
         for (const { key } of records) events.changed(key);
       });
     };
+  }
+
+  /** Finds out whether the backend of each home is the one that the last start used, or a copy. Only a directory can tell. */
+  async findEras(storage: Backends, homes: readonly string[]): Promise<void> {
+    const backendOf = (key: string): StorageBackend | undefined =>
+      storage.backend ?? storage.adapter?.(domainOf(decodeGroupKey(key)));
+    const last = new Map((await this.list<Era>("", STATE)).map(({ key, body }) => [key, body]));
+    const keys = [...new Set([...homes, ...last.keys()])];
+    for (const backend of new Set(keys.map(backendOf))) {
+      const marks = await backend?.inventory?.renewMark?.();
+      if (marks === undefined) continue;
+      for (const key of keys.filter((each) => backendOf(each) === backend)) {
+        const era = last.get(key);
+        const body: Era = {
+          name: era !== undefined && era.mark === marks.former ? era.name : newTag(),
+          mark: marks.own,
+        };
+        await this.write([{ feed: "", kind: STATE, key, tag: "", body }]);
+        this.#eras.set(key, body.name);
+      }
+    }
+    await this.sync();
+  }
+
+  eraOf(home: string): string | undefined {
+    return this.#eras.get(home);
   }
 
   /** The lock of the storage excludes other consumers. */

@@ -6,7 +6,7 @@
  * | `d`  | group            | `Delivered`: the state that the sink has acknowledged        |
  * | `u`  | group and commit | a list of `UserNote`s                                        |
  * | `x`  | doubt            | `true`: the sink may hold anything of the group              |
- * | `f`  | feed             | `FeedState`                                                  |
+ * | `f`  | feed             | `FeedState`; for the feed with an empty name, a node's `Era` |
  */
 import type { Dot } from "@coppice/crdt";
 import { bytesToHex, randomBytes } from "../bytes.ts";
@@ -17,6 +17,8 @@ export const USERS: RecordKind = "u";
 export const DOUBT: RecordKind = "x";
 export const STATE: RecordKind = "f";
 export type RecordKind = "d" | "u" | "x" | "f";
+/** How the tag of a doubt begins that concerns the whole sink. Other tags begin with a hexadecimal digit. */
+export const START_OVER = "_";
 const USER_KEYS_MAX = 1000;
 
 export interface FeedRecord<Body = unknown> {
@@ -39,8 +41,17 @@ export interface Delivered {
 export interface FeedState {
   /** No position that was delivered is higher. */
   readonly ceiling: number;
-  /** The era of the fleet's database in which the sink was last known not to be ahead. */
+  /** The era of the storage in which the sink was last known not to be ahead. */
   readonly era: string | undefined;
+  /** Every group is being sent with a higher position. What the sink then has with a lower one does not exist. */
+  readonly staleBelow?: number | undefined;
+}
+
+/** Lasts until a node starts on a copy of its directory. */
+export interface Era {
+  readonly name: string;
+  /** The identity of the mark that the last start has left. */
+  readonly mark: string;
 }
 
 export interface UserNote extends FeedUser {

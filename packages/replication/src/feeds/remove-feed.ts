@@ -4,17 +4,17 @@ import { type Node, servicesOf } from "../member/node.ts";
 import { FleetSource } from "./fleet-source.ts";
 import { writeAll } from "./ledger.ts";
 import { NodeSource } from "./node-source.ts";
-import { DELIVERED, DOUBT, STATE, USERS, doubtOf, removal } from "./records.ts";
+import { DELIVERED, DOUBT, START_OVER, STATE, USERS, newTag, removal } from "./records.ts";
+
+/** The home of each feed that a node has, by name. */
+export const homes: WeakMap<Node, ReadonlyMap<string, string>> = new WeakMap();
 
 /** See `removeFeed` in `coppice/feeds`. */
 export async function forgetFeed(node: Node, name: string): Promise<void> {
-  const { role, fleet, feedStatus } = servicesOf(node);
+  const { role, fleet } = servicesOf(node);
   const source = fleet === undefined ? new NodeSource(role.driver) : new FleetSource(role.driver, fleet as FleetServer);
-  if (feedStatus?.().some((feed) => feed.name === name) === true)
-    await writeAll(
-      source,
-      (await source.list(name, DELIVERED)).map(({ key }) => doubtOf(name, key)),
-    );
+  const key = homes.get(node)?.get(name);
+  if (key !== undefined) await source.write([{ feed: name, kind: DOUBT, key, tag: START_OVER + newTag(), body: true }]);
   else
     for (const kind of [DELIVERED, USERS, DOUBT, STATE])
       await writeAll(source, (await source.list(name, kind)).map(removal));

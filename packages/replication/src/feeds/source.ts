@@ -17,8 +17,8 @@ export interface FeedSource {
   readonly isExclusive: boolean;
   /** Changes whenever the storage may have lost commits. */
   readonly generation: number;
-  /** The same across processes, where the storage can tell. */
-  readonly era: string | undefined;
+  /** The same across processes, where the storage of a feed's `home` can tell. */
+  eraOf(home: string): string | undefined;
   /** Takes or renews the right to deliver; see `LEASE_MS`. `busy`: another server has it. */
   claim(feed: string, owner: string, selection: string): Promise<"claimed" | "busy" | "unable">;
   release(feed: string, owner: string): Promise<void>;

@@ -19,10 +19,11 @@ import { Authors } from "./authors.ts";
 import { Consumer } from "./consumer.ts";
 import { FleetSource } from "./fleet-source.ts";
 import { NodeSource } from "./node-source.ts";
+import { homes } from "./remove-feed.ts";
 import type { FeedSource, SourceEvents } from "./source.ts";
 
-/** How long a closing server waits to hand its feeds over. */
-const RELEASE_MS = 1000;
+/** How long a closing server waits to store its acknowledgements and hand its feeds over. */
+const RELEASE_MS = 3000;
 
 export async function startFeedNode(options: NodeOptions, signal: AbortSignal | undefined): Promise<Node> {
   const feeds = checkFeeds(options);
@@ -52,6 +53,10 @@ export async function startFeedNode(options: NodeOptions, signal: AbortSignal | 
             new Node(services, new MemberInquiries(services)),
             new NodeSource(services.role.driver),
           ];
+          await source.findEras(
+            parts.storage,
+            feeds.map((feed) => feed["~sink"].home),
+          );
           source.attach(attach(node, services, source), events);
           return { node, role: services.role };
         },
@@ -61,6 +66,7 @@ export async function startFeedNode(options: NodeOptions, signal: AbortSignal | 
         const source = new FleetSource(services.role.driver, services.role.fleet);
         Object.assign(own, source.observe(fleet, attach(node, services, source), events));
       }));
+  homes.set(started, new Map(feeds.map((feed) => [feed.name, feed["~sink"].home])));
   for (const consumer of consumers) consumer.start();
   return started;
 }

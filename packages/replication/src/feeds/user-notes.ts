@@ -1,7 +1,7 @@
 // Hands the stored notes of users to deliveries, and folds those that wait. No note is used by both at once.
 import type { Ledger } from "./ledger.ts";
 import { type FeedRecord, USERS, foldNotes, newTag, removal } from "./records.ts";
-import type { FeedSource, UserRecord } from "./source.ts";
+import type { UserRecord } from "./source.ts";
 
 /** Other tags begin with a hexadecimal digit. */
 const FOLDED = "_";
@@ -12,15 +12,13 @@ export function isFolded(tag: string): boolean {
 
 export class UserNotes {
   readonly #feed: string;
-  readonly #source: FeedSource;
   readonly #ledger: Ledger;
   /** By group. */
   readonly #taken = new Map<string, readonly UserRecord[]>();
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(feed: string, source: FeedSource, ledger: Ledger) {
+  constructor(feed: string, ledger: Ledger) {
     this.#feed = feed;
-    this.#source = source;
     this.#ledger = ledger;
   }
 
@@ -52,7 +50,7 @@ export class UserNotes {
 
   async #read(keys: readonly string[]): Promise<Map<string, UserRecord[]>> {
     const notes = new Map(keys.map((key) => [key, [] as UserRecord[]]));
-    for (const record of await this.#source.users(this.#feed, keys)) notes.get(record.key)?.push(record);
+    for (const record of await this.#ledger.users(keys)) notes.get(record.key)?.push(record);
     return notes;
   }
 

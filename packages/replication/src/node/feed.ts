@@ -63,6 +63,8 @@ export interface Feed {
 export interface FeedSink {
   /** How the keys of its groups begin. */
   readonly selection: string;
+  /** The key under which its state is stored: a node has notes only for groups. It is in the domain of its groups, and need not exist. */
+  readonly home: string;
   /** The type with which groups are opened; by default they are only loaded. */
   readonly type: AnyCrdtType | undefined;
   readonly timeoutMs: number;
@@ -70,6 +72,7 @@ export interface FeedSink {
   readonly callMs: number;
   readonly batchSize: number;
   readonly versions: ((signal: AbortSignal) => Iterable<FeedVersion> | Promise<Iterable<FeedVersion>>) | undefined;
+  readonly prune: ((position: number, signal: AbortSignal) => unknown) | undefined;
   /** Copies what is to be delivered, while the state is that of the change. The users are known only later. */
   read(
     change: Omit<FeedChange, "users">,

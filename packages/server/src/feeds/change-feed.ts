@@ -10,7 +10,7 @@ import {
   type SignalOptions,
 } from "@coppice/replication";
 import { type FeedSink, NodeInternals, forgetFeed } from "@coppice/replication/internal";
-import { type GroupId, encodeGroupPrefix } from "@coppice/storage";
+import { type GroupId, domainOf, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { abortable, checkNames } from "@coppice/storage/basics";
 import type { FeedOptions, GroupFeedOptions, TableFeedOptions } from "./options.ts";
 import { tableReader } from "./table-changes.ts";
@@ -28,6 +28,7 @@ const OPTIONS: Record<keyof AnyOptions, true> = {
   secret: true,
   bodyBytesMax: true,
   versions: true,
+  prune: true,
   timeoutMs: true,
   batchSize: true,
 };
@@ -43,7 +44,7 @@ export function changeFeed<Input, Row, Key, Fields extends StructFields, IndexNa
 export function changeFeed(options: GroupFeedOptions): Feed;
 export function changeFeed(options: AnyOptions): Feed {
   checkNames("changeFeed", options, OPTIONS, invalid);
-  const { name, table, prefix, handle, url, secret, versions } = options;
+  const { name, table, prefix, handle, url, secret, versions, prune } = options;
   const { timeoutMs = 15_000, batchSize = 100, bodyBytesMax = 100_000 } = options;
   checkName(name);
   const refuse = (reason: string): Error => invalid(`the feed ${name}: ${reason}`);
@@ -57,6 +58,8 @@ export function changeFeed(options: AnyOptions): Feed {
   )
     throw refuse("give either a function handle, or url and secret");
   if (versions !== undefined && typeof versions !== "function") throw refuse("versions must be a function");
+  if (prune !== undefined && (typeof prune !== "function" || (url ?? versions) !== undefined))
+    throw refuse("prune must be a function, and cannot be combined with url or versions");
   for (const [option, value, min, max] of [
     ["timeoutMs", timeoutMs, 1, 2 ** 31 - 1],
     ["batchSize", batchSize, 1, 1000],
@@ -67,14 +70,16 @@ export function changeFeed(options: AnyOptions): Feed {
   }
   const below = table === undefined ? (prefix as GroupId) : [table.name];
   const selection = Array.isArray(below) && below.length === 0 ? "" : encodeGroupPrefix(below);
-  const common = { selection, type: table?.type, timeoutMs, batchSize, versions };
+  const home = encodeGroupId(selection === "" || typeof below === "string" ? "feeds" : [domainOf(below), "feeds"]);
+  const common = { selection, home, type: table?.type, timeoutMs, batchSize, versions, prune };
   if (url !== undefined) {
-    const post = webhook({ name, url, secret, timeoutMs, bodyBytesMax }, refuse);
-    const deliver: FeedSink["deliver"] = (changes, _, signal) => post(changes as Outgoing[], signal);
+    const hook = webhook({ name, url, secret, timeoutMs, bodyBytesMax }, refuse);
+    const deliver: FeedSink["deliver"] = (changes, _, signal) => hook.changes(changes as Outgoing[], signal);
+    const own: FeedSink["prune"] = versions ? undefined : (position, signal) => hook.prune(below, position, signal);
     // Each request has its own timeout, and a large group takes many.
     return {
       name,
-      "~sink": { ...common, callMs: Infinity, read: table ? tableOutgoing(table) : groupOutgoing, deliver },
+      "~sink": { ...common, callMs: Infinity, read: table ? tableOutgoing(table) : groupOutgoing, deliver, prune: own },
     };
   }
   const read: FeedSink["read"] = table
@@ -90,7 +95,7 @@ export function feedStatus(node: Node): readonly FeedStatus[] {
 }
 
 /**
- * Forgets what a feed has delivered. If the node has that feed, it then receives every group again. Otherwise its records are
+ * Forgets what a feed has delivered. If the node has that feed, it then receives every group again, and `prune` is called. Otherwise its records are
  * removed; in a fleet, first take it out of every server's options.
  *
  * Rejects with `INVALID_OPTIONS`, `CLOSED`, the storage's error, or the signal's reason.

@@ -13,8 +13,8 @@ export interface FeedOptions<Change> {
   /** Up to 64 letters, digits, `-` and `_`. Progress is stored under it, and a new name receives every group. */
   readonly name: string;
   /**
-   * Receives at most one change for each group. Resolving acknowledges them; after a rejection each group is tried again alone.
-   * `signal` aborts after `timeoutMs`, and when this node stops delivering.
+   * Receives at most one change for each group. Resolving acknowledges them; after a rejection they are tried again in smaller
+   * batches. Calls overlap if one is slow or repeated. `signal` aborts after `timeoutMs`, and when this node stops delivering.
    */
   readonly handle?: (changes: readonly Change[], node: Node, signal: AbortSignal) => unknown;
   /** Where to POST the changes as Standard Webhooks. A status from 200 to 299 acknowledges them. */
@@ -28,6 +28,12 @@ export interface FeedOptions<Change> {
    * that differ are sent whole. That corrects the sink after a restore of either side. Default: the sink is not asked.
    */
   readonly versions?: (signal: AbortSignal) => Iterable<FeedVersion> | Promise<Iterable<FeedVersion>>;
+  /**
+   * Removes from the sink every group whose last change had a lower position. It is called after a feed has sent all groups: at
+   * first, after a restore that it has noticed, and after `removeFeed`. Only with `handle` and without `versions`; a webhook
+   * gets the event `coppice.prune`. Default: groups that a restore has removed stay in the sink.
+   */
+  readonly prune?: (position: number, signal: AbortSignal) => unknown;
   /** How long one call or request may take, in milliseconds. Default 15 000. */
   readonly timeoutMs?: number;
   /** The most changes in one call, from 1 to 1 000. Default 100. */

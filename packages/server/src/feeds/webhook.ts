@@ -1,6 +1,7 @@
 // Signs and sends requests as https://www.standardwebhooks.com specifies.
 import { createHmac, randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
+import type { GroupId } from "@coppice/storage";
 import { abortable, backoffMs, withTimeout } from "@coppice/storage/basics";
 import { type Outgoing, listsOf } from "./webhook-bodies.ts";
 
@@ -19,11 +20,16 @@ export interface WebhookOptions {
   readonly bodyBytesMax: number;
 }
 
+export interface Webhook {
+  changes(changes: readonly Outgoing[], signal: AbortSignal): Promise<void>;
+  prune(prefix: GroupId, position: number, signal: AbortSignal): Promise<void>;
+}
+
 /** No message quotes the URL, whose path is often a secret. */
 export function webhook(
   { name, url, secret, timeoutMs, bodyBytesMax }: WebhookOptions,
   refuse: (reason: string) => Error,
-): (changes: readonly Outgoing[], signal: AbortSignal) => Promise<void> {
+): Webhook {
   const target = URL.canParse(url) ? new URL(url) : undefined;
   if (target === undefined || !/^https?:$/.test(target.protocol) || target.username + target.password !== "")
     throw refuse("url must begin with https:// or http://, and have no user or password");
@@ -52,10 +58,17 @@ export function webhook(
     }
   };
 
-  return async (changes, signal) => {
-    const head = `"type":"coppice.changes","timestamp":"${new Date().toISOString()}"`;
-    for (const list of listsOf(changes, bodyBytesMax - ENVELOPE_BYTES))
-      await send(`{${head},"data":{"feed":"${name}","changes":[${list}]}}`, signal);
+  return {
+    async changes(changes, signal) {
+      const head = `"type":"coppice.changes","timestamp":"${new Date().toISOString()}"`;
+      for (const list of listsOf(changes, bodyBytesMax - ENVELOPE_BYTES))
+        await send(`{${head},"data":{"feed":"${name}","changes":[${list}]}}`, signal);
+    },
+    async prune(prefix, position, signal) {
+      // The empty list suits a receiver that does not look at the type.
+      const data = { feed: name, prefix, position, changes: [] };
+      await send(JSON.stringify({ type: "coppice.prune", timestamp: new Date().toISOString(), data }), signal);
+    },
   };
 }
 

@@ -199,7 +199,19 @@ export function sideText(location: string, name: string): SideText | undefined {
     read: async () => (await readFile(path, "latin1").catch(unlessMissing)) ?? "",
     append: async (text) => await appendFile(path, text, { encoding: "latin1", mode: 0o600 }),
     replace: async (text) => await writePrivate(path, text),
+    async renewMark() {
+      const mark = join(location, "mark");
+      const former = await identityOf(mark).catch(unlessMissing);
+      await writePrivate(mark, "");
+      return { former, own: await identityOf(mark) };
+    },
   };
+}
+
+/** File systems reuse inode numbers. Unlike the time of the last change, that of the creation survives `chown`. */
+async function identityOf(path: string): Promise<string> {
+  const { ino, birthtimeNs } = await stat(path, { bigint: true });
+  return `${ino}.${birthtimeNs}`;
 }
 
 /** Whether something may be stored at a location. */
