@@ -7,7 +7,7 @@ import type { Ledger } from "./ledger.ts";
 import { DELIVERED, type FeedRecord, type UserNote, doubtOf, foldNotes, removal } from "./records.ts";
 import type { UserRecord } from "./source.ts";
 import { UserNotes, isFolded } from "./user-notes.ts";
-import { ABSENT } from "./versions.ts";
+import { ABSENT, versionOf } from "./versions.ts";
 
 const FOLD_AFTER_MS = 500;
 const FOLDED_GROUPS = 100;
@@ -98,7 +98,7 @@ export class Delivery {
 
   /** Removes from `read` the groups that other calls have taken over. */
   async #deliver(batch: readonly Pending[], read: Map<Pending, Captured>): Promise<void> {
-    const { name: feed, ledger, source } = this.#environment;
+    const { name: feed, ledger, source, driver } = this.#environment;
     await this.#prepare([...read.values()]);
     const groups = Array.from(read.keys(), ({ key }) => key);
     await this.#committed(groups);
@@ -129,14 +129,17 @@ export class Delivery {
       for (const pending of read.keys())
         if (!this.backlog.reclaim(pending, batch) && read.delete(pending)) overtaken.add(pending.key);
     };
+    let isAnswered = false;
     try {
       if (sent.size > 0) await this.#lanes.watch([...read.keys()], this.#call(sent)).finally(reclaim);
+      isAnswered = true;
       // The handler may have read later writes from the node. They are stored before the acknowledgement, or were rolled back.
       await this.#committed(groups);
     } finally {
-      // This call may have overwritten the work of one that overtook it.
-      const spoilt = [...sent.keys()].filter(({ key, holds }) => overtaken.has(key) || !holds()).map(({ key }) => key);
-      await this.#doubt(spoilt);
+      // This call may have overwritten the work of one that overtook it, unless both have written the same.
+      const isSpoilt = ({ key, change, holds }: Captured): boolean =>
+        !holds() || (overtaken.has(key) && !(isAnswered && versionOf(driver.core.groups.get(key)) === change.version));
+      await this.#doubt([...sent.keys()].filter(isSpoilt).map(({ key }) => key));
     }
     await ledger.acknowledge(records.filter(({ key }) => !overtaken.has(key)));
     for (const { key } of sent.keys()) if (!overtaken.has(key)) ledger.unanswered.delete(key);
