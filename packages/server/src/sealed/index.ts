@@ -22,7 +22,14 @@ import { type KeyRing, rings } from "./key-ring.ts";
 
 export { type SealedState, type SealedSummary, sealedLog } from "@coppice/crdt";
 export { createKey } from "./cipher.ts";
-export { type KeyInfo, type KeyRing, type KeyRingOptions, createKeyRing } from "./key-ring.ts";
+export {
+  type KeyInfo,
+  type KeyRing,
+  type KeyRingOptions,
+  type SharedKeys,
+  createKeyRing,
+  sharedKeys,
+} from "./key-ring.ts";
 
 /**
  * Keys of 32 bytes each, the newest first; or a function that returns those of a group, which is called at each `open` and
@@ -60,22 +67,23 @@ export function sealed<Value, Mutator extends View, View>(
   keys: KeyRing | SealKeys | ((group: GroupId) => KeyRing | readonly Uint8Array[] | undefined),
 ): CrdtType<SealedState, Value, Mutator, View> {
   const { name, create } = (type ?? {}) as Partial<AnyCrdtType>;
-  if (typeof create !== "function") throw new TypeError("sealed takes a CRDT type, such as gCounter or lwwMap()");
-  if (name === "sealed") throw new TypeError("this type is encrypted already: wrap the plain type");
+  if (typeof create !== "function") throw new TypeError("sealed takes a CRDT type, such as lwwMap()");
+  if (name === "sealed") throw new TypeError("this type is encrypted already");
   const fixed = typeof keys === "function" || rings.has(keys) ? keys : copyKeys(keys);
-  const idOf = (group: string): GroupId => (group === "" ? group : decodeGroupKey(group));
+  const idOf = (group: string): GroupId => group && decodeGroupKey(group);
   const nameOf = (group: string): string => formatGroupId(idOf(group));
   const keysOf: Sealing["keysOf"] = (group) => {
     const source = typeof fixed === "function" ? (fixed(idOf(group)) ?? []) : fixed;
     const list = rings.get(source)?.list ?? copyKeys(source);
     if (list.length > 0) return list as [Uint8Array];
     const remedy = "add its key";
-    throw new CrdtError("NO_KEY", `group ${nameOf(group)} is encrypted, and no key was given for it; ${remedy}`);
+    throw new CrdtError("NO_KEY", `group ${nameOf(group)} is encrypted, and no key was given; ${remedy}`);
   };
   const attend: Sealing["attend"] = (driver, use) => {
-    const [device, ring] = [DeviceKeys.of(driver), rings.get(use?.keys ?? keys)];
-    if (ring !== undefined) device.follow(ring);
-    if (use === undefined) return;
+    const device = DeviceKeys.of(driver);
+    const ring = rings.get(use?.keys ?? keys);
+    if (ring) device.follow(ring);
+    if (!use) return;
     const ordered = (group: string) => device.order(keysOf(group)) as [Uint8Array];
     const current = (): AnyCrdtType => sealedType(type, { cipher, keysOf: ordered, nameOf });
     device.use(use.group, { type: current, ring }, use.isOpen, use.keys);
@@ -88,22 +96,18 @@ export function sealed<Value, Mutator extends View, View>(
 /** Copies, so that a program may erase its own arrays. Errors never contain a key. */
 function copyKeys(keys: unknown): Uint8Array[] {
   if (!Array.isArray(keys))
-    throw new TypeError(
-      "the keys of sealed are a list, such as [createKey()], a key ring, or a function that returns one without a promise",
-    );
+    throw new TypeError("the keys are a list, a key ring, or a function that returns one without a promise");
   return keys.map((key: unknown, index) => {
     if (isBytes(key) && key.length === KEY_BYTES) return new Uint8Array(key);
     const given = isBytes(key) ? `has ${key.length} bytes` : `is of type ${typeof key}`;
-    throw new TypeError(
-      `key ${index} of sealed ${given}; a key is a Uint8Array of ${KEY_BYTES} random bytes, as createKey() returns`,
-    );
+    throw new TypeError(`key ${index} of sealed ${given}; a key is a Uint8Array of ${KEY_BYTES} bytes`);
   });
 }
 
 function sealedReplicas(source: unknown, caller: string): Replica<unknown, unknown>[] {
   const replicas = replicasOf(source);
-  if (replicas?.every(({ type }) => type.encryption !== undefined) === true) return replicas;
-  throw new TypeError(`${caller} takes a replica or a table that was opened with a type of sealed()`);
+  if (replicas?.every(({ type }) => type.encryption !== undefined)) return replicas;
+  throw new TypeError(`${caller} takes a replica or a table of a sealed() type`);
 }
 
 /**
