@@ -68,3 +68,14 @@ test("a function that numbers its rows gets all lines before any repetition", as
   const row = (line: Line) => ({ ...optional(line), id: String(++count) });
   expect(await notesAfter("x,A,\nx,B,new", { row })).toBe("none,new");
 });
+
+test("the repetitions do not change what the function has put into a row", async () => {
+  await using node = await createNode({});
+  const listed = schema.extend({ seen: z.array(z.unknown()) });
+  const table = await openTable(node, defineTable({ name: "items", key: "id", schema: listed }));
+  await table.put({ id: "1", name: "old", myNote: "mine", seen: [] });
+  const seen: unknown[] = [];
+  const row = (line: Line) => (seen.push(line["id"]), { name: "", ...optional(line), seen });
+  await importRows(table, new Blob(["id,name,My note\n1,A,\n"]), { format: "csv", replace: true, row });
+  expect(table.get("1")).toEqual({ id: "1", name: "A", seen: ["1"] });
+});

@@ -1,6 +1,7 @@
 // Reads the rows of a file into a table.
 import { type StructFields, isEqualValue } from "@coppice/crdt";
 import { type OptionNames, checkAborted, nextTurn, warnOfNames } from "@coppice/storage/basics";
+import { copyOf } from "../copy-of.ts";
 import type { RowPart } from "../table/checked-row.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { knownPart } from "../table/foreign-values.ts";
@@ -236,7 +237,8 @@ class Import {
             continue;
           }
           lineOf.set(key, line);
-          if (checked.omitted.length > 0) omitting.set(key, checked);
+          // The further calls of `row` may change an object that it has put into this row.
+          if (checked.omitted.length > 0) omitting.set(key, { ...checked, row: copyOf(row) });
           else omitting.delete(key);
           this.#count(key);
         }

@@ -117,7 +117,12 @@ it.for<[string, Load, Load, number]>([
     [HEAD.replace("\n7,,,", "\n7,,1,2"), { ...column("west"), replace: true }],
     2,
   ],
-  ["one column with replace", [HEAD, { ...column("east"), replace: true }], [HEAD, { ...column("east"), replace: true }], 1],
+  [
+    "one column with replace",
+    [HEAD, { ...column("east"), replace: true }],
+    [HEAD, { ...column("east"), replace: true }],
+    1,
+  ],
   [
     "two columns that agree for a batch",
     [`${HEAD}last,,1,2\n`, { ...column("east"), replace: true }],
