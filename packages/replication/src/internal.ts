@@ -1,6 +1,7 @@
 // What the other packages of this project need of a node beyond its public API. Any version may change it.
 import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
+import { ReplicationError } from "./error.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import { knowBelow, selectBelow } from "./node/groups-below.ts";
 import type { Role } from "./node/role.ts";
@@ -84,9 +85,10 @@ class Internals {
     this.#role.driver.core.pipeline.check();
   }
 
-  /** Throws `RESTORE_PENDING` if a restore would drop the writes to only some of these groups. */
+  /** Throws `RESTORE_PENDING` if a restore may drop the writes to only some of these groups. */
   checkTogether(keys: readonly string[]): void {
-    this.#role.driver.core.role.checkTogether?.(keys);
+    if (this.#role.driver.core.role.restores?.splits(keys) === true)
+      throw new ReplicationError("RESTORE_PENDING", "a restore is under way: retry");
   }
 
   /** Calls `fn` when the node closes; returns how to stop. */

@@ -46,6 +46,8 @@ async function halfRestored() {
       table.delete([from, id]);
       table.put({ list, id });
     });
+  // Only an announcement can cause a refusal from here on.
+  skipped += 30_000;
   const isRefused = (): boolean => {
     try {
       // It changes nothing, but relies on the absence of a row that the restored y may have.
@@ -69,23 +71,26 @@ async function halfRestored() {
 }
 
 test("a move is refused in both directions until the second state arrives", async () => {
-  const { table, move, rows } = await halfRestored();
+  const { table, move, rows, skip } = await halfRestored();
   expect(() => move("x", "x", "y")).toThrow(PENDING);
   expect(() => move("y", "y", "x")).toThrow(PENDING);
   expect(() => move("y", "y", "new")).toThrow(PENDING);
   expect(rows()).toEqual(["x:x", "y:mistake", "y:y"]);
   move("x", "x", "new");
   await until(() => !table.has(["y", "mistake"]));
+  skip(30_000);
   move("x", "new", "y");
   expect(rows()).toEqual(["y:x", "y:y"]);
 });
 
 test("the refusal outlasts a short loss of the link", async () => {
-  const { table, move, rows, cut, reconnect } = await halfRestored();
+  const { table, move, rows, cut, reconnect, skip } = await halfRestored();
   await cut();
   expect(() => move("x", "x", "y")).toThrow(PENDING);
   await reconnect();
   await until(() => !table.has(["y", "mistake"]));
+  // The second restore has a later epoch, so it might still replace x.
+  skip(30_000);
   move("x", "x", "y");
   expect(rows()).toEqual(["y:x", "y:y"]);
 });

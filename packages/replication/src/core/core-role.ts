@@ -10,6 +10,7 @@ import type { TableRole } from "./lifecycle/group-table.ts";
 import type { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
 import type { PeerDifferences } from "./peers/peer-differences.ts";
 import type { Router } from "./peers/router.ts";
+import type { AwaitedRestores } from "./sync/awaited-restores.ts";
 import type { Confirmations } from "./sync/confirmations.ts";
 import type { MemberMessages, PeerRole } from "./sync/peer-protocol.ts";
 
@@ -43,8 +44,8 @@ export interface CoreRole extends PeerRole, TableRole {
   hasClients?(group: Group): boolean;
   /** Throws while own writes are refused. */
   checkWritable?(): void;
-  /** Throws while one transaction must not write to all of these groups. */
-  checkTogether?(keys: readonly string[]): void;
+  /** A client has none: its server takes all parts of a transaction or none. */
+  readonly restores?: AwaitedRestores;
   /** An own run is complete. `isNew`: it cannot have left this node before. */
   wrote?(group: Group, run: Run, isNew: boolean): void;
   arrivalOf?(engine: GroupEngine): number | undefined;

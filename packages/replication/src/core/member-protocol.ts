@@ -63,6 +63,7 @@ export class MemberProtocol implements CoreRole {
   declare readonly unstored: UnstoredGroups;
   declare readonly router: Router;
   declare readonly collection: Collection;
+  declare readonly restores: AwaitedRestores;
   readonly changes: ChangeLog = new ChangeLog();
   /** Of a node that takes clients. */
   clients: ClientProtocol | undefined;
@@ -70,7 +71,6 @@ export class MemberProtocol implements CoreRole {
   readonly #meters = new Map<PeerId, PeerMeter>();
   readonly #quiet: QuietComparisons;
   readonly #warnings: ActorWarnings;
-  readonly #restores: AwaitedRestores;
   readonly #environment: RoleEnvironment;
   readonly #verification: Verification;
   readonly #stability: Stability;
@@ -124,7 +124,7 @@ export class MemberProtocol implements CoreRole {
     this.#quiet = new QuietComparisons(environment.syncIntervalMs);
     environment.table.changeListeners.add(() => this.#quiet.changed());
     this.#warnings = new ActorWarnings(core);
-    this.#restores = new AwaitedRestores(core, antiEntropy.requests);
+    this.restores = new AwaitedRestores(core, antiEntropy.requests);
     this.#compareAt = core.now() + environment.syncIntervalMs;
   }
 
@@ -134,6 +134,7 @@ export class MemberProtocol implements CoreRole {
       ...this.#environment,
       responder: this.responder,
       confirmations: this.confirmations,
+      restores: this.restores,
       mayWrite: () => !this.clock.isWrong,
       isKnownType: (name) => this.#environment.table.type(name) !== undefined,
     }));
@@ -178,6 +179,7 @@ export class MemberProtocol implements CoreRole {
    * node that has them drops them too.
    */
   isCutByRestore(group: Group, { key, epoch }: GroupRef, theirs?: VersionVector): boolean {
+    this.restores.enters(group, epoch);
     // A tombstone lists the events that were deleted on purpose.
     if (theirs?.includes(group.vector) === true) return false;
     const { peers } = this.#environment.core;
@@ -216,10 +218,6 @@ export class MemberProtocol implements CoreRole {
     this.clock.check();
   }
 
-  checkTogether(keys: readonly string[]): void {
-    this.#restores.check(keys);
-  }
-
   beat(): void {
     this.neighbours.beat("interval");
   }
@@ -228,7 +226,7 @@ export class MemberProtocol implements CoreRole {
     const { core, antiEntropy, syncIntervalMs, random } = this.#environment;
     if (isBeat) {
       this.collection.tick();
-      this.#restores.tick(now);
+      this.restores.tick(now);
       this.clients?.tick();
     }
     this.clients?.pace();
@@ -273,7 +271,7 @@ export class MemberProtocol implements CoreRole {
   left(peer: Peer): void {
     peer.responses.waiting.clear();
     peer.responses.isEncoding = false;
-    this.#restores.left(peer);
+    this.restores.left(peer);
     this.neighbours.beat("link");
   }
 

@@ -6,6 +6,7 @@ import { membersOf } from "../core/member-protocol.ts";
 import { type Group, emptyMeta } from "../core/directory/group.ts";
 import type { Issued } from "../core/group/incarnation.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
+import { restoredAt } from "../core/group/restored-epoch.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
 import type { GroupRef } from "../core/wire/messages.ts";
@@ -16,6 +17,8 @@ import type { Followed } from "./followed.ts";
 
 /** The source of runs that other servers have appended. */
 export const SOURCE = "fleet";
+/** For so long after its start, an import with new epochs is presumed to be running. */
+const IMPORT_MS = 60_000;
 
 /** What became of the events of a state that was replaced. */
 interface Refusal {
@@ -99,13 +102,20 @@ export class Intake {
       return false;
     }
     if (meta === undefined && !isDeleted) return false;
-    const group = table.groups.add(decodeGroupKey(row.key), row.key, row.type, row.epoch);
+    const group = this.#add(row);
     if (meta !== undefined) group.describe(meta);
     table.changed(group);
     followed.saw(row.epoch, row.head);
     followed.read = row.head;
     this.#tell(group);
     return true;
+  }
+
+  /** A server that has not followed a group does not see it enter an epoch, so only the clock tells of a running import. */
+  #add({ key, type, epoch }: GroupRef): Group {
+    const { core } = this.#environment;
+    if (Math.abs(this.#environment.now() - restoredAt(epoch)) < IMPORT_MS) core.role.restores?.arrived(epoch);
+    return core.table.groups.add(decodeGroupKey(key), key, type, epoch);
   }
 
   /** The group has no row. Returns false if the answer is older than an append of this server. */
@@ -132,7 +142,7 @@ export class Intake {
       return false;
     }
     const known = table.groups.get(row.key);
-    const group = known ?? table.groups.add(decodeGroupKey(row.key), row.key, row.type, row.epoch);
+    const group = known ?? this.#add(row);
     if (known === undefined && group.phase === "stored") group.isStored = true;
     if (known === undefined) table.changed(group);
     const isOther = row.epoch > group.epoch || (row.epoch === group.epoch && row.type !== group.typeName);

@@ -109,7 +109,7 @@ export class GroupCopy {
 
   #reset(update: Update, state: StateTransfer | undefined): void {
     const { group } = this;
-    const { table, levels, notes, isJudged } = this.#driver.core;
+    const { table, levels, notes, isJudged, role } = this.#driver.core;
     const { engine, epoch } = group;
     const own = engine?.issued;
     const omitted = update.rebase?.omitted;
@@ -122,6 +122,7 @@ export class GroupCopy {
     this.outbox = [];
     this.#rebased = new Set(rebase?.runs.map(({ actor, lastSeq }) => actor + lastSeq));
     if (update.epoch !== group.epoch) this.#ownPresence.clear();
+    if (!isJudged) role.restores?.enters(group, update.epoch);
     levels.setAltered(group.key, false);
     table.replace(group, update, { state, rebase, movesAside, writes, tellsWatchers: update.level !== "none" });
     if (isJudged && omitted !== undefined && epoch === update.epoch)

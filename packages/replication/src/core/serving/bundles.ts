@@ -7,6 +7,7 @@ import { Run } from "../events/run.ts";
 import type { GroupTable } from "../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { AntiEntropy } from "../sync/anti-entropy.ts";
+import type { AwaitedRestores } from "../sync/awaited-restores.ts";
 import type { Bundle, Events, GroupRef } from "../wire/messages.ts";
 import type { Client } from "./client.ts";
 import { type ClientWrites, userOf } from "./writes.ts";
@@ -17,6 +18,7 @@ export interface ClientBundlesEnvironment {
   readonly writes: ClientWrites;
   readonly table: GroupTable;
   readonly antiEntropy: AntiEntropy;
+  readonly restores: AwaitedRestores;
 }
 
 /** What a bundle has for one group. There are several runs only if transactions had to be merged. */
@@ -48,7 +50,10 @@ export class ClientBundles {
     const shares = this.#sharesOf(bundle);
     // Other clients would read what may never be stored.
     if (storage.failure !== undefined) return;
-    if (!all(shares, (share) => this.#fits(client, share)) || !this.#isWithinRates(client, shares)) return;
+    if (!all(shares, (share) => this.#fits(client, share))) return;
+    // The client sends it again, and sets all of it aside if the restore reaches another of its groups.
+    if (this.#environment.restores.splits(shares.map(({ ref }) => ref.key))) return;
+    if (!this.#isWithinRates(client, shares)) return;
     const created = this.#create(client, shares);
     const isAccepted =
       shares.every(({ ref }) => groups.get(ref.key)?.engine !== undefined) &&

@@ -6,6 +6,7 @@ import type { Group } from "../directory/group.ts";
 import type { GroupTable } from "../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { Bucket } from "../peers/peer-meter.ts";
+import type { AwaitedRestores } from "../sync/awaited-restores.ts";
 import type { Rosters } from "../sync/closed-membership.ts";
 import { Downloads, type Hash } from "./downloads.ts";
 import { checkProtocol } from "../sync/peer-protocol.ts";
@@ -46,6 +47,7 @@ export interface ClientEffects extends Pick<ClientEnvironment, "identify" | "dec
 export interface ClientProtocolEnvironment extends SyncParts {
   readonly responder: Responder;
   readonly confirmations: Confirmations;
+  readonly restores: AwaitedRestores;
   readonly core: CoreEnvironment;
   readonly table: GroupTable;
   readonly self: PeerId;

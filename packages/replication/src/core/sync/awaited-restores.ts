@@ -1,40 +1,61 @@
 // Restored states arrive by group. In between, only half of a transaction would stay, and a moved row would be lost or doubled.
-import { ReplicationError } from "../../error.ts";
 import type { Group } from "../directory/group.ts";
+import { spansRestore } from "../group/restored-epoch.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { Requests } from "./requests.ts";
 
 /** Long enough for a reconnection or restart. A peer may never return, and a member must be able to write without it. */
 const LOST_LINK_MS = 30_000;
+/** A member that relays a restore cannot announce the groups that it has yet to fetch, so only a pause shows the end. */
+const PAUSE_MS = 5000;
+
+const isComparing = ({ requests, progress }: Peer): boolean => requests.open + progress.open.length > 0;
 
 export class AwaitedRestores {
   readonly #core: CoreEnvironment;
   readonly #requests: Requests;
   /** Peers whose link ended before their restored states had arrived, and when. */
   readonly #lost = new Map<Peer, number>();
+  /** The lowest epoch of the restores that are still arriving, and when a group last entered one. */
+  #arriving = Infinity;
+  #arrivedAt = 0;
 
   constructor(core: CoreEnvironment, requests: Requests) {
     this.#core = core;
     this.#requests = requests;
   }
 
+  enters(group: Group, epoch: number): void {
+    // A new member learns of restores that ended long ago.
+    if (spansRestore(group.epoch, epoch) && !group.isBlank) this.arrived(epoch);
+  }
+
+  /** A group has entered the epoch of a restore, which may cover groups that no peer has announced yet. */
+  arrived(epoch: number): void {
+    this.#arriving = Math.min(this.#arriving, epoch);
+    this.#arrivedAt = this.#core.now();
+  }
+
   left(peer: Peer): void {
-    if (peer.requests.restored.size > 0) this.#lost.set(peer, this.#core.now());
+    if (peer.requests.restored.size > 0 || (this.#arriving < Infinity && isComparing(peer)))
+      this.#lost.set(peer, this.#core.now());
   }
 
   tick(now: number): void {
     for (const [peer, at] of this.#lost) if (now - at >= LOST_LINK_MS) this.#lost.delete(peer);
+    const isUnfinished = [...this.#core.peers.members.values(), ...this.#lost.keys()].some(isComparing);
+    if (now - this.#arrivedAt >= (isUnfinished ? LOST_LINK_MS : PAUSE_MS)) this.#arriving = Infinity;
   }
 
-  /** Throws `RESTORE_PENDING` if a restore is about to replace some of these groups, but not all. */
-  check(keys: readonly string[]): void {
+  /** Whether a restore may be about to replace some of these groups, but not all. */
+  splits(keys: readonly string[]): boolean {
+    // A node without peers has no heartbeats.
+    this.tick(this.#core.now());
     const awaited = keys.filter((key) => this.#awaits(this.#core.groups.get(key))).length;
-    if (awaited > 0 && awaited < keys.length)
-      throw new ReplicationError(
-        "RESTORE_PENDING",
-        "a restored state is on its way for part of the transaction: retry",
-      );
+    const epochs = keys.map((key) => this.#core.groups.get(key)?.epoch ?? 0);
+    const isSplit = epochs.some((epoch) => epoch >= this.#arriving) && new Set(epochs).size > 1;
+    return isSplit || (awaited > 0 && awaited < keys.length);
   }
 
   #awaits(group: Group | undefined): boolean {
