@@ -44,6 +44,7 @@ export class AwaitedRestores {
 
   tick(now: number): void {
     for (const [peer, at] of this.#lost) if (now - at >= LOST_LINK_MS) this.#lost.delete(peer);
+    if (this.#arriving === Infinity) return;
     const isUnfinished = [...this.#core.peers.members.values(), ...this.#lost.keys()].some(isComparing);
     if (now - this.#arrivedAt >= (isUnfinished ? LOST_LINK_MS : PAUSE_MS)) this.#arriving = Infinity;
   }
