@@ -2,7 +2,9 @@ import { lwwMap } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
 import { webSocketClients } from "@coppice/replication/http";
 import { webSocketTransport } from "@coppice/replication/websocket";
-import { expect, onTestFinished, test } from "vitest";
+import { encodeGroupId } from "@coppice/storage";
+import { StatementFailed, memoryFleet } from "@coppice/storage/fleet";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { TOKEN, serve } from "../http/gateway.test-support.ts";
 import { AccessGroup } from "./access-group.ts";
 
@@ -48,4 +50,26 @@ test("rules in a group count on open links; only admins change it, and no user s
   await level().toBe("delete");
   await gateway.close();
   expect(node.clients()).toEqual([]);
+});
+
+test("while the database of a fleet fails for the group, users have unknown rules, not none", async () => {
+  const fleet = memoryFleet().journal();
+  const node = await createNode({ types: [lwwMap()], fleet, onNotice: () => {} });
+  onTestFinished(() => node.close());
+  const group = await AccessGroup.open(node, ID, () => {});
+  const extend = () => group.extend({ id: "ann" }, new AbortController().signal);
+  const rules = await node.open(ID, lwwMap());
+  await rules.mutate((map) => map.set("ann", { write: ["notes/"] }));
+  const before = await extend();
+  const [append, read] = [fleet.append.bind(fleet), fleet.read.bind(fleet)];
+  const fails = (parts: readonly { key: string }[] = []): boolean => parts.some(({ key }) => key === encodeGroupId(ID));
+  const failure = () => Promise.reject(new StatementFailed("invalid page"));
+  const faults = [
+    vi.spyOn(fleet, "append").mockImplementation((each) => (fails(each.parts) ? failure() : append(each))),
+    vi.spyOn(fleet, "read").mockImplementation((reads) => (fails(reads) ? failure() : read(reads))),
+  ];
+  await expect(rules.mutate((map) => map.set("bob", {}))).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+  await expect(extend()).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+  for (const fault of faults) fault.mockRestore();
+  await expect.poll(extend).toEqual(before);
 });

@@ -16,6 +16,7 @@ const EVERYBODY = "*";
 /** Each recheck looks at every client and goes to every member. */
 const SINGLE_RECHECKS_MAX = 100;
 const TYPE = lwwMap();
+const WITHOUT_RULES: ReadonlySet<string> = new Set(["GROUP_DELETED", "TYPE_CONFLICT"]);
 
 export class AccessGroup {
   readonly #replica: ReplicaOf<typeof TYPE>;
@@ -34,14 +35,14 @@ export class AccessGroup {
     const checkPlaceholders = (): void => placeholderWarnings(group.#entry(EVERYBODY)).forEach((text) => warn(text));
     checkPlaceholders();
     replica.subscribe(({ keys }) => {
+      const isFew = keys.length > 0 && keys.length <= SINGLE_RECHECKS_MAX;
+      if (!isFew || keys.some((key) => key === EVERYBODY || key.length > USER_ID_LENGTH_MAX)) node.recheckAccess();
+      else for (const user of keys) node.recheckAccess({ user });
       // A mistake is logged when it is made, and not only when its user comes.
       for (const key of keys) {
         if (key === EVERYBODY) checkPlaceholders();
         else group.#entry(key);
       }
-      const isFew = keys.length > 0 && keys.length <= SINGLE_RECHECKS_MAX;
-      if (!isFew || keys.some((key) => key === EVERYBODY || key.length > USER_ID_LENGTH_MAX)) node.recheckAccess();
-      else for (const user of keys) node.recheckAccess({ user });
     });
     replica.onDelete(() => node.recheckAccess());
     return group;
@@ -70,7 +71,8 @@ export class AccessGroup {
       return parse(this.#replica.read((map) => map.get(key)) ?? {});
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      if (error instanceof ReplicationError && error.code === "CLOSED") throw error;
+      // Rules that cannot be read for now still exist. Without them, clients would set their unsent writes aside.
+      if (error instanceof ReplicationError && !WITHOUT_RULES.has(error.code)) throw error;
       this.#warn(`the access group gives ${JSON.stringify(key)} no permissions: ${reason}`);
       return {};
     }
