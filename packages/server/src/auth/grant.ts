@@ -51,6 +51,7 @@ export class Grant {
   readonly info: TokenInfo;
   readonly #source: Grant | undefined;
   readonly #listeners = new Set<() => void>();
+  #expiresAt: number;
   #timer: NodeJS.Timeout | undefined;
   #isRevoked = false;
   #reason: ServerError | undefined;
@@ -59,6 +60,7 @@ export class Grant {
   constructor(info: TokenInfo, source?: Grant) {
     this.info = info;
     this.#source = source;
+    this.#expiresAt = info.expiresAt ?? Infinity;
   }
 
   /** One that only reads, and ends with this one. */
@@ -68,7 +70,7 @@ export class Grant {
 
   get isValid(): boolean {
     if (this.#source !== undefined) return this.#source.isValid;
-    return !this.#isRevoked && (this.info.expiresAt === undefined || Date.now() < this.info.expiresAt);
+    return !this.#isRevoked && Date.now() < this.#expiresAt;
   }
 
   /** Why it is not valid, once that is so. */
@@ -154,9 +156,17 @@ export class Grant {
     this.#end();
   }
 
+  /** Takes a new time of expiry, but never outlasts the first. */
+  protected expireAt(time: number = Infinity): void {
+    if (!this.isValid) return;
+    this.#expiresAt = Math.min(time, this.info.expiresAt ?? Infinity);
+    this.#disarm();
+    if (this.#listeners.size > 0) this.#arm();
+  }
+
   #arm(): void {
-    const { expiresAt } = this.info;
-    if (expiresAt === undefined || this.#timer !== undefined) return;
+    const expiresAt = this.#expiresAt;
+    if (expiresAt === Infinity || this.#timer !== undefined) return;
     this.#timer = setTimeout(
       () => {
         this.#disarm();

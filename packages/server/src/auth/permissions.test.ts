@@ -211,6 +211,17 @@ describe.for([
     await sees(await watching(server), "ended");
   });
 
+  test("a credential expires at the earlier time that a recheck finds", { tags: "deep" }, async () => {
+    const server = await start();
+    server.app.user = { id: "ann", expiresAt: Date.now() + 3_600_000 };
+    const entrance = await watching(server);
+    await sees(entrance, 1);
+    let expiresAt: number | undefined;
+    server.app.beforeIdentify = () => (server.app.user = { id: "ann", expiresAt: (expiresAt ??= Date.now() + 500) });
+    server.node.recheckAccess();
+    await sees(entrance, "ended");
+  });
+
   test("a share gives its one rule until it is revoked", async () => {
     const server = await start();
     const share = await server.node.share("a", "read", { addresses: [`${server.ws}/v1/link`] });

@@ -130,6 +130,7 @@ export class UserGrant extends Grant {
       (): Identity => "unavailable",
     );
     if (identity === "unavailable") this.#retryLater();
+    else if (identity !== "refused") this.expireAt(identity.expiresAt);
     done(identity);
   }
 
