@@ -189,6 +189,33 @@ describe("clients of a fleet", () => {
     },
   );
 
+  it("lose a right whose grant the database refuses", async () => {
+    await using lab = new FleetLab();
+    const identify: typeof lab.access.identify = () => {
+      const isGranted = grants.value() > 0;
+      return { id: "bob", rules: { read: [["team"]], write: isGranted ? [["team"]] : [] } };
+    };
+    const refusal = gate();
+    const a = await lab.fleetServer("a", { access: { identify } }, (journal) => ({
+      append: async (append) => {
+        if (append.parts?.some(({ key }) => key === encodeGroupId("grants")) !== true)
+          return await journal.append(append);
+        await refusal.opened;
+        throw new StatementFailed("invalid page");
+      },
+    }));
+    const grants = await a.open("grants", gCounter);
+    const ofBob = await (await lab.client("bob", {}, ["a"])).open(ID, gCounter);
+    await expect.poll(() => ofBob.access, SOON).toBe("read");
+    const granted = grants.mutate((count) => count.increment(1));
+    a.recheckAccess({ user: "bob" });
+    await expect.poll(() => ofBob.access, SOON).toBe("write");
+    await fleetOf(a).round();
+    refusal.open();
+    await expect(granted).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+    await expect.poll(() => ofBob.access, SOON).toBe("read");
+  });
+
   it.each([1, 5000])("lose a right after an outage with rechecks of %i users, which wait together", async (users) => {
     await using lab = new FleetLab();
     let outage = Promise.resolve();

@@ -4,6 +4,7 @@
  */
 import { Reader, Writer } from "@coppice/crdt";
 import type { SharedChanges, SharedNote } from "@coppice/storage/fleet";
+import { type Recheck, RecheckSet } from "../access/recheck-set.ts";
 import { membersOf } from "../core/member-protocol.ts";
 import { Peer } from "../core/peers/peer.ts";
 import { PeerMeter } from "../core/peers/peer-meter.ts";
@@ -12,7 +13,6 @@ import type { Broadcast, Message, Presence } from "../core/wire/messages.ts";
 import type { Link } from "../transport.ts";
 import { type FleetEnvironment, isFatal } from "./environment.ts";
 import type { Follower } from "./follower.ts";
-import { type Recheck, RecheckSet } from "./recheck-set.ts";
 
 /** Broadcasts are dropped while this much waits. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
@@ -154,6 +154,10 @@ export class Notes {
 
   /** Call before each poll. */
   begin(): void {
+    // The application may have read a permission from a write that the database has refused since.
+    for (const followed of this.#follower.failed)
+      if (followed.discarded !== undefined && (this.#environment.core.groups.get(followed.key)?.handles ?? 0) > 0)
+        followed.onRecovered = () => this.#repeatOnceRead("", "");
     if (!this.#unread.isEmpty) this.#inRound.add(...this.#unread.take());
     void this.send();
   }

@@ -7,7 +7,7 @@ const RECHECKS_MAX = 1000;
 export interface Recheck {
   readonly user: string;
   readonly prefix: string;
-  /** `Follower.taken` when it was first requested. */
+  /** A count of the changes that the node had taken when it was first requested. */
   readonly taken: number;
 }
 
