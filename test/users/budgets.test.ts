@@ -94,6 +94,17 @@ test("links and watches share the connections, and a further link waits for one"
   await expect.poll(usage, SOON).toMatchObject({ connections: 1, watchers: 0 });
 });
 
+test("a link that a recheck gives to a user without a free connection loses its former rights", async () => {
+  let id = "ann";
+  const identify = () => ({ id, rules: { read: [[]] }, budget: { connectionsMax: id === "ann" ? 1 : 0 } });
+  const { node, link } = await start({}, { access: { identify } });
+  const client = await link();
+  await expect.poll(() => client.login, SOON).toBe("accepted");
+  id = "bob";
+  node.recheckAccess();
+  await expect.poll(() => client.login, SOON).not.toBe("accepted");
+});
+
 test("the servers of a fleet add up what a user stores", { tags: "deep" }, async () => {
   const database = memoryFleet();
   const server = () => start({ bytesMax: 10_000 }, { fleet: database.journal() });

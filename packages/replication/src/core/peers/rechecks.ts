@@ -15,7 +15,8 @@ const REPEATED_MAX = 256;
 export class Rechecks {
   readonly #core: CoreEnvironment;
   readonly #self: PeerId;
-  readonly #apply: (user: string, prefix: string) => void;
+  /** Rechecks on this member only. */
+  declare readonly apply: (user: string, prefix: string) => void;
   /** By origin and clock, the oldest first. */
   readonly #seen = new Map<string, { readonly message: Uint8Array; readonly at: number }>();
   #clock = 0;
@@ -23,7 +24,7 @@ export class Rechecks {
   constructor(core: CoreEnvironment, self: PeerId, apply: (user: string, prefix: string) => void) {
     this.#core = core;
     this.#self = self;
-    this.#apply = apply;
+    this.apply = apply;
   }
 
   send(user: string, prefix: string): void {
@@ -40,7 +41,7 @@ export class Rechecks {
     for (const peer of this.#core.peers.members.values()) {
       if (peer !== from && peer.id !== recheck.origin && peer.hello !== undefined) peer.post(message);
     }
-    this.#apply(recheck.user, recheck.prefix);
+    this.apply(recheck.user, recheck.prefix);
   }
 
   /** A member that was cut off has gone on serving its clients. */

@@ -1,5 +1,6 @@
 // Keeps the usage of each account, and holds it to its budget.
 import { type AnyNestableType, Growth, onlyRemoves, rebaserOf } from "@coppice/crdt";
+import type { AccessControl } from "../../access/access-control.ts";
 import { eventsOf } from "../../core/events/run-parts.ts";
 import type { Run } from "../../core/events/run.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
@@ -15,6 +16,7 @@ import { type Account, GROUP_BYTES } from "./account.ts";
 import { heapBytesMax } from "./heap.ts";
 import { Ledger } from "./ledger.ts";
 import { MemoryGuard, WRITE_PART, decodedBytes } from "./memory-guard.ts";
+import { repeatRechecks } from "./repeated-rechecks.ts";
 
 const GROUPS_MAX = 250_000;
 const CONNECTIONS_MAX = 5000;
@@ -35,6 +37,7 @@ const TOO_COMPLEX: Objection = {
 };
 
 export interface AccountsEnvironment {
+  readonly access: AccessControl;
   readonly members: MemberProtocol;
   readonly guard: WriteGuard;
   readonly fleet: Fleet | undefined;
@@ -218,6 +221,9 @@ export class Accounts implements Budgets {
       this.#links.set(peer, counted.add(account));
       return true;
     }
+    // A recheck has found another user, who must not wait with the rights of the former one.
+    const { clients } = this.#environment.members;
+    if (clients?.linked.get(peer)?.login.rights.some(({ isRechecking }) => isRechecking) === true) clients.drop(peer);
     if (performance.now() - this.#noticedAt < NOTICE_MS) return false;
     this.#noticedAt = performance.now();
     const message = `user ${JSON.stringify(user.id)} has ${account.connections} connections (budget.connectionsMax); further clients wait`;
@@ -262,5 +268,6 @@ export async function openAccounts(driver: Driver, environment: AccountsEnvironm
   if (driver.options.access === undefined && driver.options.clients === undefined) return undefined;
   const accounts = new Accounts(driver, environment);
   await accounts.ledger.open();
+  repeatRechecks(driver, environment.members, environment.access);
   return accounts;
 }

@@ -1,0 +1,36 @@
+// Repeats the rechecks that may have overtaken the change of a group in which the application keeps permissions.
+import type { AccessControl } from "../../access/access-control.ts";
+import { RecheckSet } from "../../access/recheck-set.ts";
+import type { MemberProtocol } from "../../core/member-protocol.ts";
+import { backlogOf, completeComparison } from "../../core/sync/backlog.ts";
+import type { Driver } from "../../node/driver.ts";
+
+/** Each is repeated at most once, on this member only: after it has caught up with the others, if a group has changed by then. */
+export function repeatRechecks(driver: Driver, members: MemberProtocol, access: AccessControl): void {
+  const { core, options } = driver;
+  // A recheck spends a whole heartbeat in `due`, because it also overtakes a commit on a working link.
+  const [heard, due] = [new RecheckSet(), new RecheckSet()];
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let isRepeating = false;
+  const wait = (): void => void (timer ??= setTimeout(beat, options.heartbeatMs).unref());
+  const beat = (): void => {
+    timer = undefined;
+    const { isCompared, groups } = backlogOf(core.peerTable.members.values());
+    if (core.peerTable.members.size > 0 && isCompared && groups === 0) repeat();
+    else for (const peer of core.peerTable.members.values()) completeComparison(peer, performance.now());
+    due.add(...heard.take());
+    if (!due.isEmpty) wait();
+  };
+  const repeat = (): void => {
+    isRepeating = true;
+    for (const { user, prefix, taken } of due.take())
+      if (taken !== members.changes.last) members.rechecks.apply(user, prefix);
+    isRepeating = false;
+  };
+  access.onRecheck((user, prefix) => {
+    if (isRepeating || core.peerTable.members.size === 0) return;
+    heard.add({ user, prefix, taken: members.changes.last });
+    wait();
+  });
+  driver.onStop(() => clearTimeout(timer));
+}
