@@ -1,5 +1,6 @@
 // Keeps the usage of each account, and holds it to its budget.
 import { type AnyNestableType, Growth, onlyRemoves, rebaserOf } from "@coppice/crdt";
+import type { AccessControl } from "../../access/access-control.ts";
 import { eventsOf } from "../../core/events/run-parts.ts";
 import type { Run } from "../../core/events/run.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
@@ -18,6 +19,7 @@ import { heapBytesMax } from "./heap.ts";
 import { Ledger } from "./ledger.ts";
 import { LinkMemory } from "./link-memory.ts";
 import { MemoryGuard, encodedBytes } from "./memory-guard.ts";
+import { repeatRechecks } from "./repeated-rechecks.ts";
 import { TimeShares } from "./time-shares.ts";
 import { EXPANSION_MAX, deltaMemory, isYjs, yjsMemory } from "./write-memory.ts";
 
@@ -39,6 +41,7 @@ const NO_MEMORY: Objection = {
 const TOO_MANY: Objection = { cause: "unavailable", reason: "the writes have too many parts for the server's memory" };
 
 export interface AccountsEnvironment {
+  readonly access: AccessControl;
   readonly members: MemberProtocol;
   readonly guard: WriteGuard;
   readonly fleet: Fleet | undefined;
@@ -287,6 +290,9 @@ export class Accounts implements Budgets {
       this.#links.set(peer, counted.add(account));
       return true;
     }
+    // A recheck has found another user, who must not wait with the rights of the former one.
+    const { clients } = this.#environment.members;
+    if (clients?.linked.get(peer)?.login.rights.some(({ isRechecking }) => isRechecking) === true) clients.drop(peer);
     if (performance.now() - this.#noticedAt < NOTICE_MS) return false;
     this.#noticedAt = performance.now();
     const message = `user ${JSON.stringify(user.id)} has ${account.connections} connections (budget.connectionsMax); further clients wait`;
@@ -340,5 +346,6 @@ export async function openAccounts(driver: Driver, environment: AccountsEnvironm
   if (driver.options.access === undefined && driver.options.clients === undefined) return undefined;
   const accounts = new Accounts(driver, environment);
   await accounts.ledger.open();
+  repeatRechecks(driver, environment.members, environment.access);
   return accounts;
 }
