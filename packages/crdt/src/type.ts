@@ -287,4 +287,6 @@ export interface DocumentWatcher {
   historyDropped(message: string): void;
   /** Raises a notice about the group. */
   notice?(code: string, message: string): void;
+  /** Whether the user may not write now. Edits should then make no events. `settle` is called when that changes. */
+  isReadOnly?(): boolean;
 }

@@ -1,26 +1,36 @@
 // Divides an update of Yjs into smaller ones. Yjs can merge updates, but has no function for the reverse.
 import * as Y from "yjs";
 import { Writer } from "../codec.ts";
+import type { ValueId } from "../rebase/rebaser.ts";
 
 type Struct = Y.Item | Y.GC;
 
 /** The most bytes of an update beside its structs: their count, client and clock, and an empty delete set. */
 const HEAD_BYTES = 32;
 
-/** Updates of at most `bytesMax` that can be applied in order. A single larger value stays in an update of its own. */
-export function divideUpdate(update: Uint8Array, bytesMax: number): Uint8Array[] {
+/**
+ * Updates of at most `bytesMax` that can be applied in order. A single larger value stays in an update of its own. With `lost`,
+ * it is sent as deleted instead, so that what follows it keeps its place; `lost` gets its id, unless the update deletes it anyway.
+ */
+export function divideUpdate(update: Uint8Array, bytesMax: number, lost?: ValueId[]): Uint8Array[] {
   if (update.length <= bytesMax) return [update];
-  const { structs } = Y.decodeUpdate(update);
+  const { structs, ds } = Y.decodeUpdate(update);
   // The difference to a state vector that covers every struct is the delete set.
   const covered = new Map(structs.map(({ id, length }) => [id.client, id.clock + length]));
-  const updates: Uint8Array[] = [];
+  const [updates, deletions]: [Uint8Array[], Uint8Array[]] = [[], []];
   let [first, count, body]: [Struct | undefined, number, Writer] = [undefined, 0, new Writer()];
   const flush = (): void => {
     if (first !== undefined) updates.push(updateOf(first.id, count, body.peek()));
     [first, count, body] = [undefined, 0, new Writer()];
   };
   for (const whole of inCausalOrder(structs.filter((struct): struct is Struct => !(struct instanceof Y.Skip)))) {
-    for (const [struct, bytes] of partsOf(whole, bytesMax - HEAD_BYTES)) {
+    for (let [struct, bytes] of partsOf(whole, bytesMax - HEAD_BYTES)) {
+      if (lost !== undefined && bytes.length > bytesMax - HEAD_BYTES && struct instanceof Y.Item) {
+        if (!Y.isDeleted(ds, struct.id)) lost.push([struct.id.client, struct.id.clock]);
+        struct.content = new Y.ContentDeleted(struct.length);
+        bytes = bytesOf(struct);
+        deletions.push(deletionOf(struct));
+      }
       if (struct.id.client !== first?.id.client || body.length + bytes.length > bytesMax - HEAD_BYTES) flush();
       first ??= struct;
       count++;
@@ -28,7 +38,14 @@ export function divideUpdate(update: Uint8Array, bytesMax: number): Uint8Array[]
     }
   }
   flush();
-  return [...updates, Y.diffUpdate(update, Y.encodeStateVector(covered))];
+  return [...updates, Y.mergeUpdates([Y.diffUpdate(update, Y.encodeStateVector(covered)), ...deletions])];
+}
+
+/** A replica that has the value from elsewhere skips its struct, and needs this to delete it. */
+function deletionOf({ id, length }: Struct): Uint8Array {
+  const writer = new Writer();
+  for (const number of [0, 1, id.client, 1, id.clock, length]) writer.uint(number);
+  return writer.take();
 }
 
 /** Numbers in an update are encoded as `Writer.uint` does. */
@@ -40,13 +57,18 @@ function updateOf({ client, clock }: Y.ID, count: number, structs: Uint8Array): 
   return writer.take();
 }
 
-/** A struct with its bytes, in halves for as long as it is too large. */
-function partsOf(struct: Struct, bytesMax: number): (readonly [Struct, Uint8Array])[] {
+function bytesOf(struct: Struct): Uint8Array {
   const encoder = new Y.UpdateEncoderV1();
   struct.write(encoder, 0);
-  const bytes = encoder.toUint8Array();
-  if (bytes.length <= bytesMax || !(struct instanceof Y.Item) || struct.length < 4) return [[struct, bytes]];
+  return encoder.toUint8Array();
+}
+
+/** A struct with its bytes, in halves for as long as it is too large. */
+function partsOf(struct: Struct, bytesMax: number): (readonly [Struct, Uint8Array])[] {
+  const bytes = bytesOf(struct);
+  if (bytes.length <= bytesMax || !(struct instanceof Y.Item)) return [[struct, bytes]];
   const { id, content, rightOrigin } = struct;
+  if (struct.length < (content instanceof Y.ContentString ? 4 : 2)) return [[struct, bytes]];
   let half = struct.length >> 1;
   // Yjs replaces both halves of a divided surrogate pair.
   if (content instanceof Y.ContentString && (content.str.charCodeAt(half) & 0xfc00) === 0xdc00) half++;

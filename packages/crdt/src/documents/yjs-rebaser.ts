@@ -24,7 +24,7 @@ export const yjsRebaser: Rebaser<YjsState> = {
     transaction.delta.raw(delta);
     return true;
   },
-  difference({ doc }, former) {
+  difference({ replicated: doc }, former) {
     const update = encodeYjsState(former.doc, Y.encodeStateVector(doc));
     const { structs, ds } = Y.decodeUpdate(update);
     const deleted = Y.createDeleteSetFromStructStore(doc.store).clients;
@@ -32,12 +32,18 @@ export const yjsRebaser: Rebaser<YjsState> = {
       structs.length === 0 && [...ds.clients].every(([client, ranges]) => covers(deleted.get(client) ?? [], ranges));
     return isKnown ? undefined : deltaOf(update);
   },
-  divide(state, delta, bytesMax) {
-    const deltas = readUpdates(delta).flatMap((update) => divideUpdate(update, bytesMax - LENGTH_BYTES).map(deltaOf));
-    // A part that stays too large is never sent. Under another client id, later edits do not have to follow it.
-    if (deltas.some(({ length }) => length > bytesMax)) state.drawClientId();
-    return deltas;
+  divide: (_state, delta, bytesMax, lost) =>
+    readUpdates(delta).flatMap((update) => divideUpdate(update, bytesMax - LENGTH_BYTES, lost).map(deltaOf)),
+  adds: (delta, _at, values) =>
+    readUpdates(delta).some((update) => {
+      const { from, to } = Y.parseUpdateMeta(update);
+      return values.some(([client, clock]) => (from.get(client) ?? 0) <= clock && clock < (to.get(client) ?? 0));
+    }),
+  hold(live, { replicated }) {
+    if (live.isBound) live.holdBeyond(replicated);
+    return live.isBound;
   },
+  isHolding: ({ doc, replicated }) => doc !== replicated,
   deletions: ({ doc }, former) => deletionsFor(doc, former.doc),
   // An update begins with the number of clients whose content it has.
   onlyDeletes: (delta) => readUpdates(delta).every((update) => update[0] === 0),

@@ -4,7 +4,16 @@ import { malformed } from "../codec.ts";
 import type { DocumentWatcher, Transaction } from "../type.ts";
 import { keepAsSent } from "./yjs-content.ts";
 import { refuseForeignRoots, refuseForeignTransaction } from "./yjs-copies.ts";
-import { findGap, hasCollectedContent, hasWaiting, refuseV2, stateVectorOf, withoutWaiting } from "./yjs-update.ts";
+import { ReplicatedCopy } from "./yjs-replicated-copy.ts";
+import {
+  encodeYjsState,
+  findGap,
+  hasCollectedContent,
+  hasWaiting,
+  refuseV2,
+  stateVectorOf,
+  withoutWaiting,
+} from "./yjs-update.ts";
 
 /** The origin of what other replicas have written. */
 export const REMOTE: unique symbol = Symbol("remote");
@@ -22,11 +31,20 @@ const HISTORY_SKIPPED =
   "the group already has a copy of this Yjs document without its deleted content, so the imported history was dropped " +
   "and its Yjs snapshots cannot be restored here; to keep it, import into a new group before editors connect";
 
+const READ_ONLY =
+  "this user may not write, so the edits of its Y.Doc are not saved; " +
+  "they are sent if write access returns before the document is closed";
+
+const FORMER =
+  "a Y.Doc was edited that is no longer the group's, so its edits are not saved; the group was closed, deleted or " +
+  "restored, or its user or read access has changed. Bind the editor to the present document";
+
 const states = new WeakMap<Y.Doc, YjsState>();
 
 /**
  * The document of a group, with its changes that are not yet events. A change inside `mutate` goes into that event. A
- * change from outside, by an editor or by Yjs itself, is kept here until the engine settles it.
+ * change from outside, by an editor or by Yjs itself, is kept here until the engine settles it. While the user may only
+ * read, such changes are held: they are in `doc`, and not in `replicated`.
  */
 export class YjsState {
   readonly doc: Y.Doc;
@@ -40,6 +58,14 @@ export class YjsState {
   watcher: DocumentWatcher | undefined;
   /** Called with exceptions from the program's listeners while a remote update is applied. */
   listenerFailed: ((error: unknown) => void) | undefined;
+  /** The last watcher, while the document has none, until it is told of an edit. */
+  formerWatcher: DocumentWatcher | undefined;
+  /** Whether the program may have kept the document, for an editor. */
+  isBound = false;
+  /** From a reader's first local transaction on. */
+  #copy: ReplicatedCopy | undefined;
+  /** Whether the outbox has more than what Yjs has tidied up. */
+  #hasEdits = false;
   /** While a remote update is applied. */
   #applying: { readonly touched: Set<string> | undefined } | undefined;
 
@@ -62,10 +88,11 @@ export class YjsState {
     const afterAll = (): void => {
       listen();
       // Yjs is idle only here, so subscribers may write.
-      if (this.outbox.length > 0 && this.#applying === undefined) this.watcher?.edited();
+      if (this.#hasEdits && this.#applying === undefined) this.watcher?.edited();
     };
     const attach = (): void => {
       listen();
+      doc.on("beforeTransaction", (change) => this.#beforeChange(change));
       doc.on("afterTransactionCleanup", beforeUpdate);
       doc.on("afterAllTransactions", afterAll);
       if (gc) doc.on("afterTransaction", (change) => this.#checkImport(change));
@@ -78,20 +105,63 @@ export class YjsState {
     };
   }
 
+  /** The document as its events have made it. */
+  get replicated(): Y.Doc {
+    return this.#copy?.isAltered === true ? this.#copy.doc : this.doc;
+  }
+
+  #beforeChange({ origin }: Y.Transaction): void {
+    if (origin === REMOTE || this.#copy !== undefined || this.watcher?.isReadOnly?.() !== true) return;
+    // An encrypted group keeps what Yjs has tidied up when it was opened, to send it with the next edit.
+    if (!this.#hasEdits && this.#applying === undefined) this.outbox.length = 0;
+    this.#copy = new ReplicatedCopy(encodeYjsState(this.doc), this.doc.gc);
+  }
+
+  /** Holds all that the document has beyond another one, as if a reader had edited it. */
+  holdBeyond(replicated: Y.Doc): void {
+    this.#copy = new ReplicatedCopy(encodeYjsState(replicated), this.doc.gc);
+    this.#copy.isAltered = true;
+  }
+
+  /** Takes the changes that are to become an event. */
+  takeOutbox(): Uint8Array[] {
+    const copy = this.#copy;
+    if (copy !== undefined && this.watcher?.isReadOnly?.() === false) {
+      if (copy.isAltered) this.outbox.push(encodeYjsState(this.doc, Y.encodeStateVector(copy.doc)));
+      this.#copy = undefined;
+    }
+    this.#hasEdits = false;
+    return this.outbox.splice(0);
+  }
+
   // Observers that write while a remote update is applied find no open transaction: theirs is a local one, with an update
   // of its own.
   #onLocal(update: Uint8Array, change: Y.Transaction): void {
     const { transaction } = this;
     if (transaction === undefined || !isOpen(transaction)) {
-      this.outbox.push(update);
+      if (this.#copy === undefined) this.outbox.push(update);
+      else this.#copy.isAltered = true;
       this.#touch(change, this.unsettled);
-      if (this.#applying === undefined) this.wake?.();
+      if (this.#applying === undefined) this.#onEdit();
       return;
     }
     transaction.delta.bytes(update);
     this.#touch(change, transaction.touched);
     // Yjs cannot take a change back: it is published after all, in an event of its own. The last change comes first.
     transaction.onRollback(() => this.outbox.unshift(update));
+  }
+
+  #onEdit(): void {
+    const [copy, former] = [this.#copy, this.formerWatcher];
+    this.isBound = this.#hasEdits = true;
+    this.wake?.();
+    if (former !== undefined) {
+      this.formerWatcher = undefined;
+      former.notice?.("WRITE_REFUSED", FORMER);
+    } else if (copy?.isReported === false) {
+      copy.isReported = true;
+      this.watcher?.notice?.("WRITE_REFUSED", READ_ONLY);
+    }
   }
 
   #checkImport(change: Y.Transaction): void {
@@ -125,6 +195,7 @@ export class YjsState {
     try {
       // What waits stays out of it: no event has it yet. If it may follow now, it does so as a local change.
       this.apply(() => withoutWaiting(doc, () => updates.forEach((update) => Y.applyUpdate(doc, update))), REMOTE);
+      if (this.#copy?.follow(updates) === false) this.#copy = undefined;
       if (hasWaiting(doc)) this.apply(() => Y.applyUpdate(doc, NOTHING), undefined);
     } finally {
       this.#applying = undefined;

@@ -66,7 +66,12 @@ export type YjsValue<Shape extends YjsShape> = {
 
 /** Reads a document: do not write to it in `read`. */
 export interface YjsView {
-  /** The document. It is the same object as long as the group is loaded, so an editor may be bound to it. */
+  /**
+   * The document. An editor may be bound to it: while a replica is open, it stays the same object unless the group is
+   * deleted or restored, read access ends, or another user signs in. Edits of a former one raise the notice
+   * `WRITE_REFUSED`. So do those of a user who may only read, which stay in this object until it is closed, and are sent
+   * if write access returns before.
+   */
   readonly doc: Y.Doc;
 }
 
@@ -106,13 +111,13 @@ function joinDifference(state: YjsState, body: Uint8Array, touched: Set<string> 
   const reader = new Reader(body, 1);
   const theirs = readStateVector(reader.bytes());
   const update = reader.raw(reader.left).slice();
-  const known = stateVectorOf(state.doc);
+  const known = stateVectorOf(state.replicated);
   if (findGap(update, known) !== undefined || [...theirs].some(([client, clock]) => (known.get(client) ?? 0) < clock))
     throw malformed("a difference of Yjs builds on what is not there");
   state.applyRemote([update], touched);
 }
 
-function encodeDifference({ doc }: YjsState, summary: Uint8Array): Uint8Array {
+function encodeDifference({ replicated: doc }: YjsState, summary: Uint8Array): Uint8Array {
   // Throws our own error for what Yjs cannot read.
   readStateVector(summary);
   const writer = new Writer();
@@ -150,7 +155,7 @@ function shared(doc: Y.Doc, name: string, kind: YjsShared): Y.Text | Y.Map<unkno
 }
 
 /** State vector and deletions, ordered: two documents that agree on both are equal. */
-function writeCanonical({ doc }: YjsState, writer: Writer): void {
+function writeCanonical({ replicated: doc }: YjsState, writer: Writer): void {
   const clocks = [...Y.decodeStateVector(Y.encodeStateVector(doc))].sort(([a], [b]) => a - b);
   writer.uint(clocks.length);
   for (const [client, clock] of clocks) {
@@ -192,10 +197,12 @@ function watch(
   listenerFailed?: (error: unknown) => void,
   watcher?: DocumentWatcher,
 ): () => void {
-  Object.assign(state, { wake, listenerFailed, watcher });
+  Object.assign(state, { wake, listenerFailed, watcher, formerWatcher: undefined });
   if (state.outbox.length > 0) wake();
   return () => {
-    if (state.wake === wake) state.wake = state.listenerFailed = state.watcher = undefined;
+    if (state.wake !== wake) return;
+    state.wake = state.listenerFailed = state.watcher = undefined;
+    state.formerWatcher = watcher;
   };
 }
 
@@ -226,16 +233,19 @@ export function yjsDoc<const Shape extends YjsShape>(
       state.transaction = transaction;
       return { doc: state.doc };
     },
-    view: ({ doc }) => ({ doc }),
+    view: (state) => {
+      state.isBound = true;
+      return { doc: state.doc };
+    },
     apply: applyDelta,
     join: (state, body, _ours, _theirs, touched) => joinState(state, body, touched),
-    encode: ({ doc }) => {
+    encode: ({ replicated }) => {
       const writer = new Writer();
       writer.byte(VERSION);
-      writer.raw(encodeYjsState(doc));
+      writer.raw(encodeYjsState(replicated));
       return writer.take();
     },
-    summary: ({ doc }) => Y.encodeStateVector(doc),
+    summary: ({ replicated }) => Y.encodeStateVector(replicated),
     encodeFor: encodeDifference,
     decode: (body) => {
       const state = create();
@@ -254,7 +264,7 @@ export function yjsDoc<const Shape extends YjsShape>(
           )) as YjsValue<Shape>,
     canonical: writeCanonical,
     settle: (state, transaction) => {
-      for (const update of state.outbox.splice(0)) transaction.delta.bytes(update);
+      for (const update of state.takeOutbox()) transaction.delta.bytes(update);
       for (const name of state.unsettled) transaction.touched?.add(name);
       state.unsettled.clear();
     },

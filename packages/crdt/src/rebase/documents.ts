@@ -1,6 +1,6 @@
 // The part of a rebase that all documents share. Only pages with a document load it.
 import type { AnyCrdtType } from "../type.ts";
-import { type Rebaser, documentRebasers } from "./rebaser.ts";
+import { type Rebaser, type Restoring, type ValueId, type WrittenEvent, documentRebasers } from "./rebaser.ts";
 
 /** Uses the rebaser that it is called on, so that an encrypted type can take it from its inner one. */
 function restoring<State>(
@@ -10,15 +10,18 @@ function restoring<State>(
   live: State,
   bytesMax: number,
   room?: number,
-): Uint8Array[] | undefined {
+): Restoring | undefined {
   const former = room === undefined ? live : condensedCopy(type, live);
   const delta = this.difference?.(state, former);
   // The server counts an event with its full size, so the room that it frees has to be freed before it.
   const deletions = (delta?.length ?? 0) > (room ?? Infinity) ? this.deletions?.(state, former) : undefined;
+  const lost: ValueId[] = [];
   const parts = [deletions, delta].flatMap((whole) =>
-    whole === undefined ? [] : (this.divide?.(state, whole, bytesMax) ?? [whole]),
+    whole === undefined ? [] : (this.divide?.(state, whole, bytesMax, lost) ?? [whole]),
   );
-  return parts.some(({ length }) => length > bytesMax) ? undefined : parts;
+  if (parts.some(({ length }) => length > bytesMax)) return undefined;
+  const loses = (event: WrittenEvent): boolean => this.adds?.(event.delta, event, lost) === true;
+  return { parts, loses: lost.length > 0 ? loses : undefined };
 }
 
 /** Registers the rebaser of the types with an `apply` function, and completes that of a document. */

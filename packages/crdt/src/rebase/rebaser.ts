@@ -92,6 +92,15 @@ export interface Omissions {
   rewrite(event: Decoded, rewrite: RewriteOperations, intent?: Intent): boolean;
 }
 
+/** The id that a document gives to a value. */
+export type ValueId = readonly [writer: number, clock: number];
+
+export interface Restoring {
+  readonly parts: readonly Uint8Array[];
+  /** Set if the parts delete values that are too large for them: whether an event has added one of those. */
+  readonly loses: ((event: WrittenEvent) => boolean) | undefined;
+}
+
 /** @internal For the other packages of this project. */
 export interface Rebaser<State> {
   /** Whether the value is the same if a replica receives both the event and a rebased copy. Not so for an increment. */
@@ -117,12 +126,24 @@ export interface Rebaser<State> {
    * The `difference` in parts of at most `bytesMax`; undefined if it cannot be divided so. With `room`, the bytes that the server
    * still accepts, the parts leave out the content that `former` has deleted. See `registerRebaser`.
    */
-  restoring?(type: AnyCrdtType, state: State, former: State, bytesMax: number, room?: number): Uint8Array[] | undefined;
+  restoring?(type: AnyCrdtType, state: State, former: State, bytesMax: number, room?: number): Restoring | undefined;
   /**
    * For a type that cannot roll a change back: divides its delta into deltas of at most `bytesMax`, to be applied in order.
-   * A part that cannot be divided stays larger.
+   * A part that cannot be divided stays larger. With `lost`, its value is deleted instead, and listed unless it was deleted before.
    */
-  divide?(state: State, delta: Uint8Array, bytesMax: number): Uint8Array[];
+  divide?(state: State, delta: Uint8Array, bytesMax: number, lost?: ValueId[]): Uint8Array[];
+  /** Whether an event adds one of the values. */
+  adds?(delta: Uint8Array, at: Stamp, values: readonly ValueId[]): boolean;
+
+  // For documents that editors change directly
+
+  /**
+   * Lets `live` stand for `state`, and hold what it has beyond that until the user may write; see `DocumentWatcher.isReadOnly`.
+   * Returns false, and changes nothing, if no editor can be bound to it.
+   */
+  hold?(live: State, state: State): boolean;
+  /** Whether a state shows edits that are in no event. Its encoding lacks them. */
+  isHolding?(state: State): boolean;
 
   // For documents that drop deleted content
 

@@ -10,7 +10,7 @@ import type { Opened } from "./opened.ts";
 
 /** A smaller tail of changes is not worth a checkpoint. */
 export const TAIL_BYTES_MIN: number = 32 * 1024;
-/** Half of what a server accepts from a client by default. It also bounds the time that a write takes. */
+/** Half of what a server of release 0.2.0 accepts from a client by default. It also bounds the time that a write takes. */
 const CHECKPOINT_BYTES_MAX = 4 * 1024 * 1024;
 const NOTHING = new Uint8Array(0);
 

@@ -66,21 +66,22 @@ export function sealedRebaser(
       within.delta.raw(placeholders.get(part) as Uint8Array);
       writer.emit(transaction);
     },
-    ...documentMembers(inner, openedOf),
+    ...documentMembers(inner, keys, openedOf),
   };
 }
 
 function documentMembers(
   inner: Rebaser<unknown>,
+  keys: BoxKeys,
   openedOf: (state: SealedState) => Opened,
-): Pick<Rebaser<SealedState>, "difference" | "divide" | "keepDocument" | "restoring"> {
+): Partial<Rebaser<SealedState>> {
   if (inner.difference === undefined) return {};
-  const divide: Rebaser<SealedState>["divide"] = (state, bytes, bytesMax) => {
+  const divide: Rebaser<SealedState>["divide"] = (state, bytes, bytesMax, lost) => {
     const opened = openedOf(state);
     const delta = placeholders.get(bytes) ?? (opened.writer.oversize as Uint8Array);
     // The box that is being divided has replaced the frontier, which the first part follows again.
     const room = bytesMax - Math.max(opened.writer.overheadBytes, bytes.length - delta.length + overheadBytes(0));
-    return (inner.divide?.(opened.state, delta, room) ?? [delta]).map((part) => placeholder(opened, part));
+    return (inner.divide?.(opened.state, delta, room, lost) ?? [delta]).map((part) => placeholder(opened, part));
   };
   return {
     restoring: Reflect.get(inner, "restoring") as Required<Rebaser<SealedState>>["restoring"],
@@ -89,6 +90,12 @@ function documentMembers(
       return delta && placeholder(openedOf(state), delta);
     },
     ...(inner.divide !== undefined && { divide }),
+    adds(bytes, at, values) {
+      const delta = keys.open(readBox(at, bytes))?.delta;
+      return delta !== undefined && delta.length > 0 && inner.adds?.(delta, at, values) === true;
+    },
+    hold: (live, state) => inner.hold?.(openedOf(live).state, openedOf(state).state) === true,
+    isHolding: (state) => inner.isHolding?.(openedOf(state).state) === true,
     keepDocument(state, former, touched) {
       const [opened, { state: document }] = [openedOf(state), openedOf(former)];
       opened.type.join(document, opened.type.encode(opened.state), new VersionVector(), opened.vector, touched);

@@ -434,7 +434,7 @@ describe("own writes", () => {
     expect(app.codes()).toContain("WRITE_REFUSED");
   });
 
-  test("a reader of rich text makes none, but what it types is refused", async () => {
+  test("a reader of rich text makes none, and what it types stays in its document", async () => {
     await using app = new Application();
     const type = yjsDoc({ text: "text" });
     app.users.set("ann", ANN);
@@ -460,7 +460,7 @@ describe("own writes", () => {
       .getText("text")
       .insert(0, "typed ");
     await expect.poll(() => app.codes(), SOON).toEqual(["WRITE_REFUSED"]);
-    expect(his.value()).toEqual({ text: "some words!" });
+    expect([his.value(), his.digest()]).toEqual([{ text: "typed some words!" }, original.digest()]);
   });
 });
 

@@ -105,6 +105,8 @@ export class Core {
       () => options.now(),
       (key) => {
         const group = this.groups.get(key);
+        // A document sends the edits that it has held.
+        group?.engine?.settleType();
         if (group !== undefined) this.#effects.levelChanged?.(group);
       },
     );

@@ -60,7 +60,7 @@ export interface Limits {
   readonly clientSelectionsMax: number;
   /**
    * Largest message that a server accepts from a client, and so the largest single write; a larger one throws. A client uses
-   * its own value until a server has sent its limit. Default 8 MiB.
+   * its own value until a server has sent its limit. Default 32 MiB, which takes a photo of 20 MB as base64.
    */
   readonly clientMessageBytesMax: number;
   /** As `queueBytesMax`, for one client. Default 1 MiB. */
@@ -101,7 +101,7 @@ export const DEFAULT_LIMITS: Limits = {
   clientNewGroupsPerMinuteMax: 5000,
   clientNewActorsPerMinuteMax: 1000,
   clientSelectionsMax: 10_000,
-  clientMessageBytesMax: 8 * 1024 * 1024,
+  clientMessageBytesMax: 32 * 1024 * 1024,
   clientQueueBytesMax: 1024 * 1024,
   resumeBytesMax: 256 * 1024 * 1024,
   clientsUnidentifiedMax: 1000,

@@ -232,7 +232,7 @@ export class Driver {
   /** From here on everything that waits for a group fails with `CLOSED`, and edits of documents are ignored. */
   stop(): void {
     this.#isStopped = true;
-    for (const group of this.core.active) group.engine?.dispose();
+    for (const group of this.core.active) group.engine?.dispose(true);
     this.subscriptions.stop();
     for (const stop of this.#stopWatchers) stop();
   }

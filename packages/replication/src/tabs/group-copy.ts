@@ -122,8 +122,16 @@ export class GroupCopy {
     this.outbox = [];
     this.#rebased = new Set(rebase?.runs.map(({ actor, lastSeq }) => actor + lastSeq));
     if (update.epoch !== group.epoch) this.#ownPresence.clear();
+    const keepsEdits = this.#mustBeReset() || (update.rebase?.keepsEdits ?? update.level === "read");
     levels.setAltered(group.key, false);
-    table.replace(group, update, { state, rebase, movesAside, writes, tellsWatchers: update.level !== "none" });
+    table.replace(group, update, {
+      state,
+      rebase,
+      movesAside,
+      writes,
+      keepsEdits,
+      tellsWatchers: update.level !== "none",
+    });
     if (isJudged && omitted !== undefined && epoch === update.epoch)
       for (const [settle, event] of this.awaited) settle(notes.outcomeOf(group, event));
     if (!movesAside) return;

@@ -201,6 +201,7 @@ export class Holder {
       login: node.login,
       clockOffsetMs: this.#driver.serverLink?.clock.offsetMs ?? 0,
       sentBytesMax: this.#driver.serverLink?.messageBytesMax,
+      user: this.#driver.serverLink?.outbox.record.user,
       isFetchingGroups: isFetchingGroups(this.#driver),
       save: { isOnline, hasFailed, unsent, setAside },
     };

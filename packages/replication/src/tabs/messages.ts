@@ -91,6 +91,8 @@ export interface HolderStatus {
   readonly clockOffsetMs: number;
   /** Of a client: the largest message that its server accepts. */
   readonly sentBytesMax?: number | undefined;
+  /** Of a client: the user of the last accepted login. */
+  readonly user?: string | undefined;
   readonly isFetchingGroups: boolean;
   readonly save: Omit<SaveFacts, "unstored">;
 }
@@ -125,6 +127,8 @@ export interface TabRebase extends Packed<WithVector> {
   readonly omitted?: readonly (readonly [number, WriteNote])[];
   readonly renames: readonly Rename[] | undefined;
   readonly shift: TimeShift | undefined;
+  /** See `Replacement.keepsEdits`. Undefined if the holder has not replaced the state. */
+  readonly keepsEdits?: boolean | undefined;
 }
 
 /** A tab's copy of a group: `vector` is what it has from the store, `runs` what it has written since. */

@@ -120,6 +120,7 @@ export class Subscription {
       omitted: [...this.#core.notes.in(group)].filter(([, { time }]) => time !== undefined),
       renames: renamesIn(group.vector, former),
       shift: group.engine?.shift,
+      keepsEdits: group.engine?.keepsEdits,
     };
   }
 

@@ -82,6 +82,8 @@ export class TabDriver extends Driver {
   }
 
   apply({ welcome, status, rows, forgotten, updates, notices }: News): void {
+    if (this.holder.user !== undefined && this.holder.user !== status.user)
+      for (const { engine } of this.core.active) engine?.dropHeldEdits();
     this.holder = status;
     for (const row of rows) if (!this.#copies.has(row.key)) this.#list(row);
     for (const key of forgotten) if (!this.#copies.has(key)) this.#forget(key);

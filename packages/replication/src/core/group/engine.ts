@@ -53,6 +53,8 @@ const NO_FRESH: FreshRun[] = [];
 export class GroupEngine extends GroupState {
   readonly #environment: EngineEnvironment;
   #stopWatching: (() => void) | undefined;
+  /** A closed node raises no notices. */
+  #isClosed = false;
   #isDirty = false;
   #incarnation: Incarnation | undefined;
   /** From the first write of a tick to its end. */
@@ -85,6 +87,8 @@ export class GroupEngine extends GroupState {
   degraded = false;
   /** Of the rebase that has made this state. */
   shift: TimeShift | undefined;
+  /** Of the replacement that has made this state; see `Replacement.keepsEdits`. */
+  declare keepsEdits: boolean | undefined;
 
   /** In a tab: {@link unconfirmedFrom} of the leader tab, lowered by this tab's later writes. */
   unconfirmedInTab: HybridTime | undefined;
@@ -142,6 +146,8 @@ export class GroupEngine extends GroupState {
     this.degraded = stored.row.degraded;
     // What comes from the journal needs no commit, so `dirty` is not called for it.
     this.#isDirty = true;
+    // A document must know by now whether its user may only read.
+    this.#watchType();
     let stepStart = this.bytes;
     const end = stored.journalEnd;
     for (const { bytes, position, count } of stored.records) {
@@ -153,7 +159,6 @@ export class GroupEngine extends GroupState {
     }
     this.#isDirty = false;
     this.position = stored.nextPosition;
-    this.#watchType();
     const { version } = this;
     this.#settleRemote();
     // Yjs has tidied up after the journal, and would make another such event at each load.
@@ -167,8 +172,9 @@ export class GroupEngine extends GroupState {
     this.unacknowledged.acknowledge(vector);
   }
 
-  /** The group is unloaded or starts anew: the type's own watching ends. */
-  dispose(): void {
+  /** The group is unloaded or starts anew, or its node closes: the type's own watching ends. */
+  dispose(isClosed = false): void {
+    this.#isClosed = isClosed;
     this.#stopWatching?.();
     this.#stopWatching = undefined;
   }
@@ -180,14 +186,16 @@ export class GroupEngine extends GroupState {
       const message = `a listener of group ${this.key} threw: ${String(error)}`;
       this.#environment.notice("SUBSCRIBER_FAILED", message, { group: this.id });
     };
-    const notice = (code: string, message: string): void =>
-      this.#environment.notice(code, `${formatGroupId(this.id)}: ${message}`, { group: this.id });
+    const notice = (code: string, message: string): void => {
+      if (!this.#isClosed) this.#environment.notice(code, `${formatGroupId(this.id)}: ${message}`, { group: this.id });
+    };
     this.#stopWatching = this.type.watch(this.state, () => this.#changed("local"), failed, {
       edited: () => {
         if (this.isWatchedClosely && !this.isMutating) this.#environment.tellWritten?.(this.key);
       },
       historyDropped: (message) => notice("HISTORY_DROPPED", message),
       notice,
+      isReadOnly: () => this.#environment.isReadOnly(this.key),
     });
   }
 
@@ -223,11 +231,12 @@ export class GroupEngine extends GroupState {
     if (touched !== undefined) this.#wake();
   }
 
-  /** Continues with the live document of another engine if that has nothing more than this one, so that editors stay bound. */
+  /** Continues with the live document of another engine, so that editors stay bound. Without `keepsEdits`, it must have nothing more. */
   keepDocument(former: GroupEngine): void {
     const [type, document] = [this.type, former.state];
     const rebaser = type.watch !== undefined && former.type === type ? rebaserOf(type) : undefined;
-    if (rebaser?.difference === undefined || rebaser.difference(this.state, document) !== undefined) return;
+    if (rebaser?.difference === undefined) return;
+    if (rebaser.difference(this.state, document) && !(this.keepsEdits && rebaser.hold?.(document, this.state))) return;
     this.settleType();
     this.#seal();
     const [state, touched] = [this.state, this.#touchedIfWatched("remote")];
@@ -237,6 +246,18 @@ export class GroupEngine extends GroupState {
     this.#watchType();
     if (this.state === document) type.join(document, type.encode(state), former.vector, this.vector, touched);
     this.#settleRemote();
+  }
+
+  /** Replaces a live document that shows edits which are in no event. */
+  dropHeldEdits(): void {
+    if (rebaserOf(this.type)?.isHolding?.(this.state) !== true) return;
+    this.settleType();
+    const snapshot = this.snapshot() as GroupSnapshot;
+    this.state = this.type.decode(snapshot.body);
+    this.viewType = undefined;
+    this.#watchType();
+    this.#changed("remote");
+    this.succeed(snapshot);
   }
 
   /** Decrypts an encrypted group, and returns the type with which it continues; see `Encryption.unlock`. */

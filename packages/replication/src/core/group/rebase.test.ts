@@ -17,6 +17,7 @@ import {
 import { automergeDoc } from "@coppice/crdt/automerge";
 import { Random } from "@coppice/crdt/testing";
 import { applyYjsUpdate, encodeYjsState, yjsDoc } from "@coppice/crdt/yjs";
+import type { RunEvent } from "../events/run-parts.ts";
 import { describe, expect, test } from "vitest";
 import { ServerClock } from "../client/server-clock.ts";
 import type { Outbox } from "../client/writes/outbox.ts";
@@ -304,7 +305,7 @@ describe("a Yjs change above the limit", () => {
     expect([runs, engine.value(type)]).toEqual([[], { text: "former", items: [] }]);
   });
 
-  test("throws if one value is too large, and later edits do not depend on it", () => {
+  test("throws if one value is too large, and a rebase omits only that value", () => {
     const copies = new Copies(type);
     const [client, engine] = [copies.copy(2, undefined, { bytesMax: 600 }), copies.copy(1)];
     const write = (change: (mutator: MutatorOf<typeof type>) => void) => client.mutate(type, change);
@@ -312,7 +313,8 @@ describe("a Yjs change above the limit", () => {
       /clientMessageBytesMax/,
     );
     write(({ doc }) => doc.getText("text").insert(0, "later"));
-    rebase(client, engine, { isExcluded: (event) => !client.fits(event, 600) });
+    const isTooLarge = (event: RunEvent): boolean => !client.fits(event, 600);
+    expect(rebase(client, engine, { isExcluded: isTooLarge, isTooLarge }).dropped).toBe(1);
     expect(engine.value(type)).toEqual({ text: "later", items: [] });
   });
 });

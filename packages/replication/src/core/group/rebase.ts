@@ -38,6 +38,8 @@ export interface RebaseRequest {
   refusalOf?(event: Dot): string | undefined;
   /** Whether an excluded event is another user's. */
   isForeign?(event: Dot): boolean;
+  /** Whether an event is excluded only for its size. A document's difference can then carry all of it but its largest values. */
+  isTooLarge?(event: RunEvent): boolean;
   readonly notes?: NotesOfGroup;
   /** See `WriteNotes.mirrors`. */
   mirrors?(undo: WriteNote, step: WriteNote): boolean;
@@ -203,7 +205,7 @@ export class Rebase {
     );
   }
 
-  /** Returns whether an event was excluded. */
+  /** Returns whether an event was excluded for its content or its author. */
   #takeAll(context: RebaseContext<unknown>): boolean {
     const request = this.#request;
     for (const { time } of request.notes?.values() ?? []) if (time !== undefined) this.#refusedTimes.add(time);
@@ -227,7 +229,7 @@ export class Rebase {
       const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
       const isBarred = omissions?.bars(event, note) || isExcluded || this.#wasOmitted(event);
       const refunded = isBarred || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
-      hasExcluded ||= isExcluded;
+      hasExcluded ||= isExcluded && request.isTooLarge?.(event) !== true;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
       else if (voided.has(event))
         this.#omit(event, { omit: "void", shares: voided.get(event), isNeedless: !everywhere.has(writeNumber(event)) });
@@ -355,21 +357,21 @@ export class Rebase {
     return isRewritten;
   }
 
-  /** A document can bring back all that was lost: its changes apply once, whichever node sends them. */
+  /** A document can bring back all that was lost: its changes apply once, whichever node sends them. Returns whether it has. */
   #addDifference(): boolean {
     const { type, now, deltaBytesMax } = this.#source;
     const { base, condenseTo } = this.#request;
     const room = condenseTo === undefined ? undefined : condenseTo - (base?.body.length ?? 0);
-    const deltas = this.#rebaser?.restoring?.(type, this.#state, this.#source.state, deltaBytesMax, room);
-    if (deltas === undefined) return false;
-    for (const part of deltas) {
+    const restoring = this.#rebaser?.restoring?.(type, this.#state, this.#source.state, deltaBytesMax, room);
+    if (restoring === undefined) return false;
+    for (const part of restoring.parts) {
       writePart(type, this.#state, part, this.#begin(undefined, now));
       this.difference.push(this.#end());
     }
     const shares = this.difference.at(-1);
     for (const [index, { event, note }] of this.omitted.entries())
-      this.omitted[index] = { event, note: { ...note, omit: "void", shares } };
-    return true;
+      if (restoring.loses?.(event) !== true) this.omitted[index] = { event, note: { ...note, omit: "void", shares } };
+    return restoring.loses === undefined;
   }
 
   /** Starts the copy of an event, or without one a new write. */

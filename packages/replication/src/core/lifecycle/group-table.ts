@@ -68,6 +68,8 @@ export interface Replacement {
   readonly movesAside: boolean;
   /** The writes for which it is kept. */
   readonly writes?: readonly SetAsideWrite[] | undefined;
+  /** Whether an open document stays the same object, and holds what it has beyond the new state. */
+  readonly keepsEdits?: boolean;
   readonly tellsWatchers: boolean;
 }
 
@@ -474,6 +476,7 @@ export class GroupTable {
   released(group: Group): void {
     // A document may have been written to behind our back just now.
     group.engine?.settleType();
+    group.engine?.dropHeldEdits();
     this.#unlocked.delete(group);
     if (!group.isBlank) return;
     this.#environment.pipeline.forget(group);
@@ -508,7 +511,10 @@ export class GroupTable {
     const next = group.engine;
     if (state !== undefined) next?.joinState(state);
     for (const run of rebase?.runs ?? []) next?.adopt(run, former?.vector.get(run.actor) === 0);
-    if (next !== undefined) next.shift = rebase?.shift;
+    if (next !== undefined) {
+      next.shift = rebase?.shift;
+      next.keepsEdits = replacement.keepsEdits && tellsWatchers && engine?.epoch === epoch && group.handles > 0;
+    }
     if (engine?.epoch === epoch || engine?.epoch === 1) next?.keepDocument(engine);
     if (tellsWatchers) next?.succeed(former);
     this.#environment.moved(group);

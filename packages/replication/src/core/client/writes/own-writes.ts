@@ -133,7 +133,10 @@ export class OwnWrites {
   /** The server has accepted the newest credentials. Returns whether they are another user's than the last ones. */
   loggedIn(users: readonly string[] | undefined, expires: boolean): boolean {
     const hasChanged = this.authors.loggedIn(users, expires);
-    for (const group of this.#environment.table.active) this.uploads.resume(group);
+    for (const group of this.#environment.table.active) {
+      if (hasChanged) group.engine?.dropHeldEdits();
+      this.uploads.resume(group);
+    }
     return hasChanged;
   }
 
@@ -485,13 +488,14 @@ export class OwnWrites {
       notes: this.#core.notes.in(group),
       mirrors: (undo, step) => this.#core.notes.mirrors(undo, step),
       isForeign: (event) => this.authors.isForeign(group, event),
+      isTooLarge: (event) => !this.authors.isForeign(group, event) && !engine.fits(event, server.sentBytesMax),
       isExcluded: (event) =>
         rebasedBefore.has(event.actor) ||
         this.authors.isForeign(group, event) ||
         !engine.fits(event, server.sentBytesMax),
     };
     const condensed = condenseTo === undefined ? undefined : engine.rebase({ ...request, condenseTo });
-    return condensed?.isComplete === true ? condensed : engine.rebase(request);
+    return condensed?.isComplete === true || condensed?.difference.length ? condensed : engine.rebase(request);
   }
 
   /** Without a rebase, all unconfirmed writes are set aside. */

@@ -71,8 +71,12 @@ export class Replacements {
     for (const [index, part] of parts.slice(1).entries())
       this.#core.notes.add(group, part, { needs: [parts[index] as Dot] });
     const former = { epoch: group.epoch, vector: group.vector, kept: theirs };
+    const keepsEdits =
+      level === "read"
+        ? !dropped.some(({ event }) => this.#environment.isForeign(group, event))
+        : !movesAside && levels.entries.get(key)?.isAltered === true;
     levels.setAltered(key, false);
-    const replacement = { state, rebase, movesAside, writes, tellsWatchers: level !== "none" };
+    const replacement = { state, rebase, movesAside, writes, keepsEdits, tellsWatchers: level !== "none" };
     table.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, then);
     acknowledgements.replaced(group, former, movesAside, dropped.find(({ note }) => note.reason)?.note.reason);
     if (movesAside && !isRefused) {

@@ -1,0 +1,205 @@
+// An editor stays bound to its Y.Doc, and loses no text, whatever the server refuses.
+import { eraseClient } from "coppice";
+import { createKey, sealed } from "coppice/sealed";
+import { yjsDoc } from "coppice/yjs";
+import { describe, expect, it } from "vitest";
+import * as Y from "yjs";
+import { ID, type Page, STORED, startEditing, until } from "./editing.test-support.ts";
+
+const plain = yjsDoc({ body: "text" });
+const TYPES = {
+  yjs: plain,
+  "yjs-history": yjsDoc({ body: "text" }, { gc: false }),
+  sealed: sealed(plain, [createKey()]) as unknown as Page,
+};
+const SETTINGS = Object.entries(TYPES).flatMap(([name, type]) =>
+  [false, true].map((hasTabs) => ({ name, type, hasTabs })),
+);
+const PLAIN = SETTINGS.filter(({ type }) => type === plain);
+const depthOf = ({ type }: { type: Page }) => ({ tags: type === plain ? [] : ["deep"] });
+const limits = { clientMessageBytesMax: 20_000 };
+const IMAGE = { image: "A".repeat(30_000) };
+const SAVED = { status: "saved on the server", hasUnsent: false };
+
+describe.for(SETTINGS)("a value above the limit, in $name, with tabs: $hasTabs", (setting) => {
+  it("is set aside alone, and leaves the editor's document", depthOf(setting), async () => {
+    const { body, page, stored, client, state, codes, connect, disconnect } = await startEditing({
+      ...setting,
+      limits,
+    });
+    await disconnect();
+    body.doc?.transact(() => {
+      body.insert(5, " before");
+      body.insertEmbed(12, IMAGE);
+      body.insert(13, " with");
+    });
+    const typed = page.mutate(({ doc }) => doc.getText("body").insert(18, " after"), STORED);
+    await connect(client);
+    await typed;
+    await until(() => body.toDelta() as unknown).toEqual([{ insert: "start before with after" }]);
+    body.insert(body.length, "!");
+    await until(() => stored.value().body).toBe("start before with after!");
+    await until(state).toMatchObject({ ...SAVED, setAside: 1 });
+    expect(page.contentHash()).toBe(stored.contentHash());
+    expect(await client.superseded()).toMatchObject([{ writes: [{ reason: "it is larger than the server accepts" }] }]);
+    expect(codes()).toEqual(["WRITE_REFUSED"]);
+  });
+
+  it("costs nothing if the user has deleted it again", depthOf(setting), async () => {
+    const { body, stored, client, state, codes, connect, disconnect } = await startEditing({ ...setting, limits });
+    // It keeps deleted content in the document.
+    const history = new Y.UndoManager(body);
+    await disconnect();
+    body.insertEmbed(5, IMAGE);
+    body.insert(6, " typed");
+    await client.sync();
+    body.delete(5, 1);
+    await client.sync();
+    await connect(client);
+    await until(() => stored.value().body).toBe("start typed");
+    await until(state).toMatchObject({ ...SAVED, setAside: 0 });
+    expect([codes(), history.canUndo()]).toEqual([[], true]);
+  });
+});
+
+describe.for(PLAIN)("values above the limit, with tabs: $hasTabs", (setting) => {
+  it("take no neighbour, attribute or keystroke with them while the user types on", async () => {
+    const { body, stored, state } = await startEditing({ ...setting, limits });
+    const doc = body.doc as Y.Doc;
+    const image = new Y.XmlElement("img");
+    doc.getXmlFragment("tree").insert(0, [image]);
+    image.setAttribute("src", IMAGE.image);
+    image.setAttribute("alt", "photo");
+    doc.getArray("list").push([1, IMAGE.image, 2]);
+    body.format(0, 5, { link: IMAGE.image });
+    for (let index = 0; index < 60; index++) {
+      body.insert(body.length, "x");
+      if (index === 10) body.insertEmbed(body.length, IMAGE);
+      await new Promise(setImmediate);
+    }
+    const content = (each: Y.Doc) => [
+      each.getText("body").toJSON(),
+      each.getText("body").length,
+      each.getArray("list").toJSON(),
+      each.getXmlFragment("tree").toJSON(),
+    ];
+    const expected = [`start${"x".repeat(60)}`, 65, [1, 2], '<img alt="photo"></img>'];
+    await until(() => [content(doc), stored.read((view) => content(view.doc))]).toEqual([expected, expected]);
+    await until(state).toMatchObject(SAVED);
+  });
+
+  it("a photo of 20 MB as base64 is none by default", { tags: "deep" }, async () => {
+    const { body, stored, state, codes } = await startEditing(setting);
+    body.insertEmbed(5, { image: `data:image/jpeg;base64,${Buffer.alloc(20 * 2 ** 20, 7).toString("base64")}` });
+    body.insert(6, " after");
+    await until(() => stored.read(({ doc }) => doc.getText("body").length)).toBe(12);
+    await until(state).toMatchObject({ ...SAVED, setAside: 0 });
+    expect(codes()).toEqual([]);
+  });
+});
+
+describe.for(SETTINGS)("without write access, in $name, with tabs: $hasTabs", (setting) => {
+  it(
+    "unconfirmed edits are set aside once, stay in the editor, and are sent when access returns",
+    depthOf(setting),
+    async () => {
+      const { body, page, stored, client, state, codes, grant, connect, disconnect } = await startEditing(setting);
+      await disconnect();
+      body.insert(5, " one");
+      await client.sync();
+      grant("read");
+      await connect(client);
+      await until(state).toMatchObject({ ...SAVED, setAside: 1 });
+      for (const word of [" two", " three"]) body.insert(body.length, word);
+      await stored.mutate(({ doc }) => doc.getText("body").insert(0, "> "));
+      await until(() => body.toJSON()).toBe("> start one two three");
+      expect([page.contentHash(), page.digest()]).toEqual([stored.contentHash(), stored.digest()]);
+      grant("write");
+      await until(() => stored.value().body).toBe("> start one two three");
+      body.insert(body.length, " four");
+      await until(() => stored.value().body).toBe("> start one two three four");
+      await until(state).toMatchObject({ ...SAVED, setAside: 1 });
+      expect(codes()).toEqual(["WRITE_REFUSED", "WRITE_REFUSED"]);
+    },
+  );
+
+  it("edits are never stored, and end with the last handle", depthOf(setting), async () => {
+    const { body, page, stored, client, state, codes, bind, load, grant, connect } = await startEditing({
+      ...setting,
+      level: "read",
+    });
+    body.delete(0, 2);
+    await stored.mutate(({ doc }) => doc.getText("body").insert(5, "!"));
+    await until(() => page.value().body).toBe("art!");
+    await until(state).toMatchObject({ ...SAVED, setAside: 0 });
+    page.close();
+    await until(async () => {
+      using again = await client.open(ID, setting.type);
+      return again.value().body;
+    }).toBe("start!");
+    (await bind(client)).body.delete(0, 3);
+    await client.snapshot();
+    await client.close();
+    grant("write");
+    const restarted = await load();
+    await connect(restarted.client);
+    await until(() => restarted.page.access).toBe("write");
+    await restarted.page.mutate(({ doc }) => doc.getText("body").insert(0, "re"), STORED);
+    expect([restarted.body.toJSON(), stored.value().body]).toEqual(["restart!", "restart!"]);
+    expect(codes()).toEqual(["WRITE_REFUSED", "WRITE_REFUSED"]);
+  });
+});
+
+describe.for(PLAIN)("with tabs: $hasTabs", (setting) => {
+  it("a reader whose editor removes what it does not know can sign out", async () => {
+    const { body, stored, client, state } = await startEditing({ ...setting, level: "read" });
+    body.observe(() => body.toJSON().includes("?") && body.delete(body.toJSON().indexOf("?"), 1));
+    await stored.mutate(({ doc }) => doc.getText("body").insert(5, " a?b"));
+    await until(() => body.toJSON()).toBe("start ab");
+    await until(state).toMatchObject({ ...SAVED, setAside: 0 });
+    await eraseClient(client);
+    expect(stored.value().body).toBe("start a?b");
+  });
+
+  it("a reader's edits do not pass to the next user, and the former document reports its edits", async () => {
+    const { body, page, stored, client, login, codes } = await startEditing({ ...setting, level: "read" });
+    body.insert(0, "ann's ");
+    login.user = "bob";
+    await client.renewCredential();
+    await until(() => [page.access, page.value().body]).toEqual(["write", "start"]);
+    body.insert(0, "lost ");
+    body.insert(0, "lost ");
+    await page.mutate(({ doc }) => doc.getText("body").insert(0, "bob's "), STORED);
+    expect([stored.value().body, codes()]).toEqual(["bob's start", ["WRITE_REFUSED", "WRITE_REFUSED"]]);
+  });
+
+  it("the document outlasts a time without any access if nothing was unsent", async () => {
+    const { body, page, stored, grant } = await startEditing(setting);
+    grant("none");
+    await until(() => page.access).toBe("none");
+    body.insert(5, " typed");
+    grant("write");
+    await until(() => stored.value().body).toBe("start typed");
+    expect(page.read(({ doc }) => doc)).toBe(body.doc);
+  });
+
+  it("edits of a deleted document raise a notice", async () => {
+    const { body, server, client, codes } = await startEditing(setting);
+    await server.delete(ID);
+    await until(() => client.group(ID)?.phase).toBe("deleted");
+    body.insert(0, "lost");
+    expect(codes()).toContain("WRITE_REFUSED");
+  });
+});
+
+it("a reader's edits stay in their tab, also when the leader tab closes", async () => {
+  const { client, stored, load, grant, connect } = await startEditing({ type: plain, hasTabs: true, level: "read" });
+  const second = await load();
+  second.body.insert(5, " mine");
+  const third = await load();
+  expect(third.body.toJSON()).toBe("start");
+  await client.close();
+  grant("write");
+  await connect(second.client);
+  await until(() => [stored.value().body, third.body.toJSON()]).toEqual(["start mine", "start mine"]);
+});
