@@ -4,7 +4,7 @@ import { createKey, sealed } from "coppice/sealed";
 import { yjsDoc } from "coppice/yjs";
 import { describe, expect, it } from "vitest";
 import * as Y from "yjs";
-import { ID, type Page, STORED, startEditing, until } from "./editing.test-support.ts";
+import { ID, type Page, STORED, startEditing, until } from "./editing.ts";
 
 const plain = yjsDoc({ body: "text" });
 const TYPES = {
@@ -189,6 +189,51 @@ describe.for(PLAIN)("with tabs: $hasTabs", (setting) => {
     await until(() => client.group(ID)?.phase).toBe("deleted");
     body.insert(0, "lost");
     expect(codes()).toContain("WRITE_REFUSED");
+  });
+});
+
+describe.for(PLAIN)("a long offline backlog, with tabs: $hasTabs", (setting) => {
+  const TYPED = "x".repeat(300);
+
+  it("is sent as one event, and settles the promise of each edit", async () => {
+    const { body, page, stored, client, state, codes, connect, disconnect } = await startEditing(setting);
+    await disconnect();
+    const writes = Array.from(TYPED, (key) => page.mutate(() => body.insert(body.length, key), STORED));
+    await stored.mutate(({ doc }) => doc.getText("body").insert(0, "> "));
+    await client.sync();
+    await connect(client);
+    await Promise.all(writes);
+    expect([stored.value().body, stored.status.events]).toEqual([`> start${TYPED}`, 3]);
+    body.insert(body.length, "!");
+    await until(() => [stored.value().body, body.toJSON()]).toEqual(Array(2).fill(`> start${TYPED}!`));
+    await until(state).toMatchObject({ ...SAVED, setAside: 0 });
+    expect(codes()).toEqual([]);
+  });
+
+  it("is merged after a restart, without its oversized value", async () => {
+    const { body, page, stored, client, load, connect, disconnect } = await startEditing({ ...setting, limits });
+    await disconnect();
+    body.insertEmbed(5, IMAGE);
+    for (const key of TYPED) void page.mutate(() => body.insert(body.length, key));
+    await client.close();
+    const restarted = await load();
+    await connect(restarted.client);
+    await until(() => stored.value().body).toBe(`start${TYPED}`);
+    await until(restarted.state).toMatchObject({ ...SAVED, setAside: 1 });
+    expect(stored.status.events).toBeLessThan(5);
+    expect(restarted.body.length).toBe(305);
+  });
+
+  it("keeps its events if a session token names one", async () => {
+    const { body, page, stored, client, connect, disconnect } = await startEditing(setting);
+    await disconnect();
+    for (const key of TYPED) void page.mutate(() => body.insert(body.length, key));
+    await client.sync();
+    const token = page.sessionToken();
+    await client.sync();
+    await connect(client);
+    await stored.atLeast(token, { timeoutMs: 60_000 });
+    expect(stored.status.events).toBe(301);
   });
 });
 

@@ -215,6 +215,12 @@ export interface CrdtType<State, Value, Mutator extends View, View = Mutator> {
   /** Encrypts the presence and the broadcasts of a group. */
   readonly messages?: MessageCipher;
 
+  /**
+   * @internal For a type whose `apply` has a high fixed cost: these deltas will probably be applied next, in this order. It must
+   * not change what the state shows, nor throw, although the iteration may.
+   */
+  foresee?(state: State, deltas: Iterable<Uint8Array>): void;
+
   /** @internal Of the types that `sealed` returns. */
   readonly encryption?: Encryption<State>;
 

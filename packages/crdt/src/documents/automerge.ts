@@ -11,12 +11,14 @@
  * The actor of a change is the event's own actor, so one that no other process uses.
  */
 import * as A from "@automerge/automerge";
+import { equals } from "uint8arrays/equals";
 import { unixMs } from "../clock.ts";
 import { Reader, Writer, malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import { registerRebaser } from "../rebase/documents.ts";
 import type { Rebaser } from "../rebase/rebaser.ts";
 import type { CrdtType, Stamp, Transaction } from "../type.ts";
+import { isInOrder } from "./automerge-order.ts";
 import { changesFor, readHashes, summaryOf, writeHashes } from "./automerge-summary.ts";
 
 const VERSION = 1;
@@ -43,21 +45,82 @@ export interface AutomergeMutator<T> extends AutomergeView<T> {
 
 /** Changes kept beside what was saved, at least. */
 const SINCE_BYTES_MIN = 64 * 1024;
+/** Bounds the time of one call of Automerge. */
+const BATCH_EVENTS_MAX = 2000;
+
+/** Events that were applied in one call, before the engine has passed them. */
+interface Batch {
+  readonly deltas: readonly Uint8Array[];
+  /** The heads before them, and how many changes they have added. */
+  readonly heads: A.Heads;
+  readonly changes: number;
+  /** How many of them the engine has passed. */
+  passed: number;
+  touched?: Set<string>;
+}
 
 /**
  * The document of a group. Automerge's documents are values: each change makes another one. Of a change that the library
  * refuses it may have kept a part, and then fails whenever it meets that; so what the document was made of is kept beside
  * it, as it was saved last and the changes since, to make it anew.
+ *
+ * Each call of the library takes time in proportion to the document, so foreseen events are applied as one batch. A read
+ * before all of them have come takes the others back.
  */
 class AutomergeState<T> {
-  doc: A.Doc<T>;
+  #doc: A.Doc<T>;
+  #batch: Batch | undefined;
+  /** So many events are applied one by one, because their batch was refused or taken back. */
+  #singles = 0;
   #saved: Uint8Array | undefined;
   #since: Uint8Array[] = [];
   #sinceBytes = 0;
 
   constructor(doc: A.Doc<T>, saved?: Uint8Array) {
-    this.doc = doc;
+    this.#doc = doc;
     this.#saved = saved;
+  }
+
+  get doc(): A.Doc<T> {
+    const batch = this.#batch;
+    if (batch === undefined) return this.#doc;
+    this.#batch = undefined;
+    this.#singles = batch.deltas.length - batch.passed;
+    this.takeBack(batch.heads, batch.changes);
+    if (batch.passed > 0) take(this, batch.deltas.slice(0, batch.passed).flatMap(readChanges));
+    return this.#doc;
+  }
+
+  set doc(doc: A.Doc<T>) {
+    this.#doc = doc;
+  }
+
+  foresee(upcoming: Iterable<Uint8Array>): void {
+    if (this.#batch !== undefined || this.#singles > 0) return;
+    const deltas: Uint8Array[] = [];
+    try {
+      for (const delta of upcoming) if (deltas.push(delta) === BATCH_EVENTS_MAX) break;
+      if (deltas.length < 2) return;
+      const [events, heads] = [deltas.map(readChanges), A.getHeads(this.#doc)];
+      if (isInOrder(events)) this.#batch = { deltas, heads, changes: take(this, events.flat()).length, passed: 0 };
+    } catch {
+      // The event that is at fault throws when its turn comes.
+    }
+    if (this.#batch === undefined) this.#singles = deltas.length;
+  }
+
+  /** Whether a delta is the next one of the batch, and so is applied already. */
+  passes(delta: Uint8Array, touched: Set<string> | undefined): boolean {
+    const batch = this.#batch;
+    if (batch === undefined || !equals(delta, batch.deltas[batch.passed] as Uint8Array)) {
+      this.#singles = Math.max(0, this.#singles - 1);
+      return false;
+    }
+    if (++batch.passed === batch.deltas.length) this.#batch = undefined;
+    if (touched === undefined) return true;
+    if (batch.touched === undefined) touch(this.#doc, batch.heads, (batch.touched = new Set()));
+    for (const key of batch.touched) touched.add(key);
+    return true;
   }
 
   save(): Uint8Array {
@@ -77,8 +140,10 @@ class AutomergeState<T> {
     return changes;
   }
 
-  /** The last changes, so many, were taken back: the document is without them. */
-  dropped(count: number): void {
+  /** Removes the last changes, so many, which follow `heads`. */
+  takeBack(heads: A.Heads, count: number): void {
+    // A document cannot be taken back.
+    this.doc = A.clone(A.view(this.doc, heads), { actor: A.getActorId(this.doc) });
     // Saved meanwhile, with them.
     if (count > this.#since.length) {
       this.save();
@@ -150,11 +215,7 @@ class AutomergeCursor<T> implements AutomergeMutator<T> {
     const state = this.#state;
     if (changes.length === 0) return state.doc;
     for (const bytes of changes) transaction.delta.bytes(bytes);
-    transaction.onRollback(() => {
-      // A document cannot be taken back.
-      state.doc = A.clone(A.view(state.doc, heads), { actor: A.getActorId(state.doc) });
-      state.dropped(changes.length);
-    });
+    transaction.onRollback(() => state.takeBack(heads, changes.length));
     if (transaction.touched !== undefined) touch(state.doc, heads, transaction.touched);
     return state.doc;
   }
@@ -206,6 +267,7 @@ function checkTaken<T>(doc: A.Doc<T>, heads: A.Heads, changes: readonly Uint8Arr
 }
 
 function applyDelta<T>(state: AutomergeState<T>, delta: Uint8Array, _at: Stamp, touched?: Set<string>): void {
+  if (state.passes(delta, touched)) return;
   const heads = A.getHeads(state.doc);
   take(state, readChanges(delta));
   if (touched !== undefined) touch(state.doc, heads, touched);
@@ -299,6 +361,7 @@ export function automergeDoc<T extends object = Record<string, unknown>>(): Crdt
     mutator: (state, transaction) => new AutomergeCursor(state, transaction),
     view: (state) => new AutomergeCursor(state, undefined),
     apply: applyDelta,
+    foresee: (state, deltas) => state.foresee(deltas),
     join: (state, body, _ours, _theirs, touched) => {
       const theirs = body[0] === DIFFERENCE ? undefined : load<T>(body);
       const heads = A.getHeads(state.doc);

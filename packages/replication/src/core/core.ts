@@ -198,7 +198,10 @@ export class Core {
         limits: options.limits,
         unacknowledgedMax: () => this.role.unacknowledgedMax ?? Number(this.selection.isPartial),
         sentBytesMax: () => this.#sentBytesMax,
-        noted: (key, event, note) => this.isJudged && this.notes.add(this.groups.get(key) as Group, event, note),
+        noted: (key, event, note) => {
+          const group = this.groups.get(key);
+          if (this.isJudged && group !== undefined) this.notes.add(group, event, note);
+        },
         wrote: (key, run, isNew) => this.role.wrote?.(this.groups.get(key) as Group, run, isNew),
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
         recounts: options.features?.includes("vouching") ?? true,

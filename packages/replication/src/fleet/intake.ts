@@ -2,6 +2,7 @@
 import { type Actor, VersionVector } from "@coppice/crdt";
 import { type StoredGroup, decodeGroupKey, formatGroupId } from "@coppice/storage";
 import { type ListedRow, type SharedGroup, decodeSharedMeta } from "@coppice/storage/fleet";
+import { chainRuns } from "../core/events/upcoming.ts";
 import { membersOf } from "../core/member-protocol.ts";
 import { type Group, emptyMeta } from "../core/directory/group.ts";
 import type { Issued } from "../core/group/incarnation.ts";
@@ -240,7 +241,7 @@ export class Intake {
       const { snapshotRequired } = engine;
       if (snapshot !== undefined && engine.joinState({ ...snapshot, whole: true })) this.#tell(group);
       engine.snapshotRequired = snapshotRequired;
-      for (const run of runs) engine.receive(run, SOURCE, false);
+      for (const run of chainRuns(runs)) engine.receive(run, SOURCE, false);
       if (damage !== undefined) throw damage;
     } catch (error) {
       followed.isDamaged = engine.degraded = true;

@@ -61,6 +61,8 @@ export function replicaToken(engine: GroupEngine, latest: readonly Dot[] = engin
   const vector = new VersionVector();
   const isLong = latest.length > FRONTIER_MAX;
   for (const { actor, seq } of isLong ? latest.slice(-NAMED_OF_LONG) : latest) vector.set(actor, seq);
+  if (engine.isDocument && engine.unconfirmedFrom !== undefined)
+    for (const event of latest) if (engine.incarnation.isOwn(event.actor)) engine.noted(event, { isInToken: true });
   if (isLong) vector.set(ALL_ACTORS, Math.min(SEQ_MAX, engine.vector.total()));
   return encodeSessionToken(new Map([[engine.key, { epoch: engine.epoch, vector }]]));
 }

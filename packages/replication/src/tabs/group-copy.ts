@@ -3,6 +3,7 @@ import { type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { Run } from "../core/events/run.ts";
+import { chainRuns } from "../core/events/upcoming.ts";
 import type { StateTransfer } from "../core/group/changes.ts";
 import type { Rebase } from "../core/group/rebase.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
@@ -88,7 +89,8 @@ export class GroupCopy {
     this.#driver.core.levels.set(group.key, level);
     if (update.isReset) this.#reset(update, state);
     else if (state !== undefined) group.engine?.joinState(state);
-    for (const bytes of update.runs) group.engine?.receive(Run.decode(bytes), "holder", false);
+    for (const run of chainRuns(update.runs.map((bytes) => Run.decode(bytes))))
+      group.engine?.receive(run, "holder", false);
     this.#held = vector;
     const { engine } = group;
     // The holder cannot speak of writes that it has not got yet.

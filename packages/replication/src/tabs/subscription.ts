@@ -3,6 +3,7 @@ import { VersionVector } from "@coppice/crdt";
 import type { Core } from "../core/core.ts";
 import type { Group, GroupView } from "../core/directory/group.ts";
 import { Run } from "../core/events/run.ts";
+import { chainRuns } from "../core/events/upcoming.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { HeldWrites } from "../core/group/write-ids.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
@@ -57,7 +58,7 @@ export class Subscription {
     const { engine } = this.group;
     if (engine?.epoch !== epoch || engine.typeName !== type) return;
     if (isAltered) this.#needsReset = true;
-    for (const run of runs.map((bytes) => Run.decode(bytes))) {
+    for (const run of chainRuns(runs.map((bytes) => Run.decode(bytes)))) {
       const { actor, lastSeq } = run;
       // An earlier holder has taken the run and rebased it.
       const isCopied = this.#core.isJudged && new HeldWrites(engine.vector).findOther(actor, run.firstSeq, lastSeq);

@@ -14,6 +14,7 @@ import { OwnEvents, callSynchronous, type WriterEnvironment } from "./own-events
 import { NOTHING_PENDING, type PendingBuffer, keepWaiting } from "./pending.ts";
 import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
 import { type RunEvent, bytesInRun, eventsOf, prefixOf } from "../events/run-parts.ts";
+import { decodeAhead, upcomingDeltas } from "../events/upcoming.ts";
 import { Rebase, type RebaseRequest } from "./rebase.ts";
 import { RecentRuns } from "./recent-runs.ts";
 import type { WriteNote } from "./write-notes.ts";
@@ -150,8 +151,9 @@ export class GroupEngine extends GroupState {
     this.#watchType();
     let stepStart = this.bytes;
     const end = stored.journalEnd;
-    for (const { bytes, position, count } of stored.records) {
-      this.#replay(bytes);
+    const decoded = this.type.foresee && decodeAhead(stored.records);
+    for (const [index, { bytes, position, count }] of stored.records.entries()) {
+      this.#replay(bytes, decoded?.[index]);
       if (position + count === end?.position) this.#passEnd(end.vector);
       if (this.bytes - stepStart <= this.#environment.limits.stepBytesMax) continue;
       stepStart = this.bytes;
@@ -313,9 +315,9 @@ export class GroupEngine extends GroupState {
     return this.unacknowledged.runs;
   }
 
-  #replay(bytes: Uint8Array): void {
+  #replay(bytes: Uint8Array, runs?: Run[]): void {
     try {
-      for (const run of this.unacknowledged.replay(decodeRuns(bytes), this)) {
+      for (const run of this.unacknowledged.replay(runs ?? decodeRuns(bytes), this)) {
         this.oldestReplayed ||= run.timeOf(0);
         this.#accept({ run, source: undefined, repaired: false });
       }
@@ -492,6 +494,8 @@ export class GroupEngine extends GroupState {
     const { actor, lastSeq } = fresh.run;
     if (lastSeq <= this.past.known(actor)) return;
     this.#seal();
+    // A tap needs the keys of each run by itself.
+    if (this.tap === undefined) this.type.foresee?.(this.state, upcomingDeltas(fresh.run, this.vector));
     this.#applyRun(fresh);
     if (this.past.known(actor) < lastSeq) {
       this.#pending = keepWaiting(this.#pending, fresh, this.#environment.limits.pendingBytesMax);

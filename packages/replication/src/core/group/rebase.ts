@@ -53,7 +53,7 @@ export interface RebaseRequest {
   /** For copies without ids, which a released leader tab has put into the base: the copy of an event, or its original. */
   readonly renamed?: ((event: Dot, isCopy: boolean) => Dot | undefined) | undefined;
   /**
-   * For a document at this size limit: the events are replaced by their net effect, without the content that they have added
+   * For a document at this size limit, or `Infinity` for a long backlog: the events are replaced by their net effect, without the content that they have added
    * and deleted again.
    */
   readonly condenseTo?: number | undefined;
@@ -220,6 +220,10 @@ export class Rebase {
     const isLost = this.lacksEarlier ? (event: Dot) => !this.#find(event) : undefined;
     const omissions = this.#rebaser?.omissions?.({ ...request, isLost });
     let hasExcluded = false;
+    this.#source.type.foresee?.(
+      this.#state,
+      events.map(({ delta }) => delta),
+    );
     for (const event of events) {
       const note = this.#noteOf(event);
       const reason = request.refusalOf?.(event);
@@ -369,8 +373,16 @@ export class Rebase {
       this.difference.push(this.#end());
     }
     const shares = this.difference.at(-1);
-    for (const [index, { event, note }] of this.omitted.entries())
-      if (restoring.loses?.(event) !== true) this.omitted[index] = { event, note: { ...note, omit: "void", shares } };
+    for (const { event, note } of this.omitted.splice(0)) {
+      const last = this.omitted.at(-1);
+      // One note stands for consecutive writes, because there may be one for each keystroke of a day.
+      const continues = last?.note.omit === "void" && isSame(event, { ...last.event, seq: last.event.seq + 1 });
+      if (restoring.loses?.(event) === true) this.omitted.push({ event, note });
+      else {
+        const spans = continues && condenseTo !== undefined ? (this.omitted.pop()?.note.spans ?? 0) + 1 : 0;
+        this.omitted.push({ event, note: { ...note, omit: "void", shares, spans } });
+      }
+    }
     return restoring.loses === undefined;
   }
 

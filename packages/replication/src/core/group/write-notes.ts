@@ -38,6 +38,10 @@ export interface WriteNote {
   readonly reason?: string | undefined;
   /** Of a void write: the event whose outcome is its own. */
   readonly shares?: Dot | undefined;
+  /** Of a void write: so many writes right before it share that outcome, too, and have no note of it. */
+  readonly spans?: number;
+  /** A session token names this edit of a document, so it is not merged with others. */
+  readonly isInToken?: true;
   /** The time of the write, once a rebase has omitted it. */
   readonly time?: HybridTime;
   /** When the note was last changed, in Unix milliseconds. */
@@ -125,13 +129,24 @@ export class WriteNotes {
   }
 
   outcomeOf(
-    group: Named & { readonly vector: VersionVector },
+    group: Named & { readonly vector: VersionVector; readonly engine?: { readonly isDocument: boolean } | undefined },
     event: Dot,
     held: HeldWrites = new HeldWrites(group.vector),
   ): Outcome {
-    const note = this.of(group, event);
+    const [own, found] = [this.of(group, event), held.find(event)];
+    const isNoted = own?.time !== undefined;
+    const note = isNoted
+      ? own
+      : !found && group.engine?.isDocument
+        ? this.#spanning(group, writeNumber(event))
+        : undefined;
     if (note?.shares !== undefined) return this.outcomeOf(group, note.shares, held) ?? { omit: "aside" };
-    return held.find(event) ?? (note?.time === undefined ? undefined : note);
+    return found ?? note;
+  }
+
+  #spanning(group: Named, number: number): WriteNote | undefined {
+    for (const [last, note] of this.in(group)) if (number < last && number >= last - (note.spans ?? 0)) return note;
+    return undefined;
   }
 
   /** Drops old notes of the groups that have nothing to send. Returns the time of the newest that was dropped for room, or 0. */

@@ -13,6 +13,7 @@ import type { Confirmations } from "../sync/confirmations.ts";
 import type { Responder } from "../sync/responder.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import { type Feature, featureBits, sharedFeatures } from "../wire/features.ts";
+import { chainMessages } from "../events/upcoming.ts";
 import { unpackFrame } from "../wire/frames.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Message } from "../wire/messages.ts";
@@ -273,7 +274,11 @@ export class ClientProtocol {
     this.#due.add(client);
     try {
       if (this.#ready.delete(client)) this.#takeWaiting(client);
-      if (frame !== undefined) for (const encoded of unpackFrame(frame)) this.#receive(client, encoded);
+      const messages = frame === undefined ? [] : unpackFrame(frame);
+      // A stranger's messages are decoded only while it has credit.
+      const decoded = client.user === undefined ? [] : messages.map((encoded) => decodeAnyMessage(encoded));
+      chainMessages(decoded);
+      for (const [index, encoded] of messages.entries()) this.#receive(client, encoded, decoded[index]);
       this.#pacing.served(client);
     } catch (error) {
       // Whatever a stranger's bytes cause ends that link, not the process.
@@ -303,11 +308,11 @@ export class ClientProtocol {
     this.#take(client, firstSums, 0);
   }
 
-  #receive(client: Client, encoded: Uint8Array): void {
+  #receive(client: Client, encoded: Uint8Array, decoded?: Message): void {
     if (client.dropped > DROPPED_MAX) throw new ReplicationError("LIMIT_EXCEEDED", "it keeps sending more than it may");
     const hasCredit = client.work.take(1, this.#core.now());
     if (!hasCredit && client.user === undefined) return void client.dropped++;
-    const message = decodeAnyMessage(encoded);
+    const message = decoded ?? decodeAnyMessage(encoded);
     if (!hasCredit) {
       // Writes are paced instead.
       if (message?.kind !== "events" && message?.kind !== "bundle") return void client.dropped++;

@@ -5,6 +5,7 @@ import type { Link, PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { featureBits, sharedFeatures } from "../wire/features.ts";
 import { unpackFrame } from "../wire/frames.ts";
+import { chainMessages } from "../events/upcoming.ts";
 import { groupHash } from "../group/digest.ts";
 import type { Limits } from "../limits.ts";
 import { decodeMessage, encodeMessage } from "../wire/message-codec.ts";
@@ -169,6 +170,7 @@ export class PeerProtocol {
     try {
       // The whole frame is decoded before any message is handled.
       const messages = unpackFrame(bytes).map((encoded) => this.#decode(encoded));
+      chainMessages(messages);
       for (const message of messages) this.#message(peer, message);
     } catch (error) {
       if (!isPeersFault(error)) throw error;

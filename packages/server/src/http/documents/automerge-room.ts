@@ -78,8 +78,13 @@ export class AutomergeRoom {
     return this.#isGone();
   }
 
-  join(client: AutomergeClient): void {
+  /**
+   * `early`: the sync messages that the client has sent so far. The room speaks only after them, because a second message without
+   * heads makes Automerge send the whole document again.
+   */
+  join(client: AutomergeClient, early: readonly Uint8Array[]): void {
     this.#clients.set(client, this.#automerge.initSyncState());
+    for (const message of early) this.receive(client, message);
     this.pump(client);
   }
 

@@ -273,10 +273,7 @@ export class AutomergeSession {
       // The connection or the right has ended meanwhile.
       if (this.#desks.get(documentId) !== desk) return desk.leave();
       desk.room = room;
-      room.join(desk.client);
-      this.#guarded(() => {
-        for (const data of this.#takeEarly(desk)) room.receive(desk.client, data);
-      });
+      this.#guarded(() => room.join(desk.client, this.#takeEarly(desk)));
     } catch (error) {
       this.#remove(documentId, desk);
       // The document may well exist: the client connects again and asks again.

@@ -24,7 +24,7 @@ import {
 import { Backoff } from "../backoff.ts";
 import { Authors } from "./authors.ts";
 import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
-import { fitsNow } from "./full-documents.ts";
+import { fitsNow, isWorthMerging } from "./condensed-documents.ts";
 import { type Plan, WriteRecords } from "./group-writes.ts";
 import { stateAt } from "./known-base.ts";
 import { LostEvents } from "./lost-events.ts";
@@ -123,6 +123,14 @@ export class OwnWrites {
         return isHeld ? undefined : link.answering(group.key);
       },
       blocked: (server, group) => this.plan(server, group),
+      merges: (server, group, engine) => {
+        if (!isWorthMerging(engine, core.notes.in(group))) return false;
+        if (engine.ownRuns().some((run) => this.authors.isForeignRun(group, run))) return false;
+        this.plan(server, group);
+        const { plan } = this.records.of(group);
+        if (plan !== undefined) plan.condenseTo = Infinity;
+        return plan !== undefined;
+      },
     });
   }
 

@@ -38,6 +38,8 @@ export interface UploadsEnvironment extends Pick<SyncParts, "acknowledgements" |
   recipient(group: Group): Peer | undefined;
   /** The next run can never be sent as it is. */
   blocked(server: Peer, group: Group): void;
+  /** Called before the first run of a link is sent. Returns true if a rebase is to merge the runs instead. */
+  merges(server: Peer, group: Group, engine: GroupEngine): boolean;
 }
 
 /** One loaded group on one link. */
@@ -49,6 +51,8 @@ interface Upload {
   /** The oldest run when the server was last asked for lack of progress. */
   stalled?: Run | undefined;
   checksClock: boolean;
+  /** Until the first run is sent. */
+  mayMerge: boolean;
   /** The rest of the window, while its first run waits for the other parts of its transaction. */
   waiting?: readonly Run[] | undefined;
 }
@@ -131,7 +135,8 @@ export class Uploads {
   }
 
   #begin({ engine }: Group): Upload {
-    const upload = { known: new VersionVector(), isComplete: true, checksClock: true };
+    const mayMerge = engine?.unacknowledged.isEmpty === false;
+    const upload = { known: new VersionVector(), isComplete: true, checksClock: true, mayMerge };
     if (engine !== undefined) this.#uploads.set(engine, upload);
     return upload;
   }
@@ -184,6 +189,9 @@ export class Uploads {
       if (!server.requests.asked.has(group.key)) this.#environment.antiEntropy.ask(server, group);
       return true;
     }
+    const { mayMerge } = upload;
+    upload.mayMerge = false;
+    if (mayMerge && upload.isComplete && this.#environment.merges(server, group, engine)) return true;
     const next = this.#next(server, group, engine, upload);
     if (next.length === 0) return true;
     const isPart = (run: Run): boolean => this.bundles.noteOf(group, run)?.parts !== undefined;

@@ -22,9 +22,7 @@ export type Page = ReturnType<typeof yjsDoc<{ body: "text" }>>;
 export const ID = ["pages", "p"];
 export const STORED = { ack: { replicas: 1 }, timeoutMs: 60_000 } as const;
 
-export function until<Value>(read: () => Value | Promise<Value>) {
-  return expect.poll(read, { interval: 5 });
-}
+export const until: typeof expect.poll = (read) => expect.poll(read, { interval: 5 });
 
 export interface Setting {
   readonly type: Page;
