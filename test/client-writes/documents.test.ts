@@ -165,7 +165,7 @@ describe.for(PLAIN)("with tabs: $hasTabs", (setting) => {
     const { body, page, stored, client, login, codes } = await startEditing({ ...setting, level: "read" });
     body.insert(0, "ann's ");
     login.user = "bob";
-    await client.renewCredential();
+    client.renewCredential();
     await until(() => [page.access, page.value().body]).toEqual(["write", "start"]);
     body.insert(0, "lost ");
     body.insert(0, "lost ");

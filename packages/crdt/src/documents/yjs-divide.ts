@@ -24,7 +24,8 @@ export function divideUpdate(update: Uint8Array, bytesMax: number, lost?: ValueI
     [first, count, body] = [undefined, 0, new Writer()];
   };
   for (const whole of inCausalOrder(structs.filter((struct): struct is Struct => !(struct instanceof Y.Skip)))) {
-    for (let [struct, bytes] of partsOf(whole, bytesMax - HEAD_BYTES)) {
+    for (const [struct, encoded] of partsOf(whole, bytesMax - HEAD_BYTES)) {
+      let bytes = encoded;
       if (lost !== undefined && bytes.length > bytesMax - HEAD_BYTES && struct instanceof Y.Item) {
         if (!Y.isDeleted(ds, struct.id)) lost.push([struct.id.client, struct.id.clock]);
         struct.content = new Y.ContentDeleted(struct.length);

@@ -1,6 +1,7 @@
 // The part of a rebase that all documents share. Only pages with a document load it.
 import type { AnyCrdtType } from "../type.ts";
 import { type Rebaser, type Restoring, type ValueId, type WrittenEvent, documentRebasers } from "./rebaser.ts";
+import { sealedMembers } from "./sealed-documents.ts";
 
 /** Uses the rebaser that it is called on, so that an encrypted type can take it from its inner one. */
 function restoring<State>(
@@ -28,7 +29,7 @@ function restoring<State>(
 export function registerRebaser<State>(apply: object, own: Rebaser<State>): void {
   const rebaser: Rebaser<State> = {
     ...own,
-    ...(own.difference !== undefined && { restoring }),
+    ...(own.difference !== undefined && { restoring, sealedMembers }),
     ...(own.deletions !== undefined && { condensedBytes }),
   };
   documentRebasers.set(apply, rebaser as Rebaser<never>);

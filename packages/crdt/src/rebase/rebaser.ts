@@ -88,6 +88,20 @@ export interface Restoring {
   readonly loses: ((event: WrittenEvent) => boolean) | undefined;
 }
 
+/** What a document's rebaser needs of an encrypted group; see `sealed-rebaser.ts` and `Opened`. */
+export interface Boxing<Sealed> {
+  readonly openedOf: (state: Sealed) => {
+    state: unknown;
+    readonly type: AnyCrdtType;
+    readonly vector: VersionVector;
+    readonly writer: { isQuiet: boolean; readonly overheadBytes: number; readonly oversize: Uint8Array | undefined };
+  };
+  open(box: Uint8Array, at: Stamp): { readonly delta: Uint8Array } | undefined;
+  readonly placeholders: WeakMap<Uint8Array, Uint8Array>;
+  /** Of a box that follows no other. */
+  readonly overheadBytesMin: number;
+}
+
 /** @internal For the other packages of this project. */
 export interface Rebaser<State> {
   /** Whether the value is the same if a replica receives both the event and a rebased copy. Not so for an increment. */
@@ -143,6 +157,8 @@ export interface Rebaser<State> {
 
   // For encrypted types
 
+  /** Of a document: what the rebaser of its encrypted type has in addition. See `registerRebaser`. */
+  sealedMembers?<Sealed>(boxing: Boxing<Sealed>): Partial<Rebaser<Sealed>>;
   /** Writes a result of `difference` or `divide` to the transaction. Without this function, the result is the delta. */
   emit?(state: State, part: Uint8Array, transaction: Transaction): void;
   /** The time that the type has seen when the event was written, if that is not the time of the event. */

@@ -1,7 +1,7 @@
 // Rebases the events of an encrypted group: opens each box, rebases its inner delta, and seals that as a change.
 import type { Rebaser } from "../rebase/rebaser.ts";
-import { VersionVector } from "../vector.ts";
-import { type BoxKeys, isCheckpoint, overheadBytes, readBox } from "./box.ts";
+import type { Stamp } from "../type.ts";
+import { type BoxKeys, type OpenBox, isCheckpoint, overheadBytes, readBox } from "./box.ts";
 import type { Opened } from "./opened.ts";
 import type { SealedState } from "./sealed-log.ts";
 
@@ -11,20 +11,15 @@ import type { SealedState } from "./sealed-log.ts";
  */
 const placeholders = new WeakMap<Uint8Array, Uint8Array>();
 
-function placeholder({ writer }: Opened, delta: Uint8Array): Uint8Array {
-  const zeros = new Uint8Array(delta.length + writer.overheadBytes);
-  placeholders.set(zeros, delta);
-  return zeros;
-}
-
 export function sealedRebaser(
   inner: Rebaser<unknown>,
   keys: BoxKeys,
   openedOf: (state: SealedState) => Opened,
 ): Rebaser<SealedState> {
+  const openBox = (bytes: Uint8Array, at: Stamp): OpenBox | undefined => keys.open(readBox(at, bytes));
   return {
     isRepeatable(bytes, at) {
-      const open = keys.open(readBox(at, bytes));
+      const open = openBox(bytes, at);
       if (open === undefined) return false;
       return (
         open.delta.length === 0 || inner.isRepeatable(open.delta, { actor: at.actor, seq: at.seq, time: open.time })
@@ -32,7 +27,7 @@ export function sealedRebaser(
     },
     // The state in a checkpoint is left out: it includes the writes that the server has refused.
     rewrite(state, bytes, at, transaction, context) {
-      const open = keys.open(readBox(at, bytes));
+      const open = openBox(bytes, at);
       if (open === undefined || open.delta.length === 0) return open !== undefined;
       const [{ writer, state: plain }, former] = [openedOf(state), openedOf(context.former)];
       const stamp = { actor: at.actor, seq: at.seq, time: open.time };
@@ -48,7 +43,7 @@ export function sealedRebaser(
         const { delta = new Uint8Array(), time = event.time } = keys.open(readBox(event, event.delta)) ?? {};
         return { ...event, delta, time };
       }),
-    timeOf: (bytes, at) => keys.open(readBox(at, bytes))?.time,
+    timeOf: (bytes, at) => openBox(bytes, at)?.time,
     lean(bytes, at) {
       const box = readBox(at, bytes);
       const open = isCheckpoint(box) ? keys.open(box) : undefined;
@@ -66,41 +61,6 @@ export function sealedRebaser(
       within.delta.raw(placeholders.get(part) as Uint8Array);
       writer.emit(transaction);
     },
-    ...documentMembers(inner, keys, openedOf),
-  };
-}
-
-function documentMembers(
-  inner: Rebaser<unknown>,
-  keys: BoxKeys,
-  openedOf: (state: SealedState) => Opened,
-): Partial<Rebaser<SealedState>> {
-  if (inner.difference === undefined) return {};
-  const divide: Rebaser<SealedState>["divide"] = (state, bytes, bytesMax, lost) => {
-    const opened = openedOf(state);
-    const delta = placeholders.get(bytes) ?? (opened.writer.oversize as Uint8Array);
-    // The box that is being divided has replaced the frontier, which the first part follows again.
-    const room = bytesMax - Math.max(opened.writer.overheadBytes, bytes.length - delta.length + overheadBytes(0));
-    return (inner.divide?.(opened.state, delta, room, lost) ?? [delta]).map((part) => placeholder(opened, part));
-  };
-  return {
-    restoring: Reflect.get(inner, "restoring") as Required<Rebaser<SealedState>>["restoring"],
-    difference(state, former) {
-      const delta = inner.difference?.(openedOf(state).state, openedOf(former).state);
-      return delta && placeholder(openedOf(state), delta);
-    },
-    ...(inner.divide !== undefined && { divide }),
-    adds(bytes, at, values) {
-      const delta = keys.open(readBox(at, bytes))?.delta;
-      return delta !== undefined && delta.length > 0 && inner.adds?.(delta, at, values) === true;
-    },
-    hold: (live, state) => inner.hold?.(openedOf(live).state, openedOf(state).state) === true,
-    isHolding: (state) => inner.isHolding?.(openedOf(state).state) === true,
-    keepDocument(state, former, touched) {
-      const [opened, { state: document }] = [openedOf(state), openedOf(former)];
-      opened.type.join(document, opened.type.encode(opened.state), new VersionVector(), opened.vector, touched);
-      opened.state = document;
-      opened.writer.isQuiet = false;
-    },
+    ...inner.sealedMembers?.({ openedOf, open: openBox, placeholders, overheadBytesMin: overheadBytes(0) }),
   };
 }

@@ -51,7 +51,7 @@ interface Upload {
   /** The oldest run when the server was last asked for lack of progress. */
   stalled?: Run | undefined;
   checksClock: boolean;
-  /** Until the first run is sent. */
+  /** From an answer that finds a backlog until its first run is sent. */
   mayMerge: boolean;
   /** The rest of the window, while its first run waits for the other parts of its transaction. */
   waiting?: readonly Run[] | undefined;
@@ -115,7 +115,7 @@ export class Uploads {
   }
 
   answered(group: Group, theirs: VersionVector, isComplete: boolean): void {
-    const upload = this.#of(group) ?? this.#begin(group);
+    const upload = this.#of(group) ?? this.#begin(group, group.engine?.unacknowledged.isEmpty === false);
     // The request was sent after the runs, so the server has dropped those that it lacks.
     const isStalled = upload.stalled !== undefined && upload.stalled === group.engine?.unacknowledged.runs[0];
     if (isStalled || (upload.isComplete && !isComplete) || upload.known.size === 0) upload.known = theirs.clone();
@@ -134,8 +134,7 @@ export class Uploads {
     this.resume(group);
   }
 
-  #begin({ engine }: Group): Upload {
-    const mayMerge = engine?.unacknowledged.isEmpty === false;
+  #begin({ engine }: Group, mayMerge: boolean): Upload {
     const upload = { known: new VersionVector(), isComplete: true, checksClock: true, mayMerge };
     if (engine !== undefined) this.#uploads.set(engine, upload);
     return upload;
@@ -179,12 +178,13 @@ export class Uploads {
     if (begun !== undefined) begun.waiting = undefined;
     if (engine === undefined || server === undefined || engine.unacknowledged.isEmpty) return true;
     if (!hasRoom(server)) return false;
-    // Runs of an earlier process wait for an answer: a copy of this store may have rebased them.
+    // Runs of an earlier process wait for an answer: a copy of this store may have rebased them. So do those to be merged.
     const isFirst = (): boolean =>
       group.epoch === 1 &&
+      !(engine.isDocument && engine.unacknowledged.runs.length > WINDOW_RUNS) &&
       engine.unacknowledged.runs[0]?.actor === engine.issued?.actor &&
       confirmedVector(engine).total() === 0;
-    const upload = begun ?? (isFirst() ? this.#begin(group) : undefined);
+    const upload = begun ?? (isFirst() ? this.#begin(group, false) : undefined);
     if (upload === undefined) {
       if (!server.requests.asked.has(group.key)) this.#environment.antiEntropy.ask(server, group);
       return true;

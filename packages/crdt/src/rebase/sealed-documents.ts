@@ -1,0 +1,40 @@
+// The part of an encrypted group's rebaser that only documents need. Pages that encrypt other types do not load it.
+import { VersionVector } from "../vector.ts";
+import type { Boxing, Rebaser } from "./rebaser.ts";
+
+/** Is called on the rebaser of the inner type. */
+export function sealedMembers<Sealed>(this: Rebaser<unknown>, boxing: Boxing<Sealed>): Partial<Rebaser<Sealed>> {
+  const { openedOf, placeholders } = boxing;
+  const placeholder = (state: Sealed, delta: Uint8Array): Uint8Array => {
+    const zeros = new Uint8Array(delta.length + openedOf(state).writer.overheadBytes);
+    placeholders.set(zeros, delta);
+    return zeros;
+  };
+  const divide: Rebaser<Sealed>["divide"] = (state, bytes, bytesMax, lost) => {
+    const { writer, state: document } = openedOf(state);
+    const delta = placeholders.get(bytes) ?? (writer.oversize as Uint8Array);
+    // The box that is being divided has replaced the frontier, which the first part follows again.
+    const room = bytesMax - Math.max(writer.overheadBytes, bytes.length - delta.length + boxing.overheadBytesMin);
+    return (this.divide?.(document, delta, room, lost) ?? [delta]).map((part) => placeholder(state, part));
+  };
+  return {
+    restoring: Reflect.get(this, "restoring") as Required<Rebaser<Sealed>>["restoring"],
+    difference: (state, former) => {
+      const delta = this.difference?.(openedOf(state).state, openedOf(former).state);
+      return delta && placeholder(state, delta);
+    },
+    ...(this.divide !== undefined && { divide }),
+    adds: (bytes, at, values) => {
+      const delta = boxing.open(bytes, at)?.delta;
+      return delta !== undefined && delta.length > 0 && this.adds?.(delta, at, values) === true;
+    },
+    hold: (live, state) => this.hold?.(openedOf(live).state, openedOf(state).state) === true,
+    isHolding: (state) => this.isHolding?.(openedOf(state).state) === true,
+    keepDocument(state, former, touched) {
+      const [opened, { state: document }] = [openedOf(state), openedOf(former)];
+      opened.type.join(document, opened.type.encode(opened.state), new VersionVector(), opened.vector, touched);
+      opened.state = document;
+      opened.writer.isQuiet = false;
+    },
+  };
+}
