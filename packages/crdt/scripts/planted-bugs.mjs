@@ -333,8 +333,8 @@ const BUGS = [
     name: "yjs: what an editor did first is lost",
     tests: ["document-history"],
     file: "documents/yjs.ts",
-    from: "state.outbox.splice(0)",
-    to: "state.outbox.splice(1)",
+    from: "state.takeOutbox()",
+    to: "state.takeOutbox().slice(1)",
   },
   {
     name: "automerge: only the first change of an event arrives",

@@ -1,26 +1,19 @@
 // Finds the events that a group is about to get, for a type that applies them faster together; see `CrdtType.foresee`.
 import type { VersionVector } from "@coppice/crdt";
-import type { Message } from "../wire/messages.ts";
 import { eventsOf } from "./run-parts.ts";
 import { Run, decodeRuns } from "./run.ts";
 
 /** By the bytes of a run, because its message may wait for a load or a decision, and is decoded again then. */
 const successors = new WeakMap<Uint8Array, Uint8Array>();
 
-/** Notes that runs of one group will be applied in this order. */
-export function chainRuns(runs: readonly Run[]): readonly Run[] {
-  runs.forEach(({ bytes }, index) => index > 0 && successors.set((runs[index - 1] as Run).bytes, bytes));
-  return runs;
+/** Notes that two runs of one group will be applied in this order. */
+export function chainRun(run: Uint8Array, next: Uint8Array): void {
+  successors.set(run, next);
 }
 
-/** The same for the messages of a frame. */
-export function chainMessages(messages: readonly (Message | undefined)[]): void {
-  let last: Extract<Message, { kind: "events" }> | undefined;
-  for (const message of messages) {
-    if (message?.kind !== "events") continue;
-    if (last?.group.key === message.group.key) successors.set(last.run, message.run);
-    last = message;
-  }
+export function chainRuns(runs: readonly Run[]): readonly Run[] {
+  runs.forEach(({ bytes }, index) => index > 0 && chainRun((runs[index - 1] as Run).bytes, bytes));
+  return runs;
 }
 
 /** Decodes and chains the runs of journal records, up to the first damaged record. */
