@@ -13,7 +13,7 @@ import type { Confirmations } from "../sync/confirmations.ts";
 import type { Responder } from "../sync/responder.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import { type Feature, featureBits, sharedFeatures } from "../wire/features.ts";
-import { chainMessages } from "../wire/chain-messages.ts";
+import { chainMessages } from "../sync/chain-messages.ts";
 import { unpackFrame } from "../wire/frames.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Message } from "../wire/messages.ts";

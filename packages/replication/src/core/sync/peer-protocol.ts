@@ -5,7 +5,7 @@ import type { Link, PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { featureBits, sharedFeatures } from "../wire/features.ts";
 import { unpackFrame } from "../wire/frames.ts";
-import { chainMessages } from "../wire/chain-messages.ts";
+import { chainMessages } from "./chain-messages.ts";
 import { groupHash } from "../group/digest.ts";
 import type { Limits } from "../limits.ts";
 import { decodeMessage, encodeMessage } from "../wire/message-codec.ts";

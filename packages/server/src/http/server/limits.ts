@@ -27,7 +27,7 @@ export interface HttpLimits {
   readonly watchersMax: number;
   /** Messages a second on one WebSocket; more close it with `RATE_LIMITED`. Default 1 000. */
   readonly messagesPerSecond: number;
-  /** The largest WebSocket message; a larger one closes the socket. Default 16 MiB. */
+  /** The largest WebSocket message; a larger one closes the socket. Default 32 MiB. */
   readonly messageBytesMax: number;
   /** Bytes queued for one slow reader; above that, it receives nothing until it catches up. Default 1 MiB. */
   readonly queueBytesMax: number;
@@ -49,7 +49,7 @@ export const LIMITS: { readonly [Name in LimitName]: { readonly fallback: number
   failuresPerMinute: { fallback: 120, description: "requests a minute with an invalid token from one address" },
   watchersMax: { fallback: 10_000, description: "concurrent watch streams and editor WebSockets" },
   messagesPerSecond: { fallback: 1000, description: "messages a second on one WebSocket" },
-  messageBytesMax: { fallback: 16 << 20, description: "largest message on a WebSocket" },
+  messageBytesMax: { fallback: 32 << 20, description: "largest message on a WebSocket" },
   queueBytesMax: { fallback: 1 << 20, description: "bytes queued for one slow reader" },
   stalledMs: { fallback: 60_000, description: "milliseconds that a reader may stall before it is disconnected" },
 };

@@ -1,5 +1,5 @@
 import { chainRun } from "../events/upcoming.ts";
-import type { Events, Message } from "./messages.ts";
+import type { Events, Message } from "../wire/messages.ts";
 
 /** Notes which runs of a frame follow each other in one group. */
 export function chainMessages(messages: readonly (Message | undefined)[]): void {
