@@ -14,6 +14,7 @@ import type { Confirmations } from "../sync/confirmations.ts";
 import type { Responder } from "../sync/responder.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import { type Feature, featureBits, sharedFeatures } from "../wire/features.ts";
+import { chainMessages } from "../sync/chain-messages.ts";
 import { unpackFrame } from "../wire/frames.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Message } from "../wire/messages.ts";
@@ -288,7 +289,11 @@ export class ClientProtocol {
     const served = user && this.#effects.guard.budgets?.serving(user, client);
     try {
       if (this.#ready.delete(client)) this.#takeWaiting(client);
-      if (frame !== undefined) for (const encoded of unpackFrame(frame)) this.#receive(client, encoded);
+      const messages = frame === undefined ? [] : unpackFrame(frame);
+      // A stranger's messages are decoded only while it has credit.
+      const decoded = client.user === undefined ? [] : messages.map((encoded) => decodeAnyMessage(encoded));
+      chainMessages(decoded);
+      for (const [index, encoded] of messages.entries()) this.#receive(client, encoded, decoded[index]);
       this.#pacing.served(client);
       served?.(this.#pacing.heldOf(client));
     } catch (error) {
@@ -319,14 +324,14 @@ export class ClientProtocol {
     this.#take(client, firstSums, 0);
   }
 
-  #receive(client: Client, encoded: Uint8Array): void {
+  #receive(client: Client, encoded: Uint8Array, decoded?: Message): void {
     if (client.dropped > DROPPED_MAX) throw new ReplicationError("LIMIT_EXCEEDED", "it keeps sending more than it may");
     if (!client.work.take(1, this.#core.now())) {
       if (client.user === undefined) return void client.dropped++;
       // A user is paced instead.
       client.work.charge(1);
     }
-    const message = decodeAnyMessage(encoded);
+    const message = decoded ?? decodeAnyMessage(encoded);
     if (message !== undefined) this.#take(client, message, encoded.length);
   }
 
