@@ -7,6 +7,7 @@ import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 
+export { subdocumentId } from "./access/subdocument-ids.ts";
 export { bytesToHex, concatBytes, hexToBytes, sha256, utf8ToBytes } from "./bytes.ts";
 export { isRestoredEpoch } from "./core/group/restored-epoch.ts";
 export { type Identity, Rights } from "./core/permissions/rights.ts";
@@ -14,6 +15,7 @@ export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";
 export type { FeedSink } from "./node/feed.ts";
+export { type HiddenPresence, hiddenPresence } from "./node/hidden-presence.ts";
 export { forgetFeed } from "#fleet";
 export { checkFunction } from "./error.ts";
 export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";

@@ -9,6 +9,7 @@ import type { OnStop } from "../waiting.ts";
 import type { Access } from "./access-options.ts";
 import { callWithin } from "./deadline.ts";
 import type { Shares } from "./shares.ts";
+import { permissionsFrom } from "./subdocument-ids.ts";
 
 const USER_ID_LENGTH_MAX = 256;
 /** A database that is down fails for every client: the operator is told at most this often. */
@@ -65,7 +66,7 @@ export class AccessControl {
     // A sharing link gives its one rule, and not what the application allows all its users.
     if (this.#access?.decide === undefined || this.shares?.isBearer(user) === true) return groups.map(() => "none");
     return await this.#ask("decide", async (signal) => {
-      const levels = await this.#access?.decide?.(user, groups, { signal });
+      const levels = await this.#access?.decide?.(user, groups.map(permissionsFrom), { signal });
       if (levels?.length === groups.length && [...levels].every((level) => LEVELS.includes(level))) return levels;
       throw new TypeError(`it must return a list with one of ${LEVELS.join(", ")} for each of ${groups.length} groups`);
     });

@@ -269,7 +269,7 @@ describe("what a peer must not make a node hold or do", () => {
         return { kind: "presence", key: group.key, origin: `g${index}`, clock: 1, state };
       }),
     );
-    await expect.poll(() => counter.presence.states().size).toBe(256);
+    await expect.poll(() => counter.presence.states().size).toBe(512);
   });
 
   it("more presence than one node may say", async () => {

@@ -4,23 +4,14 @@ import "@coppice/storage/dispose-symbols";
 import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
 import { type Replica, saveState } from "@coppice/replication";
 import type { Doc } from "yjs";
-import { ServerError } from "../error.ts";
-import { tellOtherRooms } from "../http/documents/room-broadcast.ts";
+import { CursorChannel } from "../http/documents/cursor-channel.ts";
 import { AwarenessTable } from "../http/documents/yjs-awareness.ts";
-import {
-  type AwarenessEntry,
-  MESSAGE_AWARENESS,
-  MESSAGE_QUERY_AWARENESS,
-  WireReader,
-  awarenessMessage,
-  readAwareness,
-  wire,
-} from "../http/documents/yjs-wire.ts";
+import { type AwarenessEntry, GONE } from "../http/documents/yjs-wire.ts";
 
-/** Others forget an editor that has been silent for 30 seconds. */
-const RENEW_MS = 10_000;
+/** y-websocket and releases up to 0.2.0 forget an editor that has been silent for 30 seconds. */
+const RENEW_MS = 15_000;
 
-type YjsReplica = Replica<unknown, YjsMutator, YjsView>;
+export type YjsReplica = Replica<unknown, YjsMutator, YjsView>;
 
 /** An editor's state: any JSON object. */
 export type AwarenessState = Record<string, unknown>;
@@ -46,7 +37,7 @@ let lastClock = 0;
  */
 export function awareness(replica: YjsReplica): Awareness {
   const doc = replica.read((view) => view.doc);
-  const known = ofDocument.get(doc) ?? new Awareness(replica, doc);
+  const known = ofDocument.get(doc) ?? new Awareness(doc, replica);
   ofDocument.set(doc, known);
   return known;
 }
@@ -59,28 +50,78 @@ export class Awareness implements Disposable {
   readonly meta: Map<number, { clock: number; lastUpdated: number }> = new Map();
   readonly _observers: Map<string, Set<Listener>> = new Map();
   readonly _checkInterval: ReturnType<typeof setInterval>;
-  readonly #replica: YjsReplica;
-  readonly #others = new AwarenessTable<never>();
-  readonly #stops: (() => void)[];
+  #others = new AwarenessTable<never>();
+  #channel: CursorChannel | undefined;
+  #stops: (() => void)[] = [];
+  /** This editor's last announcement, unless that said it has gone. */
+  #own: AwarenessEntry[] = [];
+  #isDestroyed = false;
 
-  constructor(replica: YjsReplica, doc: Doc) {
-    this.#replica = replica;
+  constructor(doc: Doc, replica?: YjsReplica) {
     this.doc = doc;
     this.clientID = doc.clientID;
-    const leave = (): void => void this.#announce(null);
-    page.addEventListener?.("pagehide", leave);
-    this.#stops = [
-      replica.onBroadcast((message) => this.#hear(message)),
-      this.#greetWhenLinked(),
-      () => page.removeEventListener?.("pagehide", leave),
-    ];
-    this._checkInterval = setInterval(() => {
-      this.#renew();
-      this.#show(this.#others.expire(performance.now()), "remote");
-    }, RENEW_MS);
-    this._checkInterval.unref?.();
     this.states.set(this.clientID, {});
+    Awareness.join(this, replica);
+    // Lexical never destroys its provider, so the timer must not keep this object alive.
+    this._checkInterval = Awareness.#repeat(new WeakRef(this));
+  }
+
+  static #repeat(target: WeakRef<Awareness>): ReturnType<typeof setInterval> {
+    const timer = setInterval(() => {
+      const of = target.deref();
+      if (of === undefined) return clearInterval(timer);
+      of.#renew();
+      of.#show(
+        of.#others.expire(performance.now(), (client) => of.#channel?.has(client) === true),
+        "remote",
+      );
+    }, RENEW_MS);
+    timer.unref?.();
+    return timer;
+  }
+
+  /**
+   * Moves an awareness to a replica, or with undefined takes it offline. It keeps its own state.
+   *
+   * @internal For the provider.
+   */
+  static join(of: Awareness, replica: YjsReplica | undefined): void {
+    if (of.#channel !== undefined) of.#leave();
+    if (replica !== undefined && !of.#isDestroyed) of.#enter(replica);
+  }
+
+  #enter(replica: YjsReplica): void {
+    const channel = new CursorChannel(replica, {
+      own: () => this.#own,
+      heard: (entries, isListed) => this.#hear(entries, isListed),
+      lost: (clients) => this.#show(this.#others.lose(clients, performance.now()), "remote"),
+      asked: () => this.#renew(),
+    });
+    this.#channel = channel;
+    const [hide, show] = [(): void => void this.#announce(null), (): void => this.#greet()];
+    page.addEventListener?.("pagehide", hide);
+    page.addEventListener?.("pageshow", show);
+    this.#stops = [
+      () => channel.close(),
+      this.#greetWhenLinked(replica),
+      replica.onAccess(show),
+      () => page.removeEventListener?.("pagehide", hide),
+      () => page.removeEventListener?.("pageshow", show),
+    ];
     this.#greet();
+  }
+
+  #leave(): void {
+    if (this.#own.length > 0) this.#announce(null);
+    for (const stop of this.#stops.splice(0)) stop();
+    this.#channel = undefined;
+    const others = this.#others.present();
+    this.#others = new AwarenessTable();
+    if (this.#isDestroyed) return;
+    this.#show(
+      others.map((entry) => ({ ...entry, state: GONE })),
+      "remote",
+    );
   }
 
   /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */
@@ -100,7 +141,7 @@ export class Awareness implements Disposable {
 
   /** Sets this editor's state; `null` removes it. */
   setLocalState(state: AwarenessState | null): void {
-    if (this.#stops.length > 0) this.#show([this.#announce(state)], "local");
+    if (!this.#isDestroyed) this.#show([this.#announce(state)], "local");
   }
 
   /** Sets one field of this editor's state. */
@@ -136,7 +177,8 @@ export class Awareness implements Disposable {
   /** Removes this editor's state from all peers; idempotent. */
   destroy(): void {
     this.setLocalState(null);
-    for (const stop of this.#stops.splice(0)) stop();
+    this.#isDestroyed = true;
+    this.#leave();
     clearInterval(this._checkInterval);
     this._observers.clear();
     if (ofDocument.get(this.doc) === this) ofDocument.delete(this.doc);
@@ -146,8 +188,8 @@ export class Awareness implements Disposable {
     this.destroy();
   }
 
-  #greetWhenLinked(): () => void {
-    const state = saveState(this.#replica);
+  #greetWhenLinked(replica: YjsReplica): () => void {
+    const state = saveState(replica);
     let wasOnline = state.getSnapshot().isOnline;
     return state.subscribe(() => {
       const { isOnline } = state.getSnapshot();
@@ -157,8 +199,8 @@ export class Awareness implements Disposable {
   }
 
   #greet(): void {
-    tellOtherRooms(this.#replica, wire(MESSAGE_QUERY_AWARENESS));
     this.#renew();
+    this.#channel?.greet();
   }
 
   #renew(): void {
@@ -168,16 +210,16 @@ export class Awareness implements Disposable {
 
   #announce(state: AwarenessState | null): AwarenessEntry {
     const entry = { client: this.clientID, clock: ++lastClock, state: JSON.stringify(state) };
-    tellOtherRooms(this.#replica, awarenessMessage([entry]));
+    this.#own = state === null ? [] : [entry];
+    this.#channel?.tell([entry]);
     return entry;
   }
 
-  #hear(message: Uint8Array): void {
-    const entries = readMessage(message);
-    if (entries === "query") return this.#renew();
+  #hear(entries: readonly AwarenessEntry[], isListed: boolean): void {
+    if (isListed) this.#others.find(entries);
     const others = entries.filter(({ client }) => client !== this.clientID);
     // Only a gateway that takes this editor for gone speaks of it.
-    if (others.length < entries.length) this.#renew();
+    if (others.length < entries.length && !isListed) this.#renew();
     this.#show(this.#others.take(others, undefined, performance.now()).news, "remote");
   }
 
@@ -199,19 +241,6 @@ export class Awareness implements Disposable {
     }
     if (repeated.length < entries.length) this.emit("change", [change, origin]);
     this.emit("update", [{ ...change, updated: [...change.updated, ...repeated] }, origin]);
-  }
-}
-
-/** No entries for a broadcast that is about something else. */
-function readMessage(message: Uint8Array): "query" | AwarenessEntry[] {
-  try {
-    const reader = new WireReader(message);
-    const kind = reader.uint();
-    if (kind === MESSAGE_QUERY_AWARENESS) return "query";
-    return kind === MESSAGE_AWARENESS ? readAwareness(reader.bytes()) : [];
-  } catch (error) {
-    if (error instanceof ServerError) return [];
-    throw error;
   }
 }
 

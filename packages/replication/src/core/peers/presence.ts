@@ -13,8 +13,8 @@ const REPEAT_MS = 5000;
 const EXPIRE_MS = 15_000;
 /** How long the clock of a state that expired is remembered, so that a peer that still has it does not bring it back. */
 const REMEMBER_MS = 60_000;
-/** Nodes with a state in one group; further ones are ignored. */
-const ORIGINS_MAX = 256;
+/** States in one group, such as a cursor and a state of the program for each of 256 nodes; further ones are ignored. */
+const ORIGINS_MAX = 512;
 
 interface Own {
   readonly clock: number;

@@ -99,3 +99,13 @@ test("what clients say of themselves is kept up to a length, each and all togeth
   expect(known.all()).toEqual([]);
   expect(known.take(large, undefined, 60_000).news).toHaveLength(256);
 });
+
+test("a client in presence does not expire, and one that has left it can return at its clock, unless it said goodbye", () => {
+  const known = table(entry(1, 5));
+  known.take([entry(2, 7), entry(3, 9)], undefined, 0);
+  expect(known.lose([1, 2, 3], 0)).toEqual([entry(2, 7, GONE), entry(3, 9, GONE)]);
+  known.take([entry(3, 10, GONE)], undefined, 0);
+  known.find([entry(2, 7), entry(3, 9)]);
+  expect(known.take([entry(2, 7), entry(3, 9)], undefined, 0).news).toEqual([entry(2, 7)]);
+  expect(known.expire(30_000, () => true)).toEqual([entry(1, 5, GONE)]);
+});

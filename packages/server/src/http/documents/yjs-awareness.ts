@@ -15,6 +15,8 @@ interface Known<Owner> {
   /** The connection it came over; undefined for a client of another node. */
   readonly owner: Owner | undefined;
   heardAt: number;
+  /** Whether it was taken for gone only because it left presence. */
+  readonly isLost?: boolean;
 }
 
 /** What is to be said to a connection, or, without one, to other nodes. */
@@ -68,15 +70,21 @@ export class AwarenessTable<Owner> {
     return this.#end((known) => known.owner === owner, nowMs);
   }
 
-  /** Clients that said nothing for too long have gone. Returns what is to be told. */
-  expire(nowMs: number): AwarenessEntry[] {
+  /** Clients of other nodes have left presence. Returns what is to be told. */
+  lose(clients: readonly number[], nowMs: number): AwarenessEntry[] {
+    return this.#end(({ entry, owner }) => owner === undefined && clients.includes(entry.client), nowMs, true);
+  }
+
+  /** Clients are in presence: those that had left it count again, at whatever clock. */
+  find(entries: readonly AwarenessEntry[]): void {
+    for (const { client } of entries) if (this.#known.get(client)?.isLost === true) this.#forget(client);
+  }
+
+  /** Clients that said nothing for too long have gone, except those of other nodes that `isListed`. Returns what is to be told. */
+  expire(nowMs: number, isListed: (client: number) => boolean = () => false): AwarenessEntry[] {
     const isOld = ({ heardAt }: Known<Owner>): boolean => heardAt + EXPIRE_MS <= nowMs;
-    for (const [client, known] of this.#known) {
-      if (known.entry.state !== GONE || !isOld(known)) continue;
-      this.#known.delete(client);
-      this.#length -= GONE.length;
-    }
-    return this.#end(isOld, nowMs);
+    for (const [client, known] of this.#known) if (known.entry.state === GONE && isOld(known)) this.#forget(client);
+    return this.#end((known) => isOld(known) && (known.owner !== undefined || !isListed(known.entry.client)), nowMs);
   }
 
   /** Everything known, those that have just gone included. */
@@ -94,15 +102,20 @@ export class AwarenessTable<Owner> {
     return own.map(({ entry }) => entry);
   }
 
-  #end(isEnded: (known: Known<Owner>) => boolean, nowMs: number): AwarenessEntry[] {
+  #end(isEnded: (known: Known<Owner>) => boolean, nowMs: number, isLost = false): AwarenessEntry[] {
     const gone: AwarenessEntry[] = [];
     for (const known of this.#known.values()) {
       if (known.entry.state === GONE || !isEnded(known)) continue;
       const entry = { ...known.entry, state: GONE };
-      this.#put({ entry, owner: known.owner, heardAt: nowMs });
+      this.#put({ entry, owner: known.owner, heardAt: nowMs, isLost });
       gone.push(entry);
     }
     return gone;
+  }
+
+  #forget(client: number): void {
+    this.#length -= this.#lengthOf(client);
+    this.#known.delete(client);
   }
 
   #put(known: Known<Owner>): void {

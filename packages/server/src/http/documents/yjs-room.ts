@@ -1,13 +1,13 @@
 import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
-import { BROADCAST_BYTES_MAX, type PeerId, type Replica, type Write } from "@coppice/replication";
+import type { PeerId, Replica, Write } from "@coppice/replication";
 import type * as Yjs from "yjs";
 import { ServerError } from "../../error.ts";
 import type { AnyReplica } from "../groups/context.ts";
-import { AwarenessTable, awarenessMessages } from "./yjs-awareness.ts";
+import { CursorChannel } from "./cursor-channel.ts";
+import { AwarenessTable } from "./yjs-awareness.ts";
 import type { YjsLibrary } from "./document-formats.ts";
 import { yjsMark } from "./epoch-marks.ts";
 import { YjsCopyCheck } from "./yjs-copy-check.ts";
-import { tellOtherRooms } from "./room-broadcast.ts";
 import { followEnd } from "./rooms.ts";
 import {
   type AwarenessEntry,
@@ -31,11 +31,15 @@ export interface YjsClient {
   mayWrite(): boolean;
   /** Calls `write`, which applies an update of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
   edit<Result>(replica: AnyReplica, bytes: number, write: () => Result): Result;
+  /** Its current message only repeats what it was sent, and so does not count against its rate. */
+  excuse(): void;
   /** The group was deleted or restored. */
   gone(): void;
 }
 
 const SWEEP_MS = 1000;
+/** Bounds the burst that an editor can save up by not repeating. */
+const ECHOES_MAX = 50_000;
 
 interface Seat {
   /** The state vector of the last that fitted its queue; undefined while it gets everything. */
@@ -44,13 +48,11 @@ interface Seat {
   readonly stored: Uint8Array[];
   /** The state vector for which it was asked last, since parts of what it wrote wait for others. */
   askedAt: string | undefined;
+  /** Awareness messages that it was sent and has not repeated yet; y-websocket repeats each. */
+  echoes: number;
 }
 
-/**
- * A document and everyone who edits it through this server. The rooms of a document on several nodes tell each other by
- * broadcast what their editors say of themselves, in the awareness messages of the protocol: a change at once, all of it
- * when a room asks, which it does when it opens and when a node is linked.
- */
+/** A document and everyone who edits it through this server. */
 export class YjsRoom {
   readonly #yjs: YjsLibrary;
   readonly #replica: Replica<unknown, YjsMutator, YjsView>;
@@ -61,6 +63,7 @@ export class YjsRoom {
   readonly #clients = new Map<YjsClient, Seat>();
   readonly #onUpdate: (update: Uint8Array, origin: unknown) => void;
   readonly #awareness = new AwarenessTable<YjsClient>();
+  readonly #channel: CursorChannel;
   readonly #members: () => readonly PeerId[];
   readonly #sweeping: NodeJS.Timeout;
   /** The last answer, good until the document changes: those who come back after a cut mostly ask the same. */
@@ -91,8 +94,16 @@ export class YjsRoom {
       this.#tell(wire(MESSAGE_SYNC, SYNC_UPDATE, update), origin);
     };
     this.#doc.on("update", this.#onUpdate);
-    replica.onBroadcast((message) => this.#hear(message));
-    this.#ask();
+    this.#channel = new CursorChannel(replica, {
+      own: () => this.#awareness.own(),
+      heard: (entries, isListed) => {
+        if (isListed) this.#awareness.find(entries);
+        this.#take(entries, undefined);
+      },
+      lost: (clients) => this.#tellAwareness(this.#awareness.lose(clients, performance.now())),
+      asked: (entries) => this.#channel.tell(entries),
+    });
+    this.#channel.greet();
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
     this.#sweeping.unref();
   }
@@ -120,7 +131,7 @@ export class YjsRoom {
   }
 
   #seat(client: YjsClient): void {
-    this.#clients.set(client, { behindSince: undefined, stored: [], askedAt: undefined });
+    this.#clients.set(client, { behindSince: undefined, stored: [], askedAt: undefined, echoes: 0 });
     client.send(this.#question());
     const present = this.#awareness.present();
     if (present.length > 0) client.send(awarenessMessage(present));
@@ -142,7 +153,7 @@ export class YjsRoom {
     this.#clients.delete(client);
     const gone = this.#awareness.leave(client, performance.now());
     this.#tellAwareness(gone);
-    this.#share(gone);
+    this.#channel.tell(gone);
   }
 
   #receive(client: YjsClient, message: Uint8Array): void {
@@ -155,6 +166,7 @@ export class YjsRoom {
 
   close(): void {
     clearInterval(this.#sweeping);
+    this.#channel.close();
     this.#doc.off("update", this.#onUpdate);
     this.#replica.close();
   }
@@ -231,10 +243,16 @@ export class YjsRoom {
 
   #receiveAwareness(client: YjsClient, bytes: Uint8Array): void {
     const entries = readAwareness(bytes);
-    if (!this.#clients.has(client)) return;
-    if (client.mayWrite()) this.#share(this.#take(entries, client));
+    const seat = this.#clients.get(client);
+    if (seat === undefined) return;
+    const news = client.mayWrite() ? this.#take(entries, client) : [];
+    this.#channel.tell(news);
+    if (news.length === 0 && seat.echoes > 0) {
+      seat.echoes--;
+      client.excuse();
+    }
     // A client that hears nothing for 30 seconds, not even its own words, takes the connection for dead.
-    else client.send(awarenessMessage([]));
+    if (!client.mayWrite()) client.send(awarenessMessage([]));
   }
 
   /** Tells the editors here what is news, and returns it. */
@@ -242,22 +260,10 @@ export class YjsRoom {
     const { news, replies } = this.#awareness.take(entries, from, performance.now());
     this.#tellAwareness(news);
     for (const { to, entry } of replies) {
-      if (to === undefined) this.#share([entry]);
+      if (to === undefined) this.#channel.tell([entry]);
       else to.send(awarenessMessage([entry]));
     }
     return news;
-  }
-
-  /** What the room of another node says. One of another version may say what is not understood here. */
-  #hear(message: Uint8Array): void {
-    try {
-      const reader = new WireReader(message);
-      const kind = reader.uint();
-      if (kind === MESSAGE_QUERY_AWARENESS) this.#share(this.#awareness.own());
-      else if (kind === MESSAGE_AWARENESS) this.#take(readAwareness(reader.bytes()), undefined);
-    } catch (error) {
-      if (!(error instanceof ServerError)) throw error;
-    }
   }
 
   #sweep(): void {
@@ -266,24 +272,18 @@ export class YjsRoom {
     const isJoined = members.some((member) => !this.#met.has(member));
     this.#met = new Set(members);
     if (isJoined) {
-      this.#ask();
-      this.#share(this.#awareness.own());
+      // y-websocket shows an editor again, after a partition, only under a new clock.
+      this.#channel.greet(true);
+      this.#channel.tell(this.#awareness.own());
     }
-    this.#tellAwareness(this.#awareness.expire(performance.now()));
+    this.#tellAwareness(this.#awareness.expire(performance.now(), (client) => this.#channel.has(client)));
+    this.#channel.list();
   }
 
   #tellAwareness(entries: readonly AwarenessEntry[]): void {
-    if (entries.length > 0) this.#tell(awarenessMessage(entries), undefined);
-  }
-
-  /** Tells the rooms of other nodes. */
-  #share(entries: readonly AwarenessEntry[]): void {
-    for (const message of awarenessMessages(entries, BROADCAST_BYTES_MAX)) tellOtherRooms(this.#replica, message);
-  }
-
-  /** Asks the rooms of other nodes who is there. */
-  #ask(): void {
-    tellOtherRooms(this.#replica, wire(MESSAGE_QUERY_AWARENESS));
+    if (entries.length === 0) return;
+    for (const seat of this.#clients.values()) seat.echoes = Math.min(seat.echoes + 1, ECHOES_MAX);
+    this.#tell(awarenessMessage(entries), undefined);
   }
 
   #question(): Uint8Array {

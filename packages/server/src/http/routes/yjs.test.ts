@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import { WebsocketProvider } from "y-websocket";
 import * as Y from "yjs";
+import { awareness } from "../../yjs/awareness.ts";
 import { READ_TOKEN, TOKEN, type Served, serve } from "../gateway.test-support.ts";
 import { MESSAGE_SYNC, SYNC_STEP_1, SYNC_STEP_2, SYNC_UPDATE, WireReader, wire } from "../documents/yjs-wire.ts";
 
@@ -339,4 +340,28 @@ test("a writer gets its own update back once it is stored, also when it was know
   const doc = new Y.Doc();
   for (const update of heard) Y.applyUpdate(doc, update);
   expect(doc.getText("note").toJSON()).toBe("one two three ");
+});
+
+test("repeating the cursors of others does not count against an editor's rate", async () => {
+  const served = await serve({ types, limits: { messagesPerSecond: 2 } }, { types });
+  const others = Array.from({ length: 3 }, () => edit(served, "n"));
+  const viewer = edit(served, "n");
+  for (const { provider } of [viewer, ...others]) await expect.poll(() => provider.synced).toBe(true);
+  using page = await served.node.open("n", yjsDoc());
+  // The room hears of an editor on its own node through presence, and at once only of a new one.
+  for (let count = 0; count < 300; count++) awareness(page).destroy();
+  using last = awareness(page);
+  await expect.poll(() => viewer.provider.awareness.getStates().has(last.clientID)).toBe(true);
+  // Behind 600 echoes that count, this would take five minutes.
+  viewer.text.insert(0, "here");
+  for (const { read } of others) await expect.poll(read).toBe("here");
+});
+
+test("an editor above its rate loses no edit when it closes", async () => {
+  const served = await serve({ types, limits: { messagesPerSecond: 2 } }, { types });
+  const [fast, other] = [edit(served, "n"), edit(served, "n")];
+  await expect.poll(() => fast.provider.synced).toBe(true);
+  for (let count = 0; count < 300; count++) fast.text.insert(count, "x");
+  fast.provider.destroy();
+  await expect.poll(other.read).toBe("x".repeat(300));
 });

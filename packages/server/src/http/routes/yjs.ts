@@ -69,6 +69,7 @@ async function serveEditor(
     send: (message) => socket.send(message),
     mayWrite: () => allows(grant.levelOf(id), "write"),
     edit: (replica, bytes, write) => userWrites.edit(grant.user, replica, bytes, write),
+    excuse: () => socket.excuse(),
     gone: () =>
       restoredEpoch(node, id) === undefined && !isReloaded()
         ? socket.refuse(groupDeleted(id))
@@ -86,6 +87,7 @@ async function serveEditor(
             socket.refuse(error);
           }
         },
+        finishes: true,
         drained: () => room.catchUp(client),
       });
       await socket.closed;

@@ -125,13 +125,20 @@ test("streams and sockets share the places for watchers", async () => {
   await stream.body?.cancel();
 });
 
-test("a socket that sends too often, or too much at once, is closed", async () => {
+test("a socket that sends too often is read more slowly, and one that sends too much at once is closed", async () => {
   const served = await serve({ types, limits: { messagesPerSecond: 5, messageBytesMax: 1000 } }, { types });
   for (const path of ["/v1/watch", "/v1/yjs/note"]) {
     const often = webSocket(served, path);
     await once(often, "open");
-    for (let count = 0; count < 10; count++) often.send(path === "/v1/watch" ? "{}" : Uint8Array.of(3));
-    expect(await closing(often)).toBe("1008 RATE_LIMITED");
+    const answeredAt: number[] = [];
+    // The editor's first message is a question of the server.
+    often.on("message", (data: Buffer) => data[0] !== 0 && answeredAt.push(performance.now()));
+    const sentAt = performance.now();
+    for (let count = 0; count < 8; count++) often.send(path === "/v1/watch" ? "{}" : Uint8Array.of(3));
+    await expect.poll(() => answeredAt.length).toBe(8);
+    // Six pass at once, and each further one takes a fifth of a second. A busy machine only adds to that.
+    expect(Math.max(...answeredAt) - sentAt).toBeGreaterThan(350);
+    expect(often.readyState).toBe(often.OPEN);
     const large = webSocket(served, path);
     await once(large, "open");
     large.send("x".repeat(1001));

@@ -25,7 +25,7 @@ export interface HttpLimits {
   readonly failuresPerMinute: number;
   /** Concurrent watch streams and editor WebSockets. Default 10 000. */
   readonly watchersMax: number;
-  /** Messages a second on one WebSocket; more close it with `RATE_LIMITED`. Default 1 000. */
+  /** Messages a second on one WebSocket; further ones wait. Default 1 000. */
   readonly messagesPerSecond: number;
   /** The largest WebSocket message; a larger one closes the socket. Default 16 MiB. */
   readonly messageBytesMax: number;

@@ -26,11 +26,13 @@ export interface SocketHandler {
   message(data: Buffer, isBinary: boolean): void;
   /** The peer has caught up: what it was not sent while `send` returned false can follow. */
   drained?(): void;
+  /** Whether messages that still wait when the peer closes are handled then, as edits must be. */
+  readonly finishes?: boolean;
 }
 
 /**
- * One WebSocket, guarded: it ends with `TOKEN_REVOKED` at the moment its token is revoked or expires, with
- * `RATE_LIMITED` when it sends too many messages, and when it shows no life. A peer that reads slower than it is sent
+ * One WebSocket, guarded: it ends with `TOKEN_REVOKED` at the moment its token is revoked or expires, and when it
+ * shows no life. A peer that sends too many messages is read more slowly. A peer that reads slower than it is sent
  * things has a bounded queue: `send` tells when that is full, nothing is read from the peer meanwhile, and one that
  * takes nothing for too long is disconnected. Nor is anything read before `listen`.
  */
@@ -42,7 +44,13 @@ export class GuardedSocket {
   readonly #held: { readonly data: Buffer; readonly isBinary: boolean }[] = [];
   readonly #closeCodeOf: CloseCodeOf;
   readonly #stalled: StallTimer;
+  readonly #rate: RateLimiter;
   #handler: SocketHandler | undefined;
+  /** Runs while the peer is ahead of its rate. */
+  #slowing: NodeJS.Timeout | undefined;
+  #isExcused = false;
+  /** Whether this side has closed it. */
+  #isEnded = false;
   #heardAt = performance.now();
 
   constructor(
@@ -55,14 +63,13 @@ export class GuardedSocket {
     this.#limits = limits;
     this.#closeCodeOf = closeCodeOf;
     this.#stalled = new StallTimer(raw.socket, limits.stalledMs, () => socket.terminate());
-    const rate = new RateLimiter(limits.messagesPerSecond, 1000);
+    this.#rate = new RateLimiter(limits.messagesPerSecond, 1000);
     const stop = grant.onEnd(() => this.refuse(grant.endReason));
     socket.on("message", (data: Buffer, isBinary: boolean) => {
       this.#heardAt = performance.now();
       freeZlib(socket, "_inflate");
       if (!grant.isValid) this.refuse(grant.endReason);
-      else if (rate.take() > 0) this.close(POLICY_VIOLATION, "RATE_LIMITED");
-      else if (socket.readyState === socket.OPEN) {
+      else if (!this.#isEnded) {
         this.#held.push({ data, isBinary });
         this.#handle();
       }
@@ -79,6 +86,9 @@ export class GuardedSocket {
       stop();
       clearInterval(this.#heartbeat);
       this.#stalled.stop();
+      clearTimeout(this.#slowing);
+      for (const { data, isBinary } of this.#held.splice(0))
+        if (this.#handler?.finishes === true && !this.#isEnded) this.#handler.message(data, isBinary);
     });
   }
 
@@ -111,6 +121,11 @@ export class GuardedSocket {
     return false;
   }
 
+  /** Exempts the message that is being handled from the rate. */
+  excuse(): void {
+    this.#isExcused = true;
+  }
+
   /** Closes with the code of an error as the reason. */
   refuse(error: unknown): void {
     const { status, code } = toProblem(error);
@@ -118,6 +133,7 @@ export class GuardedSocket {
   }
 
   close(code: number, reason: string): void {
+    this.#isEnded = true;
     this.#socket.close(code, reason);
     // The peer's close frame is still to be read.
     this.#socket.resume();
@@ -134,15 +150,36 @@ export class GuardedSocket {
 
   /** An answer may fill the queue: what else was asked waits, too. */
   #handle(): void {
-    while (this.#handler !== undefined && !this.isFull && this.#socket.readyState === this.#socket.OPEN) {
+    while (this.#handler !== undefined && !this.#isPaused && this.#socket.readyState === this.#socket.OPEN) {
       const message = this.#held.shift();
       if (message === undefined) return;
       this.#handler.message(message.data, message.isBinary);
+      if (!this.#isExcused) this.#count();
+      this.#isExcused = false;
     }
   }
 
+  /** Counts a handled message, and stops reading until the rate has room for it. */
+  #count(): void {
+    const waitMs = this.#rate.take();
+    if (waitMs === 0 || this.#isEnded) return;
+    this.#socket.pause();
+    this.#slowing = setTimeout(() => {
+      this.#slowing = undefined;
+      // Its pongs wait behind its messages.
+      this.#heardAt = performance.now();
+      this.#count();
+      this.#handle();
+      this.#readOn();
+    }, waitMs);
+  }
+
+  get #isPaused(): boolean {
+    return this.isFull || this.#slowing !== undefined;
+  }
+
   #readOn(): void {
-    if (!this.isFull) this.#socket.resume();
+    if (!this.#isPaused) this.#socket.resume();
   }
 
   #beat(): void {
