@@ -69,7 +69,7 @@ export const LAYERS = {
     "index.ts": ["*"],
   },
   server: {
-    ". admission auth feeds members sealed": [],
+    ". admission auth automerge feeds members sealed": [],
     doctor: ["members"],
     "http/server": ["auth", "members", "http/api.ts"],
     "http/groups": ["http/server"],
@@ -82,7 +82,6 @@ export const LAYERS = {
     "migration relay": ["daemon"],
     cli: ["migration", "relay", "http-client"],
     // Entry points that only export from the packages below.
-    "index.ts automerge collections level libp2p libp2p-own lmdb postgres react registry s3 sqlite tabs testing websocket":
-      [],
+    "index.ts collections level libp2p libp2p-own lmdb postgres react registry s3 sqlite tabs testing websocket": [],
   },
 };

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as coppice from "coppice";
+import { AutomergeHandle } from "coppice/automerge";
 import * as collections from "coppice/collections";
 import * as http from "coppice/http";
 import { createHttpClient } from "coppice/http-client";
@@ -18,8 +19,9 @@ import { createKeyRing, reseal } from "coppice/sealed";
 import { sharedTabs } from "coppice/tabs";
 import * as testing from "coppice/testing";
 import { webSocketTransport } from "coppice/websocket";
-import { yjsDoc } from "coppice/yjs";
+import { YjsProvider, yjsDoc } from "coppice/yjs";
 import { afterAll, afterEach, expect, test, vi } from "vitest";
+import { Doc } from "yjs";
 
 const { createNode, gCounter, memoryStorage } = coppice;
 const network = coppice.createMemoryNetwork();
@@ -58,6 +60,9 @@ const THROWING: Calls = {
   "Access createNode": (odd) => createNode({ access: odd }),
   "ClientOptions createClient": (odd) => coppice.createClient(odd),
   "EraseOptions eraseClient": (odd) => coppice.eraseClient(node, odd),
+  "YjsProviderOptions YjsProvider": (odd) => new YjsProvider(node, "note", new Doc(), odd),
+  "DocumentVersionOptions YjsProvider": (odd) => new YjsProvider(node, "note", new Doc(), odd),
+  "AutomergeHandleOptions AutomergeHandle": (odd) => new AutomergeHandle(undefined as never, odd),
   "PrecheckOptions precheck": (odd) => coppice.precheck(node, odd),
   "SignalOptions createNode": (odd) => createNode({}, odd),
   "SignalOptions createClient": (odd) => coppice.createClient({ storage: memoryStorage() }, odd),

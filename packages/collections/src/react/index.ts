@@ -16,6 +16,7 @@ import { useCallback, useEffect, useMemo, useRef, useSyncExternalStore } from "r
 import type { Query } from "../table/query.ts";
 
 export { useClient, useGroup, useTable } from "./open.ts";
+export { type DocumentProvider, useProvider } from "./provider.ts";
 
 /** The part of a table that `useRow` needs. */
 export interface RowsByKey<Row, Key> {

@@ -4,6 +4,7 @@ import { malformed } from "../codec.ts";
 import type { DocumentWatcher, Transaction } from "../type.ts";
 import { keepAsSent } from "./yjs-content.ts";
 import { refuseForeignRoots, refuseForeignTransaction } from "./yjs-copies.ts";
+import { warnOfSubdocuments } from "./yjs-subdocuments.ts";
 import { findGap, hasCollectedContent, hasWaiting, refuseV2, stateVectorOf, withoutWaiting } from "./yjs-update.ts";
 
 /** The origin of what other replicas have written. */
@@ -64,8 +65,10 @@ export class YjsState {
       // Yjs is idle only here, so subscribers may write.
       if (this.outbox.length > 0 && this.#applying === undefined) this.watcher?.edited();
     };
+    const onSubdocuments = warnOfSubdocuments((message) => this.watcher?.notice?.("EDITS_NOT_SAVED", message));
     const attach = (): void => {
       listen();
+      doc.on("subdocs", onSubdocuments);
       doc.on("afterTransactionCleanup", beforeUpdate);
       doc.on("afterAllTransactions", afterAll);
       if (gc) doc.on("afterTransaction", (change) => this.#checkImport(change));

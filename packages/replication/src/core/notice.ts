@@ -26,6 +26,7 @@ export const NOTICE_CODES: readonly string[] = [
   "DIAL_FAILED",
   "DOT_CONFLICT",
   "DUPLICATE_IDENTITY",
+  "EDITS_NOT_SAVED",
   "EPOCH_SUPERSEDED",
   "FEED_FAILED",
   "FIELD_IGNORED",

@@ -4,3 +4,5 @@
  * @module
  */
 export { type AutomergeMutator, type AutomergeView, automergeDoc } from "@coppice/crdt/automerge";
+export type { DocumentVersionOptions } from "../schema-version.ts";
+export { AutomergeHandle, type AutomergeHandleChange, type AutomergeHandleOptions } from "./handle.ts";

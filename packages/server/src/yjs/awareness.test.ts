@@ -3,9 +3,11 @@ import { WebSocket } from "ws";
 import { WebsocketProvider } from "y-websocket";
 import { Doc } from "yjs";
 import { startGateway, webSocketClients } from "../http/index.ts";
+import { awarenessMessage } from "../http/documents/yjs-wire.ts";
 import { createMemoryNetwork, createNode } from "../index.ts";
 import { webSocketTransport } from "../websocket/index.ts";
 import { awareness, yjsDoc } from "./index.ts";
+import { Office } from "./office.test-support.ts";
 
 const type = yjsDoc();
 const names = (of: WebsocketProvider["awareness"]) => () =>
@@ -39,20 +41,23 @@ it("a page and a y-websocket editor at the gateway see each other come, change a
   using second = awareness(replica);
   second.setLocalStateField("name", "Anna");
   for (const side of [second, editor.awareness]) await expect.poll(names(side)).toEqual(new Set(["Anna", "Bob"]));
+  await using other = await createNode({ transport: webSocketTransport([`${url}/v1/link`]), credential: "eve" });
+  using third = awareness(await other.open("note", type));
+  third.setLocalStateField("name", "Eve");
+  for (const side of [second, third, editor.awareness])
+    await expect.poll(names(side)).toEqual(new Set(["Anna", "Bob", "Eve"]));
+  await other.close();
+  for (const side of [second, editor.awareness]) await expect.poll(names(side)).toEqual(new Set(["Anna", "Bob"]));
   const change = new Promise((resolve) => second.once("change", resolve));
   editor.disconnect();
   expect(await change).toEqual({ added: [], updated: [], removed: [editor.doc.clientID] });
 });
 
-it("editors meet when their nodes link, skip other broadcasts, and forget who has fallen silent", async ({
-  onTestFinished,
-}) => {
+it("editors meet when their nodes link, skip other broadcasts, and go with their node", async () => {
   const network = createMemoryNetwork();
   await using a = await createNode({ transport: network.transport("a") });
   await using b = await createNode({ transport: network.transport("b") });
   const [ours, theirs] = [await a.open("note", type), await b.open("note", type)];
-  vi.useFakeTimers({ toFake: ["setInterval", "performance"] });
-  onTestFinished(() => void vi.useRealTimers());
   using ann = awareness(ours);
   using bob = awareness(theirs);
   await Promise.all([new Promise((resolve) => ann.once("change", resolve)), a.connect("memory:/b")]);
@@ -60,6 +65,78 @@ it("editors meet when their nodes link, skip other broadcasts, and forget who ha
   bob.setLocalStateField("name", "Bob");
   await expect.poll(() => [...ann.getStates().values()]).toEqual([{}, { name: "Bob" }]);
   await b.close();
-  vi.advanceTimersByTime(41_000);
-  expect([...ann.getStates().keys()]).toEqual([ann.clientID]);
+  await expect.poll(() => [...ann.getStates().keys()]).toEqual([ann.clientID]);
+});
+
+it("a cursor goes with its link and returns with it, and programs see none in presence", async () => {
+  await using office = await Office.start();
+  const [ann, bob] = [await office.replica("ann"), await office.replica("bob")];
+  using ours = awareness(ann);
+  using theirs = awareness(bob);
+  theirs.setLocalStateField("name", "Bob");
+  await expect.poll(names(ours)).toContain("Bob");
+  expect([ann.presence.states().size, bob.presence.states().size]).toEqual([0, 0]);
+  await office.unplug("bob");
+  await expect.poll(names(ours)).not.toContain("Bob");
+  await office.plug("bob");
+  await expect.poll(names(ours)).toContain("Bob");
+});
+
+it("a newcomer gets all cursors, and only an editor whose state is too large for presence repeats it", async () => {
+  await using office = await Office.start();
+  office.levels.set("reader", "read");
+  using small = awareness(await office.replica("ann"));
+  using large = awareness(await office.replica("bob"));
+  small.setLocalState({ name: "Ann" });
+  large.setLocalState({ name: "Bob", photo: "x".repeat(5000) });
+  await expect.poll(names(small)).toContain("Bob");
+  using reader = awareness(await office.replica("reader"));
+  await expect.poll(names(reader)).toContain("Ann");
+  const newcomer = await office.replica("eve");
+  const repeats = [small, large].map((each) => vi.spyOn(each, "setLocalState"));
+  const heard: Uint8Array[] = [];
+  newcomer.onBroadcast((message) => heard.push(message));
+  newcomer.broadcast(Uint8Array.of(3, 1));
+  await expect.poll(() => heard.some(({ length }) => length > 5000)).toBe(true);
+  expect(repeats.map(({ mock }) => mock.calls.length > 0)).toEqual([false, true]);
+  await office.unplug("bob");
+  await expect.poll(names(small)).not.toContain("Bob");
+});
+
+it("an editor of release 0.2.0, which knows only broadcasts, sees and is seen until it falls silent", async ({
+  onTestFinished,
+}) => {
+  await using office = await Office.start();
+  const [ann, released] = [await office.replica("ann"), await office.replica("bob")];
+  vi.useFakeTimers({ toFake: ["setInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const heard: string[] = [];
+  released.onBroadcast((message) => {
+    if (message[0] === 3) released.broadcast(awarenessMessage([{ client: 7, clock: 1, state: '{"name":"Bob"}' }]));
+    else heard.push(new TextDecoder().decode(message));
+  });
+  using ours = awareness(ann);
+  ours.setLocalState({ name: "Ann" });
+  await expect.poll(names(ours)).toContain("Bob");
+  await expect.poll(() => heard.join()).toContain("Ann");
+  heard.length = 0;
+  released.broadcast(Uint8Array.of(3));
+  await expect.poll(() => heard.join()).toContain("Ann");
+  const now = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 31_000);
+  vi.advanceTimersByTime(15_000);
+  now.mockRestore();
+  expect(names(ours)()).toEqual(new Set(["Ann"]));
+});
+
+it("a cursor whose replica was closed leaves, although the group has another handle", async () => {
+  await using office = await Office.start();
+  const [ann, bob] = [await office.replica("ann"), await office.replica("bob")];
+  await office.replica("bob");
+  using ours = awareness(ann);
+  const theirs = awareness(bob);
+  theirs.setLocalState({ name: "Bob" });
+  await expect.poll(names(ours)).toContain("Bob");
+  bob.close();
+  theirs.destroy();
+  await expect.poll(names(ours)).not.toContain("Bob");
 });

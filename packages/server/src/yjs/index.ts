@@ -1,5 +1,5 @@
 /**
- * Yjs documents as groups, and cursors for editors. Needs the package `yjs`.
+ * Yjs documents as groups, and a provider and cursors for editors. Needs the package `yjs`.
  *
  * @module
  */
@@ -16,3 +16,6 @@ export {
   yjsDoc,
 } from "@coppice/crdt/yjs";
 export { type Awareness, type AwarenessChange, type AwarenessState, awareness } from "./awareness.ts";
+export type { DocumentVersionOptions } from "../schema-version.ts";
+export type { ProviderMode } from "./document-link.ts";
+export { type ProviderEvents, type ProviderStatus, YjsProvider, type YjsProviderOptions } from "./provider.ts";

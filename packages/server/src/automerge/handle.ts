@@ -1,0 +1,138 @@
+// A replica as the document handle that Automerge's editor bindings take.
+import * as A from "@automerge/automerge";
+import { CrdtError } from "@coppice/crdt";
+import type { AutomergeMutator, AutomergeView } from "@coppice/crdt/automerge";
+import type { Replica } from "@coppice/replication";
+import { bytesToHex, checkFunction, sha256 } from "@coppice/replication/internal";
+import { type OptionNames, checkNames } from "@coppice/storage/basics";
+import { type DocumentVersionOptions, checkVersions, requiredVersion, stampName, tooOld } from "../schema-version.ts";
+
+/** Options of {@link AutomergeHandle}. */
+export interface AutomergeHandleOptions<T> extends DocumentVersionOptions {
+  /**
+   * Writes the content of a new document, if the replica is empty and writable. If it writes the same on every device, the
+   * content appears once, however many devices create the document.
+   */
+  readonly initialContent?: (draft: T) => void;
+}
+
+/** A change of a document, as automerge-repo reports it. */
+export interface AutomergeHandleChange<T> {
+  readonly handle: AutomergeHandle<T>;
+  readonly doc: A.Doc<T>;
+  readonly patches: A.Patch[];
+  readonly patchInfo: A.PatchInfo<T>;
+}
+
+type Listener<T> = (change: AutomergeHandleChange<T>) => void;
+
+const OPTIONS: OptionNames<AutomergeHandleOptions<unknown>> = {
+  initialContent: true,
+  version: true,
+  writableFrom: true,
+};
+
+/** The members of automerge-repo's `DocHandle` that editor bindings use. It lasts until its replica is closed. */
+export class AutomergeHandle<T> {
+  readonly #replica: Replica<unknown, AutomergeMutator<T>, AutomergeView<T>>;
+  readonly #versions: Required<DocumentVersionOptions>;
+  readonly #stops = new Map<Listener<T>, () => void>();
+  readonly #reports = new Set<() => void>();
+
+  /** Throws `TypeError` or `RangeError` for invalid options, and as `Replica.mutate` does. */
+  constructor(
+    replica: Replica<unknown, AutomergeMutator<T>, AutomergeView<T>>,
+    options: AutomergeHandleOptions<T> = {},
+  ) {
+    checkNames("AutomergeHandle", options, OPTIONS);
+    this.#replica = replica;
+    this.#versions = checkVersions(options);
+    const { initialContent } = options;
+    if (initialContent === undefined) return;
+    checkFunction(initialContent, "initialContent");
+    if (replica.access === "read" || Object.keys(this.doc()).length > 0) return;
+    const changes = initialChanges(initialContent);
+    void replica.mutate((document) => {
+      document.applyChanges(changes);
+      this.#stamp(document);
+    });
+  }
+
+  /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */
+  get [Symbol.toStringTag](): string {
+    return "AutomergeHandle";
+  }
+
+  /** Whether the user may write, and no newer version has locked this one out. */
+  get isWritable(): boolean {
+    const { access } = this.#replica;
+    return access !== "none" && access !== "read" && requiredVersion(Object.keys(this.doc())) <= this.#versions.version;
+  }
+
+  /** Returns the current document. Throws as `Replica.read` does. */
+  doc(): A.Doc<T> {
+    return this.#replica.read(({ doc }) => doc);
+  }
+
+  /** Changes the document, and calls the listeners before it returns. Throws `UNSUPPORTED_VERSION`, and as `Replica.mutate` does. */
+  change(change: (draft: T) => void): void {
+    const [required, { version }] = [requiredVersion(Object.keys(this.doc())), this.#versions];
+    if (required > version) throw new CrdtError("UNSUPPORTED_VERSION", tooOld(required, version));
+    void this.#replica.mutate((document) => {
+      const before = document.doc;
+      if (document.change(change) !== before) this.#stamp(document);
+    });
+    for (const report of this.#reports) report();
+  }
+
+  /** Calls a listener after each change. */
+  on(_name: "change", listener: Listener<T>): void {
+    checkFunction(listener, "on");
+    if (this.#stops.has(listener)) return;
+    let heads = A.getHeads(this.doc());
+    const report = (): void => {
+      const doc = this.doc();
+      const former = heads;
+      heads = A.getHeads(doc);
+      if (heads.join() === former.join()) return;
+      const patchInfo = { before: A.view(doc, former), after: doc, source: "change" } as const;
+      listener({ handle: this, doc, patches: A.diff(doc, former, heads), patchInfo });
+    };
+    const unsubscribe = this.#replica.subscribe(report);
+    this.#reports.add(report);
+    this.#stops.set(listener, () => {
+      unsubscribe();
+      this.#reports.delete(report);
+    });
+  }
+
+  /** Removes a listener. */
+  off(_name: "change", listener: Listener<T>): void {
+    this.#stops.get(listener)?.();
+    this.#stops.delete(listener);
+  }
+
+  #stamp(document: AutomergeMutator<T>): void {
+    const { version, writableFrom } = this.#versions;
+    if (requiredVersion(Object.keys(document.doc)) >= writableFrom) return;
+    document.change((draft) => Object.assign(draft as object, { [stampName(writableFrom)]: version }));
+  }
+}
+
+/** The actor is the hash of the content, so equal content is the same change on every device. */
+function initialChanges<T>(fill: (draft: T) => void): Uint8Array[] {
+  const actor = "0".repeat(32);
+  const change = A.getLastLocalChange(A.change(A.init<T>({ actor }), { time: 0 }, fill));
+  if (change === undefined) return [];
+  const hashed = bytesToHex(sha256(change)).slice(0, actor.length);
+  // `fill` is called once: a second call might write something else under this actor.
+  const rename = (id: unknown): unknown => (typeof id === "string" ? id.replace(`@${actor}`, `@${hashed}`) : id);
+  const decoded = A.decodeChange(change);
+  const ops = decoded.ops.map((op) => ({
+    ...op,
+    obj: rename(op.obj),
+    pred: op.pred.map(rename),
+    ...("elemId" in op && { elemId: rename(op.elemId) }),
+  }));
+  return [A.encodeChange({ ...decoded, actor: hashed, ops: ops as typeof decoded.ops })];
+}

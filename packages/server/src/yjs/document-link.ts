@@ -1,0 +1,309 @@
+// Keeps one document of an application and one group in step, from a provider's `connect` to its `disconnect`.
+import type { AnyCrdtType } from "@coppice/crdt";
+import { type BaseNode, ReplicationError } from "@coppice/replication";
+import { internalsOf } from "@coppice/replication/internal";
+import { type GroupId, formatGroupId } from "@coppice/storage";
+import { backoffMs, onAbort } from "@coppice/storage/basics";
+import * as Y from "yjs";
+import { tooOld } from "../schema-version.ts";
+import type { YjsReplica } from "./awareness.ts";
+import { Mirror, type MirrorEnvironment } from "./mirror.ts";
+import { difference, initialUpdate, isEmpty, wouldChange } from "./updates.ts";
+
+/**
+ * What happens to edits. Only `write` saves them. `loading`: the stored copy has not been read yet. `read`, `none`: the
+ * user's access level. `outdated`: a newer version has locked this one out. `closed`: the provider is not connected.
+ */
+export type ProviderMode = "loading" | "write" | "read" | "none" | "outdated" | "closed";
+
+/** What is known of a document from one link to the next. */
+export interface DocumentPast {
+  /** The epoch that its content is from. */
+  epoch?: number;
+  /** The client id of initial content that only the application's document has so far. */
+  provisional?: number | undefined;
+  /** Whether it has content that must not reach the group any more. */
+  isReplaced?: boolean;
+}
+
+export interface DocumentLinkEnvironment extends MirrorEnvironment {
+  readonly node: BaseNode;
+  readonly id: GroupId;
+  readonly type: AnyCrdtType;
+  readonly past: DocumentPast;
+  readonly initialContent: ((doc: Y.Doc) => void) | undefined;
+  /** `mode`, `isSynced` or `replica` may have changed. */
+  changed(): void;
+  /** The link has stopped by itself: with an error, or because the document must be replaced. */
+  ended(error: unknown): void;
+}
+
+const RETRY_FIRST_MS = 500;
+const RETRY_MAX_MS = 8000;
+
+export class DocumentLink {
+  mode: ProviderMode = "loading";
+  isSynced = false;
+  /** While it can be read. */
+  replica: YjsReplica | undefined;
+  readonly #environment: DocumentLinkEnvironment;
+  readonly #life = new AbortController();
+  readonly #stops: (() => void)[] = [];
+  #opened: YjsReplica | undefined;
+  #mirror: Mirror | undefined;
+  #comparison: AbortController | undefined;
+  /** Whether the replica has what peers could give it: it was compared, or there are none. */
+  #isCurrent = false;
+  /** Whether the application's document may have changes that the replica lacks. */
+  #isAhead = true;
+  /** The state at `stop`, if that came before the group was open. */
+  #last: Uint8Array | undefined;
+  /** Access may have returned for another user, so what was typed meanwhile must not be sent. */
+  #hasLostAccess = false;
+  #warnedIn: ProviderMode | undefined;
+
+  constructor(environment: DocumentLinkEnvironment) {
+    this.#environment = environment;
+    const { doc, origin } = environment;
+    const onUpdate = (update: Uint8Array, from: unknown): void => {
+      if (from !== origin) this.#edited(update);
+    };
+    doc.on("update", onUpdate);
+    this.#stops.push(() => doc.off("update", onUpdate));
+    // Never within the caller: bindings add their listeners after `connect`.
+    void Promise.resolve()
+      .then(() => this.#open())
+      .catch((error: unknown) => this.#end(error));
+  }
+
+  /** Idempotent. Edits that were made while the group was loading are still stored. */
+  stop(): void {
+    if (this.mode === "closed") return;
+    const { doc, past } = this.#environment;
+    const isPending = this.mode === "loading" && this.#mirror === undefined && past.provisional === undefined;
+    if (isPending && !isEmpty(doc)) this.#last = Y.encodeStateAsUpdate(doc);
+    else this.#life.abort();
+    this.mode = "closed";
+    this.isSynced = false;
+    this.replica = undefined;
+    this.#comparison?.abort();
+    for (const stop of this.#stops.splice(0)) stop();
+    this.#mirror?.stop();
+    this.#opened?.close();
+  }
+
+  #end(error: unknown): void {
+    if (this.mode === "closed") return;
+    this.#life.abort();
+    this.#environment.ended(error);
+    this.stop();
+  }
+
+  async #open(): Promise<void> {
+    const { node } = this.#environment;
+    const replica = await this.#whenPermitted();
+    if (this.mode === "closed") return this.#storeLast(replica);
+    this.#opened = replica;
+    const [review, compare] = [(): void => this.#review(), (): void => this.#compare(replica)];
+    replica.subscribe(review);
+    replica.onDelete(review);
+    replica.onAccess(review);
+    const closed = (): void => this.#end(new ReplicationError("CLOSED", "the node is closed"));
+    this.#stops.push(node.onLogin(compare), internalsOf(node).onClose(closed));
+    compare();
+  }
+
+  /** A server reports new permissions only for open groups, so this has to ask again. */
+  async #whenPermitted(): Promise<YjsReplica> {
+    const { node, id, type } = this.#environment;
+    const { signal } = this.#life;
+    for (let retries = 0; ; retries++) {
+      try {
+        return (await node.open(id, type, { signal })) as YjsReplica;
+      } catch (error) {
+        if (!hasCode(error, "FORBIDDEN") || this.mode === "closed") throw error;
+      }
+      this.mode = "none";
+      this.#environment.changed();
+      await pause(backoffMs(retries, RETRY_FIRST_MS, RETRY_MAX_MS), signal);
+    }
+  }
+
+  #storeLast(replica: YjsReplica): void {
+    const { past, version } = this.#environment;
+    try {
+      const mirror = new Mirror(documentOf(replica), this.#environment);
+      const isCurrent = past.isReplaced !== true && (past.epoch ?? replica.status.epoch) === replica.status.epoch;
+      if (this.#last !== undefined && isCurrent && replica.access !== "read" && mirror.required <= version)
+        mirror.push(this.#last);
+    } finally {
+      replica.close();
+    }
+  }
+
+  /** Waits for the peers, after each change of the login, the access or the replica's document. */
+  #compare(replica: YjsReplica): void {
+    this.#comparison?.abort();
+    const { signal } = (this.#comparison = new AbortController());
+    this.isSynced = false;
+    if (!this.#forwards) this.#isCurrent = false;
+    this.#catchUp(replica, signal).catch((error: unknown) => {
+      if (signal.aborted || hasCode(error, "FORBIDDEN")) return;
+      this.#end(error);
+    });
+    this.#review();
+  }
+
+  async #catchUp(replica: YjsReplica, signal: AbortSignal): Promise<void> {
+    const { node } = this.#environment;
+    // The node has a notice for a group that no server replicates, and stores its edits.
+    await replica.synced({ signal }).catch(unless("NOT_REPLICATED", "FORBIDDEN"));
+    if (signal.aborted) return;
+    this.#isCurrent = true;
+    this.isSynced = node.login === undefined;
+    this.#review();
+    // `synced` is content with a comparison on an earlier connection.
+    while (!this.isSynced && !signal.aborted && node.login === "accepted") {
+      const isAnswered = await replica.readBarrier({ from: 1, signal }).then(() => true, unless("TIMEOUT"));
+      if (signal.aborted) return;
+      this.isSynced = isAnswered === true;
+      this.#review();
+    }
+  }
+
+  /** Acts on the current state of the replica. */
+  #review(): void {
+    const replica = this.#opened;
+    if (replica === undefined || this.mode === "closed") return;
+    if (this.mode === "none" && replica.access !== "none") {
+      this.mode = "loading";
+      this.#hasLostAccess = true;
+      return this.#compare(replica);
+    }
+    try {
+      const mirror = replica.access === "none" ? undefined : this.#bind(replica);
+      if (this.#life.signal.aborted) return;
+      this.replica = mirror && replica;
+      this.mode =
+        mirror === undefined ? (replica.access === "none" ? "none" : "loading") : this.#modeOf(replica, mirror);
+      if (mirror === undefined) this.isSynced = false;
+      else this.#flush(mirror);
+    } catch (error) {
+      return this.#end(error);
+    }
+    this.#environment.changed();
+  }
+
+  /** Returns the mirror of the replica's current document; undefined while it is unclear whether there can be one. */
+  #bind(replica: YjsReplica): Mirror | undefined {
+    const { doc, past } = this.#environment;
+    const live = documentOf(replica);
+    if (this.#mirror?.live === live && !this.#hasLostAccess) return this.#mirror;
+    const { epoch } = replica.status;
+    // A replica drops its document for a reason, such as a restore or another user. What it has dropped must not return.
+    if ((this.#mirror !== undefined || (past.epoch ?? epoch) !== epoch) && wouldChange(difference(doc, live), live)) {
+      if (this.#forwards) {
+        this.mode = "loading";
+        this.#compare(replica);
+      } else if (this.#isCurrent) this.#replace();
+      return undefined;
+    }
+    past.epoch = epoch;
+    this.#hasLostAccess = false;
+    this.#mirror?.stop();
+    const mirror = (this.#mirror = new Mirror(live, this.#environment));
+    mirror.start();
+    return mirror;
+  }
+
+  #modeOf({ access }: YjsReplica, { live, required }: Mirror): ProviderMode {
+    const { doc, version, initialContent } = this.#environment;
+    if (required > version) return "outdated";
+    if (access === "read") return "read";
+    return initialContent !== undefined && !this.#isCurrent && isEmpty(live) && isEmpty(doc) ? "loading" : "write";
+  }
+
+  /**
+   * Sends what was held back. Initial content is held until the first edit, or until the server confirms that the group
+   * is empty: it may exist with other content.
+   */
+  #flush(mirror: Mirror): void {
+    const { doc, past, initialContent } = this.#environment;
+    const { live } = mirror;
+    if (this.mode === "write" && initialContent !== undefined && isEmpty(live) && isEmpty(doc)) {
+      const { update, client } = initialUpdate(initialContent);
+      past.provisional = client;
+      mirror.show(update);
+    }
+    if (past.provisional !== undefined) {
+      if (isEmpty(live) && !this.isSynced) return;
+      if (!isEmpty(live) && !live.store.clients.has(past.provisional)) return this.#replace();
+      past.provisional = undefined;
+      this.#isAhead = true;
+    }
+    if (!this.#isAhead || !this.#forwards) return;
+    this.#isAhead = false;
+    this.#warnedIn = undefined;
+    const update = difference(doc, live);
+    if (wouldChange(update, live)) mirror.push(update);
+  }
+
+  /** A replica holds a reader's edits itself, and sends them only if the same user may write again. */
+  get #forwards(): boolean {
+    return this.mode === "write" || this.mode === "read";
+  }
+
+  #replace(): void {
+    this.#environment.past.isReplaced = true;
+    this.#end(undefined);
+  }
+
+  #edited(update: Uint8Array): void {
+    const { past } = this.#environment;
+    if (past.provisional !== undefined) {
+      past.provisional = undefined;
+      this.#isAhead = true;
+    }
+    // Subscribers hear of a new stamp or document only at the end of the tick.
+    this.#review();
+    const mirror = this.#mirror;
+    if (this.#forwards) return mirror?.push(update);
+    this.#isAhead = true;
+    if (this.mode === "loading" || this.mode === "closed" || this.mode === this.#warnedIn) return;
+    this.#warnedIn = this.mode;
+    const { node, id, version } = this.#environment;
+    const reason = this.mode === "outdated" ? tooOld(mirror?.required ?? 0, version) : "the user has no access";
+    const message = `${formatGroupId(id)}: edits are not saved, because ${reason}. Make the editor read-only unless provider.mode is "write"`;
+    internalsOf(node).notice("EDITS_NOT_SAVED", message, id);
+  }
+}
+
+function documentOf(replica: YjsReplica): Y.Doc {
+  return replica.read(({ doc }) => doc);
+}
+
+function hasCode(error: unknown, code: string): boolean {
+  return error instanceof ReplicationError && error.code === code;
+}
+
+/** A handler for rejections that ignores some codes. */
+function unless(...codes: readonly string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!codes.some((code) => hasCode(error, code))) throw error;
+    return undefined;
+  };
+}
+
+/** Resolves early on abort. */
+function pause(ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => {
+      stop();
+      resolve();
+    }, ms);
+    const stop = onAbort(signal, () => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
+}

@@ -1,0 +1,290 @@
+import { describe, expect, it, vi } from "vitest";
+import * as Y from "yjs";
+import { createNode, gCounter } from "../index.ts";
+import { createKey, sealed } from "../sealed/index.ts";
+import { type ProviderEvents, YjsProvider, yjsDoc } from "./index.ts";
+import { type Editor, NOTE, Office } from "./office.test-support.ts";
+
+const next = (provider: YjsProvider, name: keyof ProviderEvents): Promise<unknown> =>
+  new Promise((resolve) => provider.once(name, resolve));
+const modeOf = ({ provider }: Editor) => expect.poll(() => provider.mode);
+const codes = ({ notices }: Office): string[] => notices.map((notice) => notice.split(":")[0] ?? "");
+const title = (text: string) => ({ initialContent: (doc: Y.Doc) => doc.getText("body").insert(0, text) });
+
+describe("a provider", () => {
+  it("merges the application's document, and reports status and sync as y-websocket does", async () => {
+    await using office = await Office.start();
+    const doc = new Y.Doc();
+    doc.getText("body").insert(0, "early");
+    const ann = await office.edit("ann", { connect: false }, doc);
+    const events: unknown[] = [];
+    ann.provider.on("status", ({ status }) => events.push(status));
+    ann.provider.on("sync", (isSynced) => events.push(isSynced));
+    ann.provider.connect();
+    await doc.whenSynced;
+    await expect.poll(() => office.stored()).toBe("early");
+    await office.unplug("ann");
+    await expect.poll(() => ann.provider.synced).toBe(false);
+    const bob = await office.edit("bob");
+    await bob.doc.whenSynced;
+    bob.text.insert(5, " bird");
+    await expect.poll(() => office.stored()).toBe("early bird");
+    const atSync = next(ann.provider, "sync").then(ann.read);
+    await office.plug("ann");
+    expect(await atSync).toBe("early bird");
+    ann.provider.destroy();
+    const online = ["connected", true];
+    expect(events).toEqual(["connecting", ...online, "connecting", false, ...online, "disconnected", false]);
+    expect(office.notices).toEqual([]);
+  });
+
+  it("exchanges nothing while it is disconnected, and everything afterwards", async () => {
+    await using office = await Office.start();
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    bob.provider.awareness.setLocalState({ name: "Bob" });
+    ann.text.insert(0, "a");
+    const seen = ({ provider }: Editor) => expect.poll(() => provider.awareness.getStates().size);
+    await expect.poll(bob.read).toBe("a");
+    for (const each of [ann, bob]) await seen(each).toBe(2);
+    bob.provider.disconnect();
+    for (const each of [ann, bob]) await seen(each).toBe(1);
+    bob.text.insert(1, "b");
+    ann.text.insert(0, "c");
+    await expect.poll(() => office.stored()).toBe("ca");
+    expect(bob.read()).toBe("ab");
+    // As in React's StrictMode.
+    bob.provider.connect();
+    bob.provider.disconnect();
+    bob.provider.connect();
+    for (const each of [ann, bob]) await expect.poll(each.read).toBe("cab");
+    await expect.poll(() => ann.provider.awareness.getStates().get(bob.doc.clientID)).toEqual({ name: "Bob" });
+  });
+
+  it("stores what was typed before the group was open, although it is destroyed at once", async () => {
+    await using office = await Office.start();
+    const ann = await office.edit("ann");
+    ann.text.insert(0, "quick");
+    ann.doc.destroy();
+    expect(ann.provider.mode).toBe("closed");
+    await expect.poll(() => office.stored()).toBe("quick");
+  });
+
+  it("keeps other people's text out of the undo history, and a throwing observer stops nothing", async () => {
+    await using office = await Office.start();
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    const history = new Y.UndoManager(ann.text);
+    ann.text.insert(0, "mine");
+    await expect.poll(bob.read).toBe("mine");
+    ann.text.observe((_, { origin }) => {
+      if (origin === ann.provider) throw new Error("no");
+    });
+    bob.text.insert(4, " yours");
+    await expect.poll(ann.read).toBe("mine yours");
+    history.undo();
+    await expect.poll(bob.read).toBe(" yours");
+    expect(codes(office)).toEqual(["ann SUBSCRIBER_FAILED"]);
+  });
+
+  it("holds a reader's edits back with one notice, and sends them once they may write", async () => {
+    await using office = await Office.start();
+    office.levels.set("bob", "read");
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    await modeOf(bob).toBe("read");
+    for (const key of "xy") bob.text.insert(bob.text.length, key);
+    ann.doc.getMap("other").set("by", "ann");
+    await expect.poll(() => bob.doc.getMap("other").get("by")).toBe("ann");
+    expect([await office.stored(), ...codes(office)]).toEqual(["", "bob WRITE_REFUSED"]);
+    office.grant("bob", "write");
+    await expect.poll(ann.read).toBe("xy");
+  });
+
+  it("follows a permission that is missing at first, granted, revoked and granted again", async () => {
+    await using office = await Office.start();
+    office.levels.set("bob", "none");
+    await (await office.device("bob")).open(NOTE, yjsDoc()).catch(() => undefined);
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    for (const key of "ab") {
+      await modeOf(bob).toBe("none");
+      ann.text.insert(ann.text.length, key);
+      office.grant("bob", "write");
+      await expect.poll(() => [bob.read(), bob.provider.synced]).toEqual([ann.read(), true]);
+      bob.text.insert(bob.text.length, "!");
+      await expect.poll(ann.read).toBe(bob.read());
+      office.grant("bob", "none");
+    }
+    await modeOf(bob).toBe("none");
+    bob.text.insert(0, "unsaved");
+    const replaced = next(bob.provider, "replaced");
+    office.grant("bob", "write");
+    await replaced;
+    expect([ann.read(), ...codes(office)]).toEqual(["a!b!", "bob EDITS_NOT_SAVED"]);
+  });
+
+  it("never uploads the content of a deleted group into its successor", async () => {
+    await using office = await Office.start();
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    ann.text.insert(0, "old");
+    await expect.poll(bob.read).toBe("old");
+    const kept = await office.replica("bob");
+    bob.provider.disconnect();
+    const failure = next(ann.provider, "error");
+    await office.server.delete(NOTE);
+    expect(await failure).toMatchObject({ code: "GROUP_DELETED" });
+    const successor = await office.server.open(NOTE, yjsDoc(), { recreate: true });
+    await successor.mutate(({ doc }) => doc.getText("body").insert(0, "new"));
+    await expect.poll(() => kept.value().body).toBe("new");
+    bob.provider.connect();
+    await next(bob.provider, "replaced");
+    await expect(office.edit("bob", {}, bob.doc)).rejects.toThrow("use a new one");
+    await expect.poll((await office.edit("bob")).read).toBe("new");
+    expect(await office.stored()).toBe("new");
+  });
+
+  it("works alone on a member, with an encrypted type, and reports errors and bad arguments", async () => {
+    const onNotice = vi.fn();
+    await using node = await createNode({ onNotice });
+    const type = sealed(yjsDoc({ body: "text" }), [createKey()]);
+    const providers = [0, 1].map(() => new YjsProvider(node, NOTE, new Y.Doc(), { type, ...title("Hi") }));
+    for (const { doc } of providers) await doc.whenSynced;
+    expect((await node.open(NOTE, type)).value().body).toBe("Hi");
+    await expect.poll(() => providers.map(({ awareness }) => awareness.getStates().size)).toEqual([2, 2]);
+    await node.open("count", gCounter);
+    expect(await next(new YjsProvider(node, "count", new Y.Doc()), "error")).toMatchObject({ code: "TYPE_CONFLICT" });
+    expect(onNotice).not.toHaveBeenCalled();
+    using unheard = new YjsProvider(node, "count", new Y.Doc());
+    await expect.poll(() => onNotice.mock.calls).toMatchObject([[{ code: "EDITS_NOT_SAVED" }]]);
+    expect(unheard.status).toBe("disconnected");
+    expect(() => new YjsProvider(node, NOTE, {} as Y.Doc)).toThrow("takes a Y.Doc");
+    expect(() => new YjsProvider(node, NOTE, new Y.Doc(), { writableFrom: 2 })).toThrow(RangeError);
+    await node.close();
+    expect(providers.map(({ mode }) => mode)).toEqual(["closed", "closed"]);
+  });
+});
+
+describe("initial content", () => {
+  it("appears once when two offline devices create the document, and stays deleted", { tags: "deep" }, async () => {
+    await using office = await Office.start();
+    for (const user of ["ann", "bob", "eve"]) await office.device(user, false);
+    const [ann, bob] = [await office.edit("ann", title("Title")), await office.edit("bob", title("Title"))];
+    await Promise.all([ann.doc.whenLoaded, bob.doc.whenLoaded]);
+    ann.text.insert(0, "A ");
+    bob.text.insert(5, " B");
+    for (const user of ["ann", "bob"]) await office.plug(user);
+    for (const each of [ann, bob]) await expect.poll(each.read).toBe("A Title B");
+    ann.text.delete(2, 6);
+    const eve = await office.edit("eve", title("Title"));
+    await expect.poll(eve.read).toBe("Title");
+    await office.plug("eve");
+    await expect.poll(eve.read).toBe("A B");
+  });
+
+  it("is not added to an existing document, also by a device that opened it offline", { tags: "deep" }, async () => {
+    await using office = await Office.start();
+    await office.edit("ann", title("First"));
+    await expect.poll(() => office.stored()).toBe("First");
+    const bob = await office.edit("bob", title("Second"));
+    await bob.doc.whenSynced;
+    await office.device("eve", false);
+    const eve = await office.edit("eve", title("Second"));
+    await expect.poll(eve.read).toBe("Second");
+    await Promise.all([next(eve.provider, "replaced"), office.plug("eve")]);
+    const again = await office.edit("eve", title("Second"));
+    await again.doc.whenSynced;
+    expect([bob.read(), again.read(), await office.stored()]).toEqual(["First", "First", "First"]);
+  });
+
+  it("keeps nested types, formats and deletions under its own client id", async () => {
+    await using node = await createNode({});
+    const initialContent = (doc: Y.Doc): void => {
+      const [paragraph, text] = [new Y.XmlElement("p"), new Y.XmlText()];
+      doc.getXmlFragment("body").insert(0, [paragraph]);
+      paragraph.insert(0, [text]);
+      text.insert(0, "Hello world");
+      text.format(0, 5, { b: {} });
+      text.delete(8, 1);
+    };
+    const { doc } = new YjsProvider(node, NOTE, new Y.Doc(), { initialContent });
+    await doc.whenSynced;
+    expect((await node.open(NOTE, yjsDoc({ body: "xml" }))).value().body).toBe("<p><b>Hello</b> wold</p>");
+    expect(doc.store.clients.has(0)).toBe(false);
+  });
+});
+
+it("an older editor writes until a newer one has, and then cannot delete what it does not understand", async () => {
+  await using office = await Office.start();
+  const [older, newer] = [await office.edit("ann"), await office.edit("bob", { version: 3, writableFrom: 2 })];
+  const between = await office.edit("eve", { version: 2 });
+  // As y-prosemirror does with a node that its schema lacks.
+  older.text.observe(() => older.read().includes("?") && older.text.delete(older.read().indexOf("?"), 1));
+  await newer.doc.whenSynced;
+  older.text.insert(0, "a");
+  await expect.poll(newer.read).toBe("a");
+  expect(older.provider.mode).toBe("write");
+  newer.text.insert(1, "?");
+  await modeOf(older).toBe("outdated");
+  older.provider.disconnect();
+  older.provider.connect();
+  await older.doc.whenSynced;
+  await expect.poll(between.read).toBe("a?");
+  between.text.insert(2, "b");
+  await expect.poll(older.read).toBe("ab");
+  expect([newer.read(), await office.stored()].map((text) => text.slice(0, 2))).toEqual(["a?", "a?"]);
+  expect(office.notices).toEqual([expect.stringMatching(/^ann EDITS_NOT_SAVED.*requires version 2/)]);
+});
+
+describe("subdocuments", () => {
+  const pageOf = (doc: Y.Doc, name = "home"): Y.Doc | undefined => doc.getMap<Y.Doc>("pages").get(name);
+  const addPage = (doc: Y.Doc, text: string): Y.Doc => {
+    const page = doc.getMap<Y.Doc>("pages").set("home", new Y.Doc());
+    page.getText("body").insert(0, text);
+    return page;
+  };
+  async function load(doc: Y.Doc): Promise<Y.Doc> {
+    await expect.poll(() => pageOf(doc)).toBeDefined();
+    const page = pageOf(doc) as Y.Doc;
+    page.load();
+    await page.whenSynced;
+    return page;
+  }
+  const bodyOf = (doc: Y.Doc) => expect.poll(() => doc.getText("body").toJSON());
+
+  it("are stored at any depth, loaded on demand, and follow their parent's permissions", async () => {
+    await using office = await Office.start();
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    const ours = addPage(ann.doc, "outer");
+    addPage(ours, "inner");
+    await expect.poll(() => pageOf(bob.doc)).toBeDefined();
+    expect([...(await office.device("bob")).groups()]).toHaveLength(1);
+    const theirs = await load(bob.doc);
+    await bodyOf(theirs).toBe("outer");
+    await bodyOf(await load(theirs)).toBe("inner");
+    office.grant("bob", "read");
+    const group = [...NOTE, "~subdocument", theirs.guid];
+    const replica = await (await office.device("bob")).open(group, yjsDoc());
+    await expect.poll(() => replica.access).toBe("read");
+    office.grant("bob", "write");
+    theirs.getText("body").insert(5, "!");
+    await bodyOf(ours).toBe("outer!");
+  });
+
+  it("keep both texts when one is unloaded, and its successor is edited before it has loaded", async () => {
+    await using office = await Office.start();
+    const ann = await office.edit("ann");
+    addPage(ann.doc, "a").destroy();
+    pageOf(ann.doc)?.getText("body").insert(0, "a");
+    await bodyOf(await load((await office.edit("bob")).doc)).toBe("aa");
+  });
+
+  it("raise a notice where they cannot be stored: below a string id, and without a provider", async () => {
+    const onNotice = vi.fn();
+    await using node = await createNode({ onNotice });
+    addPage(new YjsProvider(node, "wiki", new Y.Doc()).doc, "text");
+    const replica = await node.open(NOTE, yjsDoc());
+    addPage(
+      replica.read(({ doc }) => doc),
+      "text",
+    );
+    const notice = (text: string) => [{ code: "EDITS_NOT_SAVED", message: expect.stringContaining(text) as string }];
+    await expect.poll(() => onNotice.mock.calls).toMatchObject([notice('such as ["wiki"]'), notice("use YjsProvider")]);
+  });
+});

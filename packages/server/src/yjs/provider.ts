@@ -1,0 +1,276 @@
+// The provider that editor bindings expect, over the replicas of a node.
+/// <reference lib="esnext.disposable" preserve="true" />
+import "@coppice/storage/dispose-symbols";
+import type { CrdtType } from "@coppice/crdt";
+import { type YjsMutator, type YjsView, yjsDoc } from "@coppice/crdt/yjs";
+import type { BaseNode } from "@coppice/replication";
+import { checkFunction, internalsOf, subdocumentId } from "@coppice/replication/internal";
+import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
+import { type OptionNames, checkNames } from "@coppice/storage/basics";
+import { Doc } from "yjs";
+import { type DocumentVersionOptions, checkVersions } from "../schema-version.ts";
+import { Awareness, type YjsReplica } from "./awareness.ts";
+import { DocumentLink, type DocumentPast, type ProviderMode } from "./document-link.ts";
+import { followSubdocuments } from "./subdocuments.ts";
+
+/** Options of {@link YjsProvider}. */
+export interface YjsProviderOptions extends DocumentVersionOptions {
+  /** The type of the group, such as a sealed one. Default: `yjsDoc()`, with the option `gc` of the document. */
+  // oxlint-disable-next-line typescript/no-explicit-any -- as in `node.open`, callers never see the state
+  readonly type?: CrdtType<any, unknown, YjsMutator, YjsView>;
+  /** Whether to connect at once. Default true. */
+  readonly connect?: boolean;
+  /**
+   * Writes the content of a new document into the `Y.Doc` that it is given. If it writes the same on every device, the
+   * content appears once, however many devices create the document.
+   */
+  readonly initialContent?: (doc: Doc) => void;
+}
+
+/** Whether a provider's node has a server. A node that is no client is `connected` once the group is open. */
+export type ProviderStatus = "connecting" | "connected" | "disconnected";
+
+/** The listeners of a provider, by event. */
+export interface ProviderEvents {
+  /** `synced` has changed. */
+  sync: (isSynced: boolean) => void;
+  /** The same as `sync`. */
+  synced: (isSynced: boolean) => void;
+  /** `status` has changed. */
+  status: (event: { readonly status: ProviderStatus }) => void;
+  /** `mode` has changed. */
+  mode: (mode: ProviderMode) => void;
+  /** The document has content that the group has dropped, as in a restore. The provider has disconnected; continue with a new `Y.Doc`. */
+  replaced: () => void;
+  /** The provider has disconnected because of an error of `node.open`, such as `GROUP_DELETED` or `CLOSED`. */
+  error: (error: unknown) => void;
+}
+
+const OPTIONS: OptionNames<YjsProviderOptions> = {
+  type: true,
+  connect: true,
+  initialContent: true,
+  version: true,
+  writableFrom: true,
+};
+
+/** By document and group key. It outlasts providers, so that none uploads a replaced document. */
+const pasts = new WeakMap<Doc, Map<string, DocumentPast>>();
+
+function pastOf(doc: Doc, id: GroupId): DocumentPast {
+  const [byKey, key] = [pasts.get(doc) ?? new Map<string, DocumentPast>(), encodeGroupId(id)];
+  const past = byKey.get(key) ?? {};
+  pasts.set(doc, byKey.set(key, past));
+  return past;
+}
+
+/**
+ * Stores and replicates the application's own `Y.Doc` and its subdocuments, as the providers of y-websocket and
+ * y-indexeddb do together. `doc.whenLoaded` resolves once the stored copy is shown, also offline.
+ */
+export class YjsProvider implements Disposable {
+  readonly doc: Doc;
+  /** Cursors and names. It keeps the local state while the provider is disconnected. */
+  readonly awareness: Awareness;
+  readonly #node: BaseNode;
+  readonly #id: GroupId;
+  readonly #options: YjsProviderOptions & Required<DocumentVersionOptions & Pick<YjsProviderOptions, "type">>;
+  readonly #listeners = new Map<string, Set<(value: never) => void>>();
+  readonly #onDestroy = (): void => this.destroy();
+  #link: DocumentLink | undefined;
+  #stopSubdocuments: (() => void) | undefined;
+  #joined: YjsReplica | undefined;
+  readonly #told: { mode: ProviderMode; status: ProviderStatus; synced: boolean } = {
+    mode: "closed",
+    status: "disconnected",
+    synced: false,
+  };
+  #isDestroyed = false;
+
+  /** Throws `TypeError`, `RangeError` or `INVALID_GROUP_ID` for invalid arguments. */
+  constructor(node: BaseNode, id: GroupId, doc: Doc, options: YjsProviderOptions = {}) {
+    internalsOf(node);
+    encodeGroupId(id);
+    if (!(doc instanceof Doc))
+      throw new TypeError(
+        'YjsProvider takes a Y.Doc. If this is one, it comes from a second copy of Yjs: see "npm ls yjs"',
+      );
+    checkNames("YjsProvider", options, OPTIONS);
+    if (options.initialContent !== undefined) checkFunction(options.initialContent, "initialContent");
+    this.#options = { ...options, ...checkVersions(options), type: options.type ?? yjsDoc(undefined, { gc: doc.gc }) };
+    this.#node = node;
+    this.#id = id;
+    this.doc = doc;
+    if (options.connect !== false) this.connect();
+    this.awareness = new Awareness(doc);
+    doc.on("destroy", this.#onDestroy);
+  }
+
+  /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */
+  get [Symbol.toStringTag](): string {
+    return "YjsProvider";
+  }
+
+  /** Make the editor read-only unless this is `write`. */
+  get mode(): ProviderMode {
+    return this.#link?.mode ?? "closed";
+  }
+
+  /** Whether the node has a server. Edits are stored also while it has none. */
+  get status(): ProviderStatus {
+    if (this.mode === "closed") return "disconnected";
+    return this.#link?.replica !== undefined && (this.#node.login ?? "accepted") === "accepted"
+      ? "connected"
+      : "connecting";
+  }
+
+  /** Whether the document has received everything that the server had when this connection began. */
+  get synced(): boolean {
+    return this.#link?.isSynced === true;
+  }
+
+  /**
+   * Opens the group, and exchanges what either side lacks. Content arrives after this call has returned. It does nothing
+   * if the provider is connected or destroyed, and throws `TypeError` after the event `replaced`.
+   */
+  connect(): void {
+    if (this.#link !== undefined || this.#isDestroyed) return;
+    if (pastOf(this.doc, this.#id).isReplaced === true)
+      throw new TypeError(`this Y.Doc has content that ${formatGroupId(this.#id)} has dropped; use a new one`);
+    this.#link = this.#newLink(this.doc, this.#id);
+    this.#stopSubdocuments = followSubdocuments(this.doc, (doc) => this.#store(doc));
+    queueMicrotask(() => this.#report());
+  }
+
+  /** Closes the group. Further edits are neither stored nor sent until `connect`. The node stays online, and sends earlier ones. */
+  disconnect(): void {
+    const link = this.#link;
+    this.#link = undefined;
+    this.#stopSubdocuments?.();
+    this.#stopSubdocuments = undefined;
+    this.#join(undefined);
+    link?.stop();
+    this.#report();
+  }
+
+  /** Disconnects, and ends the awareness and all listeners; idempotent. Destroying the document calls it. */
+  destroy(): void {
+    this.#isDestroyed = true;
+    this.disconnect();
+    this.awareness.destroy();
+    this.doc.off("destroy", this.#onDestroy);
+    this.#listeners.clear();
+  }
+
+  [Symbol.dispose](): void {
+    this.destroy();
+  }
+
+  /** Adds a listener. An exception in it becomes a notice. */
+  on<Name extends keyof ProviderEvents>(name: Name, listener: ProviderEvents[Name]): void {
+    checkFunction(listener, "on");
+    this.#listeners.set(name, new Set(this.#listeners.get(name)).add(listener));
+  }
+
+  /** Adds a listener for one event. */
+  once<Name extends keyof ProviderEvents>(name: Name, listener: ProviderEvents[Name]): void {
+    const once = (value: never): void => {
+      this.#listeners.get(name)?.delete(once);
+      listener(value);
+    };
+    this.on(name, once as ProviderEvents[Name]);
+  }
+
+  /** Removes a listener. */
+  off<Name extends keyof ProviderEvents>(name: Name, listener: ProviderEvents[Name]): void {
+    this.#listeners.get(name)?.delete(listener);
+  }
+
+  #newLink(doc: Doc, id: GroupId): DocumentLink {
+    const isRoot = doc === this.doc;
+    const link: DocumentLink = new DocumentLink({
+      ...this.#options,
+      initialContent: isRoot ? this.#options.initialContent : undefined,
+      node: this.#node,
+      id,
+      doc,
+      past: pastOf(doc, id),
+      origin: this,
+      listenerFailed: (error) => this.#listenerFailed(error),
+      changed: () => (isRoot ? this.#report() : this.#tellDocument(doc, link)),
+      ended: (error) => (isRoot || error === undefined ? this.#end(error) : this.#notSaved(id, String(error))),
+    });
+    return link;
+  }
+
+  /** Links a subdocument to its own group, and returns how to stop. */
+  #store(doc: Doc): () => void {
+    try {
+      const link = this.#newLink(doc, subdocumentId(this.#id, doc.guid));
+      return () => {
+        link.stop();
+        this.#tellDocument(doc, link);
+      };
+    } catch (error) {
+      this.#notSaved(this.#id, `the subdocument ${doc.guid} cannot be stored: ${String(error)}`);
+      return () => {};
+    }
+  }
+
+  #end(error: unknown): void {
+    const name = error === undefined ? "replaced" : "error";
+    if (error === undefined) pastOf(this.doc, this.#id).isReplaced = true;
+    const reason = error === undefined ? "its content was replaced; continue with a new Y.Doc" : String(error);
+    if (!this.#listeners.get(name)?.size) this.#notSaved(this.#id, reason);
+    this.disconnect();
+    this.#emit(name, error);
+  }
+
+  #notSaved(id: GroupId, reason: string): void {
+    internalsOf(this.#node).notice("EDITS_NOT_SAVED", `${formatGroupId(id)}: edits are not saved: ${reason}`, id);
+  }
+
+  #join(replica: YjsReplica | undefined): void {
+    if (replica === this.#joined) return;
+    this.#joined = replica;
+    this.#guard(() => Awareness.join(this.awareness, replica));
+  }
+
+  /** Reads each value just before it is reported, because a listener may disconnect. */
+  #report(): void {
+    const told = this.#told;
+    this.#join(this.#link?.replica);
+    if (told.mode !== this.mode) this.#emit("mode", (told.mode = this.mode));
+    if (told.status !== this.status) this.#emit("status", { status: (told.status = this.status) });
+    this.#tellDocument(this.doc, this.#link);
+    if (told.synced === this.synced) return;
+    told.synced = this.synced;
+    for (const name of ["synced", "sync"] as const) this.#emit(name, told.synced);
+  }
+
+  /** Yjs derives `whenLoaded` and `whenSynced` from these events. */
+  #tellDocument(doc: Doc, link: DocumentLink | undefined): void {
+    const isSynced = link?.isSynced === true;
+    this.#guard(() => {
+      if (!doc.isLoaded && link?.replica !== undefined && link.mode !== "loading") doc.emit("load", [doc]);
+      if (doc.isSynced !== isSynced) doc.emit("sync", [isSynced, doc]);
+    });
+  }
+
+  #emit(name: keyof ProviderEvents, value: unknown): void {
+    for (const listener of this.#listeners.get(name) ?? []) this.#guard(() => listener(value as never));
+  }
+
+  #guard(fn: () => void): void {
+    try {
+      fn();
+    } catch (error) {
+      this.#listenerFailed(error);
+    }
+  }
+
+  #listenerFailed(error: unknown): void {
+    const message = `a listener of ${formatGroupId(this.#id)} threw: ${String(error)}`;
+    internalsOf(this.#node).notice("SUBSCRIBER_FAILED", message, this.#id);
+  }
+}

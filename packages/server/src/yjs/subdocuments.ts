@@ -1,0 +1,59 @@
+// Finds the subdocuments of a document that are in use, at any depth.
+import * as Y from "yjs";
+import { isEmpty } from "./updates.ts";
+
+interface SubdocumentChange {
+  readonly added: ReadonlySet<Y.Doc>;
+  readonly loaded: ReadonlySet<Y.Doc>;
+  readonly removed: ReadonlySet<Y.Doc>;
+}
+
+/** The first instance of each subdocument of a root. */
+const firstInstances = new WeakMap<Y.Doc, Map<string, WeakRef<Y.Doc>>>();
+
+/**
+ * Calls `use` with each subdocument once it is loaded or written to, and calls its result when it is removed or destroyed.
+ * Returns a function that stops everything.
+ */
+export function followSubdocuments(root: Y.Doc, use: (doc: Y.Doc) => () => void, parent: Y.Doc = root): () => void {
+  const known = new Map<Y.Doc, { readonly start: () => void; stops?: (() => void)[] }>();
+  const add = (doc: Y.Doc): void => {
+    if (known.has(doc)) return;
+    keepClientIdUnique(root, doc);
+    const start = (): void => {
+      doc.off("update", start);
+      entry.stops ??= [use(doc), followSubdocuments(root, use, doc)];
+    };
+    const entry: { readonly start: () => void; stops?: (() => void)[] } = { start };
+    known.set(doc, entry);
+    if (doc.shouldLoad || !isEmpty(doc)) start();
+    else doc.on("update", start);
+  };
+  const remove = (doc: Y.Doc): void => {
+    const entry = known.get(doc);
+    if (entry === undefined) return;
+    known.delete(doc);
+    doc.off("update", entry.start);
+    for (const stop of entry.stops ?? []) stop();
+  };
+  const onChange = ({ added, loaded, removed }: SubdocumentChange): void => {
+    for (const doc of removed) remove(doc);
+    for (const doc of added) add(doc);
+    for (const doc of loaded) known.get(doc)?.start();
+  };
+  parent.on("subdocs", onChange);
+  for (const doc of parent.subdocs) add(doc);
+  return () => {
+    parent.off("subdocs", onChange);
+    for (const doc of known.keys()) remove(doc);
+  };
+}
+
+/** Yjs gives every instance its parent's client id. A second one that is edited before it has loaded would reuse the first one's clocks. */
+function keepClientIdUnique(root: Y.Doc, doc: Y.Doc): void {
+  const instances = firstInstances.get(root) ?? new Map<string, WeakRef<Y.Doc>>();
+  firstInstances.set(root, instances);
+  const first = instances.get(doc.guid);
+  if (first === undefined) instances.set(doc.guid, new WeakRef(doc));
+  else if (first.deref() !== doc && isEmpty(doc)) doc.clientID = new Y.Doc().clientID;
+}
