@@ -30,12 +30,12 @@ function documentModule(name: string): Plugin {
 }
 
 /** Bundles a page's program with the built packages, as an application's bundler would. */
-export async function bundlePage(entry: string = "page.ts"): Promise<string> {
+export async function bundlePage(entry: string = "page.ts", plugins: readonly Plugin[] = []): Promise<string> {
   const result = await build({
     configFile: false,
     logLevel: "warn",
     root: import.meta.dirname,
-    plugins: [browserOnly, documentModule("browser"), documentModule("react")],
+    plugins: [browserOnly, documentModule("browser"), documentModule("react"), ...plugins],
     build: {
       write: false,
       minify: false,

@@ -16,6 +16,7 @@ export const PROGRAM_PAGES: readonly string[] = [
   "reference/files.md",
   "guides/maps.md",
   "guides/documents.md",
+  "guides/editors.md",
   "guides/storage.md",
   "reference/nodes.md",
   "guides/undo.md",

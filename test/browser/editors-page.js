@@ -1,0 +1,34 @@
+// Shows one recipe of docs/guides/editors.md. The recipe, the user and the server are in the fragment of the URL.
+import { createClient, saveState } from "coppice";
+import { levelStorage } from "coppice/level";
+import { sharedTabs } from "coppice/tabs";
+import { webSocketTransport } from "coppice/websocket";
+import { yjsDoc } from "coppice/yjs";
+import { StrictMode, createElement } from "react";
+import { createRoot } from "react-dom/client";
+
+const { editor, name, server } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
+const notices = [];
+const node = await createClient({
+  types: [editor === "automerge" ? (await import("coppice/automerge")).automergeDoc() : yjsDoc()],
+  storage: levelStorage("editors"),
+  tabs: sharedTabs({ transport: () => webSocketTransport([server]) }),
+  credential: name,
+  onNotice: ({ code }) => notices.push(code),
+});
+Object.assign(globalThis, { node, notices, saveState: saveState(node) });
+
+const id = ["notes", editor];
+const main = document.body.appendChild(document.createElement("main"));
+const props = { node, id, user: { name, color: "#0e7490" } };
+const show = (component, more) =>
+  createRoot(main).render(createElement(StrictMode, null, createElement(component, { ...props, ...more })));
+const RECIPES = {
+  tiptap: () => import("recipe:tiptap.js"),
+  blocknote: () => import("recipe:blocknote.js"),
+  codemirror: () => import("recipe:codemirror.js"),
+  quill: () => import("recipe:quill.js"),
+};
+if (editor === "automerge") await (await import("recipe:automerge.js")).open(main, node, id);
+else if (editor === "lexical") show((await import("recipe:lexical.jsx")).Document);
+else show((await import("recipe:document.jsx")).Document, { recipe: await RECIPES[editor]() });
