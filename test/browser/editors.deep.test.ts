@@ -179,7 +179,7 @@ describe.skipIf(executable === undefined)(title, { timeout: 600_000 }, () => {
     await pasteLarge(editor, tab, ann);
   });
 
-  /** A photo of 20 MB as Base64, or 7 MB of text, and then a keystroke. */
+  /** A photo of 20 MB as Base64, or 7 MB of text, which arrives, is undone, and is followed by a keystroke. */
   async function pasteLarge(editor: string, writer: Page, reader: Page): Promise<void> {
     const length = editor === "tiptap" ? 20e6 : 7e6;
     // Chromium takes long to lay out so much text.
@@ -194,6 +194,9 @@ describe.skipIf(executable === undefined)(title, { timeout: 600_000 }, () => {
     using stored = await server.open(["notes", editor], yjsDoc());
     const content = (): string => JSON.stringify(stored.value());
     await expect.poll(() => content().length).toBeGreaterThan(length);
+    await expect
+      .poll(() => reader.evaluate(`document.querySelector("main").innerHTML.includes("A".repeat(100))`))
+      .toBe(true);
     await saving(writer).toBe("saved on the server");
     await writer.keyboard.press("Control+z");
     await expect.poll(() => content().length).toBeLessThan(1000);

@@ -78,7 +78,7 @@ export class DocumentLink {
 
   /** Idempotent. Edits that were made while the group was loading are still stored. */
   stop(): void {
-    if (this.mode === "closed") return;
+    if (!this.#isRunning) return;
     const { doc, past } = this.#environment;
     const isPending = this.mode === "loading" && this.#mirror === undefined && past.provisional === undefined;
     if (isPending && !isEmpty(doc)) this.#last = Y.encodeStateAsUpdate(doc);
@@ -92,8 +92,12 @@ export class DocumentLink {
     this.#opened?.close();
   }
 
+  get #isRunning(): boolean {
+    return this.mode !== "closed";
+  }
+
   #end(error: unknown): void {
-    if (this.mode === "closed") return;
+    if (!this.#isRunning) return;
     this.#life.abort();
     this.#environment.ended(error);
     this.stop();
@@ -101,15 +105,16 @@ export class DocumentLink {
 
   async #open(): Promise<void> {
     const { node } = this.#environment;
+    const closed = (): void => this.#end(new ReplicationError("CLOSED", "the node is closed"));
+    if (this.#isRunning) this.#stops.push(internalsOf(node).onClose(closed));
     const replica = await this.#whenPermitted();
-    if (this.mode === "closed") return this.#storeLast(replica);
+    if (!this.#isRunning) return this.#storeLast(replica);
     this.#opened = replica;
     const [review, compare] = [(): void => this.#review(), (): void => this.#compare(replica)];
     replica.subscribe(review);
     replica.onDelete(review);
     replica.onAccess(review);
-    const closed = (): void => this.#end(new ReplicationError("CLOSED", "the node is closed"));
-    this.#stops.push(node.onLogin(compare), internalsOf(node).onClose(closed));
+    this.#stops.push(node.onLogin(compare));
     compare();
   }
 
@@ -121,7 +126,7 @@ export class DocumentLink {
       try {
         return (await node.open(id, type, { signal })) as YjsReplica;
       } catch (error) {
-        if (!hasCode(error, "FORBIDDEN") || this.mode === "closed") throw error;
+        if (!hasCode(error, "FORBIDDEN") || !this.#isRunning) throw error;
       }
       this.mode = "none";
       this.#environment.changed();
@@ -174,7 +179,7 @@ export class DocumentLink {
   /** Acts on the current state of the replica. */
   #review(): void {
     const replica = this.#opened;
-    if (replica === undefined || this.mode === "closed") return;
+    if (replica === undefined || !this.#isRunning) return;
     if (this.mode === "none" && replica.access !== "none") {
       this.mode = "loading";
       this.#hasLostAccess = true;
@@ -182,7 +187,7 @@ export class DocumentLink {
     }
     try {
       const mirror = replica.access === "none" ? undefined : this.#bind(replica);
-      if (this.#life.signal.aborted) return;
+      if (!this.#isRunning) return;
       this.replica = mirror && replica;
       this.mode =
         mirror === undefined ? (replica.access === "none" ? "none" : "loading") : this.#modeOf(replica, mirror);
@@ -269,7 +274,7 @@ export class DocumentLink {
     const mirror = this.#mirror;
     if (this.#forwards) return mirror?.push(update);
     this.#isAhead = true;
-    if (this.mode === "loading" || this.mode === "closed" || this.mode === this.#warnedIn) return;
+    if (this.mode === "loading" || !this.#isRunning || this.mode === this.#warnedIn) return;
     this.#warnedIn = this.mode;
     const { node, id, version } = this.#environment;
     const reason = this.mode === "outdated" ? tooOld(mirror?.required ?? 0, version) : "the user has no access";
