@@ -34,8 +34,10 @@ export interface DocumentLinkEnvironment extends MirrorEnvironment {
   readonly initialContent: ((doc: Y.Doc) => void) | undefined;
   /** `mode`, `isSynced` or `replica` may have changed. */
   changed(): void;
-  /** The link has stopped by itself: with an error, or because the document must be replaced. */
-  ended(error: unknown): void;
+  /** The link stops, because the document has content that the group has dropped. */
+  replaced(): void;
+  /** The link stops, because the group cannot be used. */
+  failed(error: unknown): void;
 }
 
 const RETRY_FIRST_MS = 500;
@@ -99,7 +101,7 @@ export class DocumentLink {
   #end(error: unknown): void {
     if (!this.#isRunning) return;
     this.#life.abort();
-    this.#environment.ended(error);
+    this.#environment.failed(error);
     this.stop();
   }
 
@@ -260,7 +262,8 @@ export class DocumentLink {
 
   #replace(): void {
     this.#environment.past.isReplaced = true;
-    this.#end(undefined);
+    this.#environment.replaced();
+    this.stop();
   }
 
   #edited(update: Uint8Array): void {

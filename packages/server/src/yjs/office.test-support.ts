@@ -14,7 +14,7 @@ import {
 } from "../index.ts";
 import { YjsProvider, type YjsProviderOptions, yjsDoc } from "./index.ts";
 
-export const NOTE: GroupId = ["notes", "a"];
+export const NOTE: readonly string[] = ["notes", "a"];
 const type: ReturnType<typeof yjsDoc<{ body: "text" }>> = yjsDoc({ body: "text" });
 
 export interface Editor {
@@ -32,6 +32,7 @@ export class Office implements AsyncDisposable {
   declare server: Node;
   readonly #network = createMemoryNetwork();
   readonly #devices = new Map<string, BaseNode>();
+  readonly #logins = new Map<string, string>();
 
   static async start(): Promise<Office> {
     const office = new Office();
@@ -54,7 +55,7 @@ export class Office implements AsyncDisposable {
       types: [type],
       storage: memoryStorage(),
       transport: this.#network.transport(user),
-      credential: user,
+      credential: () => this.#logins.get(user) ?? user,
       onNotice: ({ code, message }) => this.notices.push(`${user} ${code}: ${message}`),
     });
     this.#devices.set(user, node);
@@ -68,6 +69,11 @@ export class Office implements AsyncDisposable {
 
   async unplug(user: string): Promise<void> {
     await this.#devices.get(user)?.disconnect(this.server.id);
+  }
+
+  async signIn(owner: string, user: string): Promise<void> {
+    this.#logins.set(owner, user);
+    (await this.device(owner)).renewCredential();
   }
 
   grant(user: string, level: Level): void {

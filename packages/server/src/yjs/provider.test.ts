@@ -140,8 +140,21 @@ describe("a provider", () => {
     expect(await office.stored()).toBe("new");
   });
 
+  it("does not send one user's held edits under the next user's login", async () => {
+    await using office = await Office.start();
+    office.levels.set("ann", "read");
+    const ann = await office.edit("ann");
+    await modeOf(ann).toBe("read");
+    ann.text.insert(0, "by Ann");
+    await Promise.all([next(ann.provider, "replaced"), office.signIn("ann", "bob")]);
+    const bob = await office.edit("ann");
+    await modeOf(bob).toBe("write");
+    bob.text.insert(0, "by Bob");
+    await expect.poll(() => office.stored()).toBe("by Bob");
+  });
+
   it("works alone on a member, with an encrypted type, and reports errors and bad arguments", async () => {
-    const onNotice = vi.fn();
+    const onNotice = vi.fn<(notice: unknown) => void>();
     await using node = await createNode({ onNotice });
     const type = sealed(yjsDoc({ body: "text" }), [createKey()]);
     const providers = [0, 1].map(() => new YjsProvider(node, NOTE, new Y.Doc(), { type, ...title("Hi") }));
@@ -276,7 +289,7 @@ describe("subdocuments", () => {
   });
 
   it("raise a notice where they cannot be stored: below a string id, and without a provider", async () => {
-    const onNotice = vi.fn();
+    const onNotice = vi.fn<(notice: unknown) => void>();
     await using node = await createNode({ onNotice });
     addPage(new YjsProvider(node, "wiki", new Y.Doc()).doc, "text");
     const replica = await node.open(NOTE, yjsDoc());

@@ -198,7 +198,11 @@ export class YjsProvider implements Disposable {
       origin: this,
       listenerFailed: (error) => this.#listenerFailed(error),
       changed: () => (isRoot ? this.#report() : this.#tellDocument(doc, link)),
-      ended: (error) => (isRoot || error === undefined ? this.#end(error) : this.#notSaved(id, String(error))),
+      replaced: () => {
+        pastOf(this.doc, this.#id).isReplaced = true;
+        this.#end("replaced", "its content was replaced; continue with a new Y.Doc");
+      },
+      failed: (error) => (isRoot ? this.#end("error", String(error), error) : this.#notSaved(id, String(error))),
     });
     return link;
   }
@@ -217,10 +221,7 @@ export class YjsProvider implements Disposable {
     }
   }
 
-  #end(error: unknown): void {
-    const name = error === undefined ? "replaced" : "error";
-    if (error === undefined) pastOf(this.doc, this.#id).isReplaced = true;
-    const reason = error === undefined ? "its content was replaced; continue with a new Y.Doc" : String(error);
+  #end(name: "replaced" | "error", reason: string, error?: unknown): void {
     if (!this.#listeners.get(name)?.size) this.#notSaved(this.#id, reason);
     this.disconnect();
     this.#emit(name, error);
