@@ -1,17 +1,17 @@
-import { ReplicationError, type User } from "@coppice/replication";
+import { type Replica, ReplicationError, type User } from "@coppice/replication";
+import { stateOf } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import type { ConcurrencyLimit } from "../server/concurrency-limit.ts";
 
 /**
  * Tells whether the group of a replica has been deleted since, on whatever node. One that was created anew is another: it
- * has another view.
+ * has another state. Views cannot tell, because a handle with another type object gets a new one.
  */
-export function followEnd<View>(replica: { read<R>(fn: (view: View) => R): R }): () => boolean {
-  const current = (): View => replica.read((view) => view);
-  const known = current();
+export function followEnd(replica: Replica<unknown, unknown>): () => boolean {
+  const known = stateOf(replica);
   return () => {
     try {
-      return current() !== known;
+      return stateOf(replica) !== known;
     } catch (error) {
       if (!(error instanceof ReplicationError)) throw error;
       return true;

@@ -347,6 +347,7 @@ test("repeating the cursors of others does not count against an editor's rate", 
   const others = Array.from({ length: 3 }, () => edit(served, "n"));
   const viewer = edit(served, "n");
   for (const { provider } of [viewer, ...others]) await expect.poll(() => provider.synced).toBe(true);
+  // With a type object of its own, which must not end the room.
   using page = await served.node.open("n", yjsDoc());
   // The room hears of an editor on its own node through presence, and at once only of a new one.
   for (let count = 0; count < 300; count++) awareness(page).destroy();
