@@ -5,6 +5,7 @@ import type { DocumentWatcher, Transaction } from "../type.ts";
 import { keepAsSent } from "./yjs-content.ts";
 import { refuseForeignRoots, refuseForeignTransaction } from "./yjs-copies.ts";
 import { ReplicatedCopy } from "./yjs-replicated-copy.ts";
+import { warnOfSubdocuments } from "./yjs-subdocuments.ts";
 import {
   encodeYjsState,
   findGap,
@@ -90,8 +91,10 @@ export class YjsState {
       // Yjs is idle only here, so subscribers may write.
       if (this.#hasEdits && this.#applying === undefined) this.watcher?.edited();
     };
+    const onSubdocuments = warnOfSubdocuments((message) => this.watcher?.notice?.("EDITS_NOT_SAVED", message));
     const attach = (): void => {
       listen();
+      doc.on("subdocs", onSubdocuments);
       doc.on("beforeTransaction", (change) => this.#beforeChange(change));
       doc.on("afterTransactionCleanup", beforeUpdate);
       doc.on("afterAllTransactions", afterAll);
