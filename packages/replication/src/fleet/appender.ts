@@ -27,6 +27,10 @@ export interface Backlog {
   readonly receipts: Map<string, StoredReceipt[]>;
   /** The positions of the parts that were accepted. */
   readonly heads: Map<string, number>;
+  /** The parts with which a group was last sent, and which the journal accepts only together. */
+  readonly sent: Map<string, readonly Part[]>;
+  /** The groups that were given up. They are read first, because an attempt whose reply was lost may have stored them. */
+  readonly failed: Map<string, { readonly cause: Error; readonly heldUpMs: number }>;
 }
 
 export class Appender {
@@ -60,7 +64,10 @@ export class Appender {
     for (;;) {
       for (const part of parts.values()) if (this.#rollback.hasLostClient(part)) this.#follower.doubt(part.followed);
       const [era, accepted] = [eras.count, heads.size];
-      if (this.#follower.suspects.size > 0) await this.#rollback.settle(parts);
+      if (this.#follower.suspects.size > 0) {
+        await this.#rollback.settle(parts);
+        this.#rollback.acceptSent(backlog.sent);
+      } else if (backlog.failed.size > 0) this.#discardFailed(backlog);
       else if (parts.size + receipts.size > 0) {
         await splitting(this.#nextUnits(backlog), work);
         if (heads.size > accepted) confirmedIn = era;
@@ -73,9 +80,19 @@ export class Appender {
     }
   }
 
+  #discardFailed({ parts, receipts, failed }: Backlog): void {
+    for (const [key, { cause, heldUpMs }] of failed) {
+      const followed = this.#follower.follow(key);
+      receipts.delete(key);
+      // The read may have failed too.
+      if (followed.discarded === undefined) this.#rollback.discard(followed, parts, cause, heldUpMs);
+    }
+    failed.clear();
+  }
+
   #workOn(backlog: Backlog): Splittable<string[]> {
     const { journal, health } = this.#environment;
-    const { parts, receipts } = backlog;
+    const { parts, failed } = backlog;
     const startedAt = performance.now();
     const isAfterFailure = startedAt - this.#gaveUpAt < PATIENCE_MS;
     let [probes, failedAt] = [0, Number.POSITIVE_INFINITY];
@@ -102,8 +119,10 @@ export class Appender {
         this.#gaveUpAt = performance.now();
         // Locked groups have shared one wait, which each of them could cause again.
         const heldUpMs = Math.max(tookMs, Math.min(PATIENCE_MS, this.#gaveUpAt - startedAt));
-        for (const key of keys) receipts.delete(key);
-        for (const key of keys) this.#rollback.discard(this.#follower.follow(key), parts, cause, heldUpMs);
+        for (const key of keys) {
+          failed.set(key, { cause, heldUpMs });
+          this.#follower.doubt(this.#follower.follow(key));
+        }
       },
     };
   }
@@ -132,17 +151,21 @@ export class Appender {
     const known = new Map(parts.map(({ key, followed }) => [key, followed.head]));
     for (const part of parts) part.sentIn ??= eras.count;
     const isContended = parts.some(({ followed }) => performance.now() - followed.sharedAt < CONTENDED_MS);
+    const tied = steps.flatMap((step) => noteSent(step.parts, backlog));
+    const required = tied.map(({ key }) => key);
     counts.appends++;
     let heads: ReadonlyMap<string, number>;
     try {
       heads = await this.#claims.during(receipts, known, (own) =>
-        journal.append({ parts, claims: [...own, ...inLockOrder(clients)], lockMs, isContended }),
+        journal.append({ parts, required, claims: [...own, ...inLockOrder(clients)], lockMs, isContended }),
       );
     } catch (error) {
       if (!isLocked(error)) throw error;
       await Promise.all([this.#clients.check(clients), this.#claims.check(new Set(units.flat()))]);
       if (this.#follower.suspects.size > 0 || clients.some(({ isLost }) => isLost)) return;
-      throw new Error("a claim was missing, and is taken again", { cause: error });
+      if (tied.length === 0) throw new Error("a claim was missing, and is taken again", { cause: error });
+      for (const { followed } of tied) this.#follower.doubt(followed);
+      return;
     }
     if ([...heads].some(([key, head]) => head <= (known.get(key) ?? 0))) throw endEra(this.#environment);
     health.progress("commits");
@@ -175,4 +198,12 @@ export class Appender {
     followed.failures = 0;
     if (followed.read < head) this.#follower.markStale(followed);
   }
+}
+
+/** Returns the parts without which the others of a unit must not be stored. A repeated deletion is refused, and does no harm. */
+function noteSent(unit: readonly Part[], { sent }: Backlog): readonly Part[] {
+  const tied = unit.length > 1 ? unit.filter(({ runs, isTooLate }) => runs.length > 0 && isTooLate !== true) : [];
+  for (const { key } of unit) sent.delete(key);
+  for (const { key } of tied) sent.set(key, tied);
+  return tied;
 }

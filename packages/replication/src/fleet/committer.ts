@@ -128,7 +128,13 @@ export class Committer {
 
   #backlogOf(commit: GroupCommit): Backlog {
     const { pipeline } = this.#environment.core;
-    const backlog: Backlog = { parts: this.#partsOf(commit), receipts: new Map(), heads: new Map() };
+    const backlog: Backlog = {
+      parts: this.#partsOf(commit),
+      receipts: new Map(),
+      heads: new Map(),
+      sent: new Map(),
+      failed: new Map(),
+    };
     for (const { name, body } of commit.receipts ?? []) {
       const held = this.#claims.takeReceipt(name, body);
       const [engine, { event }] = [backlog.parts.get(held.key)?.engine, decodeReceipt(body)];

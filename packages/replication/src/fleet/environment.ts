@@ -27,6 +27,8 @@ export interface FleetEnvironment {
   readonly ended: AbortSignal;
   /** Begins a round soon. */
   wake(): void;
+  /** Disconnects all users. */
+  interrupt(): void;
   /** Ends this server. */
   lose(cause: unknown): void;
   /** The wall clock, in Unix milliseconds. */

@@ -1,7 +1,7 @@
 // Puts the parts of a fleet's server together.
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
-import { type SharedJournal, allKept } from "@coppice/storage/fleet";
+import { CredentialRecords, type SharedJournal } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
 import type { ShareRows } from "../access/shares.ts";
 import type { Group } from "../core/directory/group.ts";
@@ -86,6 +86,7 @@ export class FleetServer implements Fleet {
       limits: options.limits,
       counts: this.#counts,
       ended: this.#ended.signal,
+      interrupt: () => this.#interrupt(),
       lose: (cause) => this.#lose(cause),
       now: options.now,
       notice: (...what) => driver.notice(...what),
@@ -260,8 +261,9 @@ export class FleetServer implements Fleet {
   /** One kept record for each sharing link. */
   get shareRows(): ShareRows {
     const { journal } = this;
+    const records = new CredentialRecords(journal, SHARE);
     return {
-      list: async () => (await allKept(journal, SHARE)).map(({ body }) => body),
+      list: async () => (await records.list()).map(({ body }) => body),
       add: async (name, body, lifetimeMs) => {
         await journal.keep({ kind: SHARE, name, body }, { lifetimeMs, announce: true });
         await this.round();
@@ -280,6 +282,14 @@ export class FleetServer implements Fleet {
 
   get isStalled(): boolean {
     return this.#health.stall !== undefined;
+  }
+
+  require(id: GroupId): () => void {
+    const followed = this.follower.follow(encodeGroupId(id));
+    followed.isRequired = true;
+    return () => {
+      if (followed.failure !== undefined) throw followed.failure.error;
+    };
   }
 
   onInterrupted(fn: () => void): () => void {

@@ -152,6 +152,7 @@ export class Follower {
     const error = new ReplicationError("STORAGE_FAILED", message, { cause });
     const pauseMs = Math.max(backoffMs(followed.failures++, RETRY_MS, RETRY_MS_MAX), PAUSE_FACTOR * tookMs);
     if (followed.failure === undefined) this.#environment.notice("STORAGE_FAILED", message, { group });
+    if (followed.failure === undefined && followed.isRequired) queueMicrotask(() => this.#environment.interrupt());
     followed.failure = { error, retryAt: performance.now() + pauseMs };
     this.failed.add(followed);
     this.#stale.add(followed);

@@ -4,6 +4,7 @@ import { type StoredGroup, decodeGroupKey, formatGroupId } from "@coppice/storag
 import { type ListedRow, type SharedGroup, decodeSharedMeta } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
 import { type Group, emptyMeta } from "../core/directory/group.ts";
+import type { Run } from "../core/events/run.ts";
 import type { Issued } from "../core/group/incarnation.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -33,6 +34,8 @@ export class Intake {
   /** States that must be stored before the current commit counts. */
   readonly superseded: Set<Superseded> = new Set();
   readonly #refused = new WeakMap<GroupEngine, Refusal>();
+  /** Called when another server has ended a state whose events beyond `stored` were not known to be in the journal. */
+  onTooLate: ((engine: GroupEngine, stored: VersionVector) => void) | undefined;
 
   constructor(environment: FleetEnvironment) {
     this.#environment = environment;
@@ -59,6 +62,12 @@ export class Intake {
   /** Some events of a state will not reach the journal. The first cause stays. */
   refuse(engine: GroupEngine, refusal: Refusal): void {
     if (!this.#refused.has(engine)) this.#refused.set(engine, refusal);
+  }
+
+  /** These runs of a refused state did reach the journal. */
+  accept(engine: GroupEngine, runs: readonly Run[]): void {
+    const stored = this.#refused.get(engine)?.stored;
+    for (const { actor, lastSeq } of runs) stored?.set(actor, Math.max(lastSeq, stored.get(actor)));
   }
 
   /** Stores a state as superseded, before the current commit counts. */
@@ -202,6 +211,7 @@ export class Intake {
     this.refuse(engine, { stored: stored.clone(), error });
     core.pipeline.withdraw(group);
     this.keep(engine, `had writes in epoch ${engine.epoch} that came too late for the journal`);
+    this.onTooLate?.(engine, stored);
   }
 
   #load(followed: Followed, group: Group, decoded: Decoded, hasNews: boolean): void {

@@ -1,6 +1,6 @@
 // A group that the database cannot read or write does not affect the others, and a stalled server lets its users go.
 import { gCounter } from "@coppice/crdt";
-import { encodeGroupId } from "@coppice/storage";
+import { StorageError, encodeGroupId } from "@coppice/storage";
 import { StatementFailed } from "@coppice/storage/fleet";
 import { afterEach, expect, test, vi } from "vitest";
 import { NodeInternals } from "../member/node-internals.ts";
@@ -74,6 +74,50 @@ test.each(["append", "read"] as const)("only the writes of a group whose %s fail
   await incrementAll(counters);
   expect([counters[1]?.value(), await values(await lab.fleetServer("b"))]).toEqual([2, [3, 2, 3, 3]]);
 });
+
+test("a write whose reply was lost is acknowledged, although its group is locked afterwards", async () => {
+  await using lab = new FleetLab();
+  let isStored = false;
+  const a = await lab.fleetServer("a", {}, (journal) => ({
+    async append(append) {
+      if (append.parts === undefined) return await journal.append(append);
+      if (isStored) throw new StatementFailed("lock timeout");
+      await journal.append(append);
+      isStored = true;
+      throw new StorageError("IO", "the reply was lost");
+    },
+  }));
+  expect(await incrementAll([await a.open(["bad"], gCounter)])).toEqual(["counts"]);
+  expect(await values(await lab.fleetServer("b"))).toEqual([0, 1, 0, 0]);
+});
+
+test.each([
+  ["before", "created", 0],
+  ["before", "stored", 0],
+  ["after", "created", 1],
+  ["after", "stored", 1],
+] as const)(
+  "a transaction that is stalled %s its append counts as reported when a %s group of it is deleted",
+  async (when, state, count) => {
+    await using lab = new StallLab();
+    const { a, b } = await lab.servers();
+    const [gone, kept] = [await a.open(["gone"], gCounter), await a.open(["kept"], gCounter)];
+    await incrementAll([state === "stored" ? gone : await b.open(["gone"], gCounter)]);
+    const stalled = lab.stall(when);
+    const writes: Promise<string[]>[] = [];
+    writes.push(
+      outcomeOf(gone.mutate((each) => (each.increment(1), void writes.push(incrementAll([kept]))))).then((one) => [
+        one,
+      ]),
+    );
+    await stalled;
+    await b.delete(["gone"]);
+    lab.resume();
+    const outcomes = (await Promise.all(writes)).flat();
+    expect(outcomes.filter((outcome) => outcome === "counts")).toHaveLength(2 * count);
+    await lab.expectAll([kept, await b.open(["kept"], gCounter)], count);
+  },
+);
 
 test.each([1, 2, 8])("%i locked groups share one wait, in which no other group is locked", async (count) => {
   await using lab = new FleetLab();

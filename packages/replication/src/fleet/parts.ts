@@ -11,6 +11,8 @@ export interface Part extends SharedPart {
   readonly engine?: GroupEngine | undefined;
   /** The era of the first attempt to append it. */
   sentIn?: number;
+  /** Whether a read has shown that the journal will refuse it. */
+  isTooLate?: boolean;
 }
 
 /** `bytes` are the encoded runs, if the caller has them. */

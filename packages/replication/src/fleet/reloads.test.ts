@@ -92,6 +92,19 @@ test("a restore takes back writes, creations and deletions, also where the journ
   expect(await b.superseded()).toHaveLength(2);
 });
 
+test("a share link that another server has revoked stays revoked after a restore", async () => {
+  await using lab = new StallLab();
+  const [a, b] = [await lab.fleetServer("a"), await lab.fleetServer("b")];
+  const [revoked, kept] = [await a.share(STOCK, "read"), await a.share(STOCK, "read")];
+  await fleetOf(b).round();
+  const restore = lab.database.backUp();
+  await a.unshare(revoked.id);
+  await Promise.all([a.close(), fleetOf(b).round()]);
+  restore();
+  await fleetOf(b).round();
+  for (const node of [b, await lab.fleetServer("c")]) expect(node.shares().map(({ id }) => id)).toEqual([kept.id]);
+});
+
 test("a client sends what a restore has lost, also of a group that it has closed", async () => {
   await using lab = new StallLab();
   const { b } = await lab.servers();

@@ -47,6 +47,31 @@ export class Rollback {
     this.#environment = environment;
     this.#follower = follower;
     this.#clients = clients;
+    follower.intake.onTooLate = (engine, stored) => this.#endTransactions(engine, stored);
+  }
+
+  /** The transactions of events that came too late must not count in their other groups either. */
+  #endTransactions({ key, vector }: GroupEngine, stored: VersionVector): void {
+    if (!this.#environment.ties.has(key)) return;
+    for (const held of vector.aheadOf(stored).map((actor) => this.#clients.of(actor)))
+      if (held !== undefined) this.#clients.lose(held);
+    this.#rejectTied(key, stored);
+  }
+
+  #rejectTied(key: string, stored: VersionVector): void {
+    const follower = this.#follower;
+    for (const other of this.#environment.ties.brokenBy(key, stored)) follower.doubt(follower.follow(other), true);
+  }
+
+  /**
+   * Takes the parts with which each group was last sent. If the journal has an own run of one, it has accepted all of them,
+   * although a deletion may have left no trace of the others.
+   */
+  acceptSent(sent: ReadonlyMap<string, readonly Part[]>): void {
+    for (const unit of new Set(sent.values())) {
+      if (!unit.some((part) => sent.get(part.key) === unit && hasStoredOwn(part))) continue;
+      for (const { engine, runs } of unit) if (engine !== undefined) this.#follower.intake.accept(engine, runs);
+    }
   }
 
   /**
@@ -83,7 +108,7 @@ export class Rollback {
         if (whole?.damage !== undefined) return void (followed.needsOlder = true);
         const part = this.#settle(followed, whole, parts.get(followed.key));
         if (part === undefined) parts.delete(followed.key);
-        else parts.set(followed.key, part);
+        else parts.set(followed.key, { ...part, isTooLate: whole !== undefined && refuses(whole.row, part) });
         follower.trust(followed);
       },
     });
@@ -227,7 +252,7 @@ export class Rollback {
     if (!hasOwn) return;
     this.lastRejection = error;
     follower.intake.retireActors();
-    for (const key of this.#environment.ties.brokenBy(engine.key, stored)) follower.doubt(follower.follow(key), true);
+    this.#rejectTied(engine.key, stored);
   }
 
   /** A client has seen only committed events, so its run follows none that is left out. */
@@ -249,6 +274,15 @@ export class Rollback {
 
 function isOf(engine: GroupEngine, { epoch, type }: GroupRef): boolean {
   return engine.epoch === epoch && engine.typeName === type;
+}
+
+function refuses({ epoch, type }: GroupRef, part: Part): boolean {
+  return epoch > part.epoch || (epoch === part.epoch && type !== part.type);
+}
+
+function hasStoredOwn({ followed, epoch, engine, runs }: Part): boolean {
+  const stored = storedIn(followed, epoch);
+  return runs.some(({ actor, lastSeq }) => engine?.incarnation.isOwn(actor) === true && stored.covers(actor, lastSeq));
 }
 
 function storedIn(followed: Followed, epoch: number): VersionVector {

@@ -45,6 +45,10 @@ export class Ties {
       .filter(({ length }) => length > 0);
   }
 
+  has(key: string): boolean {
+    return this.#ties.some(({ keys }) => keys.includes(key));
+  }
+
   /** The groups with a part of an own transaction whose event in this group is not among those `kept`. */
   brokenBy(key: string, kept: VersionVector): string[] {
     return this.#ties.flatMap(({ keys, events }) => {

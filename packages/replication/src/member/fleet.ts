@@ -66,6 +66,11 @@ export interface Fleet {
   releaseReceipt(name: string): void;
   /** Calls `fn` when users must connect again: this server has stalled, or the database may have lost writes. Returns how to stop. */
   onInterrupted(fn: () => void): () => void;
+  /**
+   * Declares that permissions depend on a group, which the caller keeps open. When it becomes unavailable, users are disconnected.
+   * The returned function throws `STORAGE_FAILED` for as long as that lasts.
+   */
+  require(id: GroupId): () => void;
   /** The node begins to close. */
   closing(): void;
   stats(): FleetStats;

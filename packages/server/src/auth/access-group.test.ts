@@ -2,6 +2,8 @@ import { lwwMap } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
 import { webSocketClients } from "@coppice/replication/http";
 import { webSocketTransport } from "@coppice/replication/websocket";
+import { encodeGroupId } from "@coppice/storage";
+import { StatementFailed, memoryFleet } from "@coppice/storage/fleet";
 import { expect, onTestFinished, test } from "vitest";
 import { TOKEN, serve } from "../http/gateway.test-support.ts";
 import { AccessGroup } from "./access-group.ts";
@@ -48,4 +50,38 @@ test("rules in a group count on open links; only admins change it, and no user s
   await level().toBe("delete");
   await gateway.close();
   expect(node.clients()).toEqual([]);
+});
+
+test("a server of a fleet has no users while it cannot read the group", { tags: "deep" }, async () => {
+  const [database, clients] = [memoryFleet(), webSocketClients()];
+  const fleet = database.journal();
+  const read = fleet.read.bind(fleet);
+  let isDamaged = false;
+  fleet.read = async (reads) => {
+    if (isDamaged && reads.some(({ key }) => key === encodeGroupId(ID))) throw new StatementFailed("invalid page");
+    return await read(reads);
+  };
+  const other = await createNode({ types: [lwwMap()], fleet: database.journal() });
+  onTestFinished(() => other.close());
+  const rules = await other.open(ID, lwwMap());
+  await rules.mutate((map) => map.set("ann", { read: ["notes/"] }));
+  const { node, gateway, call } = await serve(
+    { clients },
+    { fleet, clients, onNotice() {}, access: { identify: (id, { signal }) => group.extend({ id }, signal) } },
+  );
+  const group: AccessGroup = await AccessGroup.open(node, ID, () => {});
+  const transport = webSocketTransport([`${gateway.url}/v1/link`]);
+  const page = await createNode({ types: [lwwMap()], transport, credential: "ann", onNotice() {} });
+  onTestFinished(() => page.close());
+  const note = await page.open(["notes", "n1"], lwwMap());
+  await expect.poll(() => note.access).toBe("read");
+
+  isDamaged = true;
+  await rules.mutate((map) => map.delete("ann"));
+  await expect.poll(() => page.login).not.toBe("accepted");
+  const status = async (): Promise<number> =>
+    (await call("GET", "/v1/groups/notes%2Fn1/value", { token: "ann" })).status;
+  expect(await status()).toBe(503);
+  isDamaged = false;
+  await expect.poll(status).toBe(403);
 });

@@ -6,7 +6,7 @@
  * | a token's id   | a row as in `tokens.json`                                                    |
  * | `revoked.HASH` | empty: the token with this SHA-256 is revoked, even where a server was given it |
  */
-import { type SharedJournal, allKept } from "@coppice/storage/fleet";
+import { CredentialRecords, type KeptRecord, type SharedJournal, allKept } from "@coppice/storage/fleet";
 import type { Grant, TokenInfo } from "./grant.ts";
 import { type StoredToken, parseToken, tokenRow } from "./token-files.ts";
 import { type NewToken, type TokenRequest, TokenStore, type Tokens } from "./token-store.ts";
@@ -21,10 +21,16 @@ export async function keepToken(journal: SharedJournal, token: StoredToken): Pro
 }
 
 /** The tokens in force, and the hashes of revoked ones in hexadecimal. */
-export async function readSharedTokens(
-  journal: SharedJournal,
-): Promise<{ readonly tokens: readonly StoredToken[]; readonly revoked: ReadonlySet<string> }> {
-  const records = await allKept(journal, TOKEN_KIND);
+interface TokenRecords {
+  readonly tokens: readonly StoredToken[];
+  readonly revoked: ReadonlySet<string>;
+}
+
+export async function readSharedTokens(journal: SharedJournal): Promise<TokenRecords> {
+  return parseRecords(await allKept(journal, TOKEN_KIND));
+}
+
+function parseRecords(records: readonly KeptRecord[]): TokenRecords {
   const revoked = new Set(records.flatMap(({ name }) => (name.startsWith(REVOKED) ? name.slice(REVOKED.length) : [])));
   const rows = records.filter(({ name }) => !name.startsWith(REVOKED));
   const tokens = rows.map(({ body }) => parseToken(JSON.parse(new TextDecoder().decode(body))));
@@ -35,19 +41,25 @@ export class SharedTokens implements Tokens {
   readonly #journal: SharedJournal;
   readonly #given: TokenStore;
   readonly #copy = TokenStore.of(new Map());
+  readonly #records: CredentialRecords;
+  #revoked: ReadonlySet<string> = new Set();
   #loading: Promise<void> = Promise.resolve();
 
   /** @param given those that only this server was given, such as that of `COPPICE_TOKEN` */
   constructor(journal: SharedJournal, given: TokenStore) {
     this.#journal = journal;
     this.#given = given;
+    this.#records = new CredentialRecords(journal, TOKEN_KIND, (name) => !name.startsWith(REVOKED));
   }
 
   /** Brings the copy up to date. One at a time, so that an older answer cannot bring a revoked token back. */
   load(): Promise<void> {
     const load = async (): Promise<void> => {
-      const { tokens, revoked } = await readSharedTokens(this.#journal);
-      this.#copy.replace(tokens);
+      const { tokens, revoked: listed } = parseRecords(await this.#records.list());
+      // Nothing removes such a record, so the database has lost it.
+      for (const hash of this.#revoked) if (!listed.has(hash)) await this.#keepRevoked(hash);
+      const revoked = (this.#revoked = new Set([...this.#revoked, ...listed]));
+      this.#copy.replace(tokens.filter(({ hash }) => !revoked.has(hash.toString("hex"))));
       this.#given.replace(this.#given.stored().filter(({ hash }) => !revoked.has(hash.toString("hex"))));
     };
     return (this.#loading = this.#loading.then(load, load));
@@ -83,12 +95,13 @@ export class SharedTokens implements Tokens {
 
   async revoke(id: string): Promise<boolean> {
     const given = this.#given.stored().find((token) => token.id === id);
-    if (given !== undefined) {
-      const name = REVOKED + given.hash.toString("hex");
-      await this.#journal.keep({ kind: TOKEN_KIND, name, body: new Uint8Array() }, { announce: true });
-    }
+    if (given !== undefined) await this.#keepRevoked(given.hash.toString("hex"));
     const wasShared = /^[\w-]+$/.test(id) && (await this.#journal.removeKept(TOKEN_KIND, id, { announce: true }));
     await this.load();
     return wasShared || given !== undefined;
+  }
+
+  async #keepRevoked(hash: string): Promise<void> {
+    await this.#journal.keep({ kind: TOKEN_KIND, name: REVOKED + hash, body: new Uint8Array() }, { announce: true });
   }
 }

@@ -9,3 +9,4 @@ export { Interest } from "./interest.ts";
 export { checkFleet } from "./check-fleet.ts";
 export { fleetGroups } from "./fleet-groups.ts";
 export { allKept, countSharedGroups } from "./pages.ts";
+export { CredentialRecords } from "./credential-records.ts";

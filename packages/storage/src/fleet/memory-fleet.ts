@@ -127,14 +127,21 @@ class Contents {
   }
 
   /** Returns the new head; undefined if the part is refused. */
-  add({ key, type, epoch, entry, snapshot }: SharedPart): number | undefined {
+  refuses({ key, type, epoch, snapshot }: SharedPart): boolean {
+    const group = this.groups.get(key);
+    if (group === undefined || epoch > group.epoch) return false;
+    return epoch < group.epoch || type !== group.type || epoch % 2 === 0 || snapshot !== undefined;
+  }
+
+  add(part: SharedPart): number | undefined {
+    if (this.refuses(part)) return undefined;
+    const { key, type, epoch, entry, snapshot } = part;
     let group = this.groups.get(key);
     if (group === undefined || epoch > group.epoch) {
       const head = (group?.head ?? 0) + (snapshot === undefined ? 0 : 1);
       group = { key, type, epoch, head, base: head, cut: head, entries: new Map(), newest: snapshot };
       this.groups.set(key, group);
-    } else if (epoch < group.epoch || type !== group.type || epoch % 2 === 0 || snapshot !== undefined)
-      return undefined;
+    }
     group.head++;
     if (entry !== undefined) group.entries.set(group.head, entry.slice());
     return group.head;
@@ -174,8 +181,11 @@ class MemoryJournal implements SharedJournal {
     this.#era = undefined;
   }
 
-  async append({ parts = [], notes = [], claims = [], records }: SharedAppend): Promise<ReadonlyMap<string, number>> {
+  async append(append: SharedAppend): Promise<ReadonlyMap<string, number>> {
+    const { parts = [], required = [], notes = [], claims = [], records } = append;
     const contents = this.#checked;
+    if (parts.some((part) => contents.refuses(part) && required.includes(part.key)))
+      throw new StorageError("LOCKED", "a required part was refused");
     if (claims.some(({ kind, name, owner }) => contents.kept(kind).get(name)?.owner !== owner))
       throw new StorageError("LOCKED", "another server has taken over a claim of this one");
     for (const { kind, name, owner, body, lifetimeMs } of claims)

@@ -75,6 +75,8 @@ export type ClaimAnswer = "claimed" | "busy" | Uint8Array;
 export interface SharedAppend {
   /** At most one for each key. */
   readonly parts?: readonly SharedPart[];
+  /** Keys of parts. If one of these is refused, the append changes nothing and fails with `LOCKED`. */
+  readonly required?: readonly string[];
   readonly notes?: readonly SharedNote[];
   /**
    * Kept records that never expire, at most one change for each name. Without `body` the record is removed. With `part` it is stored

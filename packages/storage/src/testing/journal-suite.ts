@@ -296,6 +296,13 @@ function claims(test: Test): void {
     await a.append({ parts: [part("x", 2)], claims });
     equal((await b.readKept("receipt", "key"))?.[0], 7, "the record");
   });
+  test("an append whose required part is refused changes nothing", async (a, b) => {
+    const required = ["x", "y"];
+    await b.append({ parts: [{ key: "y", type: "counter", epoch: 2 }] });
+    await fails("LOCKED", () => a.append({ parts: [part("x", 1), part("y", 1)], required }));
+    equal(await contents(b, "x"), undefined, "stored");
+    equal((await a.append({ parts: [part("x", 1), part("y", 1, 3)], required })).size, 2, "accepted parts");
+  });
   test("an append whose claim was taken over changes nothing", async (a, b) => {
     await a.claim(claim("a", 0));
     equal(await b.claim(claim("b")), "claimed", "an expired claim");

@@ -1,9 +1,9 @@
 // What was added to a fleet's schema after release 0.2.0. Servers of that release ignore it, so the version is the same.
-import { DURABLY, PLANS, WITHOUT_FLUSH, eraCheck } from "./functions.ts";
+import { CLAIM_LOST, DURABLY, PLANS, WITHOUT_FLUSH, eraCheck } from "./functions.ts";
 
 /** `s` is the quoted name of the schema. Some of this remains when an older dump is restored over it. */
 export function createAdditions(s: string): string {
-  return [interests, polls, confirmations, boundedReads].map((part) => part(s, eraCheck(s))).join("\n");
+  return [interests, polls, confirmations, boundedReads, requiredParts].map((part) => part(s, eraCheck(s))).join("\n");
 }
 
 /** Each list has the selection "". Lists are removed after two hours, and their servers then register them again. */
@@ -72,6 +72,16 @@ CREATE OR REPLACE FUNCTION ${s}.confirm(my_era text) RETURNS text ${PLANS} AS $f
   INSERT INTO ${s}.kept VALUES ('confirm', pg_backend_pid(), NULL, date_trunc('hour', now()), NULL)
   ON CONFLICT (kind, name) DO UPDATE SET until = excluded.until;
   RETURN pg_current_snapshot();
+END $f$;`;
+}
+
+/** Takes the result of `append`, and rolls it back unless it has accepted certain parts. */
+function requiredParts(s: string): string {
+  return `
+CREATE OR REPLACE FUNCTION ${s}.require_parts(heads text, ks text[]) RETURNS text LANGUAGE plpgsql AS $f$ BEGIN
+  IF EXISTS (SELECT unnest(ks) EXCEPT SELECT unnest(string_to_array(heads, ' '))) THEN
+    RAISE 'a required part was refused' USING ERRCODE = '${CLAIM_LOST}'; END IF;
+  RETURN heads;
 END $f$;`;
 }
 

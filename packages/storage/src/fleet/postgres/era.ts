@@ -64,11 +64,13 @@ export class Era {
       lockMs,
       confirms = false,
       records,
+      required = [],
     }: {
       readonly isSlow?: boolean;
       readonly confirms?: boolean;
       readonly lockMs?: number | undefined;
       readonly records?: RecordChanges | undefined;
+      readonly required?: readonly string[] | undefined;
     },
   ): Promise<Rows> {
     if (this.#ended !== undefined) throw this.#ended;
@@ -79,12 +81,14 @@ export class Era {
     const limit = lockMs === undefined ? "" : ` || left(set_config('lock_timeout', '${Math.ceil(lockMs)}', true), 0)`;
     const before = SHARED_WITH_RELEASE.has(name) ? CONFIRMS_ITSELF : limit;
     const after = confirms ? CONFIRMING : UNFLUSHED.has(name) ? WITHOUT_WAIT : "";
-    const call = `${this.#database.schema}.${name}(${[this.#id + before, ...list].join(", ")})`;
-    const [clause, further = []] =
-      records === undefined ? [] : withRecords(this.#database.schema, call, values.length, records);
+    const { schema } = this.#database;
+    const plain = `${schema}.${name}(${[this.#id + before, ...list].join(", ")})`;
+    const all = required.length === 0 ? values : [...values, required];
+    const call = required.length === 0 ? plain : `${schema}.require_parts(${plain}, $${all.length})`;
+    const [clause, further = []] = records === undefined ? [] : withRecords(schema, call, all.length, records);
     const text = clause === undefined ? `SELECT *${after} FROM ${call} r` : `${clause} SELECT *${after} FROM r`;
     try {
-      const rows = await this.#database.ask(text, isInline ? [] : [...values, ...further], {
+      const rows = await this.#database.ask(text, isInline ? [] : [...all, ...further], {
         isUrgent: URGENT.has(name),
         isSlow,
       });
@@ -97,11 +101,11 @@ export class Era {
   }
 
   /** Returns the heads once the append is durable. That takes one statement, unless others would wait for its locks. */
-  async append(values: readonly unknown[], { lockMs, isContended, records }: SharedAppend): Promise<unknown> {
+  async append(values: readonly unknown[], { lockMs, isContended, records, required }: SharedAppend): Promise<unknown> {
     const [met, startedAt] = [this.#met, performance.now()];
     const confirms = this.#appendMs < (isContended === true ? FAST_COMMIT_MS : SLOW_COMMIT_MS);
     try {
-      const [[heads, snapshot] = []] = await this.run("append", values, { lockMs, confirms, records });
+      const [[heads, snapshot] = []] = await this.run("append", values, { lockMs, confirms, records, required });
       const hasWritten =
         heads !== null || records?.changes.some(({ body, part }) => body && part === undefined) === true;
       if (confirms && hasWritten) this.#note(met, snapshot as string);

@@ -3,7 +3,7 @@
  * state, which a pooler would lose, and a frozen server cannot keep its locks. The first argument is the server's era.
  */
 
-/** The SQLSTATE of a call from another era, and of an append whose claim was taken over. */
+/** The SQLSTATE of a call from another era, and of an append whose claim was taken over or whose required part was refused. */
 export const ANOTHER_ERA = "CP001";
 export const CLAIM_LOST = "CP002";
 
