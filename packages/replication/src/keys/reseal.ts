@@ -21,8 +21,9 @@ export async function resealGroups(
   { allowLocked, ...options }: MutateOptions & { readonly allowLocked?: boolean },
 ): Promise<void> {
   for (const replica of replicas()) {
-    Replica.host(replica).checkWritable();
-    Replica.host(replica).checkAck(options);
+    const host = Replica.host(replica);
+    host.checkWritable();
+    host.checkAck(options);
   }
   if (isLayered(source)) await findPartitions(source, options);
   await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
@@ -48,7 +49,9 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   const host = Replica.host(replica);
   const role = host.environment as LocalRole;
   const { driver } = role;
-  const [{ ack, ...wait }, { key }, device] = [options, host.engine(), DeviceKeys.of(driver)];
+  const { ack, ...wait } = options;
+  const { key } = host.engine();
+  const device = DeviceKeys.of(driver);
   const group = driver.core.groups.get(key);
   // The core of a tab has no peers.
   const peers = group === undefined || "holder" in driver ? role.peers() : driver.core.peersOf(group);
@@ -62,14 +65,11 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   const failure = `group ${formatGroupId(replica.id)} was not resealed`;
   if (locked > 0) {
     const remedy = "add their key, or pass allowLocked";
-    throw new CrdtError("NO_KEY", `${failure}: ${locked} of its writes cannot be decrypted; ${remedy}`);
+    throw new CrdtError("NO_KEY", `${failure}: ${locked} writes cannot be decrypted; ${remedy}`);
   }
   const write = replica.mutate(() => sealedState.reseal(state), options);
   write.result();
   await write;
   if (write.result(host.loaded?.state as SealedState | undefined)) return;
-  throw new ReplicationError(
-    "WRITE_REFUSED",
-    `${failure}: the server has refused a write; keep the old keys, and try again`,
-  );
+  throw new ReplicationError("WRITE_REFUSED", `${failure}: a write was refused; keep the old keys, and try again`);
 }
