@@ -226,6 +226,30 @@ describe("clients of a fleet", () => {
     await expect.poll(() => ofBob.access, SOON).toBe("none");
   });
 
+  it("lose a sharing link before the next write, although the next poll is slow", async () => {
+    await using lab = new FleetLab();
+    const end = gate();
+    let [isRevoking, polls] = [false, Promise.resolve()];
+    const a = await lab.fleetServer("a", {}, (journal) => ({
+      poll: async (...args) => (await polls, await journal.poll(...args)),
+      listKept: (...args) => ((polls = isRevoking ? end.opened : polls), journal.listKept(...args)),
+    }));
+    const [ofA, share] = [await a.open(ID, gCounter), await a.share(ID, "read")];
+    const { credential } = parseShareLink(share.link);
+    const guest = await lab.client("guest", { credential }, ["a"]);
+    const [ofGuest, seen] = [await guest.open(ID, gCounter), [] as number[]];
+    await ofGuest.synced();
+    ofGuest.subscribe(() => void seen.push(ofGuest.value()));
+    isRevoking = true;
+    const revoked = a.unshare(share.id);
+    await expect.poll(() => a.shares(), SOON).toEqual([]);
+    await ofA.mutate((count) => count.increment(1));
+    end.open();
+    await revoked;
+    await expect.poll(() => guest.login, SOON).toBe("refused");
+    expect(seen).not.toContain(1);
+  });
+
   it("use a sharing link on any server, until any server revokes it", async () => {
     await using lab = new FleetLab();
     const [a, b, c] = [await lab.fleetServer("a"), await lab.fleetServer("b"), await lab.fleetServer("c")];

@@ -274,8 +274,16 @@ export class FleetServer implements Fleet {
         return wasThere;
       },
       watch: (reload) => void this.onKept(SHARE, reload),
-      recheck: (user) => this.notes.recheckHere(user, ""),
+      recheck: (user) => this.#revoke(user),
     };
+  }
+
+  /** The recheck of a link waits for a round, in which the link would still get new writes. */
+  #revoke(user: string): void {
+    const clients = membersOf(this.#driver.core)?.clients;
+    for (const [id, { login }] of clients?.linked ?? [])
+      if (login.rights.some((rights) => rights.user.id === user)) clients?.drop(id);
+    this.notes.recheckHere(user, "");
   }
 
   // Failures of the database
