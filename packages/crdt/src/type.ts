@@ -215,6 +215,12 @@ export interface CrdtType<State, Value, Mutator extends View, View = Mutator> {
   /** Encrypts the presence and the broadcasts of a group. */
   readonly messages?: MessageCipher;
 
+  /**
+   * @internal For a type whose `apply` has a high fixed cost: these deltas will probably be applied next, in this order. It must
+   * not change what the state shows, nor throw, although the iteration may.
+   */
+  foresee?(state: State, deltas: Iterable<Uint8Array>): void;
+
   /** @internal Of the types that `sealed` returns. */
   readonly encryption?: Encryption<State>;
 
@@ -287,4 +293,6 @@ export interface DocumentWatcher {
   historyDropped(message: string): void;
   /** Raises a notice about the group. */
   notice?(code: string, message: string): void;
+  /** Whether the user may not write now. Edits should then make no events. `settle` is called when that changes. */
+  isReadOnly?(): boolean;
 }

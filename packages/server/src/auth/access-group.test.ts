@@ -4,7 +4,7 @@ import { webSocketClients } from "@coppice/replication/http";
 import { webSocketTransport } from "@coppice/replication/websocket";
 import { encodeGroupId } from "@coppice/storage";
 import { StatementFailed, memoryFleet } from "@coppice/storage/fleet";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { TOKEN, serve } from "../http/gateway.test-support.ts";
 import { AccessGroup } from "./access-group.ts";
 
@@ -84,4 +84,26 @@ test("a server of a fleet has no users while it cannot read the group", { tags: 
   expect(await status()).toBe(503);
   isDamaged = false;
   await expect.poll(status).toBe(403);
+});
+
+test("while the database of a fleet fails for the group, users have unknown rules, not none", async () => {
+  const fleet = memoryFleet().journal();
+  const node = await createNode({ types: [lwwMap()], fleet, onNotice: () => {} });
+  onTestFinished(() => node.close());
+  const group = await AccessGroup.open(node, ID, () => {});
+  const extend = () => group.extend({ id: "ann" }, new AbortController().signal);
+  const rules = await node.open(ID, lwwMap());
+  await rules.mutate((map) => map.set("ann", { write: ["notes/"] }));
+  const before = await extend();
+  const [append, read] = [fleet.append.bind(fleet), fleet.read.bind(fleet)];
+  const fails = (parts: readonly { key: string }[] = []): boolean => parts.some(({ key }) => key === encodeGroupId(ID));
+  const failure = () => Promise.reject(new StatementFailed("invalid page"));
+  const faults = [
+    vi.spyOn(fleet, "append").mockImplementation((each) => (fails(each.parts) ? failure() : append(each))),
+    vi.spyOn(fleet, "read").mockImplementation((reads) => (fails(reads) ? failure() : read(reads))),
+  ];
+  await expect(rules.mutate((map) => map.set("bob", {}))).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+  await expect(extend()).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+  for (const fault of faults) fault.mockRestore();
+  await expect.poll(extend).toEqual(before);
 });
