@@ -52,6 +52,40 @@ test("rules in a group count on open links; only admins change it, and no user s
   expect(node.clients()).toEqual([]);
 });
 
+test("a server of a fleet has no users while it cannot read the group", { tags: "deep" }, async () => {
+  const [database, clients] = [memoryFleet(), webSocketClients()];
+  const fleet = database.journal();
+  const read = fleet.read.bind(fleet);
+  let isDamaged = false;
+  fleet.read = async (reads) => {
+    if (isDamaged && reads.some(({ key }) => key === encodeGroupId(ID))) throw new StatementFailed("invalid page");
+    return await read(reads);
+  };
+  const other = await createNode({ types: [lwwMap()], fleet: database.journal() });
+  onTestFinished(() => other.close());
+  const rules = await other.open(ID, lwwMap());
+  await rules.mutate((map) => map.set("ann", { read: ["notes/"] }));
+  const { node, gateway, call } = await serve(
+    { clients },
+    { fleet, clients, onNotice() {}, access: { identify: (id, { signal }) => group.extend({ id }, signal) } },
+  );
+  const group: AccessGroup = await AccessGroup.open(node, ID, () => {});
+  const transport = webSocketTransport([`${gateway.url}/v1/link`]);
+  const page = await createNode({ types: [lwwMap()], transport, credential: "ann", onNotice() {} });
+  onTestFinished(() => page.close());
+  const note = await page.open(["notes", "n1"], lwwMap());
+  await expect.poll(() => note.access).toBe("read");
+
+  isDamaged = true;
+  await rules.mutate((map) => map.delete("ann"));
+  await expect.poll(() => page.login).not.toBe("accepted");
+  const status = async (): Promise<number> =>
+    (await call("GET", "/v1/groups/notes%2Fn1/value", { token: "ann" })).status;
+  expect(await status()).toBe(503);
+  isDamaged = false;
+  await expect.poll(status).toBe(403);
+});
+
 test("while the database of a fleet fails for the group, users have unknown rules, not none", async () => {
   const fleet = memoryFleet().journal();
   const node = await createNode({ types: [lwwMap()], fleet, onNotice: () => {} });
