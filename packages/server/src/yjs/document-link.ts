@@ -20,6 +20,8 @@ export type ProviderMode = "loading" | "write" | "read" | "none" | "outdated" | 
 export interface DocumentPast {
   /** The epoch that its content is from. */
   epoch?: number;
+  /** Whether the replica had content when the last link stopped. */
+  hadContent?: boolean;
   /** The client id of initial content that only the application's document has so far. */
   provisional?: number | undefined;
   /** Whether it has content that must not reach the group any more. */
@@ -90,6 +92,7 @@ export class DocumentLink {
     this.replica = undefined;
     this.#comparison?.abort();
     for (const stop of this.#stops.splice(0)) stop();
+    if (this.#mirror !== undefined) past.hadContent = !isEmpty(this.#mirror.live);
     this.#mirror?.stop();
     this.#opened?.close();
   }
@@ -141,6 +144,7 @@ export class DocumentLink {
     try {
       const mirror = new Mirror(documentOf(replica), this.#environment);
       const isCurrent = past.isReplaced !== true && (past.epoch ?? replica.status.epoch) === replica.status.epoch;
+      if (this.#isForgotten(mirror.live)) return;
       if (this.#last !== undefined && isCurrent && replica.access !== "read" && mirror.required <= version)
         mirror.push(this.#last);
     } finally {
@@ -206,6 +210,7 @@ export class DocumentLink {
     const { doc, past } = this.#environment;
     const live = documentOf(replica);
     if (this.#mirror?.live === live && !this.#hasLostAccess) return this.#mirror;
+    if (this.#mirror === undefined && !this.isSynced && this.#isForgotten(live)) return undefined;
     const { epoch } = replica.status;
     // A replica drops its document for a reason, such as a restore or another user. What it has dropped must not return.
     if ((this.#mirror !== undefined || (past.epoch ?? epoch) !== epoch) && wouldChange(difference(doc, live), live)) {
@@ -221,6 +226,11 @@ export class DocumentLink {
     const mirror = (this.#mirror = new Mirror(live, this.#environment));
     mirror.start();
     return mirror;
+  }
+
+  /** A node without its former copy knows no epoch, so only its peers can tell whether a restore has dropped that content. */
+  #isForgotten(live: Y.Doc): boolean {
+    return this.#environment.past.hadContent === true && isEmpty(live);
   }
 
   #modeOf({ access }: YjsReplica, { live, required }: Mirror): ProviderMode {
