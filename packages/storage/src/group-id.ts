@@ -21,6 +21,9 @@ export type GroupId = string | readonly (string | number)[];
 /** Longest key of a group id, in bytes. */
 export const GROUP_KEY_BYTES_MAX = 512;
 
+/** The last part but one in the id of a Yjs subdocument's group. */
+export const SUBDOCUMENT_MARK = "~subdocument";
+
 const textEncoder = new TextEncoder();
 const textDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const PLAIN = /^[#-}]*$/;

@@ -1,7 +1,6 @@
 // The subdocuments of a Yjs document are groups below it, with its permissions.
 import { type GroupId, encodeGroupId } from "@coppice/storage";
-
-const MARK = "~subdocument";
+import { SUBDOCUMENT_MARK as MARK } from "@coppice/storage/basics";
 
 /** The group of a subdocument at any depth. Throws `TypeError` for a string, which has no groups below it, and `INVALID_GROUP_ID`. */
 export function subdocumentId(root: GroupId, guid: string): GroupId {

@@ -33,7 +33,7 @@ export interface ImportOptions {
   readonly renew?: { readonly digest: (meta: Omit<GroupMeta, "digest">) => Digest };
   /**
    * Also empties the stored groups with the prefix that the export lacks, such as a table's newer partitions, and
-   * deletes such Yjs documents. It needs
+   * deletes such Yjs documents, except subdocuments. It needs
    * `prefix`, `overwrite` and `renew`, and an export that was made with that prefix or a shorter one. Default false.
    */
   readonly emptyNewer?: boolean;

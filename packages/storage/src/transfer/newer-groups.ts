@@ -1,7 +1,7 @@
 // Completes a restore with the groups that were created after its export, such as a table's new partitions.
 import { VersionVector } from "@coppice/crdt";
 import { StorageError } from "../error.ts";
-import { type GroupId, formatGroupId } from "../group-id.ts";
+import { type GroupId, SUBDOCUMENT_MARK, decodeGroupKey, formatGroupId } from "../group-id.ts";
 import type { GroupStorage } from "../store/storage-types.ts";
 import type { Block } from "./export-format.ts";
 
@@ -39,5 +39,7 @@ function deletedIfYjs(block: GroupBlock): GroupBlock {
   const { key, meta } = block;
   const isEmpty = block.kind === "group" && block.body === undefined && block.records.length === 0;
   if (!isEmpty || (meta.type !== "yjs" && meta.type !== "yjs-history")) return block;
+  // A restored root may still refer to it, and its provider knows epochs.
+  if (decodeGroupKey(key).at(-2) === SUBDOCUMENT_MARK) return block;
   return { kind: "deleted", key, meta: { ...meta, epoch: meta.epoch + 1 } };
 }

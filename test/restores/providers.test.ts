@@ -1,0 +1,80 @@
+// A YjsProvider across a restore.
+import { type Node, importGroups, memoryStorage } from "coppice";
+import { YjsProvider, yjsDoc } from "coppice/yjs";
+import { expect, onTestFinished, test } from "vitest";
+import * as Y from "yjs";
+import { Stage } from "../acknowledgements/roles.ts";
+import { SOON, backupOf, newStorage, renewal, restored } from "./restored.ts";
+
+const NOTE = ["notes", "a"];
+const note = yjsDoc({ body: "text" });
+const types = [note];
+
+function edit(node: Node) {
+  const doc = new Y.Doc();
+  const provider = new YjsProvider(node, NOTE, doc);
+  onTestFinished(() => provider.destroy());
+  return { doc, provider, text: doc.getText("body") };
+}
+
+test.for([
+  ["does not repeat what a restore has dropped", true, "good"],
+  ["sends its edits if nothing was restored", false, "good wrong typed"],
+] as const)("a provider whose node has forgotten its copy %s", async ([, isRestored, expected]) => {
+  const [stage, storage] = [new Stage(), newStorage()];
+  const { network } = stage;
+  const access = { identify: (id: string) => ({ id, rules: { write: [["notes"]] } }) };
+  const server = await stage.node("member", { types, storage, access, clients: network.transport("server") });
+  const replica = await server.open(NOTE, note);
+  await replica.mutate(({ doc }) => doc.getText("body").insert(0, "good"));
+  const backup = await backupOf(server, storage);
+  await replica.mutate(({ doc }) => doc.getText("body").insert(4, " wrong"));
+  const transport = network.transport("ann");
+  const client = await stage.start({ types, transport, credential: "ann", storage: memoryStorage() });
+  await client.connect("memory:/server");
+  const { doc, provider, text } = edit(client);
+  await doc.whenSynced;
+  provider.disconnect();
+  await client.forget(NOTE);
+  await client.disconnect("server");
+  if (isRestored) {
+    const other = await stage.start({ types, transport: network.transport("other"), storage: await restored(backup) });
+    await other.connect("memory:/near");
+    await expect.poll(() => replica.value().body, SOON).toBe("good");
+  }
+
+  text.insert(text.length, " typed");
+  const ended = new Promise((resolve) => provider.once(isRestored ? "replaced" : "sync", () => resolve(0)));
+  provider.connect();
+  const copy = await client.open(NOTE, note);
+  await copy.synced();
+  expect(copy.value().body).toBe("");
+  await client.connect("memory:/server");
+  await ended;
+  await expect.poll(() => [copy.value().body, replica.value().body], SOON).toEqual([expected, expected]);
+});
+
+test("a subdocument that was empty at the time of the backup can be written after the restore", async () => {
+  const [stage, storage] = [new Stage(), newStorage()];
+  const open = async () => {
+    const node = await stage.start({ types, storage });
+    const { doc } = edit(node);
+    await doc.whenSynced;
+    return { node, pages: doc.getMap<Y.Doc>("pages") };
+  };
+  const write = async ({ node, pages }: Awaited<ReturnType<typeof open>>, text: string) => {
+    pages.get("one")?.getText("body").insert(0, text);
+    const page = await node.open([...NOTE, "~subdocument", "one"], note);
+    await expect.poll(() => page.value().body, SOON).toBe(text);
+  };
+  const first = await open();
+  first.pages.set("one", new Y.Doc({ guid: "one", shouldLoad: false }));
+  await (await first.node.open(NOTE, note)).mutate(({ doc }) => doc.getText("body").insert(0, "good"));
+  const backup = await backupOf(first.node, storage);
+  await write(first, "wrong");
+  await first.node.close();
+  await storage.open();
+  await importGroups(storage, backup, { ...renewal(), prefix: ["notes"], emptyNewer: true });
+  await storage.close();
+  await write(await open(), "new");
+});
