@@ -1,6 +1,7 @@
 // The I/O of a member for its clients.
 import type { GroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
+import { IS_PAGE } from "#page";
 import { Shares } from "../access/shares.ts";
 import { concatBytes, sha256 } from "../bytes.ts";
 import { ClientProtocol } from "../core/serving/protocol.ts";
@@ -23,7 +24,7 @@ function createHash(): Hash {
 /** In a fleet another server may just have granted access. A round brings that change, whose subscribers ask for a recheck. */
 function decide({ access, fleet }: NodeServices, user: User, groups: readonly GroupId[]): Promise<readonly Level[]> {
   const decided = access.decide(user, groups);
-  if (fleet === undefined) return decided;
+  if (IS_PAGE || fleet === undefined) return decided;
   return decided.then(async (levels) => {
     if (levels.includes("none")) await fleet.round().then(nextTurn, () => {});
     return levels;
@@ -36,10 +37,10 @@ async function identify(
   peer: PeerId,
 ): Promise<Identity> {
   // Another server may just have made or revoked the credential.
-  if (fleet !== undefined) await fleet.round();
+  if (!IS_PAGE && fleet !== undefined) await fleet.round();
   const user = await access.identify(credential, peer);
-  if (user !== undefined && accounts?.link(user, peer) === false) return "unavailable";
-  if (fleet !== undefined && user !== undefined)
+  if (!IS_PAGE && user !== undefined && accounts?.link(user, peer) === false) return "unavailable";
+  if (!IS_PAGE && fleet !== undefined && user !== undefined)
     await Promise.all([fleet.claimClient(peer), accounts?.ledger.read(user.id)]);
   return user ?? "refused";
 }

@@ -8,6 +8,7 @@
 import { Writer } from "@coppice/crdt";
 import type { Digest, GroupStorage, ScannedSnapshot } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
+import { IS_PAGE } from "#page";
 import { domainIfStoredAt } from "../core/directory/directory-queries.ts";
 import { groupHash } from "../core/group/digest.ts";
 import type { Peer } from "../core/peers/peer.ts";
@@ -71,6 +72,8 @@ export class ContentChecksums {
 
   /** Hashes each group once, and loads none. Yields after each slice of time. */
   async *scan(take: (group: Hashed, hash: Digest) => unknown): AsyncGenerator<void> {
+    // A page leaves all groups out, so a peer verifies its few groups one by one.
+    if (IS_PAGE) return;
     const inMemory = new Set<string>();
     const writer = new Writer();
     let sliceAt = performance.now();

@@ -1,4 +1,5 @@
 // What a node of `createNode` has in any role, beyond one of `createClient`. Pages do not load it.
+import { IS_PAGE } from "#page";
 import {
   type GroupCommit,
   type GroupId,
@@ -102,6 +103,7 @@ export class NodeServices<OwnRole extends Role = Role> {
 
   /** Activates the resting groups of a page of a scan; returns their keys. */
   adopt(page: readonly StoredGroup[]): readonly string[] {
+    if (IS_PAGE) return [];
     const keys: string[] = [];
     for (const stored of page)
       if (adoptScanned(this.#driver.core.table, stored, this.#driver.options.now())) keys.push(stored.row.key);

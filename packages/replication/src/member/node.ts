@@ -1,6 +1,7 @@
 // What the node of `createNode` has for members, servers and operators.
 import { type GroupId, decodeGroupKey, encodeGroupId } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
+import { IS_PAGE } from "#page";
 import type { RecheckOptions } from "../access/access-options.ts";
 import type { NewShare, Share, ShareOptions, Shares } from "../access/shares.ts";
 import { countGroups } from "../core/directory/directory-queries.ts";
@@ -83,6 +84,7 @@ export class Node extends BaseNode {
    * did not take is in peers only. A server of a fleet takes no snapshots, and waits at most ten seconds for its database.
    */
   override close(): Promise<void> {
+    if (IS_PAGE) return super.close();
     const { fleet } = this.#services;
     fleet?.closing();
     // The notice and the rejected writes have reported that.

@@ -239,7 +239,7 @@ describe("limits", () => {
     for (let index = 0; index < 28; index++)
       await replica.mutate((m) => m.map.set(`k${index}`, `${index}`.padEnd(5e5, "x")), SENT);
     expect(keeper.codes("a")).toEqual(["LIMIT_EXCEEDED"]);
-    await expect(reseal(replica)).rejects.toThrow(/give the table partitions/);
+    await expect(reseal(replica)).rejects.toThrow(/divide or partition it/);
     expect(Object.keys((await newcomer(keeper, type)).map)).toHaveLength(28);
     replica.mutate((m) => m.map.clear());
     await reseal(replica, SENT);

@@ -1,4 +1,5 @@
 import { GroupFilter } from "./group-filter.ts";
+import { PACKS_TABLES } from "#platform";
 import type { GroupId } from "../group-id.ts";
 import { readSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
 import { emptyState, type WriteState, stateOf } from "./write-state.ts";
@@ -50,16 +51,16 @@ export class WriteStateCache {
   /** Gives each group its state. */
   async assign(lists: readonly (readonly PackedGroup[])[]): Promise<void> {
     const missing = new Map<string, PackedGroup[]>();
-    const passing = new PassingStates();
+    const passing = PACKS_TABLES ? new PassingStates() : undefined;
     for (const groups of lists) {
       for (const group of groups) {
         if (this.#isNew(group)) {
           group.state = emptyState();
-          if (++this.#newInARow > NEW_MAX) passing.add(group);
+          if (passing !== undefined && ++this.#newInARow > NEW_MAX) passing.add(group);
           else this.#cache.set(group.key, group.state);
           continue;
         }
-        const state = passing.get(group.key) ?? this.#cache.get(group.key);
+        const state = passing?.get(group.key) ?? this.#cache.get(group.key);
         if (state !== undefined) {
           group.state = state;
           continue;

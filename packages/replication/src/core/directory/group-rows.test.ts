@@ -4,8 +4,8 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { GroupRows, VACANT } from "./group-rows.ts";
 import { emptyMeta } from "./group.ts";
-import { Records as PackedRecords } from "./packed-records.ts";
-import { Records as PlainRecords } from "./plain-records.ts";
+import { PackedRecords } from "./packed-records.ts";
+import { PlainRecords } from "./plain-records.ts";
 
 function resting(key: string, digest: Digest = [1, 2]) {
   const meta = { ...emptyMeta(key, key, "gcounter", 1), digest };

@@ -1,6 +1,8 @@
 import type { Digest } from "@coppice/storage";
-import { Records } from "#records";
+import { IS_PAGE } from "#page";
 import { copied, roomFor } from "./columns.ts";
+import { PackedRecords } from "./packed-records.ts";
+import { PlainRecords } from "./plain-records.ts";
 import type { RestingGroup, RestingRecords, RowNumber } from "./resting-group.ts";
 
 export type { RowNumber } from "./resting-group.ts";
@@ -47,7 +49,7 @@ export class GroupRows {
   /** Rows that were removed. */
   #free: RowNumber[] = [];
 
-  constructor(records: RestingRecords = new Records()) {
+  constructor(records: RestingRecords = IS_PAGE ? new PlainRecords() : new PackedRecords()) {
     this.records = this.#records = records;
   }
 
@@ -95,7 +97,7 @@ export class GroupRows {
 
   /** Frees the memory of removed rows once they are the majority, as they are after a peak of open groups. */
   trim(): void {
-    if (2 * this.#free.length <= this.#size) return;
+    if (IS_PAGE || 2 * this.#free.length <= this.#size) return;
     // Rows cannot move. New groups take the lowest ones, so that the highest become free in time.
     this.#free.sort((a, b) => b - a);
     let size = this.#size;

@@ -14,7 +14,7 @@ const LOAD_MAX = 0.8;
  * Resting groups as bytes in an arena. No object for each group: that would cost some 100 bytes before anything is in it.
  * Rows are found by key or by hash in an open-addressed table.
  */
-export class Records implements RestingRecords {
+export class PackedRecords implements RestingRecords {
   readonly #codec = new RestingCodec();
   /** Including removed rows, whose records are empty. */
   #size = 0;

@@ -2,8 +2,8 @@ import type { Digest } from "@coppice/storage";
 import { groupHash } from "../group/digest.ts";
 import type { RestingGroup, RestingRecords, RowNumber } from "./resting-group.ts";
 
-/** Resting groups as objects, for pages. Same name as in `packed-records.ts`. */
-export class Records implements RestingRecords {
+/** Resting groups as objects, for pages. */
+export class PlainRecords implements RestingRecords {
   readonly #groups: (RestingGroup | undefined)[] = [];
   readonly #hashes: number[] = [];
   readonly #rows = new Map<number, readonly RowNumber[]>();

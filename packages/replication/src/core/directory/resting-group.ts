@@ -16,7 +16,7 @@ export interface RestingGroup {
   readonly issued: Issued | undefined;
 }
 
-/** The resting group of each row. `#records` packs them on Node.js; a page, which knows few groups, keeps objects. */
+/** The resting group of each row. Node.js packs them; a page, which knows few groups, keeps objects. */
 export interface RestingRecords {
   /** The row must be unused, and at most one above the highest in use so far. */
   add(row: RowNumber, resting: RestingGroup): void;

@@ -1,4 +1,5 @@
 // Holds back the messages of a client that has to wait: for a rate limit, for its account's share of the time, or for its turn in a fleet.
+import { IS_PAGE } from "#page";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { allows } from "../permissions/rules.ts";
 import type { GroupRef, Message } from "../wire/messages.ts";
@@ -97,7 +98,7 @@ export class Pacing {
     const creates = (key: string): boolean => (groups.get(key)?.phase ?? "deleted") === "deleted";
     if (isPaced && keys.some(creates) && !takeNewGroup(client.login.rights, 0)) return true;
     const turn = this.#turns.get(client);
-    if (lookups !== undefined && keys.some((key) => guard.covers(key) && turn?.includes(key) !== true)) {
+    if (!IS_PAGE && lookups !== undefined && keys.some((key) => guard.covers(key) && turn?.includes(key) !== true)) {
       this.#needsTurn.add(client);
       return true;
     }
@@ -125,7 +126,7 @@ export class Pacing {
   /** Call after the messages of a frame, so that one turn serves them all. */
   served(client: Client): void {
     if (!client.isWaitingFull) this.#fullSince.delete(client);
-    if (this.#turns.has(client) || !this.#needsTurn.delete(client)) return;
+    if (IS_PAGE || this.#turns.has(client) || !this.#needsTurn.delete(client)) return;
     const { guard, lookups } = this.#environment;
     const wanted = new Set<string>();
     for (const { message } of this.#held.get(client) ?? []) {

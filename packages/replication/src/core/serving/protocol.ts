@@ -1,5 +1,6 @@
 // A member's side of the links to its clients: their life, their frames, and what is due for them.
 import { decodeGroupKey, domainOf } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import { ReplicationError } from "../../error.ts";
 import type { Link, PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
@@ -265,6 +266,7 @@ export class ClientProtocol {
   }
 
   #defers(client: Client, key: string, isResponse: boolean): boolean {
+    if (IS_PAGE) return false;
     const [user, { budgets }] = [client.login.rights[0]?.user, this.#effects.guard];
     const may = user && (isResponse ? budgets?.mayRespond(user, client, key) : budgets?.mayLoad(user, key));
     if (may === false) this.#deferred.add(client);

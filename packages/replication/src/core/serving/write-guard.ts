@@ -1,6 +1,7 @@
 // Applies an application's checks and the size limit to the writes of users, whichever way they reach this member.
 import { type Actor, CrdtError, type Dot, type Stamp, type Trial, type TrialOutcome } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import { selectionOf } from "../directory/selections.ts";
 import type { GroupEngine } from "../group/engine.ts";
@@ -145,7 +146,7 @@ export class WriteGuard {
     const unique = checks.map((check, index) => check.uniqueValues?.(engine)?.update(trials[index] as Trial));
     const outcomes: TrialOutcome[] = [];
     const admits = mayBeFull ? this.sizes.admission(engine, charge) : undefined;
-    const affords = this.budgets?.admission(user, engine);
+    const affords = IS_PAGE ? undefined : this.budgets?.admission(user, engine);
     let isNew = engine.isEmpty;
     const judge = (event: WrittenEvent, isIntentOnly: boolean): Objection | undefined => {
       outcomes.length = 0;
