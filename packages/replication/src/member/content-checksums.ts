@@ -6,7 +6,7 @@
  * peers that do not answer, as older versions do not: those are for `Node.verify`, one by one.
  */
 import { Writer } from "@coppice/crdt";
-import type { Digest, GroupStorage, ScannedSnapshot } from "@coppice/storage";
+import { type Digest, type GroupStorage, type ScannedSnapshot, withLookups } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { IS_PAGE } from "#page";
 import { domainIfStoredAt } from "../core/directory/directory-queries.ts";
@@ -100,7 +100,7 @@ export class ContentChecksums {
   /** The keys of the active groups, then what is stored, as far as it can be read. */
   async *#pages(): AsyncGenerator<readonly (string | ScannedSnapshot)[]> {
     const { core } = this.#driver;
-    const storage = this.#storage;
+    const storage = withLookups(this.#storage);
     yield [...core.active].map(({ key }) => key);
     try {
       if (core.active.size < core.groups.size) yield* storage.scanSnapshots?.() ?? [];

@@ -1,11 +1,11 @@
 // Adds to the base store what members and tools need: scans of all contents, history, receipts and the inventory.
-import { HAS_SIDE_TEXTS } from "#platform";
+import { HAS_SIDE_TEXTS, PACKS_TABLES } from "#platform";
 import { checkOptions } from "../check-options.ts";
 import { isStorageBackend, PAGE_BYTES, type StorageBackend } from "../backend.ts";
 import { StorageError } from "../error.ts";
 import { encodeGroupId, type GroupId } from "../group-id.ts";
 import { type GroupRecord, recordSeed } from "./formats/group-record.ts";
-import { readSlots, scanSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
+import { readSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
 import { encodeEarlier, expireEarlier, readEarlier } from "./journals/earlier-events.ts";
 import { type MaybeLater, packCommit, type PackedCommit } from "./pack-commit.ts";
 import type {
@@ -18,7 +18,7 @@ import type {
   StoredGroup,
 } from "./storage-types.ts";
 import { checkStoreOptions, type GroupStoreOptions } from "./group-store-options.ts";
-import { type Found, settled, tombstone, unpacked, wholeGroup } from "./load-group.ts";
+import { type Found, settled, tombstone, wholeGroup } from "./load-group.ts";
 import { BaseGroupStore } from "./base-group-store.ts";
 import { Inventory } from "./inventory.ts";
 import { LostGroups } from "./lost-groups.ts";
@@ -42,7 +42,7 @@ export function createGroupStore(backend: StorageBackend, options: GroupStoreOpt
 }
 
 /**
- * The store of `createNode`. Receipts, `history` and `listJournalled` need {@link withLookups}, so that pages do not load them.
+ * The store of `createNode`. Receipts, `history`, `scanSnapshots` and `listJournalled` need {@link withLookups}, so that pages do not load them.
  *
  * @internal For the other packages of this project.
  */
@@ -126,6 +126,7 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
       alone: (work) => this.queue.alone(work),
       checkOpen: () => this.checkOpen(),
       readAndRepair: (key, id) => this.readAndRepair(key, id, true),
+      load: (id) => this.load(id),
       recordOf: (slots) => this.recordOf(slots),
     });
   }
@@ -158,9 +159,9 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
       let found: Found[] = [];
       let bytes = 0;
       for (const slots of page) {
-        // What was written since the scan began may be in the journal, of which the scan shows nothing.
+        // What was written since the scan began may be in the journal, of which the scan shows nothing. A page has few groups, and loads each.
         const record = this.isQuietSince(before) ? wholeRecords(slots)?.newest : undefined;
-        const group = record && wholeGroup(this.engine, record);
+        const group = PACKS_TABLES && record !== undefined ? wholeGroup(this.engine, record) : undefined;
         const isThere = group !== undefined && !(group instanceof Promise);
         found.push(isThere ? group : this.#loadSlots(slots, group, options));
         bytes += record?.snapshotBytes ?? 0;
@@ -187,30 +188,8 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
     return loaded ?? (row && row.epoch % 2 === 0 ? tombstone(row) : undefined);
   }
 
-  async *scanSnapshots(): AsyncGenerator<readonly ScannedSnapshot[]> {
-    this.checkOpen();
-    for await (const { groups } of scanSlots(this.backend, "", undefined)) {
-      const found: ScannedSnapshot[] = [];
-      const packed: GroupRecord[] = [];
-      let bytes = 0;
-      for (const slots of groups) {
-        const row = wholeRecords(slots)?.newest;
-        if (row === undefined || row.generation === 0) continue;
-        const body = row.body();
-        if (body?.codec === 0) found.push({ row, body: body.bytes });
-        else packed.push(row);
-        bytes += row.snapshotBytes;
-        if (bytes < PAGE_BYTES) continue;
-        yield await this.#unpack(packed.splice(0));
-        bytes = 0;
-      }
-      yield [...found, ...(await this.#unpack(packed))];
-    }
-  }
-
-  async #unpack(rows: readonly GroupRecord[]): Promise<ScannedSnapshot[]> {
-    const groups = await Promise.all(rows.map((row) => (row.parts ? this.load(row.id) : unpacked(this.engine, row))));
-    return groups.flatMap((group) => (group?.snapshot ? [{ row: group.row, body: group.snapshot.body }] : []));
+  scanSnapshots(): AsyncGenerator<readonly ScannedSnapshot[]> {
+    return this.#added.scanSnapshots();
   }
 
   listJournalled(options?: { signal?: AbortSignal }): AsyncGenerator<readonly GroupId[]> {

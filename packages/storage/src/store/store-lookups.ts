@@ -1,4 +1,5 @@
-// What only the HTTP server and tools look up in a store: receipts, histories, and the groups that have a journal.
+// What only the HTTP server and tools look up in a store: receipts, histories, all snapshots, and the groups that have a journal.
+import { PAGE_BYTES } from "../backend.ts";
 import { checkOptions } from "../check-options.ts";
 import { orDamaged } from "../error.ts";
 import { encodeGroupId, type GroupId } from "../group-id.ts";
@@ -6,10 +7,10 @@ import type { GroupRecord } from "./formats/group-record.ts";
 import { parseJournalLog } from "./formats/store-keys.ts";
 import { readHistory } from "./group-history.ts";
 import type { readGroup } from "./group-reader.ts";
-import { storedGroup } from "./load-group.ts";
+import { storedGroup, unpacked } from "./load-group.ts";
 import { ReceiptStore } from "./receipt-store.ts";
-import { readSlots, type SlotValues } from "./record-slots.ts";
-import type { GroupHistory } from "./storage-types.ts";
+import { readSlots, scanSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
+import type { GroupHistory, ScannedSnapshot, StoredGroup } from "./storage-types.ts";
 import type { StoreEngine } from "./store-engine.ts";
 
 export interface LookupsEnvironment {
@@ -18,6 +19,7 @@ export interface LookupsEnvironment {
   alone<Result>(work: () => Promise<Result>): Promise<Result>;
   checkOpen(): void;
   readAndRepair(key: string, id: GroupId): ReturnType<typeof readGroup>;
+  load(id: GroupId): Promise<StoredGroup | undefined>;
   recordOf(slots: SlotValues): Promise<GroupRecord | undefined>;
 }
 
@@ -43,6 +45,34 @@ export class StoreLookups {
       if (reading === undefined || record === undefined || record.epoch % 2 === 0) return undefined;
       return await readHistory(this.#store.engine, record, await storedGroup(record, reading));
     });
+  }
+
+  async *scanSnapshots(): AsyncGenerator<readonly ScannedSnapshot[]> {
+    this.#store.checkOpen();
+    for await (const { groups } of scanSlots(this.#store.engine.backend, "", undefined)) {
+      const found: ScannedSnapshot[] = [];
+      const packed: GroupRecord[] = [];
+      let bytes = 0;
+      for (const slots of groups) {
+        const row = wholeRecords(slots)?.newest;
+        if (row === undefined || row.generation === 0) continue;
+        const body = row.body();
+        if (body?.codec === 0) found.push({ row, body: body.bytes });
+        else packed.push(row);
+        bytes += row.snapshotBytes;
+        if (bytes < PAGE_BYTES) continue;
+        yield await this.#unpack(packed.splice(0));
+        bytes = 0;
+      }
+      yield [...found, ...(await this.#unpack(packed))];
+    }
+  }
+
+  async #unpack(rows: readonly GroupRecord[]): Promise<ScannedSnapshot[]> {
+    const groups = await Promise.all(
+      rows.map((row) => (row.parts ? this.#store.load(row.id) : unpacked(this.#store.engine, row))),
+    );
+    return groups.flatMap((group) => (group?.snapshot ? [{ row: group.row, body: group.snapshot.body }] : []));
   }
 
   async *listJournalled(options: { signal?: AbortSignal } = {}): AsyncGenerator<readonly GroupId[]> {
