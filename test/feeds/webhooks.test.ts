@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { gCounter, lwwMap, lwwRegister, orMap } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";
-import { changeFeed } from "coppice/feeds";
+import { changeFeed, removeFeed } from "coppice/feeds";
 import { createKey, sealed } from "coppice/sealed";
 import { Webhook } from "standardwebhooks";
 import { expect, onTestFinished, test } from "vitest";
@@ -19,14 +19,16 @@ const [secret = "", former = ""] = [1, 2].map((byte) => `whsec_${Buffer.alloc(32
 interface Change {
   readonly replaces: boolean;
   readonly version: string;
+  readonly position: number;
   readonly entries: readonly unknown[];
 }
 
 class Receiver {
   readonly changes: Change[] = [];
-  readonly requests: { path: unknown; id: unknown; bytes: number }[] = [];
+  readonly requests: { path: unknown; id: unknown; bytes: number; position: number | undefined }[] = [];
   readonly prunes: unknown[] = [];
   refuse: ((response: ServerResponse) => void) | undefined;
+  isRefused = (): boolean => false;
 
   async listen(): Promise<string> {
     const server = createServer((request, response) => {
@@ -36,7 +38,13 @@ class Receiver {
           data: { changes: Change[] };
         };
         if (type === "coppice.prune") return void (this.prunes.push(data), response.end());
-        this.requests.push({ path: request.url, id: request.headers["webhook-id"], bytes: Buffer.byteLength(body) });
+        this.requests.push({
+          path: request.url,
+          id: request.headers["webhook-id"],
+          bytes: Buffer.byteLength(body),
+          position: data.changes[0]?.position,
+        });
+        if (this.isRefused()) return void response.writeHead(504).end();
         if (this.refuse !== undefined) return this.refuse(response);
         this.changes.push(...data.changes);
         response.writeHead(204).end();
@@ -86,9 +94,24 @@ test("a large group arrives in bounded, signed pieces", async () => {
   expect(changes.map(({ replaces }) => replaces)).toEqual([true, false, false, false]);
   expect(changes.map(({ version }) => version !== "")).toEqual([false, false, false, true]);
   expect(Math.max(...requests.map(({ bytes }) => bytes))).toBeLessThanOrEqual(16_384);
+  await removeFeed(node, "hook");
   await expect
     .poll(() => receiver.prunes, WAIT)
     .toEqual([{ feed: "hook", prefix: ["cards"], position: expect.any(Number), changes: [] }]);
+});
+
+test("a piece that would remove later ones if it were applied late is not repeated at its position", async () => {
+  const receiver = new Receiver();
+  const options = { url: await receiver.listen(), secret, bodyBytesMax: 16_384 };
+  const node = await start({ feeds: [changeFeed({ name: "hook", table: cards, ...options })] });
+  const refused = new Set([1, 3]);
+  receiver.isRefused = () => refused.has(receiver.requests.length);
+  const table = await openTable(node, cards);
+  await Promise.all(Array.from({ length: 20 }, (_, id) => table.put(card("a", id, "x".repeat(1000)))));
+  await expectStatus(node, { delivered: 1 });
+  const first = receiver.requests[0]?.position ?? 0;
+  expect(receiver.requests.map(({ position = 0 }) => position > first)).toEqual([false, true, true, true]);
+  expect(receiver.changes.map(({ replaces }) => replaces)).toEqual([true, false]);
 });
 
 test(

@@ -49,21 +49,30 @@ function entriesOf(...[{ keys }, content]: Parameters<FeedSink["read"]>): Entry[
   return (keys ?? Object.keys(all)).map((key) => ({ key, value: Object.hasOwn(all, key) ? all[key] : undefined }));
 }
 
-/** Lists of changes without their brackets, each of at most `bytesMax`. */
-export function* listsOf(changes: readonly Outgoing[], bytesMax: number): Generator<string> {
+export interface List {
+  /** Changes without the brackets. */
+  readonly text: string;
+  /** False if it replaces a group that has further pieces. A late duplicate would remove those, since it has their position. */
+  readonly isRepeatable: boolean;
+}
+
+/** Each has at most `bytesMax`. */
+export function* listsOf(changes: readonly Outgoing[], bytesMax: number): Generator<List> {
   let [list, bytes] = [[] as string[], 0];
   for (const change of changes) {
+    let pieces = 0;
     for (const piece of piecesOf(change, bytesMax)) {
       const size = Buffer.byteLength(piece);
       if (list.length > 0 && bytes + size > bytesMax) {
-        yield list.join();
+        yield { text: list.join(), isRepeatable: pieces !== 1 || change.change.keys !== undefined };
         [list, bytes] = [[], 0];
       }
       list.push(piece);
+      pieces++;
       bytes += size + 1;
     }
   }
-  if (list.length > 0) yield list.join();
+  if (list.length > 0) yield { text: list.join(), isRepeatable: true };
 }
 
 /** Only the first piece replaces the group, and only the last has its version. So a receiver treats all pieces alike. */

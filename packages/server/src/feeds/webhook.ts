@@ -43,7 +43,7 @@ export function webhook(
   const late = (): Error => new Error(`the webhook did not answer within ${timeoutMs} ms (timeoutMs)`);
   let quietUntil = 0;
 
-  const send = async (body: string, signal: AbortSignal): Promise<void> => {
+  const send = async (body: string, isRepeatable: boolean, signal: AbortSignal): Promise<void> => {
     const id = `msg_${randomUUID()}`;
     for (let attempt = 0; ; attempt++) {
       const waitMs = Math.max(
@@ -54,20 +54,21 @@ export function webhook(
       const failure = await withTimeout(timeoutMs, late, [signal], (own) => post(target, keys, id, body, own));
       if (failure === undefined) return;
       quietUntil = Math.max(quietUntil, performance.now() + failure.waitMs);
-      if (attempt + 1 === ATTEMPTS || failure.waitMs > 0) throw new Error(`the webhook ${failure.reason}`);
+      if (!isRepeatable || attempt + 1 === ATTEMPTS || failure.waitMs > 0)
+        throw new Error(`the webhook ${failure.reason}`);
     }
   };
 
   return {
     async changes(changes, signal) {
       const head = `"type":"coppice.changes","timestamp":"${new Date().toISOString()}"`;
-      for (const list of listsOf(changes, bodyBytesMax - ENVELOPE_BYTES))
-        await send(`{${head},"data":{"feed":"${name}","changes":[${list}]}}`, signal);
+      for (const { text, isRepeatable } of listsOf(changes, bodyBytesMax - ENVELOPE_BYTES))
+        await send(`{${head},"data":{"feed":"${name}","changes":[${text}]}}`, isRepeatable, signal);
     },
     async prune(prefix, position, signal) {
       // The empty list suits a receiver that does not look at the type.
       const data = { feed: name, prefix, position, changes: [] };
-      await send(JSON.stringify({ type: "coppice.prune", timestamp: new Date().toISOString(), data }), signal);
+      await send(JSON.stringify({ type: "coppice.prune", timestamp: new Date().toISOString(), data }), true, signal);
     },
   };
 }
