@@ -1,13 +1,14 @@
 // A sink that is ahead of a node's restored storage, and is not asked for its versions.
 import { cp, rm } from "node:fs/promises";
-import { createDomains } from "coppice";
-import { openTable } from "coppice/collections";
-import { feedStatus, removeFeed } from "coppice/feeds";
+import { memoryFleet } from "@coppice/storage/fleet";
+import { type NodeOptions, createDomains } from "coppice";
+import { defineTable, openTable } from "coppice/collections";
+import { changeFeed, feedStatus, removeFeed } from "coppice/feeds";
 import { levelStorage } from "coppice/level";
 import { lmdbStorage } from "coppice/lmdb";
 import { expect, test } from "vitest";
 import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
-import { Sink, WAIT, card, cards, expectStatus, start } from "./sink.test-support.ts";
+import { SHAPE, Sink, WAIT, card, cards, expectStatus, start } from "./sink.test-support.ts";
 
 function domainAt(path: string): ReturnType<typeof createDomains> {
   const domains = createDomains();
@@ -41,7 +42,7 @@ test.each([
   }
 });
 
-test("an empty storage prunes only when every group has arrived, and repeats that until it succeeds", async () => {
+test("a storage without records of the feed prunes only when every group has arrived, and repeats that until it succeeds", async () => {
   const [sink, path, pruned] = [new Sink(), await temporaryDirectory(), [] as number[]];
   const plain = await start({ storage: levelStorage(path) });
   await (await openTable(plain, cards)).put(card("a", 1));
@@ -71,4 +72,64 @@ test("removeFeed removes from the sink what the node does not have", async () =>
   await sink.expectRows(card("a", 2), card("later", 1));
   await removeFeed(node, "copy");
   await sink.expectRows(card("a", 1));
+});
+
+test.each(["node", "fleet"])("a %s that starts on an empty storage leaves the sink alone", async (kind) => {
+  const [sink, work, fleets] = [new Sink(), await temporaryDirectory(), [memoryFleet(), memoryFleet()] as const];
+  const place = (at: 0 | 1): NodeOptions =>
+    kind === "node" ? { storage: levelStorage(`${work}/${at}`) } : { fleet: fleets[at].journal() };
+  const rows = [];
+  for (const at of [0, 1, 1] as const) {
+    const node = await start({ ...place(at), feeds: [sink.feed()] });
+    const row = card(`b${rows.length}`, 1);
+    // The second run stays empty.
+    if (rows.push(row) !== 2) await (await openTable(node, cards)).put(row);
+    await expectStatus(node);
+    await node.close();
+  }
+  await sink.expectRows(card("b0", 1), card("b2", 1));
+  expect(sink.prunes).toEqual([]);
+});
+
+test("a feed of all groups notices the copy of one domain's directory", async () => {
+  const [work, seen] = [await temporaryDirectory(), new Map<unknown, number>()];
+  const feed = changeFeed({
+    name: "all",
+    prefix: [],
+    handle: (changes) => changes.forEach(({ group, position }) => seen.set(group[1], position)),
+    prune: (below) => seen.forEach((position, board) => position < below && seen.delete(board)),
+  });
+  const run = async (...boards: string[]): Promise<void> => {
+    const storage = createDomains({ adapter: levelStorage(`${work}/other`) });
+    storage.configureDomain("cards", { adapter: levelStorage(`${work}/data`) });
+    const node = await start({ storage, feeds: [feed] });
+    await (await openTable(node, cards)).putAll(boards.map((board) => card(board, 1)));
+    await expect.poll(() => [...seen.keys()], WAIT).toEqual(boards);
+    await expectStatus(node);
+    await node.close();
+  };
+  await run("a");
+  await cp(`${work}/data`, `${work}/copy`, { recursive: true });
+  await run("a", "later");
+  await rm(`${work}/data`, { recursive: true });
+  await cp(`${work}/copy`, `${work}/data`, { recursive: true });
+  await run("a");
+});
+
+test("a feed that gets another table starts over once", async () => {
+  const [sink, fleet] = [new Sink(), memoryFleet()];
+  const other = defineTable({ ...SHAPE, name: "other" });
+  for (const [table, board] of [
+    [cards, "a"],
+    [other, "b"],
+    [other, "b"],
+    [cards, "a"],
+  ] as const) {
+    const node = await start({ types: [table.type], fleet: fleet.journal(), feeds: [sink.feed({ table })] });
+    await (await openTable(node, table)).put(card(board, 1));
+    await sink.expectRows(card(board, 1));
+    await expectStatus(node);
+    await node.close();
+  }
+  expect(new Set(sink.prunes).size).toBe(2);
 });

@@ -23,10 +23,12 @@ export class Sink {
   readonly changes: Change[] = [];
   readonly #boards = new Map<unknown, Map<number, Card>>();
   readonly #positions = new Map<unknown, number>();
+  readonly prunes: number[] = [];
   before: (changes: readonly Change[]) => unknown = () => {};
 
   feed(options: Partial<FeedOptions<Change>> & { table?: typeof cards } = {}): Feed {
     const prune = (below: number): void => {
+      this.prunes.push(below);
       for (const [board, position] of this.#positions) if (position < below) this.#boards.delete(board);
     };
     return changeFeed({ name: "copy", table: cards, handle: (changes) => this.#handle(changes), prune, ...options });

@@ -46,6 +46,8 @@ export class Consumer {
   /** The ledger of this server's last term, until another has begun; and whether this generation was compared with it. */
   #witness: Ledger | undefined;
   #isCompared = true;
+  /** Whether the storage had none of the feed's groups before this node could write or replicate. A restore ends that. */
+  #wasEmpty = Promise.resolve(false);
   #generation = 0;
   #position = 0;
   #yieldsUntil = 0;
@@ -61,6 +63,9 @@ export class Consumer {
   }
 
   start(): void {
+    const { source, sink } = this.#environment;
+    // In doubt, stale rows are better than missing ones.
+    this.#wasEmpty = source.isEmpty(sink.selection).catch(() => true);
     this.#timer = setInterval(() => void this.#tick(), TICK_MS);
     this.#timer.unref?.();
     void this.#tick();
@@ -121,6 +126,7 @@ export class Consumer {
     if (this.#generation !== source.generation) {
       this.#generation = source.generation;
       this.#isCompared = false;
+      this.#wasEmpty = Promise.resolve(false);
       await this.#resign();
       if (this.#witness === undefined) this.#yieldsUntil = performance.now() + YIELD_MS;
     }
@@ -168,11 +174,7 @@ export class Consumer {
 
   #begin(): Term {
     const { name, source, sink } = this.#environment;
-    const [ledger, end, { generation }] = [
-      new Ledger(name, sink.home, source, this.#owner),
-      new AbortController(),
-      source,
-    ];
+    const [ledger, end, { generation }] = [new Ledger(name, sink, source, this.#owner), new AbortController(), source];
     const delivery = new Delivery({
       ...this.#environment,
       ledger,
@@ -228,6 +230,7 @@ export class Consumer {
       Math.max(this.#position, Math.floor(driver.options.now()) * 1000),
       held,
       this.#witness !== undefined,
+      await this.#wasEmpty,
     );
     end.signal.throwIfAborted();
     if (isRestored) {

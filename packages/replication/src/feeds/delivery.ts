@@ -109,6 +109,8 @@ export class Delivery {
     for (const [pending, captured] of read) {
       const { key, head, isNews, change } = captured;
       if (!captured.holds()) {
+        // It keeps its age, so that `prune` still waits for it.
+        pending.changedAt = pending.since;
         this.backlog.add(key);
         continue;
       }

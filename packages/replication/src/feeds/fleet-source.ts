@@ -112,6 +112,10 @@ export class FleetSource implements FeedSource {
     }
   }
 
+  async isEmpty(prefix: string): Promise<boolean> {
+    return (await this.#fleet.journal.list({ prefix, after: "", limit: 1, deleted: true })).length === 0;
+  }
+
   async find<Result>(key: string, signal: AbortSignal, use: () => Promise<Result>): Promise<Result> {
     await this.#fleet.lookUp(key, false, signal);
     return await this.#fleet.found(use);

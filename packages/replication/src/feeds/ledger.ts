@@ -1,6 +1,6 @@
 // What the consumer of a feed knows about its sink, and how it notices that the sink is ahead of a restored storage.
 import { encodeGroupId } from "@coppice/storage";
-import type { FeedVersion } from "../node/feed.ts";
+import type { FeedSink, FeedVersion } from "../node/feed.ts";
 import {
   DELIVERED,
   DOUBT,
@@ -40,17 +40,17 @@ export class Ledger {
   /** Whether this describes the sink. */
   isComplete = false;
   readonly #feed: string;
-  readonly #home: string;
+  readonly #sink: FeedSink;
   readonly #source: FeedSource;
   readonly #owner: string;
   readonly #generation: number;
-  #state: FeedState = { ceiling: 0, era: undefined };
+  #state: FeedState = { ceiling: 0, selection: "", era: undefined };
   /** Acknowledgements that count already, by {@link nameOf}. */
   readonly #unstored = new Map<string, FeedRecord>();
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(feed: string, home: string, source: FeedSource, owner: string) {
-    this.#home = home;
+  constructor(feed: string, sink: FeedSink, source: FeedSource, owner: string) {
+    this.#sink = sink;
     this.#feed = feed;
     this.#source = source;
     this.#owner = owner;
@@ -60,12 +60,20 @@ export class Ledger {
   /**
    * @param held what the sink says that it has, if it can tell
    * @param isWitnessed whether the last consumer has compared its memory with this era of the storage
+   * @param wasEmpty whether the storage had none of the feed's groups when this node started
    * @returns whether the storage may have been restored, and nothing tells what the sink has
    */
-  async load(floor: number, held: readonly FeedVersion[] | undefined, isWitnessed: boolean): Promise<boolean> {
-    const [source, feed] = [this.#source, this.#feed];
-    const era = source.eraOf(this.#home);
-    const state = (await source.list<FeedState>(feed, STATE))[0]?.body;
+  async load(
+    floor: number,
+    held: readonly FeedVersion[] | undefined,
+    isWitnessed: boolean,
+    wasEmpty: boolean,
+  ): Promise<boolean> {
+    const [source, feed, { home, selection }] = [this.#source, this.#feed, this.#sink];
+    const era = source.eraOf(this.#sink);
+    // There are several after a crash while the feed moved to another domain.
+    const states = await source.list<FeedState>(feed, STATE);
+    const state = states.toSorted((a, b) => b.body.ceiling - a.body.ceiling)[0]?.body;
     for (const { key, body } of await source.list<Delivered>(feed, DELIVERED)) this.delivered.set(key, body);
     await this.readDoubts();
     this.position = (held ?? []).reduce(
@@ -75,12 +83,14 @@ export class Ledger {
     if (held !== undefined)
       await this.doubt(this.#differences(new Map(held.map((each) => [encodeGroupId(each.group), each]))));
     const isRestored = held === undefined && state !== undefined && state.era !== era && !isWitnessed;
-    // A storage that was restored from an export has no records of feeds.
-    const startsOver = isRestored || this.restarts.size > 0 || this.delivered.size === 0;
+    // A storage that was restored from an export has groups, but no records of feeds. An empty one may be the wrong one, or a
+    // member that has yet to join. It must not prune, because the right one would not know that the sink was emptied.
+    const isNew = state === undefined ? !wasEmpty : state.selection !== selection;
+    const startsOver = isRestored || isNew || this.restarts.size > 0;
     if (startsOver) await this.doubt([...this.delivered.keys()]);
-    this.#state = { ceiling: 0, era, staleBelow: startsOver ? ++this.position : state?.staleBelow };
+    this.#state = { ceiling: 0, selection, era, staleBelow: startsOver ? ++this.position : state?.staleBelow };
     await this.reserve();
-    await this.write(Array.from(this.restarts.values(), removal));
+    await this.write([...this.restarts.values(), ...states.filter(({ key }) => key !== home)].map(removal));
     this.isComplete = true;
     return isRestored;
   }
@@ -139,7 +149,7 @@ export class Ledger {
 
   async #storeState(state: FeedState): Promise<void> {
     const body = { ...state, ceiling: this.position + RESERVED_POSITIONS };
-    await this.write([{ feed: this.#feed, kind: STATE, key: this.#home, tag: "", body }]);
+    await this.write([{ feed: this.#feed, kind: STATE, key: this.#sink.home, tag: "", body }]);
     this.#state = body;
   }
 

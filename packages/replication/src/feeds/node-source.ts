@@ -10,6 +10,7 @@ import {
 import { nextTurn } from "@coppice/storage/basics";
 import { bytesToHex, encodeJson, utf8ToBytes } from "../bytes.ts";
 import type { Driver } from "../node/driver.ts";
+import type { FeedSink } from "../node/feed.ts";
 import type { Authors } from "./authors.ts";
 import { type Era, type FeedRecord, type RecordKind, STATE, USERS, decodeBody, newTag } from "./records.ts";
 import type { FeedSource, SourceEvents, UserRecord } from "./source.ts";
@@ -19,7 +20,11 @@ const SLICE_GROUPS = 2000;
 const MARK = { head: 0, holds: (): boolean => true };
 
 /** A store has one backend, and a router one for each domain. */
-type Backends = GroupStorage & { readonly backend?: StorageBackend; adapter?(domain: string): StorageBackend };
+type Backends = GroupStorage & {
+  readonly backend?: StorageBackend;
+  readonly configured?: readonly string[];
+  adapter?(domain: string): StorageBackend;
+};
 
 export class NodeSource implements FeedSource {
   readonly batchMs: number = 150;
@@ -30,6 +35,7 @@ export class NodeSource implements FeedSource {
   readonly #users = new Map<string, Map<string, UserRecord>>();
   readonly #eras = new Map<string, string>();
   readonly #hexNames = new Map<string, string>();
+  #domainHomes: readonly string[] = [];
 
   constructor(driver: Driver) {
     this.#driver = driver;
@@ -52,12 +58,16 @@ export class NodeSource implements FeedSource {
     };
   }
 
-  /** Finds out whether the backend of each home is the one that the last start used, or a copy. Only a directory can tell. */
-  async findEras(storage: Backends, homes: readonly string[]): Promise<void> {
+  /** Finds out whether the backends of each feed are those that the last start used, or copies. Only a directory can tell. */
+  async findEras(storage: Backends, sinks: readonly FeedSink[]): Promise<void> {
     const backendOf = (key: string): StorageBackend | undefined =>
       storage.backend ?? storage.adapter?.(domainOf(decodeGroupKey(key)));
     const last = new Map((await this.list<Era>("", STATE)).map(({ key, body }) => [key, body]));
-    const keys = [...new Set([...homes, ...last.keys()])];
+    // A feed of all groups depends on the backend of each domain.
+    const isWide = sinks.some(({ selection }) => selection === "");
+    const domains = isWide ? (storage.configured ?? []).filter((domain) => domain !== "").toSorted() : [];
+    this.#domainHomes = domains.map((domain) => encodeGroupId([domain, "feeds"]));
+    const keys = [...new Set([...sinks.map(({ home }) => home), ...this.#domainHomes, ...last.keys()])];
     for (const backend of new Set(keys.map(backendOf))) {
       const marks = await backend?.inventory?.renewMark?.();
       if (marks === undefined) continue;
@@ -74,8 +84,9 @@ export class NodeSource implements FeedSource {
     await this.sync();
   }
 
-  eraOf(home: string): string | undefined {
-    return this.#eras.get(home);
+  eraOf({ home, selection }: FeedSink): string | undefined {
+    const homes = selection === "" ? [home, ...this.#domainHomes] : [home];
+    return homes.flatMap((key) => this.#eras.get(key) ?? []).join() || undefined;
   }
 
   /** The lock of the storage excludes other consumers. */
@@ -112,6 +123,11 @@ export class NodeSource implements FeedSource {
       found(key, group?.hasJournalTail === false && versionOf(group) === delivered.get(key)?.version);
       if (index % SLICE_GROUPS === SLICE_GROUPS - 1) await nextTurn();
     }
+  }
+
+  async isEmpty(selection: string): Promise<boolean> {
+    for (const key of this.#driver.core.groups.keys()) if (key.startsWith(selection)) return false;
+    return true;
   }
 
   find<Result>(_key: string, _signal: AbortSignal, use: () => Promise<Result>): Promise<Result> {

@@ -41,6 +41,8 @@ export interface Delivered {
 export interface FeedState {
   /** No position that was delivered is higher. */
   readonly ceiling: number;
+  /** How the keys of the groups begin that the feed covered. */
+  readonly selection: string;
   /** The era of the storage in which the sink was last known not to be ahead. */
   readonly era: string | undefined;
   /** Every group is being sent with a higher position. What the sink then has with a lower one does not exist. */

@@ -1,4 +1,5 @@
 // What differs between the feeds of a node and those of a fleet.
+import type { FeedSink } from "../node/feed.ts";
 import type { Delivered, FeedRecord, RecordKind, UserNote } from "./records.ts";
 
 export type UserRecord = FeedRecord<readonly UserNote[]>;
@@ -17,8 +18,8 @@ export interface FeedSource {
   readonly isExclusive: boolean;
   /** Changes whenever the storage may have lost commits. */
   readonly generation: number;
-  /** The same across processes, where the storage of a feed's `home` can tell. */
-  eraOf(home: string): string | undefined;
+  /** The same across processes, where the storage of a feed's groups can tell. */
+  eraOf(sink: FeedSink): string | undefined;
   /** Takes or renews the right to deliver; see `LEASE_MS`. `busy`: another server has it. */
   claim(feed: string, owner: string, selection: string): Promise<"claimed" | "busy" | "unable">;
   release(feed: string, owner: string): Promise<void>;
@@ -33,6 +34,8 @@ export interface FeedSource {
     delivered: ReadonlyMap<string, Delivered>,
     found: (key: string, isSame: boolean) => void,
   ): Promise<void>;
+  /** Whether the catalogue has no group of a selection, not even a deleted one. */
+  isEmpty(selection: string): Promise<boolean>;
   /** Brings a group up to date, and then calls `use`. */
   find<Result>(key: string, signal: AbortSignal, use: () => Promise<Result>): Promise<Result>;
   /** How far the group in memory has come, and a test that nothing of it was rolled back since. */

@@ -55,7 +55,7 @@ export async function startFeedNode(options: NodeOptions, signal: AbortSignal | 
           ];
           await source.findEras(
             parts.storage,
-            feeds.map((feed) => feed["~sink"].home),
+            feeds.map((feed) => feed["~sink"]),
           );
           source.attach(attach(node, services, source), events);
           return { node, role: services.role };

@@ -29,9 +29,10 @@ export interface FeedOptions<Change> {
    */
   readonly versions?: (signal: AbortSignal) => Iterable<FeedVersion> | Promise<Iterable<FeedVersion>>;
   /**
-   * Removes from the sink every group whose last change had a lower position. It is called after a feed has sent all groups: at
-   * first, after a restore that it has noticed, and after `removeFeed`. Only with `handle` and without `versions`; a webhook
-   * gets the event `coppice.prune`. Default: groups that a restore has removed stay in the sink.
+   * Removes from the sink every group whose last change had a lower position; the sink must then ignore such changes. It is
+   * called after a feed has sent all groups: at first unless there were none, after a restore that it has noticed, and after
+   * `removeFeed`. Only with `handle` and without `versions`; a webhook gets the event `coppice.prune`.
+   * Default: groups that a restore has removed stay in the sink.
    */
   readonly prune?: (position: number, signal: AbortSignal) => unknown;
   /** How long one call or request may take, in milliseconds. Default 15 000. */

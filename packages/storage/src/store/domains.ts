@@ -111,6 +111,11 @@ export class Domains implements GroupStorage {
     return this.#configs.get(domain) ?? this.#fallback;
   }
 
+  /** @internal For the other packages of this project. */
+  get configured(): readonly string[] {
+    return [...this.#configs.keys()];
+  }
+
   /** Returns the backend of a domain. */
   adapter(domain: string): StorageBackend {
     return this.domainConfig(domain).adapter;
