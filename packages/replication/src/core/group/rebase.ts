@@ -38,6 +38,8 @@ export interface RebaseRequest {
   refusalOf?(event: Dot): string | undefined;
   /** Whether an excluded event is another user's. */
   isForeign?(event: Dot): boolean;
+  /** Whether an event is excluded only for its size. A document's difference can then carry all of it but its largest values. */
+  isTooLarge?(event: RunEvent): boolean;
   readonly notes?: NotesOfGroup;
   /** See `WriteNotes.mirrors`. */
   mirrors?(undo: WriteNote, step: WriteNote): boolean;
@@ -51,7 +53,7 @@ export interface RebaseRequest {
   /** For copies without ids, which a released leader tab has put into the base: the copy of an event, or its original. */
   readonly renamed?: ((event: Dot, isCopy: boolean) => Dot | undefined) | undefined;
   /**
-   * For a document at this size limit: the events are replaced by their net effect, without the content that they have added
+   * For a document at this size limit, or `Infinity` for a long backlog: the events are replaced by their net effect, without the content that they have added
    * and deleted again.
    */
   readonly condenseTo?: number | undefined;
@@ -203,7 +205,7 @@ export class Rebase {
     );
   }
 
-  /** Returns whether an event was excluded. */
+  /** Returns whether an event was excluded for its content or its author. */
   #takeAll(context: RebaseContext<unknown>): boolean {
     const request = this.#request;
     for (const { time } of request.notes?.values() ?? []) if (time !== undefined) this.#refusedTimes.add(time);
@@ -218,6 +220,10 @@ export class Rebase {
     const isLost = this.lacksEarlier ? (event: Dot) => !this.#find(event) : undefined;
     const omissions = this.#rebaser?.omissions?.({ ...request, isLost });
     let hasExcluded = false;
+    this.#source.type.foresee?.(
+      this.#state,
+      events.map(({ delta }) => delta),
+    );
     for (const event of events) {
       const note = this.#noteOf(event);
       const reason = request.refusalOf?.(event);
@@ -227,7 +233,7 @@ export class Rebase {
       const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
       const isBarred = omissions?.bars(event, note) || isExcluded || this.#wasOmitted(event);
       const refunded = isBarred || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
-      hasExcluded ||= isExcluded;
+      hasExcluded ||= isExcluded && request.isTooLarge?.(event) !== true;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
       else if (voided.has(event))
         this.#omit(event, { omit: "void", shares: voided.get(event), isNeedless: !everywhere.has(writeNumber(event)) });
@@ -355,21 +361,29 @@ export class Rebase {
     return isRewritten;
   }
 
-  /** A document can bring back all that was lost: its changes apply once, whichever node sends them. */
+  /** A document can bring back all that was lost: its changes apply once, whichever node sends them. Returns whether it has. */
   #addDifference(): boolean {
     const { type, now, deltaBytesMax } = this.#source;
     const { base, condenseTo } = this.#request;
     const room = condenseTo === undefined ? undefined : condenseTo - (base?.body.length ?? 0);
-    const deltas = this.#rebaser?.restoring?.(type, this.#state, this.#source.state, deltaBytesMax, room);
-    if (deltas === undefined) return false;
-    for (const part of deltas) {
+    const restoring = this.#rebaser?.restoring?.(type, this.#state, this.#source.state, deltaBytesMax, room);
+    if (restoring === undefined) return false;
+    for (const part of restoring.parts) {
       writePart(type, this.#state, part, this.#begin(undefined, now));
       this.difference.push(this.#end());
     }
     const shares = this.difference.at(-1);
-    for (const [index, { event, note }] of this.omitted.entries())
-      this.omitted[index] = { event, note: { ...note, omit: "void", shares } };
-    return true;
+    for (const { event, note } of this.omitted.splice(0)) {
+      const last = this.omitted.at(-1);
+      // One note stands for consecutive writes, because there may be one for each keystroke of a day.
+      const continues = last?.note.omit === "void" && isSame(event, { ...last.event, seq: last.event.seq + 1 });
+      if (restoring.loses?.(event) === true) this.omitted.push({ event, note });
+      else {
+        const spans = continues && condenseTo !== undefined ? (this.omitted.pop()?.note.spans ?? 0) + 1 : 0;
+        this.omitted.push({ event, note: { ...note, omit: "void", shares, spans } });
+      }
+    }
+    return restoring.loses === undefined;
   }
 
   /** Starts the copy of an event, or without one a new write. */
