@@ -135,6 +135,7 @@ test(
   },
 );
 
+// Seven starts follow each other, and each has a time limit of its own. The default limit is too short for their sum.
 test("a removed device, with its old key and address, reads nothing that is written after the rotation", async () => {
   const cwd = await mkdtemp(join(tmpdir(), "coppice-todo-"));
   onTestFinished(() => rm(cwd, { recursive: true, force: true }));
@@ -185,7 +186,7 @@ test("a removed device, with its old key and address, reads nothing that is writ
   expect(["SECRET", ...current.export().flatMap(formsOf)].filter((part) => stored.includes(part))).toEqual([]);
   await expect(read(kept, "items", old)).rejects.toMatchObject({ code: "NO_KEY" });
   expect(await read(kept, "items", current)).toHaveLength(3);
-});
+}, 600_000);
 
 test("keys that a removed device gave to an uninformed one are replaced", async () => {
   const cwd = await mkdtemp(join(tmpdir(), "coppice-todo-"));
