@@ -160,6 +160,7 @@ export class OpenTable {
       id: groupIdOf(definition, partition),
       undoManager: (options) => this.#undoManager(options),
       replicas: () => this.#store.replicas(),
+      keyless: this.#store.keyless,
     };
   }
 

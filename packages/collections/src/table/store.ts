@@ -10,7 +10,7 @@ import {
 } from "@coppice/replication";
 import { internalsOf, stateOf } from "@coppice/replication/internal";
 import { type GroupId, domainOf, formatGroupId } from "@coppice/storage";
-import { abortable, checkAborted, nextTurn } from "@coppice/storage/basics";
+import { abortable, checkAborted, nextTurn, onAbort } from "@coppice/storage/basics";
 import type { FindStored } from "./checked-row.ts";
 import type { TableDefinition } from "./definition.ts";
 import { CollectionError } from "../error.ts";
@@ -124,6 +124,7 @@ export class TableStore implements Loading {
       this.#letGo = internalsOf(this.node).selectBelow([this.definition.name]);
       await internalsOf(this.node).findBelow([this.definition.name], this.#closed.signal);
     }
+    this.#followKeys();
     const options: OpenOptions = { recreate, allowLocked, signal: this.#closed.signal };
     const partitions = this.#partitions(recreate);
     const waiting = partitions.values();
@@ -158,10 +159,33 @@ export class TableStore implements Loading {
     }
   }
 
+  /** Opens the partitions that were left out when their key arrives. Open ones follow their ring by themselves. */
+  #followKeys(): void {
+    const watchers = this.definition.type.encryption?.keyWatchers;
+    if (watchers === undefined) return;
+    // An attempt in progress may have asked for the keys too early.
+    const retry = (): void =>
+      void Promise.all(this.#opening.values()).then(() =>
+        this.#keyless.forEach((_, partition) => this.follow(groupIdOf(this.definition, partition))),
+      );
+    const stop = (): void => {
+      watchers.delete(retry);
+      stopListening();
+    };
+    const stopListening = internalsOf(this.node).onClose(stop);
+    watchers.add(retry);
+    onAbort(this.#closed.signal, stop);
+  }
+
+  /** Why a partition was left out for lack of a key; undefined if none was. */
+  get keyless(): CrdtError | undefined {
+    return [...this.#keyless].find(([partition]) => this.#isMissing(groupIdOf(this.definition, partition)))?.[1];
+  }
+
   /** Throws `NO_KEY` if the table has encrypted content and its keys decrypt none of it. */
   checkKeys(): void {
     const { name, type } = this.definition;
-    type.encryption?.checkReadable(`table ${name}`, this.replicas(), stateOf, this.#keyless.values().next().value);
+    type.encryption?.checkReadable(`table ${name}`, this.replicas(), stateOf, this.keyless);
   }
 
   #partitions(deleted: boolean): readonly (Partition | undefined)[] {

@@ -25,7 +25,11 @@ export async function resealGroups(
     host.checkWritable();
     host.checkAck(options);
   }
-  if (isLayered(source)) await findPartitions(source, options);
+  if (isLayered(source)) {
+    await findPartitions(source, options);
+    const { keyless } = source["~layer"];
+    if (keyless && !allowLocked) throw keyless;
+  }
   await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
 }
 

@@ -14,6 +14,8 @@ export interface Layered<Manager = unknown> {
     undoManager(options: UndoOptions): Manager;
     /** The replicas of its open groups. */
     replicas?(): Replica<unknown, unknown>[];
+    /** The error of a group that is not open for lack of a key. */
+    readonly keyless?: Error | undefined;
   };
 }
 

@@ -18,7 +18,7 @@ import { DeviceKeys, replicasOf, resealGroups, stateOf } from "@coppice/replicat
 import { type GroupId, decodeGroupKey, formatGroupId } from "@coppice/storage";
 import { checkNames } from "@coppice/storage/basics";
 import { KEY_BYTES, cipher } from "./cipher.ts";
-import { type KeyRing, rings } from "./key-ring.ts";
+import { type KeyRing, keyWatchers, rings } from "./key-ring.ts";
 
 export { type SealedState, type SealedSummary, sealedLog } from "@coppice/crdt";
 export { createKey } from "./cipher.ts";
@@ -88,7 +88,7 @@ export function sealed<Value, Mutator extends View, View>(
     const current = (): AnyCrdtType => sealedType(type, { cipher, keysOf: ordered, nameOf });
     device.use(use.group, { type: current, ring }, use.isOpen, use.keys);
   };
-  const result = sealedType(type, { cipher, keysOf, nameOf, attend });
+  const result = sealedType(type, { cipher, keysOf, nameOf, attend, keyWatchers });
   rings.get(keys)?.types.set(type.name, result);
   return result;
 }
@@ -133,8 +133,9 @@ export function sealStatus<Value, Mutator extends View, View>(
  * there. Otherwise it fetches from one peer if any is linked, and resolves as an awaited `mutate` does. `timeoutMs` applies to
  * each step, except the download of a table.
  *
- * Rejects as `readBarrier` and `mutate` do; with `NO_KEY` if writes cannot be decrypted; with `WRITE_REFUSED` if the server has
- * not kept the result; and with `LIMIT_EXCEEDED` if a group's state is over 4 MiB, or over what the server accepts at once.
+ * Rejects as `readBarrier` and `mutate` do; with `NO_KEY` if writes cannot be decrypted, or a partition has no key; with
+ * `WRITE_REFUSED` if the server has not kept the result; and with `LIMIT_EXCEEDED` if a group's state is over 4 MiB, or over
+ * what the server accepts at once.
  */
 export async function reseal<Value, Mutator extends View, View>(
   source: Replica<Value, Mutator, View> | Layered,

@@ -1,10 +1,11 @@
 import { createHash, hkdfSync } from "node:crypto";
 import { describe, expect, it, vi } from "vitest";
 import { defineTable, openTable, transact, unchecked } from "../collections/index.ts";
-import { type Node, createNode, lwwMap, memoryStorage } from "../index.ts";
+import { type GroupId, type Node, createNode, lwwMap, memoryStorage } from "../index.ts";
 import { cipher } from "./cipher.ts";
 import { type KeyRing, createKey, createKeyRing, reseal, sealStatus, sealed } from "./index.ts";
 import { ID, Keeper, until } from "./keeper.test-support.ts";
+import { keyWatchers } from "./key-ring.ts";
 
 const map = lwwMap<string>();
 const [K1, K2] = [createKey(), createKey()];
@@ -204,6 +205,50 @@ describe("reseal", () => {
     first.put({ team: "red", id: 2 });
     first.close();
     expect((await openTable(node, users([K2]))).size).toBe(2);
+  });
+});
+
+describe("a partition without a key", () => {
+  async function withTwoTeams(keeper: Keeper) {
+    const written = await openTable(await keeper.client("a"), users([K1]));
+    await transact(() => ["red", "blue"].map((team) => written.put({ team, id: 1 })), SENT);
+  }
+
+  it.for(["the table's ring", "a new ring of a function"])("opens when %s gets the key", async (how) => {
+    await using keeper = await Keeper.start();
+    const [node, before] = [await keeper.client("b"), keyWatchers.size];
+    let ring = createKeyRing();
+    const table = await openTable(node, users(how.endsWith("function") ? () => ring : ring));
+    await withTwoTeams(keeper);
+    await expect(table.synced()).rejects.toMatchObject(NO_KEY);
+    for (const { id } of keeper.node.groups({ prefix: ["users"] })) await keeper.level([node], id);
+    if (how.endsWith("function")) ring = createKeyRing();
+    await ring.add(K1);
+    await until(() => table.size).toBe(2);
+    table.close();
+    expect(keyWatchers.size).toBe(before + 1);
+    await keeper[Symbol.asyncDispose]();
+    expect(keyWatchers.size).toBe(before);
+  });
+
+  it.for(["gets its key", "is deleted"])("makes reseal reject until it %s", async (how) => {
+    await using keeper = await Keeper.start();
+    await withTwoTeams(keeper);
+    const [red, blue, node] = [await ringOf(K1), createKeyRing(), await keeper.client("b")];
+    const isBlue = (id: GroupId): boolean => id.includes("blue");
+    const table = await openTable(
+      node,
+      users((id) => (isBlue(id) ? blue : red)),
+    );
+    const text = await red.rotate();
+    await expect(reseal(table, SENT)).rejects.toMatchObject({ ...NO_KEY, message: expect.stringContaining("blue") });
+    await reseal(table, { ...SENT, allowLocked: true });
+    if (how === "gets its key") await blue.add(K1, text);
+    else for (const { id } of [...node.groups()]) if (isBlue(id)) await node.delete(id);
+    await reseal(table, SENT);
+    const fresh = await openTable(await keeper.client("c"), users(await ringOf(text)));
+    await fresh.synced();
+    expect([fresh.size, sealStatus(fresh).locked]).toEqual([how === "gets its key" ? 2 : 1, 0]);
   });
 });
 

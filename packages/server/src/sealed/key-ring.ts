@@ -69,6 +69,9 @@ export interface KeyRing {
 /** What nodes see of a ring: by the ring, and by each list of keys that it has had. */
 export const rings: WeakMap<object, ChangingKeys> = new WeakMap();
 
+/** Shared by all rings, because a key function may return one that did not exist before. */
+export const keyWatchers: Set<() => void> = new Set();
+
 /** Returns an empty key ring, for `sealed(type, ring)`. It needs no node yet, so its types can be in the option `types`. */
 export function createKeyRing(): KeyRing {
   const shared: ChangingKeys = { list: [], types: new Map(), devices: new Set() };
@@ -90,7 +93,7 @@ export function createKeyRing(): KeyRing {
         keys = texts.map(parseKey);
         rings.set((shared.list = keys.map(({ bytes }) => bytes)), shared);
         for (const device of shared.devices) device.changed();
-        for (const subscriber of subscribers) queueMicrotask(subscriber);
+        for (const subscriber of [...keyWatchers, ...subscribers]) queueMicrotask(subscriber);
       }
       await store?.tabs?.show(texts, told);
       return texts;
