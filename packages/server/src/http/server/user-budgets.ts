@@ -16,13 +16,15 @@ const RESPONSES_PART = 1 / 16;
 /** Smaller bodies and results never wait behind large ones. */
 const SMALL_BYTES = 512;
 const WAIT_MS = 30_000;
-const LOOK_MS = 50;
+const LOOK_MS = 2;
 const RETRY_MS = 5000;
 
 export class UserBudgets {
   readonly #accounts: Accounts;
   readonly #bodies: BytePool;
   readonly #responses: BytePool;
+  /** The last request of each user that waits to load a group. */
+  readonly #loads = new Map<string, Promise<void>>();
   readonly #open = new WeakMap<Socket, Set<() => void>>();
 
   /** Add it after the guard. */
@@ -38,6 +40,12 @@ export class UserBudgets {
       // oxlint-disable-next-line promise/no-callback-in-promise -- an async hook would slow the requests of tokens too
       this.#admit(user, reply, bytes).then(() => done(), done);
     });
+    app.addHook("preParsing", (request, _reply, body, done) => {
+      const user = (request.grant as Grant | undefined)?.user;
+      // Before the parser's listener.
+      if (user !== undefined) body.once("end", () => accounts.work(user));
+      done();
+    });
   }
 
   async #admit(user: User, reply: FastifyReply, bytes: number): Promise<void> {
@@ -52,11 +60,31 @@ export class UserBudgets {
       this.#atEnd(reply, () => this.#bodies.give(user.id, bytes));
     }
     const group = loadedBy(reply.request);
-    if (group === undefined) return;
-    for (let waitedMs = 0; !this.#accounts.mayLoad(user, encodeGroupId(group)); waitedMs += LOOK_MS) {
-      if (waitedMs >= RETRY_MS) throw rateLimited("this account has too much data in the server's memory", RETRY_MS);
-      await sleep(LOOK_MS);
-    }
+    if (group !== undefined) await this.mayLoad(user, group);
+  }
+
+  /** Charges the time of the running callback. */
+  work(user: User | undefined): void {
+    if (user !== undefined) this.#accounts.work(user);
+  }
+
+  /** Waits until there is memory to load a group. Only the oldest request of a user asks. Rejects with `RATE_LIMITED`. */
+  async mayLoad(user: User, group: GroupId): Promise<void> {
+    const may = (): boolean => this.#accounts.mayLoad(user, encodeGroupId(group));
+    if (may()) return;
+    const [former, endAt] = [this.#loads.get(user.id), performance.now() + WAIT_MS];
+    const wait = async (): Promise<void> => {
+      await former?.catch(() => {});
+      while (!may()) {
+        if (performance.now() > endAt)
+          throw rateLimited("this account has too much data in the server's memory", RETRY_MS);
+        await sleep(LOOK_MS);
+      }
+    };
+    const waiting = wait();
+    this.#loads.set(user.id, waiting);
+    await waiting.finally(() => this.#loads.get(user.id) === waiting && this.#loads.delete(user.id));
+    this.#accounts.work(user);
   }
 
   /**
@@ -91,6 +119,14 @@ export class UserBudgets {
   /** Counts a value that is sent in a response. Throws as a {@link meter}. */
   sent(reply: FastifyReply, json: unknown): void {
     this.meter(reply)?.(jsonBytes(json));
+  }
+
+  /** Counts a response of bytes, which are outside the heap. Throws `RATE_LIMITED`. */
+  sentBytes(reply: FastifyReply, bytes: number): void {
+    const user = reply.request.grant.user?.id;
+    if (user === undefined || bytes <= SMALL_BYTES) return;
+    if (!this.#responses.tryTake(user, bytes)) throw tooMuchAtOnce();
+    this.#atEnd(reply, () => this.#responses.give(user, bytes));
   }
 
   /** A pipelined request is not told when its connection ends. */
