@@ -264,7 +264,7 @@ export interface Encryption<State> {
   /** A node calls this with its driver for each type in its options, and before and after it opens a group. */
   attend?(driver: object, isOpen?: boolean): void;
   /** Its functions are called after any key ring has got keys. */
-  keyWatchers?: Set<() => void> | undefined;
+  keyWatchers?: Set<() => void>;
   /** The most bytes that `settle` will make of the open event. */
   unsettledBytes(state: State): number;
 }

@@ -160,7 +160,10 @@ export class OpenTable {
       id: groupIdOf(definition, partition),
       undoManager: (options) => this.#undoManager(options),
       replicas: () => this.#store.replicas(),
-      keyless: this.#store.keyless,
+      checkKeys: () => {
+        const { keyless } = this.#store;
+        if (keyless !== undefined) throw keyless;
+      },
     };
   }
 

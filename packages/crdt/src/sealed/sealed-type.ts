@@ -24,8 +24,6 @@ export interface Sealing {
   nameOf(group: string): string;
   /** See `Encryption.attend`. A type that is bound to a group passes the result of `keysOf`. */
   attend?(driver: object, use?: { readonly group: string; readonly keys: Keys; readonly isOpen: boolean }): void;
-  /** See `Encryption.keyWatchers`. */
-  readonly keyWatchers?: Set<() => void>;
   /** For tests, which need frequent checkpoints. */
   readonly tailBytesMin?: number;
 }
@@ -63,7 +61,6 @@ export function sealedType<Value, Mutator extends View, View>(
   };
   const type = withoutKeys(inner, open);
   type.encryption.attend = (driver) => sealing.attend?.(driver);
-  type.encryption.keyWatchers = sealing.keyWatchers;
   return { ...type, forGroup } as CrdtType<SealedState, Value, Mutator, View>;
 }
 

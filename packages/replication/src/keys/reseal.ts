@@ -27,8 +27,7 @@ export async function resealGroups(
   }
   if (isLayered(source)) {
     await findPartitions(source, options);
-    const { keyless } = source["~layer"];
-    if (keyless && !allowLocked) throw keyless;
+    if (!allowLocked) source["~layer"].checkKeys?.();
   }
   await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
 }

@@ -14,8 +14,8 @@ export interface Layered<Manager = unknown> {
     undoManager(options: UndoOptions): Manager;
     /** The replicas of its open groups. */
     replicas?(): Replica<unknown, unknown>[];
-    /** The error of a group that is not open for lack of a key. */
-    readonly keyless?: Error | undefined;
+    /** Throws `NO_KEY` if one of its groups is not open for lack of a key. */
+    checkKeys?(): void;
   };
 }
 

@@ -88,7 +88,8 @@ export function sealed<Value, Mutator extends View, View>(
     const current = (): AnyCrdtType => sealedType(type, { cipher, keysOf: ordered, nameOf });
     device.use(use.group, { type: current, ring }, use.isOpen, use.keys);
   };
-  const result = sealedType(type, { cipher, keysOf, nameOf, attend, keyWatchers });
+  const result = sealedType(type, { cipher, keysOf, nameOf, attend });
+  (result as Required<typeof result>).encryption.keyWatchers = keyWatchers;
   rings.get(keys)?.types.set(type.name, result);
   return result;
 }

@@ -244,7 +244,7 @@ describe("a partition without a key", () => {
     await expect(reseal(table, SENT)).rejects.toMatchObject({ ...NO_KEY, message: expect.stringContaining("blue") });
     await reseal(table, { ...SENT, allowLocked: true });
     if (how === "gets its key") await blue.add(K1, text);
-    else for (const { id } of [...node.groups()]) if (isBlue(id)) await node.delete(id);
+    else for (const { id } of node.groups()) if (isBlue(id)) await node.delete(id);
     await reseal(table, SENT);
     const fresh = await openTable(await keeper.client("c"), users(await ringOf(text)));
     await fresh.synced();
