@@ -105,6 +105,8 @@ export class Core {
       () => options.now(),
       (key) => {
         const group = this.groups.get(key);
+        // A document sends the edits that it has held.
+        group?.engine?.settleType();
         if (group !== undefined) this.#effects.levelChanged?.(group);
       },
     );
@@ -196,7 +198,10 @@ export class Core {
         limits: options.limits,
         unacknowledgedMax: () => this.role.unacknowledgedMax ?? Number(this.selection.isPartial),
         sentBytesMax: () => this.#sentBytesMax,
-        noted: (key, event, note) => this.isJudged && this.notes.add(this.groups.get(key) as Group, event, note),
+        noted: (key, event, note) => {
+          const group = this.groups.get(key);
+          if (this.isJudged && group !== undefined) this.notes.add(group, event, note);
+        },
         wrote: (key, run, isNew) => this.role.wrote?.(this.groups.get(key) as Group, run, isNew),
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
         recounts: options.features?.includes("vouching") ?? true,

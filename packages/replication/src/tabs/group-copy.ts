@@ -3,6 +3,7 @@ import { type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { Run } from "../core/events/run.ts";
+import { chainRuns } from "../core/events/upcoming.ts";
 import type { StateTransfer } from "../core/group/changes.ts";
 import type { Rebase } from "../core/group/rebase.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
@@ -88,7 +89,8 @@ export class GroupCopy {
     this.#driver.core.levels.set(group.key, level);
     if (update.isReset) this.#reset(update, state);
     else if (state !== undefined) group.engine?.joinState(state);
-    for (const bytes of update.runs) group.engine?.receive(Run.decode(bytes), "holder", false);
+    for (const run of chainRuns(update.runs.map((bytes) => Run.decode(bytes))))
+      group.engine?.receive(run, "holder", false);
     this.#held = vector;
     const { engine } = group;
     // The holder cannot speak of writes that it has not got yet.
@@ -109,7 +111,7 @@ export class GroupCopy {
 
   #reset(update: Update, state: StateTransfer | undefined): void {
     const { group } = this;
-    const { table, levels, notes, isJudged } = this.#driver.core;
+    const { table, levels, notes, isJudged, role } = this.#driver.core;
     const { engine, epoch } = group;
     const own = engine?.issued;
     const omitted = update.rebase?.omitted;
@@ -122,8 +124,17 @@ export class GroupCopy {
     this.outbox = [];
     this.#rebased = new Set(rebase?.runs.map(({ actor, lastSeq }) => actor + lastSeq));
     if (update.epoch !== group.epoch) this.#ownPresence.clear();
+    const keepsEdits = this.#mustBeReset() || (update.rebase?.keepsEdits ?? update.level === "read");
+    if (!isJudged) role.restores?.enters(group, update.epoch);
     levels.setAltered(group.key, false);
-    table.replace(group, update, { state, rebase, movesAside, writes, tellsWatchers: update.level !== "none" });
+    table.replace(group, update, {
+      state,
+      rebase,
+      movesAside,
+      writes,
+      keepsEdits,
+      tellsWatchers: update.level !== "none",
+    });
     if (isJudged && omitted !== undefined && epoch === update.epoch)
       for (const [settle, event] of this.awaited) settle(notes.outcomeOf(group, event));
     if (!movesAside) return;

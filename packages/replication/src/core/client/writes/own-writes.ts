@@ -24,7 +24,7 @@ import {
 import { Backoff } from "../backoff.ts";
 import { Authors } from "./authors.ts";
 import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
-import { fitsNow } from "./full-documents.ts";
+import { fitsNow, isWorthMerging } from "./condensed-documents.ts";
 import { type Plan, WriteRecords } from "./group-writes.ts";
 import { stateAt } from "./known-base.ts";
 import { LostEvents } from "./lost-events.ts";
@@ -123,6 +123,14 @@ export class OwnWrites {
         return isHeld ? undefined : link.answering(group.key);
       },
       blocked: (server, group) => this.plan(server, group),
+      merges: (server, group, engine) => {
+        if (!isWorthMerging(engine, core.notes.in(group))) return false;
+        if (engine.ownRuns().some((run) => this.authors.isForeignRun(group, run))) return false;
+        this.plan(server, group);
+        const { plan } = this.records.of(group);
+        if (plan !== undefined) plan.condenseTo = Infinity;
+        return plan !== undefined;
+      },
     });
   }
 
@@ -133,7 +141,10 @@ export class OwnWrites {
   /** The server has accepted the newest credentials. Returns whether they are another user's than the last ones. */
   loggedIn(users: readonly string[] | undefined, expires: boolean): boolean {
     const hasChanged = this.authors.loggedIn(users, expires);
-    for (const group of this.#environment.table.active) this.uploads.resume(group);
+    for (const group of this.#environment.table.active) {
+      if (hasChanged) group.engine?.dropHeldEdits();
+      this.uploads.resume(group);
+    }
     return hasChanged;
   }
 
@@ -485,13 +496,14 @@ export class OwnWrites {
       notes: this.#core.notes.in(group),
       mirrors: (undo, step) => this.#core.notes.mirrors(undo, step),
       isForeign: (event) => this.authors.isForeign(group, event),
+      isTooLarge: (event) => !this.authors.isForeign(group, event) && !engine.fits(event, server.sentBytesMax),
       isExcluded: (event) =>
         rebasedBefore.has(event.actor) ||
         this.authors.isForeign(group, event) ||
         !engine.fits(event, server.sentBytesMax),
     };
     const condensed = condenseTo === undefined ? undefined : engine.rebase({ ...request, condenseTo });
-    return condensed?.isComplete === true ? condensed : engine.rebase(request);
+    return condensed?.isComplete === true || condensed?.difference.length ? condensed : engine.rebase(request);
   }
 
   /** Without a rebase, all unconfirmed writes are set aside. */
