@@ -151,6 +151,11 @@ export class FleetServer implements Fleet {
     await this.lookUp(encodeGroupId(id), false, signal);
   }
 
+  checkAvailable(id: GroupId): void {
+    const failure = this.follower.failureOf(encodeGroupId(id));
+    if (failure !== undefined) throw failure;
+  }
+
   /** Waits for a round that brings a group, or all below a prefix, up to date. */
   lookUp(selection: string | undefined, isPrefix: boolean, signal: AbortSignal | undefined): Promise<void> {
     if (this.#isFound && selection !== undefined && this.follower.isCurrent(selection, isPrefix)) {

@@ -43,6 +43,8 @@ export interface Fleet {
   round(signal?: AbortSignal): Promise<void>;
   /** As {@link round}, and brings a group into the directory, where it stays for at least five seconds. */
   find(id: GroupId, signal?: AbortSignal): Promise<void>;
+  /** Throws `STORAGE_FAILED` while the database fails for a group. Its open replicas may be outdated then. */
+  checkAvailable(id: GroupId): void;
   /** Calls `fn`. An `open` or `delete` that it calls synchronously skips its own look-up if the group was found before. */
   found<Result>(fn: () => Result): Result;
   /**

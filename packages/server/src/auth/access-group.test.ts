@@ -73,3 +73,26 @@ test("while the database of a fleet fails for the group, users have unknown rule
   for (const fault of faults) fault.mockRestore();
   await expect.poll(extend).toEqual(before);
 });
+
+test("a server of a fleet that cannot read a change of the group does not use the former rules", async () => {
+  const database = memoryFleet();
+  const fleet = database.journal();
+  const other = await createNode({ types: [lwwMap()], fleet: database.journal() });
+  const node = await createNode({ types: [lwwMap()], fleet, onNotice: () => {} });
+  onTestFinished(async () => void (await Promise.all([node.close(), other.close()])));
+  const rules = await other.open(ID, lwwMap());
+  await rules.mutate((map) => map.set("ann", { write: ["notes/"] }));
+  const group = await AccessGroup.open(node, ID, () => {});
+  const writable = async () => (await group.extend({ id: "ann" }, new AbortController().signal)).rules?.write;
+  expect(await writable()).toEqual([["notes"]]);
+  const read = fleet.read.bind(fleet);
+  const fault = vi.spyOn(fleet, "read").mockImplementation(async (reads) => {
+    if (reads.some(({ key }) => key === encodeGroupId(ID))) throw new StatementFailed("invalid page");
+    return await read(reads);
+  });
+  await rules.mutate((map) => map.delete("ann"));
+  await expect(node.open(ID, lwwMap())).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+  await expect(writable()).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+  fault.mockRestore();
+  await expect.poll(writable).toEqual([]);
+});

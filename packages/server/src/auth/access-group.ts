@@ -8,6 +8,7 @@ import {
   type Rules,
   type User,
 } from "@coppice/replication";
+import { NodeInternals } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { USER_ID_LENGTH_MAX } from "./jwt.ts";
 import { joinRules, parseCommonRules, parseRules, placeholderWarnings, rulesForUser } from "./rule-text.ts";
@@ -20,10 +21,12 @@ const WITHOUT_RULES: ReadonlySet<string> = new Set(["GROUP_DELETED", "TYPE_CONFL
 
 export class AccessGroup {
   readonly #replica: ReplicaOf<typeof TYPE>;
+  readonly #fleet: NodeInternals["fleet"];
   readonly #warn: (message: string) => void;
   #isSynced = false;
 
-  private constructor(replica: ReplicaOf<typeof TYPE>, warn: (message: string) => void) {
+  private constructor(node: Node, replica: ReplicaOf<typeof TYPE>, warn: (message: string) => void) {
+    this.#fleet = new NodeInternals(node).fleet;
     this.#replica = replica;
     this.#warn = warn;
   }
@@ -31,7 +34,7 @@ export class AccessGroup {
   /** Follows the group until the node closes. Rejects as `Node.open` does. */
   static async open(node: Node, id: GroupId, warn: (message: string) => void): Promise<AccessGroup> {
     const replica = await node.open(id, TYPE, { recreate: true });
-    const group = new AccessGroup(replica, warn);
+    const group = new AccessGroup(node, replica, warn);
     const checkPlaceholders = (): void => placeholderWarnings(group.#entry(EVERYBODY)).forEach((text) => warn(text));
     checkPlaceholders();
     replica.subscribe(({ keys }) => {
@@ -53,6 +56,8 @@ export class AccessGroup {
     // A member that has just started would refuse writes by rights that it has not heard of yet.
     if (!this.#isSynced && this.#replica.status.phase !== "deleted") await this.#replica.synced({ signal });
     this.#isSynced = true;
+    // The replica would answer with the rules from before the change that could not be read.
+    this.#fleet?.checkAvailable(this.#replica.id);
     const own = user.id === EVERYBODY ? undefined : this.#entry(user.id);
     const all = joinRules(user.rules, rulesForUser(this.#entry(EVERYBODY), user.id), own);
     const of = (level: keyof Rules): GroupId[] => all[level].filter(this.#isApart);
