@@ -43,8 +43,6 @@ export interface Fleet {
   round(signal?: AbortSignal): Promise<void>;
   /** As {@link round}, and brings a group into the directory, where it stays for at least five seconds. */
   find(id: GroupId, signal?: AbortSignal): Promise<void>;
-  /** Throws `STORAGE_FAILED` while the database fails for a group. Its open replicas may be outdated then. */
-  checkAvailable(id: GroupId): void;
   /** Calls `fn`. An `open` or `delete` that it calls synchronously skips its own look-up if the group was found before. */
   found<Result>(fn: () => Result): Result;
   /**
@@ -68,6 +66,11 @@ export interface Fleet {
   releaseReceipt(name: string): void;
   /** Calls `fn` when users must connect again: this server has stalled, or the database may have lost writes. Returns how to stop. */
   onInterrupted(fn: () => void): () => void;
+  /**
+   * Declares that permissions depend on a group, which the caller keeps open. When it becomes unavailable, users are disconnected.
+   * The returned function throws `STORAGE_FAILED` for as long as that lasts.
+   */
+  require(id: GroupId): () => void;
   /** The node begins to close. */
   closing(): void;
   stats(): FleetStats;

@@ -52,6 +52,40 @@ test("rules in a group count on open links; only admins change it, and no user s
   expect(node.clients()).toEqual([]);
 });
 
+test("a server of a fleet has no users while it cannot read the group", { tags: "deep" }, async () => {
+  const [database, clients] = [memoryFleet(), webSocketClients()];
+  const fleet = database.journal();
+  const read = fleet.read.bind(fleet);
+  let isDamaged = false;
+  fleet.read = async (reads) => {
+    if (isDamaged && reads.some(({ key }) => key === encodeGroupId(ID))) throw new StatementFailed("invalid page");
+    return await read(reads);
+  };
+  const other = await createNode({ types: [lwwMap()], fleet: database.journal() });
+  onTestFinished(() => other.close());
+  const rules = await other.open(ID, lwwMap());
+  await rules.mutate((map) => map.set("ann", { read: ["notes/"] }));
+  const { node, gateway, call } = await serve(
+    { clients },
+    { fleet, clients, onNotice() {}, access: { identify: (id, { signal }) => group.extend({ id }, signal) } },
+  );
+  const group: AccessGroup = await AccessGroup.open(node, ID, () => {});
+  const transport = webSocketTransport([`${gateway.url}/v1/link`]);
+  const page = await createNode({ types: [lwwMap()], transport, credential: "ann", onNotice() {} });
+  onTestFinished(() => page.close());
+  const note = await page.open(["notes", "n1"], lwwMap());
+  await expect.poll(() => note.access).toBe("read");
+
+  isDamaged = true;
+  await rules.mutate((map) => map.delete("ann"));
+  await expect.poll(() => page.login).not.toBe("accepted");
+  const status = async (): Promise<number> =>
+    (await call("GET", "/v1/groups/notes%2Fn1/value", { token: "ann" })).status;
+  expect(await status()).toBe(503);
+  isDamaged = false;
+  await expect.poll(status).toBe(403);
+});
+
 test("while the database of a fleet fails for the group, users have unknown rules, not none", async () => {
   const fleet = memoryFleet().journal();
   const node = await createNode({ types: [lwwMap()], fleet, onNotice: () => {} });
@@ -72,27 +106,4 @@ test("while the database of a fleet fails for the group, users have unknown rule
   await expect(extend()).rejects.toMatchObject({ code: "STORAGE_FAILED" });
   for (const fault of faults) fault.mockRestore();
   await expect.poll(extend).toEqual(before);
-});
-
-test("a server of a fleet that cannot read a change of the group does not use the former rules", async () => {
-  const database = memoryFleet();
-  const fleet = database.journal();
-  const other = await createNode({ types: [lwwMap()], fleet: database.journal() });
-  const node = await createNode({ types: [lwwMap()], fleet, onNotice: () => {} });
-  onTestFinished(async () => void (await Promise.all([node.close(), other.close()])));
-  const rules = await other.open(ID, lwwMap());
-  await rules.mutate((map) => map.set("ann", { write: ["notes/"] }));
-  const group = await AccessGroup.open(node, ID, () => {});
-  const writable = async () => (await group.extend({ id: "ann" }, new AbortController().signal)).rules?.write;
-  expect(await writable()).toEqual([["notes"]]);
-  const read = fleet.read.bind(fleet);
-  const fault = vi.spyOn(fleet, "read").mockImplementation(async (reads) => {
-    if (reads.some(({ key }) => key === encodeGroupId(ID))) throw new StatementFailed("invalid page");
-    return await read(reads);
-  });
-  await rules.mutate((map) => map.delete("ann"));
-  await expect(node.open(ID, lwwMap())).rejects.toMatchObject({ code: "STORAGE_FAILED" });
-  await expect(writable()).rejects.toMatchObject({ code: "STORAGE_FAILED" });
-  fault.mockRestore();
-  await expect.poll(writable).toEqual([]);
 });

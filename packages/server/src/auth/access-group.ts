@@ -21,12 +21,13 @@ const WITHOUT_RULES: ReadonlySet<string> = new Set(["GROUP_DELETED", "TYPE_CONFL
 
 export class AccessGroup {
   readonly #replica: ReplicaOf<typeof TYPE>;
-  readonly #fleet: NodeInternals["fleet"];
   readonly #warn: (message: string) => void;
+  /** Throws while a server of a fleet cannot read the group, and so may have missed a withdrawal. */
+  readonly #checkAvailable: (() => void) | undefined;
   #isSynced = false;
 
   private constructor(node: Node, replica: ReplicaOf<typeof TYPE>, warn: (message: string) => void) {
-    this.#fleet = new NodeInternals(node).fleet;
+    this.#checkAvailable = new NodeInternals(node).fleet?.require(replica.id);
     this.#replica = replica;
     this.#warn = warn;
   }
@@ -56,8 +57,7 @@ export class AccessGroup {
     // A member that has just started would refuse writes by rights that it has not heard of yet.
     if (!this.#isSynced && this.#replica.status.phase !== "deleted") await this.#replica.synced({ signal });
     this.#isSynced = true;
-    // The replica would answer with the rules from before the change that could not be read.
-    this.#fleet?.checkAvailable(this.#replica.id);
+    this.#checkAvailable?.();
     const own = user.id === EVERYBODY ? undefined : this.#entry(user.id);
     const all = joinRules(user.rules, rulesForUser(this.#entry(EVERYBODY), user.id), own);
     const of = (level: keyof Rules): GroupId[] => all[level].filter(this.#isApart);
