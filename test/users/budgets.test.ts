@@ -24,8 +24,8 @@ async function start(budget: Budget, options: NodeOptions = {}) {
     const body = { type: "lwwmap", operations: [{ op, args }] };
     return (await served.call("POST", `/v1/groups/m%2F${group}/operations`, { token, body, headers })).status;
   };
-  const link = async (name = "bob") => {
-    const node = await createNode({ transport: network.transport(name), credential: "bob", heartbeatMs: 10, onNotice });
+  const link = async (name = "bob", credential = () => "bob") => {
+    const node = await createNode({ transport: network.transport(name), credential, heartbeatMs: 10, onNotice });
     onTestFinished(() => node.close());
     await node.connect("memory:/server");
     return node;
@@ -102,6 +102,17 @@ test("a link that a recheck gives to a user without a free connection loses its 
   await expect.poll(() => client.login, SOON).toBe("accepted");
   id = "bob";
   node.recheckAccess();
+  await expect.poll(() => client.login, SOON).not.toBe("accepted");
+});
+
+test("a link that presents the credential of a user without a free connection loses its former rights", async () => {
+  let name = "ann";
+  const identify = (id: string) => ({ id, rules: { read: [[]] }, budget: { connectionsMax: id === "ann" ? 1 : 0 } });
+  const { link } = await start({}, { access: { identify } });
+  const client = await link("bob", () => name);
+  await expect.poll(() => client.login, SOON).toBe("accepted");
+  name = "bob";
+  client.renewCredential();
   await expect.poll(() => client.login, SOON).not.toBe("accepted");
 });
 

@@ -29,6 +29,11 @@ export interface Access {
    * Default: `none`.
    */
   decide?(user: User, groups: readonly GroupId[], context: AccessContext): readonly Level[] | Promise<readonly Level[]>;
+  /**
+   * The groups from which the callbacks read permissions. While a server of a fleet cannot read or write one of them, it
+   * disconnects its users and calls neither callback. Other nodes ignore it. Default: none.
+   */
+  readonly dependsOn?: readonly GroupId[];
   /** The timeout of `identify` and `decide`, in milliseconds. Default 5 000. */
   readonly timeoutMs?: number;
   /** How often both callbacks run again for open connections, in milliseconds. Default 300 000. */
@@ -72,6 +77,7 @@ export function checkCredentials(given: Credentials): readonly string[] {
 const ACCESS: OptionNames<Access> = {
   identify: true,
   decide: true,
+  dependsOn: true,
   timeoutMs: true,
   recheckIntervalMs: true,
   checks: true,

@@ -2,6 +2,7 @@
 import { createMemberStore, encodeGroupPrefix } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
 import type { SharedJournal } from "@coppice/storage/fleet";
+import { overlay } from "../fleet/overlay.ts";
 import { startFleetNode } from "../fleet/start-fleet.ts";
 import { MemberInquiries } from "../member/member-inquiries.ts";
 import { MemberRole } from "../member/member-role.ts";
@@ -92,15 +93,6 @@ function connect(services: NodeServices<LocalRole>, feeds: readonly Feed[], cons
     await abortable(released, AbortSignal.timeout(RELEASE_MS)).catch(() => {});
   };
   return authors;
-}
-
-function overlay(journal: SharedJournal, own: Partial<SharedJournal>): SharedJournal {
-  return new Proxy(Object(journal) as SharedJournal, {
-    get(target, name) {
-      const member: unknown = Reflect.get(own, name) ?? Reflect.get(target, name);
-      return typeof member === "function" ? (member.bind(target) as unknown) : member;
-    },
-  });
 }
 
 function checkFeeds(options: NodeOptions): readonly Feed[] {

@@ -293,10 +293,11 @@ export class FleetServer implements Fleet {
   }
 
   require(id: GroupId): () => void {
-    const followed = this.follower.follow(encodeGroupId(id));
-    followed.isRequired = true;
+    const key = encodeGroupId(id);
+    this.follower.required.add(key);
     return () => {
-      if (followed.failure !== undefined) throw followed.failure.error;
+      const failure = this.follower.get(key)?.failure;
+      if (failure !== undefined) throw failure.error;
     };
   }
 

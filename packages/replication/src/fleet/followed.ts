@@ -33,8 +33,6 @@ export class Followed {
   /** Why the database cannot read or write this group, and when to try again. */
   failure: { readonly error: Error; readonly retryAt: number } | undefined;
   failures = 0;
-  /** See `Fleet.require`. */
-  isRequired = false;
   /** Called once, when the failure ends. */
   onRecovered: (() => void) | undefined;
   /** Set while the state is removed from memory because of a failure. `shown` is what its watchers last saw. */

@@ -29,6 +29,8 @@ interface Prefix {
 
 /** Has no timers: `Rounds` calls `note`, `catchUp` and `sweep` in turn, so nothing falls between reading a group and following it. */
 export class Follower {
+  /** The keys of the groups that permissions depend on; see `Fleet.require`. */
+  readonly required: Set<string> = new Set();
   readonly intake: Intake;
   readonly reader: GroupReader;
   readonly interest: Interest = new Interest();
@@ -152,7 +154,8 @@ export class Follower {
     const error = new ReplicationError("STORAGE_FAILED", message, { cause });
     const pauseMs = Math.max(backoffMs(followed.failures++, RETRY_MS, RETRY_MS_MAX), PAUSE_FACTOR * tookMs);
     if (followed.failure === undefined) this.#environment.notice("STORAGE_FAILED", message, { group });
-    if (followed.failure === undefined && followed.isRequired) queueMicrotask(() => this.#environment.interrupt());
+    if (followed.failure === undefined && this.required.has(followed.key))
+      queueMicrotask(() => this.#environment.interrupt());
     followed.failure = { error, retryAt: performance.now() + pauseMs };
     this.failed.add(followed);
     this.#stale.add(followed);

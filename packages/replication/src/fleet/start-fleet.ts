@@ -1,6 +1,7 @@
 // `createNode` with the option `fleet`.
-import { createGroupStore } from "@coppice/storage";
+import { type GroupId, createGroupStore, encodeGroupId } from "@coppice/storage";
 import type { SharedJournal } from "@coppice/storage/fleet";
+import type { Access } from "../access/access-options.ts";
 import { bytesToHex, randomBytes } from "../bytes.ts";
 import { MemberInquiries } from "../member/member-inquiries.ts";
 import { NodeServices } from "../member/node-services.ts";
@@ -12,6 +13,7 @@ import type { Transport, TransportContext } from "../transport.ts";
 import { FleetNode } from "./fleet-node.ts";
 import { FleetRole } from "./fleet-role.ts";
 import { FleetStore } from "./fleet-store.ts";
+import { overlay } from "./overlay.ts";
 
 /** The options that a fleet cannot honour, with the reasons. */
 const REFUSED: Partial<Record<keyof NodeOptions, string>> = {
@@ -36,6 +38,12 @@ export async function startFleetNode(
   if (!(Number.isInteger(fleetPollMs) && fleetPollMs >= 1 && fleetPollMs <= 5000))
     throw invalid(`fleetPollMs must be a number of milliseconds from 1 to 5000, not ${JSON.stringify(fleetPollMs)}`);
   checkRefused(options);
+  const { dependsOn = [] } = options.access ?? {};
+  if (!Array.isArray(dependsOn))
+    throw invalid('access.dependsOn must be a list of group ids, such as [["roles", "all"]]');
+  dependsOn.forEach((id: GroupId) => encodeGroupId(id));
+  const checks: (() => void)[] = [];
+  const access = options.access && dependsOn.length > 0 && { access: withChecks(options.access, checks) };
   const store = new FleetStore(journal);
   let context: TransportContext | undefined;
   const clients = typeof options.clients?.start === "function" && {
@@ -44,12 +52,13 @@ export async function startFleetNode(
   // Clients compare their closed groups only with a server that has started anew, since no other can have lost writes.
   const renew = (): unknown => context && Object.assign(context, { incarnation: bytesToHex(randomBytes(8)) });
   return await startNode(
-    { ...options, ...clients, storage: store },
+    { ...options, ...clients, ...access, storage: store },
     createGroupStore,
     async (parts) => {
       const services = new NodeServices(store, (hooks, own) => new FleetRole(parts, hooks, own, store, fleetPollMs));
       const { fleet } = services.role;
       services.fleet = fleet;
+      checks.push(...dependsOn.map((id: GroupId) => fleet.require(id)));
       fleet.onInterrupted(renew);
       const node = new FleetNode(services, new MemberInquiries(services), fleet.committer);
       assembled?.(node, services);
@@ -60,12 +69,16 @@ export async function startFleetNode(
 }
 
 function onStart(transport: Transport, starting: (context: TransportContext) => void): Transport {
-  const start: Transport["start"] = (context, options) => (starting(context), transport.start(context, options));
-  return new Proxy(transport, {
-    get(_, name) {
-      const member: unknown = name === "start" ? start : Reflect.get(transport, name);
-      return typeof member === "function" ? (member.bind(transport) as unknown) : member;
-    },
+  return overlay(transport, { start: (context, options) => (starting(context), transport.start(context, options)) });
+}
+
+/** A replica keeps its former value while its group is unavailable, so the callbacks must not be asked then. */
+function withChecks(access: Access, checks: readonly (() => void)[]): Access {
+  const check = (): void => checks.forEach((each) => each());
+  const decide = access.decide?.bind(access);
+  return overlay(access, {
+    identify: (...asked) => (check(), access.identify(...asked)),
+    ...(decide && { decide: (...asked) => (check(), decide(...asked)) }),
   });
 }
 

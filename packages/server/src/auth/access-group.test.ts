@@ -1,5 +1,5 @@
 import { lwwMap } from "@coppice/crdt";
-import { createNode } from "@coppice/replication";
+import { type Access, createNode } from "@coppice/replication";
 import { webSocketClients } from "@coppice/replication/http";
 import { webSocketTransport } from "@coppice/replication/websocket";
 import { encodeGroupId } from "@coppice/storage";
@@ -52,39 +52,46 @@ test("rules in a group count on open links; only admins change it, and no user s
   expect(node.clients()).toEqual([]);
 });
 
-test("a server of a fleet has no users while it cannot read the group", { tags: "deep" }, async () => {
-  const [database, clients] = [memoryFleet(), webSocketClients()];
-  const fleet = database.journal();
-  const read = fleet.read.bind(fleet);
-  let isDamaged = false;
-  fleet.read = async (reads) => {
-    if (isDamaged && reads.some(({ key }) => key === encodeGroupId(ID))) throw new StatementFailed("invalid page");
-    return await read(reads);
-  };
-  const other = await createNode({ types: [lwwMap()], fleet: database.journal() });
-  onTestFinished(() => other.close());
-  const rules = await other.open(ID, lwwMap());
-  await rules.mutate((map) => map.set("ann", { read: ["notes/"] }));
-  const { node, gateway, call } = await serve(
-    { clients },
-    { fleet, clients, onNotice() {}, access: { identify: (id, { signal }) => group.extend({ id }, signal) } },
-  );
-  const group: AccessGroup = await AccessGroup.open(node, ID, () => {});
-  const transport = webSocketTransport([`${gateway.url}/v1/link`]);
-  const page = await createNode({ types: [lwwMap()], transport, credential: "ann", onNotice() {} });
-  onTestFinished(() => page.close());
-  const note = await page.open(["notes", "n1"], lwwMap());
-  await expect.poll(() => note.access).toBe("read");
+test.for(["the access group", "a group in dependsOn"])(
+  "a server of a fleet has no users while it cannot read %s",
+  { tags: "deep" },
+  async (kind) => {
+    const [database, clients] = [memoryFleet(), webSocketClients()];
+    const fleet = database.journal();
+    const read = fleet.read.bind(fleet);
+    let isDamaged = false;
+    fleet.read = async (reads) => {
+      if (isDamaged && reads.some(({ key }) => key === encodeGroupId(ID))) throw new StatementFailed("invalid page");
+      return await read(reads);
+    };
+    const other = await createNode({ types: [lwwMap()], fleet: database.journal() });
+    onTestFinished(() => other.close());
+    const rules = await other.open(ID, lwwMap());
+    await rules.mutate((map) => map.set("ann", { read: ["notes/"] }));
+    const access: Access =
+      kind === "the access group"
+        ? { identify: (id, { signal }) => group.extend({ id }, signal) }
+        : { dependsOn: [ID], identify: (id) => ({ id, rules: { read: id in own.value() ? [["notes"]] : [] } }) };
+    const { node, gateway, call } = await serve({ clients }, { fleet, clients, onNotice() {}, access });
+    const own = await node.open(ID, lwwMap());
+    let group: AccessGroup;
+    if (kind === "the access group") group = await AccessGroup.open(node, ID, () => {});
+    const transport = webSocketTransport([`${gateway.url}/v1/link`]);
+    const page = await createNode({ types: [lwwMap()], transport, credential: "ann", onNotice() {} });
+    onTestFinished(() => page.close());
+    const note = await page.open(["notes", "n1"], lwwMap());
+    await expect.poll(() => note.access).toBe("read");
 
-  isDamaged = true;
-  await rules.mutate((map) => map.delete("ann"));
-  await expect.poll(() => page.login).not.toBe("accepted");
-  const status = async (): Promise<number> =>
-    (await call("GET", "/v1/groups/notes%2Fn1/value", { token: "ann" })).status;
-  expect(await status()).toBe(503);
-  isDamaged = false;
-  await expect.poll(status).toBe(403);
-});
+    isDamaged = true;
+    await rules.mutate((map) => map.delete("ann"));
+    await expect.poll(() => page.login).not.toBe("accepted");
+    const status = async (): Promise<number> =>
+      (await call("GET", "/v1/groups/notes%2Fn1/value", { token: "ann" })).status;
+    expect(await status()).toBe(503);
+    isDamaged = false;
+    await expect.poll(status).toBe(403);
+  },
+);
 
 test("while the database of a fleet fails for the group, users have unknown rules, not none", async () => {
   const fleet = memoryFleet().journal();

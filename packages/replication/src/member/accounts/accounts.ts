@@ -290,9 +290,9 @@ export class Accounts implements Budgets {
       this.#links.set(peer, counted.add(account));
       return true;
     }
-    // A recheck has found another user, who must not wait with the rights of the former one.
+    // A recheck or another credential has brought another user, who must not wait with the rights of the former one.
     const { clients } = this.#environment.members;
-    if (clients?.linked.get(peer)?.login.rights.some(({ isRechecking }) => isRechecking) === true) clients.drop(peer);
+    if (clients?.linked.get(peer)?.login.rights[0] !== undefined) clients.drop(peer);
     if (performance.now() - this.#noticedAt < NOTICE_MS) return false;
     this.#noticedAt = performance.now();
     const message = `user ${JSON.stringify(user.id)} has ${account.connections} connections (budget.connectionsMax); further clients wait`;

@@ -1,0 +1,9 @@
+/** Returns `base` with the members of `own` in place of its own. A copy would lose inherited and private members. */
+export function overlay<Base extends object>(base: Base, own: Partial<Base>): Base {
+  return new Proxy(Object(base) as Base, {
+    get(target, name) {
+      const member: unknown = Reflect.get(own, name) ?? Reflect.get(target, name);
+      return typeof member === "function" ? (member.bind(target) as unknown) : member;
+    },
+  });
+}
