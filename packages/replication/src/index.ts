@@ -1,19 +1,20 @@
 // Bundlers order modules by their first import. Beginning with these keeps related ones together, which compresses better.
-import "./core/wire/message-codec.ts";
-import "./member/content-checksums.ts";
-import "./core/wire/frames.ts";
-import "./core/lifecycle/group-table.ts";
-import "./core/serving/writes.ts";
-import "./core/client/writes/bundles.ts";
-import "./core/client/writes/own-writes.ts";
-import "./core/client/writes/retention.ts";
-import "./core/group/write-notes.ts";
-import "./core/sync/acknowledgements.ts";
-import "./core/serving/bundles.ts";
-import "./core/member-protocol.ts";
-import "./core/serving/protocol.ts";
-import "./node/driver.ts";
-import "./replica/replica.ts";
+// Unlike a bare import, an empty one stays out of the declarations.
+import {} from "./core/wire/message-codec.ts";
+import {} from "./member/content-checksums.ts";
+import {} from "./core/wire/frames.ts";
+import {} from "./core/lifecycle/group-table.ts";
+import {} from "./core/serving/writes.ts";
+import {} from "./core/client/writes/bundles.ts";
+import {} from "./core/client/writes/own-writes.ts";
+import {} from "./core/client/writes/retention.ts";
+import {} from "./core/group/write-notes.ts";
+import {} from "./core/sync/acknowledgements.ts";
+import {} from "./core/serving/bundles.ts";
+import {} from "./core/member-protocol.ts";
+import {} from "./core/serving/protocol.ts";
+import {} from "./node/driver.ts";
+import {} from "./replica/replica.ts";
 export { ReplicationError, type ReplicationErrorCode } from "./error.ts";
 export { createNode } from "./create-node.ts";
 export type { AccessControl, RecheckListener } from "./access/access-control.ts";
