@@ -25,7 +25,10 @@ export async function resealGroups(
     host.checkWritable();
     host.checkAck(options);
   }
-  if (isLayered(source)) await findPartitions(source, options);
+  if (isLayered(source)) {
+    await findPartitions(source, options);
+    if (!allowLocked) source["~layer"].checkKeys?.();
+  }
   await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
 }
 

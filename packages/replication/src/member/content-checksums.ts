@@ -6,8 +6,9 @@
  * peers that do not answer, as older versions do not: those are for `Node.verify`, one by one.
  */
 import { Writer } from "@coppice/crdt";
-import type { Digest, GroupStorage, ScannedSnapshot } from "@coppice/storage";
+import { type Digest, type GroupStorage, type ScannedSnapshot, withLookups } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
+import { IS_PAGE } from "#page";
 import { domainIfStoredAt } from "../core/directory/directory-queries.ts";
 import { groupHash } from "../core/group/digest.ts";
 import type { Peer } from "../core/peers/peer.ts";
@@ -71,6 +72,8 @@ export class ContentChecksums {
 
   /** Hashes each group once, and loads none. Yields after each slice of time. */
   async *scan(take: (group: Hashed, hash: Digest) => unknown): AsyncGenerator<void> {
+    // A page leaves all groups out, so a peer verifies its few groups one by one.
+    if (IS_PAGE) return;
     const inMemory = new Set<string>();
     const writer = new Writer();
     let sliceAt = performance.now();
@@ -97,7 +100,7 @@ export class ContentChecksums {
   /** The keys of the active groups, then what is stored, as far as it can be read. */
   async *#pages(): AsyncGenerator<readonly (string | ScannedSnapshot)[]> {
     const { core } = this.#driver;
-    const storage = this.#storage;
+    const storage = withLookups(this.#storage);
     yield [...core.active].map(({ key }) => key);
     try {
       if (core.active.size < core.groups.size) yield* storage.scanSnapshots?.() ?? [];

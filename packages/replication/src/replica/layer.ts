@@ -14,6 +14,8 @@ export interface Layered<Manager = unknown> {
     undoManager(options: UndoOptions): Manager;
     /** The replicas of its open groups. */
     replicas?(): Replica<unknown, unknown>[];
+    /** Throws `NO_KEY` if one of its groups is not open for lack of a key. */
+    checkKeys?(): void;
   };
 }
 
