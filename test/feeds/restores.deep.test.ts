@@ -1,7 +1,7 @@
 // A sink that is ahead of a node's restored storage, and is not asked for its versions.
 import { cp, rm } from "node:fs/promises";
 import { memoryFleet } from "@coppice/storage/fleet";
-import { type NodeOptions, createDomains } from "coppice";
+import { type NodeOptions, createDomains, createMemoryNetwork } from "coppice";
 import { defineTable, openTable } from "coppice/collections";
 import { changeFeed, feedStatus, removeFeed } from "coppice/feeds";
 import { levelStorage } from "coppice/level";
@@ -132,4 +132,19 @@ test("a feed that gets another table starts over once", async () => {
     await node.close();
   }
   expect(new Set(sink.prunes).size).toBe(2);
+});
+
+test("a member on a new disk delivers the deletions that it has missed", async () => {
+  const [sink, network] = [new Sink(), createMemoryNetwork()];
+  const peer = await start({ transport: network.transport("peer") });
+  await (await openTable(peer, cards)).putAll([card("a", 1), card("b", 1)]);
+  const first = await start({ transport: network.transport("first"), feeds: [sink.feed()] });
+  await first.connect("memory:/peer");
+  await sink.expectRows(card("a", 1), card("b", 1));
+  await first.close();
+  await peer.delete(["cards", "b"]);
+  const second = await start({ transport: network.transport("second"), feeds: [sink.feed()] });
+  await expectStatus(second);
+  await second.connect("memory:/peer");
+  await sink.expectRows(card("a", 1));
 });
