@@ -1,12 +1,12 @@
 // A sink that is ahead of a node's restored storage, and is not asked for its versions.
 import { cp, rm } from "node:fs/promises";
-import { memoryFleet } from "@coppice/storage/fleet";
+import { type SharedJournal, memoryFleet } from "@coppice/storage/fleet";
 import { type NodeOptions, createDomains, createMemoryNetwork } from "coppice";
 import { defineTable, openTable } from "coppice/collections";
 import { changeFeed, feedStatus, removeFeed } from "coppice/feeds";
 import { levelStorage } from "coppice/level";
 import { lmdbStorage } from "coppice/lmdb";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
 import { SHAPE, Sink, WAIT, card, cards, expectStatus, start } from "./sink.test-support.ts";
 
@@ -146,5 +146,48 @@ test("a member on a new disk delivers the deletions that it has missed", async (
   const second = await start({ transport: network.transport("second"), feeds: [sink.feed()] });
   await expectStatus(second);
   await second.connect("memory:/peer");
+  await sink.expectRows(card("a", 1));
+});
+
+test("a second restore of a fleet does not cancel the prune of the first", async () => {
+  const [sink, fleet] = [new Sink(), memoryFleet()];
+  const run = async (board: string): Promise<void> => {
+    const node = await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
+    await (await openTable(node, cards)).put(card(board, 1));
+    await expectStatus(node, { delivered: 1, pending: 0 });
+    await node.close();
+  };
+  await run("a");
+  const restore = fleet.backUp();
+  await run("lost");
+  restore();
+  sink.before = () => Promise.reject(new Error("down"));
+  await expectStatus(await start({ fleet: fleet.journal(), feeds: [sink.feed()] }), { failing: 1 });
+  restore();
+  sink.before = () => {};
+  await sink.expectRows(card("a", 1));
+});
+
+test("a server that was cut off does not vouch for a term that a restore has erased", async () => {
+  let [aheadMs, isCut] = [0, false];
+  const now = performance.now.bind(performance);
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + aheadMs);
+  onTestFinished(() => clock.mockRestore());
+  const [sink, fleet] = [new Sink(), memoryFleet(() => Date.now() + aheadMs)];
+  const journal = fleet.journal();
+  const claim: SharedJournal["claim"] = journal.claim.bind(journal);
+  journal.claim = (wanted) => (isCut ? Promise.reject(new Error("cut off")) : claim(wanted));
+  const first = await start({ fleet: journal, feeds: [sink.feed()] });
+  await (await openTable(first, cards)).put(card("a", 1));
+  await expectStatus(first, { delivered: 1, pending: 0 });
+  await expect.poll(() => journal.listKept("feed", { prefix: "copy/d", limit: 9 }), WAIT).toHaveLength(1);
+  const restore = fleet.backUp();
+  [aheadMs, isCut] = [11_000, true];
+  const second = await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
+  await (await openTable(second, cards)).putAll([card("a", 2), card("lost", 1)]);
+  await sink.expectRows(card("a", 1), card("a", 2), card("lost", 1));
+  await second.close();
+  restore();
+  isCut = false;
   await sink.expectRows(card("a", 1));
 });

@@ -23,6 +23,7 @@ interface Term {
   readonly ledger: Ledger;
   readonly delivery: Delivery;
   readonly end: AbortController;
+  readonly generation: number;
   claimedAt: number;
   doubtsReadAt: number;
   needsScan: boolean;
@@ -46,6 +47,8 @@ export class Consumer {
   /** The ledger of this server's last term, until another has begun; and whether this generation was compared with it. */
   #witness: Ledger | undefined;
   #isCompared = true;
+  /** Until when the witness knows all that the sink has: it had nothing left to prune, and no other server can have had a term. */
+  #vouchesUntil = 0;
   /** Whether the storage had none of the feed's groups before this node could write or replicate. A restore ends that. */
   #wasEmpty = Promise.resolve(false);
   #generation = 0;
@@ -185,7 +188,7 @@ export class Consumer {
       doubt: (keys) => keys.forEach((key) => this.#doubts.add(key)),
     });
     const progress = { claimedAt: 0, doubtsReadAt: 0, needsScan: true, scannedAt: undefined, isBusy: false };
-    const term: Term = { ledger, delivery, end, ...progress, pruneAt: 0, pruneFailures: 0 };
+    const term: Term = { ledger, delivery, end, generation, ...progress, pruneAt: 0, pruneFailures: 0 };
     return term;
   }
 
@@ -194,12 +197,20 @@ export class Consumer {
     if (term === undefined) return;
     [this.#term, this.#owner] = [undefined, newTag()];
     this.#position = Math.max(this.#position, term.ledger.position);
-    if (term.ledger.isComplete) this.#witness = term.ledger;
+    const { isComplete, staleBelow, restarts } = term.ledger;
+    if (isComplete) this.#witness = term.ledger;
+    this.#vouchesUntil = isComplete && staleBelow === undefined && restarts.size === 0 ? term.claimedAt + LEASE_MS : 0;
     term.end.abort(this.#isStopped ? closed() : new Error("this server no longer delivers the feed"));
     // Otherwise the last deliveries are repeated.
     await term.ledger.flush().catch(() => {});
-    // Otherwise it expires.
-    await this.#environment.source.release(this.#environment.name, owner).catch(() => {});
+    const { name, source } = this.#environment;
+    try {
+      await source.release(name, owner);
+      // Another server may now have a term, of which a restore leaves no trace.
+      if (term.generation === source.generation) this.#vouchesUntil = 0;
+    } catch {
+      // The claim expires.
+    }
   }
 
   /** Runs beside the renewals, because it may take longer than a claim lasts. */
@@ -229,7 +240,7 @@ export class Consumer {
     const isRestored = await ledger.load(
       Math.max(this.#position, Math.floor(driver.options.now()) * 1000),
       held,
-      this.#witness !== undefined,
+      this.#witness !== undefined && performance.now() < this.#vouchesUntil,
       await this.#wasEmpty,
     );
     end.signal.throwIfAborted();
