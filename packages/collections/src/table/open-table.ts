@@ -160,10 +160,8 @@ export class OpenTable {
       id: groupIdOf(definition, partition),
       undoManager: (options) => this.#undoManager(options),
       replicas: () => this.#store.replicas(),
-      checkKeys: () => {
-        const { keyless } = this.#store;
-        if (keyless !== undefined) throw keyless;
-      },
+      countLeftOut: () => this.#store.countLeftOut(),
+      openLeftOut: (allowsKeyless, signal) => this.#store.openLeftOut(allowsKeyless, signal),
     };
   }
 

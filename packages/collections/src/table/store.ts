@@ -71,6 +71,8 @@ export class TableStore implements Loading {
   readonly #forbidden = new Map<Partition | undefined, () => void>();
   /** Partitions of an encrypted table that were left out for lack of a key. */
   readonly #keyless = new Map<Partition | undefined, CrdtError>();
+  /** Partitions that peers made, and that failed to open, as when a key function throws. */
+  readonly #failed = new Set<Partition | undefined>();
   /** Partitions that were left out because somebody has created them with another type. */
   readonly #mistyped = new Map<Partition | undefined, unknown>();
   /** False until the keys were checked against the partitions that are known at the start. */
@@ -97,8 +99,11 @@ export class TableStore implements Loading {
     return this.#groups.values();
   }
 
+  /** A partition that was deleted by itself keeps its handle, but is no part of the table. */
   replicas(): Replica<unknown, unknown>[] {
-    return Array.from(this.groups, ({ replica }) => replica as Replica<unknown, unknown>);
+    const all = Array.from(this.groups, ({ replica }) => replica as Replica<unknown, unknown>);
+    if (!this.isWhole || !this.definition.isPartitionedByKey) return all;
+    return all.filter(({ id }) => this.node.group(id)?.phase !== "deleted");
   }
 
   /** Whether the table has all of its partitions open, also those that peers make. */
@@ -166,7 +171,7 @@ export class TableStore implements Loading {
     // An attempt in progress may have asked for the keys too early.
     const retry = (): void =>
       void Promise.all(this.#opening.values()).then(() =>
-        this.#keyless.forEach((_, partition) => this.follow(groupIdOf(this.definition, partition))),
+        this.#leftOut().forEach((partition) => this.follow(groupIdOf(this.definition, partition))),
       );
     const stop = (): void => {
       watchers.delete(retry);
@@ -177,15 +182,42 @@ export class TableStore implements Loading {
     onAbort(this.#closed.signal, stop);
   }
 
+  /** The partitions that a key or another attempt may open. */
+  #leftOut(): (Partition | undefined)[] {
+    const partitions = new Set([...this.#keyless.keys(), ...this.#failed]);
+    return [...partitions].filter((partition) => this.#isMissing(groupIdOf(this.definition, partition)));
+  }
+
+  /** The writes of the partitions that were left out. Each counts at least once, because a client may not have fetched it. */
+  countLeftOut(): number {
+    const eventsOf = (partition: Partition | undefined): number =>
+      Math.max(1, this.node.group(groupIdOf(this.definition, partition))?.events ?? 0);
+    return this.#leftOut().reduce<number>((sum, partition) => sum + eventsOf(partition), 0);
+  }
+
+  /** Tries the partitions that were left out again. Rejects if one stays out, unless it only lacks a key and that is allowed. */
+  async openLeftOut(allowsKeyless: boolean | undefined, signal: AbortSignal | undefined): Promise<void> {
+    await abortable(Promise.all(this.#opening.values()), signal);
+    for (const partition of this.#leftOut()) {
+      const opening = this.#addIfReadable(partition, { allowLocked: true, signal: this.#closed.signal });
+      await abortable(
+        opening.then(() => this.rows.tell()),
+        signal,
+      );
+    }
+    const keyless = this.#keylessError();
+    if (keyless !== undefined && allowsKeyless !== true) throw keyless;
+  }
+
   /** Why a partition was left out for lack of a key; undefined if none was. */
-  get keyless(): CrdtError | undefined {
+  #keylessError(): CrdtError | undefined {
     return [...this.#keyless].find(([partition]) => this.#isMissing(groupIdOf(this.definition, partition)))?.[1];
   }
 
   /** Throws `NO_KEY` if the table has encrypted content and its keys decrypt none of it. */
   checkKeys(): void {
     const { name, type } = this.definition;
-    type.encryption?.checkReadable(`table ${name}`, this.replicas(), stateOf, this.keyless);
+    type.encryption?.checkReadable(`table ${name}`, this.replicas(), stateOf, this.#keylessError());
   }
 
   #partitions(deleted: boolean): readonly (Partition | undefined)[] {
@@ -233,6 +265,7 @@ export class TableStore implements Loading {
     this.#forbidden.get(partition)?.();
     this.#forbidden.delete(partition);
     this.#keyless.delete(partition);
+    this.#failed.delete(partition);
     this.#groups.set(partition, group);
     return group;
   }
@@ -246,6 +279,7 @@ export class TableStore implements Loading {
       .then(() => this.rows.tell())
       .catch((error: unknown) => {
         if (this.#closed.signal.aborted || hasCode(error, "GROUP_DELETED")) return;
+        this.#failed.add(partition);
         const message = `the group ${formatGroupId(id)} of the table ${this.definition.name} was not opened: ${String(error)}`;
         internalsOf(this.node).notice("GROUP_DEGRADED", message, id);
       })
@@ -366,7 +400,9 @@ export class TableStore implements Loading {
   #isMissing(id: GroupId): boolean {
     const found = partitionOfGroup(this.definition, id);
     if (found === undefined || this.#groups.has(found.partition) || this.#forbidden.has(found.partition)) return false;
-    return this.node.group(id)?.phase !== "deleted";
+    const group = this.node.group(id);
+    // A client forgets a deleted group. It knows a numbered partition only once it has opened it.
+    return group === undefined ? !this.definition.isPartitionedByKey : group.phase !== "deleted";
   }
 
   get isLoading(): boolean {

@@ -27,7 +27,7 @@ export async function resealGroups(
   }
   if (isLayered(source)) {
     await findPartitions(source, options);
-    if (!allowLocked) source["~layer"].checkKeys?.();
+    await source["~layer"].openLeftOut?.(allowLocked, options.signal);
   }
   await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
 }

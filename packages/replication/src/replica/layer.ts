@@ -14,8 +14,10 @@ export interface Layered<Manager = unknown> {
     undoManager(options: UndoOptions): Manager;
     /** The replicas of its open groups. */
     replicas?(): Replica<unknown, unknown>[];
-    /** Throws `NO_KEY` if one of its groups is not open for lack of a key. */
-    checkKeys?(): void;
+    /** How many writes are in groups that it could not open, as for lack of a key. */
+    countLeftOut?(): number;
+    /** Opens those groups. Rejects with the cause if one stays out, unless that is `NO_KEY` and is allowed. */
+    openLeftOut?(allowsKeyless: boolean | undefined, signal: AbortSignal | undefined): Promise<void>;
   };
 }
 

@@ -48,7 +48,10 @@ export interface ResealOptions extends MutateOptions {
 
 /** What {@link sealStatus} returns. */
 export interface SealStatus {
-  /** How many writes this node holds and cannot show: no key decrypts them, or they follow such a write. */
+  /**
+   * How many writes this node holds and cannot show: no key decrypts them, or they follow such a write. A partition that a table
+   * could not open, as for lack of a key, counts with all its writes, and at least once.
+   */
   readonly locked: number;
   /** How many readable writes and checkpoints on this node need an older key. The property is not enumerable. */
   readonly underOldKeys: number;
@@ -112,7 +115,7 @@ function sealedReplicas(source: unknown, caller: string): Replica<unknown, unkno
 }
 
 /**
- * Returns how much of an encrypted group, or of the open partitions of a table, cannot be shown or needs an old key.
+ * Returns how much of an encrypted group, or of the partitions of a table, cannot be shown or needs an old key.
  * Subscribers of a replica are called when that changes. Throws `TypeError` for a group that is not encrypted, and otherwise
  * as `replica.value()` does.
  */
@@ -121,8 +124,9 @@ export function sealStatus<Value, Mutator extends View, View>(
 ): SealStatus {
   const states = sealedReplicas(source, "sealStatus").map((replica) => stateOf(replica) as SealedState);
   const sum = (count: keyof SealStatus): number => states.reduce((all, state) => all + sealedState[count](state), 0);
+  const locked = sum("locked") + ((source as Layered)["~layer"]?.countLeftOut?.() ?? 0);
   // Programs of release 0.2.0 compare the result with `{ locked: 0 }`.
-  const status = Object.defineProperty({ locked: sum("locked") }, "underOldKeys", { value: sum("underOldKeys") });
+  const status = Object.defineProperty({ locked }, "underOldKeys", { value: sum("underOldKeys") });
   return Object.freeze(status as SealStatus);
 }
 
@@ -134,7 +138,7 @@ export function sealStatus<Value, Mutator extends View, View>(
  * there. Otherwise it fetches from one peer if any is linked, and resolves as an awaited `mutate` does. `timeoutMs` applies to
  * each step, except the download of a table.
  *
- * Rejects as `readBarrier` and `mutate` do; with `NO_KEY` if writes cannot be decrypted, or a partition has no key; with
+ * Rejects as `open`, `readBarrier` and `mutate` do; with `NO_KEY` if writes cannot be decrypted, or a partition has no key; with
  * `WRITE_REFUSED` if the server has not kept the result; and with `LIMIT_EXCEEDED` if a group's state is over 4 MiB, or over
  * what the server accepts at once.
  */

@@ -243,12 +243,78 @@ describe("a partition without a key", () => {
     const text = await red.rotate();
     await expect(reseal(table, SENT)).rejects.toMatchObject({ ...NO_KEY, message: expect.stringContaining("blue") });
     await reseal(table, { ...SENT, allowLocked: true });
+    expect(sealStatus(table).locked).toBe(1);
     if (how === "gets its key") await blue.add(K1, text);
-    else for (const { id } of node.groups()) if (isBlue(id)) await node.delete(id);
+    else {
+      await node.delete(["users", "blue"]);
+      await until(() => node.group(["users", "blue"])).toBeUndefined();
+    }
     await reseal(table, SENT);
+    expect(sealStatus(table).locked).toBe(0);
     const fresh = await openTable(await keeper.client("c"), users(await ringOf(text)));
     await fresh.synced();
     expect([fresh.size, sealStatus(fresh).locked]).toEqual([how === "gets its key" ? 2 : 1, 0]);
+  });
+
+  it("makes reseal reject while the key function throws for it", async () => {
+    await using keeper = await Keeper.start();
+    const ring = await ringOf(K1);
+    let isKnown = false;
+    const keysOf = (id: GroupId): KeyRing => {
+      if (id.includes("blue") && !isKnown) throw new Error("unknown team");
+      return ring;
+    };
+    const table = await openTable(await keeper.client("b"), users(keysOf));
+    await withTwoTeams(keeper);
+    await ring.rotate();
+    await expect(reseal(table, SENT)).rejects.toThrow("unknown team");
+    expect(sealStatus(table).locked).toBe(1);
+    isKnown = true;
+    const text = await ring.rotate();
+    await until(() => table.size).toBe(2);
+    await reseal(table, SENT);
+    const fresh = await openTable(await keeper.client("c"), users(await ringOf(text)));
+    await fresh.synced();
+    expect([fresh.size, sealStatus(table).locked]).toEqual([2, 0]);
+  });
+
+  it("counts although the client has not fetched it, and reseal asks the key function again", async () => {
+    await using keeper = await Keeper.start();
+    const hashed = (keys: Parameters<typeof sealed>[1]) =>
+      defineTable({
+        name: "users",
+        key: "id",
+        partitions: 2,
+        schema: unchecked<{ id: number }>(),
+        wrap: (type) => sealed(type, keys),
+      });
+    const written = await openTable(await keeper.client("a"), hashed([K1]));
+    await transact(() => [1, 2, 3, 4].map((id) => written.put({ id })), SENT);
+    let keys: Uint8Array[] = [];
+    const table = await openTable(
+      await keeper.client("b"),
+      hashed(() => keys),
+      { allowLocked: true },
+    );
+    expect(sealStatus(table).locked).toBe(2);
+    keys = [K2, K1];
+    await reseal(table, SENT);
+    const fresh = await openTable(await keeper.client("c"), hashed([K2]));
+    await fresh.synced();
+    expect([table.size, fresh.size, sealStatus(table).locked]).toEqual([4, 4, 0]);
+  });
+
+  it("is not confused with an open one that was deleted", async () => {
+    await using keeper = await Keeper.start();
+    await withTwoTeams(keeper);
+    const [ring, node] = [await ringOf(K1), await keeper.client("b")];
+    const table = await openTable(node, users(ring));
+    await table.synced();
+    await node.delete(["users", "blue"]);
+    await ring.rotate();
+    expect(sealStatus(table).underOldKeys).toBe(1);
+    await reseal(table, SENT);
+    expect([sealStatus(table).locked, sealStatus(table).underOldKeys]).toEqual([0, 0]);
   });
 });
 
