@@ -301,6 +301,10 @@ export class FleetServer implements Fleet {
     };
   }
 
+  get lacksRequired(): boolean {
+    return [...this.follower.required].some((key) => this.follower.failureOf(key) !== undefined);
+  }
+
   onInterrupted(fn: () => void): () => void {
     this.#interruptions.add(fn);
     return () => void this.#interruptions.delete(fn);

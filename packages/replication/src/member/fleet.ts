@@ -71,6 +71,8 @@ export interface Fleet {
    * The returned function throws `STORAGE_FAILED` for as long as that lasts.
    */
   require(id: GroupId): () => void;
+  /** Whether one of those groups is unavailable. */
+  readonly lacksRequired: boolean;
   /** The node begins to close. */
   closing(): void;
   stats(): FleetStats;

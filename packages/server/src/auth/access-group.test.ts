@@ -93,6 +93,47 @@ test.for(["the access group", "a group in dependsOn"])(
   },
 );
 
+test.for(["identify", "decide"])(
+  "a watch that waits for %s when a group in dependsOn fails is refused",
+  async (slow) => {
+    const database = memoryFleet();
+    const fleet = database.journal();
+    const other = await createNode({ types: [lwwMap()], fleet: database.journal() });
+    onTestFinished(() => other.close());
+    const rules = await other.open(ID, lwwMap());
+    await (await other.open(["notes", "n1"], lwwMap())).mutate((map) => map.set("title", "secret"));
+    let answer: (() => void) | undefined;
+    const wait = async (name: string): Promise<void> => {
+      if (name === slow) await new Promise<void>((resolve) => (answer = resolve));
+    };
+    // Options may be frozen.
+    const access = Object.freeze<Access>({
+      dependsOn: [ID],
+      timeoutMs: 60_000,
+      identify: (id) => wait("identify").then(() => ({ id })),
+      decide: (_user, groups) => wait("decide").then(() => groups.map(() => "read" as const)),
+    });
+    const notices: string[] = [];
+    const { node, gateway } = await serve({}, { fleet, access, onNotice: ({ code }) => void notices.push(code) });
+    await node.open(ID, lwwMap());
+    const watch = fetch(`${gateway.url}/v1/groups/notes%2Fn1/watch`, { headers: { authorization: "Bearer ann" } });
+    await expect.poll(() => answer).toBeDefined();
+
+    const read = fleet.read.bind(fleet);
+    vi.spyOn(fleet, "read").mockImplementation((reads) =>
+      reads.some(({ key }) => key === encodeGroupId(ID))
+        ? Promise.reject(new StatementFailed("bad page"))
+        : read(reads),
+    );
+    await rules.mutate((map) => map.set("ann", {}));
+    await expect.poll(() => notices).toContain("STORAGE_FAILED");
+    answer?.();
+    const response = await watch;
+    await response.body?.cancel();
+    expect(response.status).toBe(503);
+  },
+);
+
 test("while the database of a fleet fails for the group, users have unknown rules, not none", async () => {
   const fleet = memoryFleet().journal();
   const node = await createNode({ types: [lwwMap()], fleet, onNotice: () => {} });

@@ -43,6 +43,10 @@ export function forbidden(needed: Level): ServerError {
   return new ServerError("FORBIDDEN", `this needs the permission to ${needed} the group`);
 }
 
+export function accessUnavailable(): ServerError {
+  return new ServerError("ACCESS_UNAVAILABLE", "permissions cannot be checked now; try again");
+}
+
 /** `setTimeout` takes no more. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 

@@ -2,8 +2,7 @@
 import type { AccessControl, Level, User } from "@coppice/replication";
 import { type Identity, Rights } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
-import { ServerError } from "../error.ts";
-import { type Following, Grant } from "./grant.ts";
+import { type Following, Grant, accessUnavailable } from "./grant.ts";
 
 /** After the application has failed to answer. */
 const RETRY_MS = 2000;
@@ -162,8 +161,7 @@ export class UserGrant extends Grant {
       const giveUp = (): void => first.forEach(([, decision]) => decision?.reject(error));
       if (groups.length === 1) giveUp();
       else if (first.length > 0) setTimeout(giveUp, PATIENCE_MS).unref();
-      if (asked.some(([key]) => this.#hasLostRule(key)))
-        this.revoke(new ServerError("ACCESS_UNAVAILABLE", "permissions cannot be checked now; try again"));
+      if (asked.some(([key]) => this.#hasLostRule(key))) this.revoke(accessUnavailable());
       if (groups.length > 1 && !this.#isClosed) this.#rights.retryGroups();
       this.#retryLater();
     }

@@ -1,9 +1,9 @@
 /** Requests of an application's users, whose credentials the node's option `access` identifies. */
 import { type AccessControl, type Level, type Node, type User, allows } from "@coppice/replication";
-import { type Accounts, NodeInternals } from "@coppice/replication/internal";
+import { type Accounts, type Fleet, NodeInternals } from "@coppice/replication/internal";
 import type { GroupId } from "@coppice/storage";
 import type { FastifyReply } from "fastify";
-import { type Grant, forbidden } from "../../auth/grant.ts";
+import { type Grant, accessUnavailable, forbidden } from "../../auth/grant.ts";
 import { UserGrant } from "../../auth/user-grant.ts";
 import { rateLimited } from "./rate-limited.ts";
 
@@ -15,6 +15,7 @@ const RETRY_MS = 5000;
 export class Users {
   readonly #access: AccessControl;
   readonly #accounts: Accounts | undefined;
+  readonly #fleet: Fleet | undefined;
   readonly #countNewGroup: (user: User, reply: FastifyReply) => void;
   readonly #open = new Set<UserGrant>();
   readonly close: () => void;
@@ -24,15 +25,31 @@ export class Users {
     const [take, waitMs] = [internals.newGroupRate(), 60_000 / internals.limits.clientNewGroupsPerMinuteMax];
     this.#access = internals.access;
     this.#accounts = internals.userWrites.accounts;
+    this.#fleet = internals.fleet;
     this.#countNewGroup = (user, { request, raw }) => {
       if (!take([{ user }], 1)) throw rateLimited("too many new groups of this user", waitMs);
       // A refused request has created nothing.
       if (request.method === "POST")
         raw.once("finish", () => raw.statusCode >= 400 && raw.statusCode < 500 && take([{ user }], -1));
     };
-    this.close = this.#access.onRecheck((user, prefix) => {
+    const stopRechecks = this.#access.onRecheck((user, prefix) => {
       for (const grant of this.#open) if (user === "" || grant.user.id === user) grant.recheck(prefix);
     });
+    // Open streams and sockets are first told to reconnect. That misses the requests that are still on their way.
+    const stopInterruptions = this.#fleet?.onInterrupted(() =>
+      setImmediate(() => {
+        for (const grant of this.#open) if (this.#mayBeOutdated(grant.user)) grant.revoke(accessUnavailable());
+      }),
+    );
+    this.close = () => {
+      stopRechecks();
+      stopInterruptions?.();
+    };
+  }
+
+  /** While a fleet cannot read a group of permissions, no recheck can withdraw what the callbacks have allowed. */
+  #mayBeOutdated(user: User): boolean {
+    return this.#fleet?.lacksRequired === true && this.#access.shares?.isBearer(user) !== true;
   }
 
   /** A grant that lasts as long as the response; undefined for a refused credential. Rejects with `ACCESS_UNAVAILABLE`. */
@@ -50,6 +67,7 @@ export class Users {
       stop();
     }
     if (user === undefined) return undefined;
+    if (this.#mayBeOutdated(user)) throw accessUnavailable();
     // The answer may predate a revocation, and a list of groups relies on its rules alone.
     const isStale = rechecked.has("") || rechecked.has(user.id);
     if (isStale && repeats > 0) return await this.identify(credential, reply, repeats - 1);
