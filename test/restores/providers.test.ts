@@ -18,9 +18,11 @@ function edit(node: Node) {
 }
 
 test.for([
-  ["does not repeat what a restore has dropped", true, "good"],
-  ["sends its edits if nothing was restored", false, "good wrong typed"],
-] as const)("a provider whose node has forgotten its copy %s", async ([, isRestored, expected]) => {
+  ["does not repeat what a restore has dropped", true, "good", ""],
+  ["does not repeat it after another editor has written", true, "good", "!"],
+  ["sends its edits if nothing was restored", false, "good wrong typed", ""],
+  ["sends its edits after another editor has written", false, "good wrong typed", "!"],
+] as const)("a provider whose node has forgotten its copy %s", async ([, isRestored, expected, title]) => {
   const [stage, storage] = [new Stage(), newStorage()];
   const { network } = stage;
   const access = { identify: (id: string) => ({ id, rules: { write: [["notes"]] } }) };
@@ -43,15 +45,17 @@ test.for([
     await expect.poll(() => replica.value().body, SOON).toBe("good");
   }
 
+  const copy = await client.open(NOTE, note);
+  await copy.mutate((other) => other.doc.getText("title").insert(0, title));
   text.insert(text.length, " typed");
   const ended = new Promise((resolve) => provider.once(isRestored ? "replaced" : "sync", () => resolve(0)));
   provider.connect();
-  const copy = await client.open(NOTE, note);
-  await copy.synced();
+  await (await client.open(NOTE, note)).synced();
   expect(copy.value().body).toBe("");
   await client.connect("memory:/server");
   await ended;
   await expect.poll(() => [copy.value().body, replica.value().body], SOON).toEqual([expected, expected]);
+  await expect.poll(() => replica.read((stored) => stored.doc.getText("title").toJSON()), SOON).toBe(title);
 });
 
 test("a subdocument that was empty at the time of the backup can be written after the restore", async () => {

@@ -20,8 +20,8 @@ export type ProviderMode = "loading" | "write" | "read" | "none" | "outdated" | 
 export interface DocumentPast {
   /** The epoch that its content is from. */
   epoch?: number;
-  /** Whether the replica had content when the last link stopped. */
-  hadContent?: boolean;
+  /** The replica's state vector when the last link stopped. */
+  held?: ReadonlyMap<number, number>;
   /** The client id of initial content that only the application's document has so far. */
   provisional?: number | undefined;
   /** Whether it has content that must not reach the group any more. */
@@ -92,7 +92,7 @@ export class DocumentLink {
     this.replica = undefined;
     this.#comparison?.abort();
     for (const stop of this.#stops.splice(0)) stop();
-    if (this.#mirror !== undefined) past.hadContent = !isEmpty(this.#mirror.live);
+    if (this.#mirror !== undefined) past.held = Y.decodeStateVector(Y.encodeStateVector(this.#mirror.live));
     this.#mirror?.stop();
     this.#opened?.close();
   }
@@ -144,7 +144,7 @@ export class DocumentLink {
     try {
       const mirror = new Mirror(documentOf(replica), this.#environment);
       const isCurrent = past.isReplaced !== true && (past.epoch ?? replica.status.epoch) === replica.status.epoch;
-      if (this.#isForgotten(mirror.live)) return;
+      if (this.#isForgotten(replica)) return;
       if (this.#last !== undefined && isCurrent && replica.access !== "read" && mirror.required <= version)
         mirror.push(this.#last);
     } finally {
@@ -210,7 +210,7 @@ export class DocumentLink {
     const { doc, past } = this.#environment;
     const live = documentOf(replica);
     if (this.#mirror?.live === live && !this.#hasLostAccess) return this.#mirror;
-    if (this.#mirror === undefined && !this.isSynced && this.#isForgotten(live)) return undefined;
+    if (this.#mirror === undefined && !this.isSynced && this.#isForgotten(replica)) return undefined;
     const { epoch } = replica.status;
     // A replica drops its document for a reason, such as a restore or another user. What it has dropped must not return.
     if ((this.#mirror !== undefined || (past.epoch ?? epoch) !== epoch) && wouldChange(difference(doc, live), live)) {
@@ -228,9 +228,15 @@ export class DocumentLink {
     return mirror;
   }
 
-  /** A node without its former copy knows no epoch, so only its peers can tell whether a restore has dropped that content. */
-  #isForgotten(live: Y.Doc): boolean {
-    return this.#environment.past.hadContent === true && isEmpty(live);
+  /**
+   * A node without its former copy knows no epoch, so only its peers can tell whether a restore has dropped that content.
+   * Another editor may have written to the new copy meanwhile.
+   */
+  #isForgotten(replica: YjsReplica): boolean {
+    const { held = [], epoch = 0 } = this.#environment.past;
+    const live = documentOf(replica);
+    if (replica.status.epoch > epoch && !isEmpty(live)) return false;
+    return [...held].some(([client, clock]) => Y.getState(live.store, client) < clock);
   }
 
   #modeOf({ access }: YjsReplica, { live, required }: Mirror): ProviderMode {
