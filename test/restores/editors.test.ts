@@ -1,6 +1,7 @@
 // Editors of y-websocket and automerge-repo, whose server follows another member's restore.
 import { type PeerId, Repo } from "@automerge/automerge-repo";
 import { WebSocketClientAdapter } from "@automerge/automerge-repo-network-websocket";
+import { importGroups } from "coppice";
 import { automergeDoc } from "coppice/automerge";
 import { startGateway } from "coppice/http";
 import { yjsDoc } from "coppice/yjs";
@@ -9,7 +10,7 @@ import { WebSocket } from "ws";
 import { WebsocketProvider } from "y-websocket";
 import * as Y from "yjs";
 import { Stage } from "../acknowledgements/roles.ts";
-import { SOON, backupOf, newStorage, restored } from "./restored.ts";
+import { SOON, backupOf, newStorage, renewal, restored } from "./restored.ts";
 
 const [TOKEN, READER] = ["t".repeat(43), "r".repeat(43)];
 const [note, card] = [yjsDoc({ body: "text" }), automergeDoc<{ title: string }>()];
@@ -41,14 +42,14 @@ async function serve() {
       await other.connect("memory:/near");
     };
   };
-  return { node, url: gateway.url.replace("http", "ws"), backUp };
+  return { node, url: gateway.url.replace("http", "ws"), backUp, stage, storage };
 }
 
-function edit(url: string, typed = "") {
+function edit(url: string, typed = "", room = "note") {
   const doc = new Y.Doc();
   const [text, closes] = [doc.getText("body"), [] as string[]];
   text.insert(0, typed);
-  const provider = new WebsocketProvider(`${url}/v1/yjs`, "note", doc, {
+  const provider = new WebsocketProvider(`${url}/v1/yjs`, room, doc, {
     WebSocketPolyfill: WebSocket as never,
     protocols: ["coppice", `bearer.${TOKEN}`],
     disableBc: true,
@@ -95,6 +96,29 @@ test("Yjs editors without dropped edits continue after a restore, also offline",
     provider.connect();
   }
   await expect.poll(() => replica.value().body, SOON).toBe("bbaa");
+});
+
+test("a Yjs editor does not refill a subdocument that a restore has emptied", async () => {
+  const { node, url, stage, storage } = await serve();
+  const id = ["notes", "a", "~subdocument", "one"];
+  await (await node.open(["notes", "a"], note)).mutate(({ doc }) => doc.getText("body").insert(0, "good"));
+  const backup = await backupOf(node, storage);
+  const replica = await node.open(id, note);
+  const old = edit(url, "wrong", id.join("/"));
+  await expect.poll(() => replica.value().body, SOON).toBe("wrong");
+  const emptied = newStorage();
+  await emptied.open();
+  await importGroups(emptied, await backupOf(node, storage));
+  await importGroups(emptied, backup, { ...renewal(), prefix: ["notes"], emptyNewer: true });
+  await emptied.close();
+  const other = await stage.start({ types, transport: stage.network.transport("other"), storage: emptied });
+  await other.connect("memory:/near");
+  await expect.poll(() => old.closes, SOON).toContain("4410 GROUP_RESTORED");
+
+  const fresh = edit(url, "", id.join("/"));
+  await expect.poll(() => fresh.provider.synced, SOON).toBe(true);
+  fresh.text.insert(0, "new");
+  await expect.poll(() => replica.value().body, SOON).toBe("new");
 });
 
 /** The library's adapter may dial again after its shutdown. */

@@ -39,7 +39,7 @@ function deletedIfYjs(block: GroupBlock): GroupBlock {
   const { key, meta } = block;
   const isEmpty = block.kind === "group" && block.body === undefined && block.records.length === 0;
   if (!isEmpty || (meta.type !== "yjs" && meta.type !== "yjs-history")) return block;
-  // A restored root may still refer to it, and its provider knows epochs.
+  // A restored root may still refer to it, and a server refuses every copy of it that has edits but not the mark.
   if (decodeGroupKey(key).at(-2) === SUBDOCUMENT_MARK) return block;
   return { kind: "deleted", key, meta: { ...meta, epoch: meta.epoch + 1 } };
 }

@@ -17,6 +17,8 @@ export interface CopyCheckEnvironment {
   readonly yjs: YjsLibrary;
   readonly doc: Yjs.Doc;
   readonly epoch: number;
+  /** Whether the restore may have emptied the document. A former copy then shares no content with it. */
+  readonly mayBeEmptied: boolean;
   send(message: Uint8Array): void;
   /** Lets the editor into the room, which asks it for all that the document lacks. */
   join(): void;
@@ -26,7 +28,7 @@ export interface CopyCheckEnvironment {
 
 /**
  * A copy with the [mark](./epoch-marks.ts) joins at once. Any other is asked for what the document lacks. It is refused if
- * it has both content of the document and further edits; otherwise it gets the mark.
+ * it has further edits and may be a former copy; otherwise it gets the mark.
  */
 export class YjsCopyCheck {
   readonly #environment: CopyCheckEnvironment;
@@ -67,7 +69,7 @@ export class YjsCopyCheck {
       this.#phase = "asked";
       environment.send(wire(MESSAGE_SYNC, SYNC_STEP_1, yjs.encodeStateVector(doc)));
     } else if (step === SYNC_STEP_2) {
-      if (this.#sharesContent && this.#wouldChange(bytes)) throw outdatedCopy();
+      if ((this.#sharesContent || environment.mayBeEmptied) && this.#wouldChange(bytes)) throw outdatedCopy();
       environment.send(wire(MESSAGE_SYNC, SYNC_UPDATE, yjsMark(epoch)));
       this.#admit("marking");
     }

@@ -1,5 +1,6 @@
 import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
 import type { PeerId, Replica, Write } from "@coppice/replication";
+import { SUBDOCUMENT_MARK } from "@coppice/storage/basics";
 import type * as Yjs from "yjs";
 import { ServerError } from "../../error.ts";
 import type { AnyReplica } from "../groups/context.ts";
@@ -118,10 +119,12 @@ export class YjsRoom {
     const [yjs, doc, epoch] = [this.#yjs, this.#doc, this.#restoredIn];
     const join = (): void => this.#seat(client);
     const pass = (message: Uint8Array): void => this.#receive(client, message);
+    const { id } = this.#replica;
+    const mayBeEmptied = typeof id !== "string" && id.at(-2) === SUBDOCUMENT_MARK;
     const check =
       epoch === undefined
         ? undefined
-        : new YjsCopyCheck({ yjs, doc, epoch, join, pass, send: (message) => void client.send(message) });
+        : new YjsCopyCheck({ yjs, doc, epoch, mayBeEmptied, join, pass, send: (message) => void client.send(message) });
     if (check === undefined) join();
     return (message) => {
       if (this.isGone) client.gone();
