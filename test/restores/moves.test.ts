@@ -67,7 +67,8 @@ async function halfRestored(role: Mover) {
     await y.connect("memory:/near");
     await expect.poll(() => table.has(["y", "mistake"]), SOON).toBe(false);
   };
-  return { table, held, rows, move, restoreRest, skip: (ms: number) => (clock.stoppedAt = stoppedAt + ms) };
+  const skip = (ms: number) => (clock.stoppedAt = stoppedAt + ms);
+  return { table, held, rows, move, restoreRest, skip, newTab: () => stage.node("tab of a member", own) };
 }
 
 test.for<Mover>(["member", "tab of a member"])("a %s refuses the move until the restore is complete", async (role) => {
@@ -77,6 +78,17 @@ test.for<Mover>(["member", "tab of a member"])("a %s refuses the move until the 
   await restoreRest();
   await move("x", "x", "y");
   expect(rows()).toEqual(["y:x", "y:y"]);
+});
+
+test("a tab refuses the move if it opens the table after the first group was restored", async () => {
+  const { newTab, restoreRest } = await halfRestored("tab of a member");
+  const table = await openTable(await newTab(), cards);
+  const move = () => transact(() => [table.delete(["x", "x"]), table.put({ list: "y", id: "x" })]);
+  expect(move).toThrow(PENDING);
+  await restoreRest();
+  await expect.poll(() => table.has(["y", "mistake"]), SOON).toBe(false);
+  await move();
+  expect(Array.from(table.rows(), ({ list }) => list)).toEqual(["y", "y"]);
 });
 
 test.for<Mover>(["member", "tab of a member"])("a %s moves the row if the rest is not restored", async (role) => {

@@ -111,7 +111,7 @@ export class GroupCopy {
 
   #reset(update: Update, state: StateTransfer | undefined): void {
     const { group } = this;
-    const { table, levels, notes, isJudged, role } = this.#driver.core;
+    const { table, levels, notes, isJudged } = this.#driver.core;
     const { engine, epoch } = group;
     const own = engine?.issued;
     const omitted = update.rebase?.omitted;
@@ -125,7 +125,6 @@ export class GroupCopy {
     this.#rebased = new Set(rebase?.runs.map(({ actor, lastSeq }) => actor + lastSeq));
     if (update.epoch !== group.epoch) this.#ownPresence.clear();
     const keepsEdits = this.#mustBeReset() || (update.rebase?.keepsEdits ?? update.level === "read");
-    if (!isJudged) role.restores?.enters(group, update.epoch);
     levels.setAltered(group.key, false);
     table.replace(group, update, {
       state,

@@ -203,6 +203,7 @@ export class Holder {
       sentBytesMax: this.#driver.serverLink?.messageBytesMax,
       user: this.#driver.serverLink?.outbox.record.user,
       isFetchingGroups: isFetchingGroups(this.#driver),
+      restore: this.#driver.core.role.restores?.report(),
       save: { isOnline, hasFailed, unsent, setAside },
     };
   }

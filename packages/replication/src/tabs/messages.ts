@@ -14,6 +14,7 @@ import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { WriteNote } from "../core/group/write-notes.ts";
+import type { Arrival } from "../core/sync/awaited-restores.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";
 import type { Notice } from "../node/settings.ts";
@@ -94,6 +95,8 @@ export interface HolderStatus {
   /** Of a client: the user of the last accepted login. */
   readonly user?: string | undefined;
   readonly isFetchingGroups: boolean;
+  /** Of a member. */
+  readonly restore?: Arrival | undefined;
   readonly save: Omit<SaveFacts, "unstored">;
 }
 

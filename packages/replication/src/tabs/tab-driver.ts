@@ -85,6 +85,7 @@ export class TabDriver extends Driver {
     if (this.holder.user !== undefined && this.holder.user !== status.user)
       for (const { engine } of this.core.active) engine?.dropHeldEdits();
     this.holder = status;
+    this.core.role.restores?.follow(status.restore);
     for (const row of rows) if (!this.#copies.has(row.key)) this.#list(row);
     for (const key of forgotten) if (!this.#copies.has(key)) this.#forget(key);
     for (const update of updates) {

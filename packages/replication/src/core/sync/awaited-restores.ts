@@ -12,6 +12,9 @@ const PAUSE_MS = 5000;
 
 const isComparing = ({ requests, progress }: Peer): boolean => requests.open + progress.open.length > 0;
 
+/** The lowest epoch of the restores that are still arriving, and when the pause begins that ends the wait for them. */
+export type Arrival = readonly [epoch: number, pauseFrom: number];
+
 export class AwaitedRestores {
   readonly #core: CoreEnvironment;
   readonly #requests: Requests;
@@ -44,9 +47,23 @@ export class AwaitedRestores {
 
   tick(now: number): void {
     for (const [peer, at] of this.#lost) if (now - at >= LOST_LINK_MS) this.#lost.delete(peer);
-    if (this.#arriving === Infinity) return;
+    if (now - this.#pauseFrom() >= PAUSE_MS) this.#arriving = Infinity;
+  }
+
+  #pauseFrom(): number {
+    if (this.#arriving === Infinity) return this.#arrivedAt;
     const isUnfinished = [...this.#core.peers.members.values(), ...this.#lost.keys()].some(isComparing);
-    if (now - this.#arrivedAt >= (isUnfinished ? LOST_LINK_MS : PAUSE_MS)) this.#arriving = Infinity;
+    return this.#arrivedAt + (isUnfinished ? LOST_LINK_MS - PAUSE_MS : 0);
+  }
+
+  /** For tabs, which see only the groups that they have open. Undefined if no restore has arrived in this run. */
+  report(): Arrival | undefined {
+    return this.#arrivedAt === 0 ? undefined : [this.#arriving, this.#pauseFrom()];
+  }
+
+  /** Takes the report of a tab's holder. A new holder has none, so that of the former one stays. */
+  follow(arrival: Arrival | undefined): void {
+    if (arrival !== undefined) [this.#arriving, this.#arrivedAt] = arrival;
   }
 
   /** Whether a restore may be about to replace some of these groups, but not all. */
