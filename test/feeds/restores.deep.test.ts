@@ -1,6 +1,6 @@
 // A sink that is ahead of a node's restored storage, and is not asked for its versions.
 import { cp, rm } from "node:fs/promises";
-import { type SharedJournal, memoryFleet } from "@coppice/storage/fleet";
+import { type MemoryFleet, type SharedJournal, memoryFleet } from "@coppice/storage/fleet";
 import { type NodeOptions, createDomains, createMemoryNetwork } from "coppice";
 import { defineTable, openTable } from "coppice/collections";
 import { changeFeed, feedStatus, removeFeed } from "coppice/feeds";
@@ -149,17 +149,19 @@ test("a member on a new disk delivers the deletions that it has missed", async (
   await sink.expectRows(card("a", 1));
 });
 
+/** Starts a server that delivers one new row, and closes it. */
+async function deliverOne(fleet: MemoryFleet, sink: Sink, board: string): Promise<void> {
+  const node = await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
+  await (await openTable(node, cards)).put(card(board, 1));
+  await expectStatus(node, { delivered: 1, pending: 0 });
+  await node.close();
+}
+
 test("a second restore of a fleet does not cancel the prune of the first", async () => {
   const [sink, fleet] = [new Sink(), memoryFleet()];
-  const run = async (board: string): Promise<void> => {
-    const node = await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
-    await (await openTable(node, cards)).put(card(board, 1));
-    await expectStatus(node, { delivered: 1, pending: 0 });
-    await node.close();
-  };
-  await run("a");
+  await deliverOne(fleet, sink, "a");
   const restore = fleet.backUp();
-  await run("lost");
+  await deliverOne(fleet, sink, "lost");
   restore();
   sink.before = () => Promise.reject(new Error("down"));
   await expectStatus(await start({ fleet: fleet.journal(), feeds: [sink.feed()] }), { failing: 1 });
@@ -189,5 +191,39 @@ test("a server that was cut off does not vouch for a term that a restore has era
   await second.close();
   restore();
   isCut = false;
+  await sink.expectRows(card("a", 1));
+});
+
+test("a server that began on an emptied database prunes when the backup is restored", async () => {
+  const [sink, fleet] = [new Sink(), memoryFleet()];
+  const empty = fleet.backUp();
+  await deliverOne(fleet, sink, "a");
+  const restore = fleet.backUp();
+  await deliverOne(fleet, sink, "lost");
+  empty();
+  await expectStatus(await start({ fleet: fleet.journal(), feeds: [sink.feed()] }));
+  restore();
+  await sink.expectRows(card("a", 1));
+});
+
+test("a server does not vouch for what its predecessor has sent after the backup", async () => {
+  const [sink, fleet] = [new Sink(), memoryFleet()];
+  await deliverOne(fleet, sink, "a");
+  const restore = fleet.backUp();
+  await deliverOne(fleet, sink, "lost");
+  // As after a crash, its acknowledgement is not stored.
+  const journal = fleet.journal();
+  await journal.open();
+  const [, { name } = { name: "" }] = await journal.listKept("feed", { prefix: "copy/d", limit: 9 });
+  expect(await journal.removeKept("feed", name)).toBe(true);
+  // The restore comes before the next server has read the group.
+  let isRestored = false;
+  const read: SharedJournal["read"] = journal.read.bind(journal);
+  journal.read = (reads) => {
+    if (!isRestored && reads.length > 0) restore();
+    isRestored ||= reads.length > 0;
+    return read(reads);
+  };
+  await start({ fleet: journal, feeds: [sink.feed()] });
   await sink.expectRows(card("a", 1));
 });

@@ -240,7 +240,7 @@ export class Consumer {
     const isRestored = await ledger.load(
       Math.max(this.#position, Math.floor(driver.options.now()) * 1000),
       held,
-      this.#witness !== undefined && performance.now() < this.#vouchesUntil,
+      performance.now() < this.#vouchesUntil ? this.#witness : undefined,
       await this.#wasEmpty,
     );
     end.signal.throwIfAborted();

@@ -59,14 +59,14 @@ export class Ledger {
 
   /**
    * @param held what the sink says that it has, if it can tell
-   * @param isWitnessed whether the last consumer has compared its memory with this era of the storage
+   * @param witness the ledger of the last term, if it was compared with this era of the storage
    * @param wasEmpty whether the storage had none of the feed's groups when this node started
    * @returns whether the storage may have been restored, and nothing tells what the sink has
    */
   async load(
     floor: number,
     held: readonly FeedVersion[] | undefined,
-    isWitnessed: boolean,
+    witness: Ledger | undefined,
     wasEmpty: boolean,
   ): Promise<boolean> {
     const [source, feed, { home, selection }] = [this.#source, this.#feed, this.#sink];
@@ -82,6 +82,8 @@ export class Ledger {
     );
     if (held !== undefined)
       await this.doubt(this.#differences(new Map(held.map((each) => [encodeGroupId(each.group), each]))));
+    // Of earlier terms, the witness knows only what the storage had when it began. An older backup may lack more than that.
+    const isWitnessed = witness !== undefined && state?.owner === witness.#owner;
     const isRestored = held === undefined && state !== undefined && state.era !== era && !isWitnessed;
     // A storage that was restored from an export has groups, but no records of feeds. An empty one may be the wrong one, or a
     // member that has yet to join. It must not prune, because the right one would not know that the sink was emptied.
@@ -148,7 +150,7 @@ export class Ledger {
   }
 
   async #storeState(state: FeedState): Promise<void> {
-    const body = { ...state, ceiling: this.position + RESERVED_POSITIONS };
+    const body = { ...state, ceiling: this.position + RESERVED_POSITIONS, owner: this.#owner };
     await this.write([{ feed: this.#feed, kind: STATE, key: this.#sink.home, tag: "", body }]);
     this.#state = body;
   }

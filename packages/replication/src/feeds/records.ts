@@ -45,6 +45,8 @@ export interface FeedState {
   readonly selection: string;
   /** The era of the storage in which the sink was last known not to be ahead. */
   readonly era: string | undefined;
+  /** The owner of the claim under which this was stored. */
+  readonly owner?: string;
   /** Every group is being sent with a higher position. What the sink then has with a lower one does not exist. */
   readonly staleBelow?: number | undefined;
 }
