@@ -134,20 +134,24 @@ test("a feed that gets another table starts over once", async () => {
   expect(new Set(sink.prunes).size).toBe(2);
 });
 
-test("a member on a new disk delivers the deletions that it has missed", async () => {
-  const [sink, network] = [new Sink(), createMemoryNetwork()];
-  const peer = await start({ transport: network.transport("peer") });
-  await (await openTable(peer, cards)).putAll([card("a", 1), card("b", 1)]);
-  const first = await start({ transport: network.transport("first"), feeds: [sink.feed()] });
-  await first.connect("memory:/peer");
-  await sink.expectRows(card("a", 1), card("b", 1));
-  await first.close();
-  await peer.delete(["cards", "b"]);
-  const second = await start({ transport: network.transport("second"), feeds: [sink.feed()] });
-  await expectStatus(second);
-  await second.connect("memory:/peer");
-  await sink.expectRows(card("a", 1));
-});
+test.each(["deleted", "empty"])(
+  "a member on a new disk delivers the deletion of a group that is now %s",
+  async (now) => {
+    const [sink, network] = [new Sink(), createMemoryNetwork()];
+    const peer = await start({ transport: network.transport("peer") });
+    await (await openTable(peer, cards)).putAll([card("a", 1), card("b", 1)]);
+    const first = await start({ transport: network.transport("first"), feeds: [sink.feed()] });
+    await first.connect("memory:/peer");
+    await sink.expectRows(card("a", 1), card("b", 1));
+    await first.close();
+    await peer.delete(["cards", "b"]);
+    if (now === "empty") await peer.open(["cards", "b"], cards.type, { recreate: true });
+    const second = await start({ transport: network.transport("second"), feeds: [sink.feed()] });
+    await expectStatus(second);
+    await second.connect("memory:/peer");
+    await sink.expectRows(card("a", 1));
+  },
+);
 
 /** Starts a server that delivers one new row, and closes it. */
 async function deliverOne(fleet: MemoryFleet, sink: Sink, board: string): Promise<void> {

@@ -45,11 +45,11 @@ export class NodeSource implements FeedSource {
   attach(authors: Authors, events: SourceEvents): void {
     const { table, role, pipeline } = this.#driver.core;
     table.changeListeners.add((key) => events.changed(key));
-    // The tombstone of an unknown group is no change to the core, but the sink may have that group from a former disk.
+    // An unknown group that was deleted, or has been empty since, is no change to the core. The sink may have it from a former disk.
     const addFromPeer = table.addFromPeer.bind(table);
     table.addFromPeer = (id, ref) => {
       const group = addFromPeer(id, ref);
-      if (group?.phase === "deleted") events.changed(ref.key);
+      if (group !== undefined && group.epoch > 1) events.changed(ref.key);
       return group;
     };
     const former = role.committing?.bind(role);
