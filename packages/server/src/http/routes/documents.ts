@@ -71,6 +71,7 @@ export function documentRoutes(
       const status = findGroup(context, params.id);
       const format = formatOf(formats, status.type);
       return await withReplica(context, status, (replica): FastifyReply => {
+        grant.checkValid();
         context.budgets?.work(grant.user);
         const tag = entityTag(replica.digest());
         void reply.headers({ ...REVALIDATED, etag: tag });
@@ -113,6 +114,8 @@ async function apply(
   formats: ReadonlyMap<string, DocumentFormat>,
   { grant, params, query, headers, body }: FastifyRequest<WriteRequest>,
 ): Promise<{ digest: string; warning?: string }> {
+  // The right may end during the wait for a turn, and while the group loads.
+  grant.checkValid();
   const { type, ack } = query;
   const { user } = grant;
   const id = parseGroupId(params.id);
@@ -128,6 +131,7 @@ async function apply(
   return await withDeadline(context, WAIT_MS, async (signal) => {
     const replica = await openFound(context, id, crdt, { signal });
     try {
+      grant.checkValid();
       checkConditions(headers, isNew && replica.status.events === 0 ? undefined : replica.digest());
       const mutate = () =>
         replica.mutate((mutator) => format.apply(mutator, new Uint8Array(body)), {

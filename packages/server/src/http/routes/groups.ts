@@ -79,6 +79,7 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
     },
     async ({ query, grant }, reply) => {
       const page = await listGroups(context, query, grant);
+      grant.checkValid();
       context.budgets?.sent(reply, page);
       return page;
     },
@@ -122,15 +123,17 @@ async function deleteGroup(
   context: RouteContext,
   text: string,
   conditions: ConditionHeaders,
-  { user }: Grant,
+  grant: Grant,
 ): Promise<void> {
   const { node, userWrites } = context;
+  const { user } = grant;
   // A caller that repeats the request takes "was deleted" for success, so the first deletion must be stored by then.
   if (node.group(parseGroupId(text))?.phase === "deleted")
     await withDeadline(context, context.waitMsMax, (signal) => node.sync({ signal }));
   const status = findGroup(context, text);
   const { id } = status;
   const remove = (digest: string): Promise<void> => {
+    grant.checkValid();
     checkConditions(conditions, digest);
     return withDeadline(context, context.waitMsMax, (signal) =>
       userWrites.delete(user, id, () => node.delete(id, { signal })),
@@ -138,6 +141,7 @@ async function deleteGroup(
   };
   if (userWrites.isChecked(user, id)) {
     await withReplica(context, status, (replica) => {
+      grant.checkValid();
       userWrites.checkDeletion(user, replica);
       return remove(replica.digest());
     });

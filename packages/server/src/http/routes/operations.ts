@@ -1,8 +1,8 @@
-import { type MutateOptions, ReplicationError, type User } from "@coppice/replication";
+import { type MutateOptions, ReplicationError } from "@coppice/replication";
 import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { FastifyInstance, FastifyReply } from "fastify";
-import { forbidden } from "../../auth/grant.ts";
+import { type Grant, forbidden } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import type { OperationsBody, OperationsRequest } from "../api.ts";
 import {
@@ -42,8 +42,7 @@ type Headers = SessionHeaders & ConditionHeaders & IdempotencyHeaders;
 type Answer = Outcome & Pick<OperationsBody, "value">;
 
 interface Author {
-  /** Undefined for the token of an operator. */
-  readonly user: User | undefined;
+  readonly grant: Grant;
   readonly claim: KeyClaim | undefined;
   readonly reply: FastifyReply;
 }
@@ -156,7 +155,7 @@ export function operationRoutes(app: FastifyInstance, context: RouteContext): vo
                 context,
                 id,
                 headers,
-                () => perform(context, id, body, headers, { user: grant.user, claim, reply }),
+                () => perform(context, id, body, headers, { grant, claim, reply }),
                 context.userWrites.isChecked(grant.user, id) ? "write" : undefined,
               )
             : await replay(context, keys, id, body, former);
@@ -224,19 +223,22 @@ async function perform(
   conditions: ConditionHeaders,
   author: Author,
 ): Promise<Answer> {
+  // The right may have ended during the wait for a key or a turn.
+  author.grant.checkValid();
   const phase = context.node.group(id)?.phase;
   const wasDeleted = phase === "deleted";
   const isNew = phase === undefined || wasDeleted;
   // Before it is created.
   if (isNew) checkConditions(conditions, undefined);
   const type = typeOf(context, id, request);
-  context.userWrites.checkType(author.user, id, type.name);
+  context.userWrites.checkType(author.grant.user, id, type.name);
   const run = compileOperations(context.types, type, request.operations, meterOf(context, author));
   return await withDeadline(context, (request.timeoutMs ?? WAIT_MS_DEFAULT) + GRACE_MS, async (signal) => {
     const recreate = request.recreate ?? false;
     const replica = await openFound(context, id, type, { signal, recreate });
     try {
       // Nothing comes between this and the change.
+      author.grant.checkValid();
       checkConditions(conditions, isNew && replica.status.events === 0 ? undefined : replica.digest());
       return await mutate(context, replica, run, request, signal, author);
     } catch (error) {
@@ -255,7 +257,7 @@ async function mutate(
   run: (mutator: unknown) => unknown[],
   request: OperationsRequest,
   signal: AbortSignal,
-  { user, claim, reply }: Author,
+  { grant: { user }, claim, reply }: Author,
 ): Promise<Answer> {
   const before = claim === undefined ? undefined : replica.digest();
   const write = context.userWrites.operate(user, replica, run, (prepared) =>
@@ -289,7 +291,7 @@ async function mutate(
 /** Limits the results of a user's operations, while these can still be rolled back. */
 function meterOf(
   { budgets, userWrites }: RouteContext,
-  { user, claim, reply }: Author,
+  { grant: { user }, claim, reply }: Author,
 ): ((bytes: number) => void) | undefined {
   const meter = budgets?.meter(reply);
   if (claim === undefined || user === undefined) return meter;

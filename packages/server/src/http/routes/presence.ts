@@ -51,10 +51,11 @@ export function presenceRoutes(app: FastifyInstance, context: RouteContext): voi
         response: { 200: presenceSchema },
       },
     },
-    async ({ params }, reply): Promise<PresenceBody> => {
+    async ({ params, grant }, reply): Promise<PresenceBody> => {
       const group = findGroup(context, params.id);
       const present = await withReplica(context, group, presentIn);
       const body = { present: (await shared?.complete(group, present)) ?? present };
+      grant.checkValid();
       context.budgets?.sent(reply, body);
       return body;
     },
