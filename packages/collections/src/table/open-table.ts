@@ -415,9 +415,10 @@ export class OpenTable {
     return undefined;
   }
 
-  async synced(options: SignalOptions = {}): Promise<void> {
+  /** @param from for `reseal`: how many of the linked peers must have listed their partitions */
+  async synced(options: SignalOptions = {}, from?: number): Promise<void> {
     warnOfNames("synced", options, ["signal"]);
-    await this.#store.synced(options.signal);
+    await this.#store.synced(options.signal, from);
     if (!this.#allowsLocked) this.#store.checkKeys();
   }
 

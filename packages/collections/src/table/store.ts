@@ -373,12 +373,12 @@ export class TableStore implements Loading {
   }
 
   /** Resolves once all groups were compared with a peer, or there is none. Rejects with `CLOSED`, and on abort. */
-  async synced(signal: AbortSignal | undefined): Promise<void> {
+  async synced(signal: AbortSignal | undefined, from?: number): Promise<void> {
     checkAborted(signal);
     const options = signal === undefined ? {} : { signal };
     if (this.isWhole && this.definition.isPartitionedByKey) {
       const [internals, below] = [internalsOf(this.node), [this.definition.name]];
-      await internals.knowBelow(below, signal);
+      await internals.knowBelow(below, signal, from);
       // The node reports a group only when its content arrives, and that of a large one is still on its way.
       for (const id of internals.idsBelow(below)) if (this.#isMissing(id)) this.follow(id);
     }

@@ -16,7 +16,8 @@ export interface ChangingKeys {
 }
 
 interface Use {
-  type(): AnyCrdtType;
+  /** `usesLast`: with the ring or list that the key function returned last, instead of calling it. */
+  type(usesLast?: boolean): AnyCrdtType;
   readonly ring: ChangingKeys | undefined;
 }
 
@@ -80,10 +81,10 @@ export class DeviceKeys {
   }
 
   /** Gives an open group the keys that its type has now. */
-  refresh(key: string): void {
+  refresh(key: string, usesLast?: boolean): void {
     const { groups, table } = this.#driver.core;
     const group = groups.get(key);
-    const type = group?.handles && this.#uses.get(key)?.type().forGroup?.(key);
+    const type = group?.handles && this.#uses.get(key)?.type(usesLast).forGroup?.(key);
     if (!type) return;
     // A group that is deleted under its handles gets the keys when it is loaded again.
     if (group.engine?.typeName !== type.name) return void this.#stale.add(group);
@@ -96,7 +97,15 @@ export class DeviceKeys {
   }
 
   #tryRefresh(key: string): void {
-    this.#driver.subscriptions.guard("a key function", () => this.refresh(key));
+    this.#driver.subscriptions.guard("a key function", () => {
+      try {
+        this.refresh(key);
+      } catch (error) {
+        // The group stays writable, and must not go on with a key that its ring has retired.
+        this.refresh(key, true);
+        throw error;
+      }
+    });
   }
 
   #unlocked(group: Group): void {

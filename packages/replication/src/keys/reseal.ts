@@ -12,7 +12,7 @@ import { checkTimeout, waitFor } from "../waiting.ts";
 import { DeviceKeys } from "./device-keys.ts";
 
 type AnyReplica = Replica<unknown, unknown>;
-type Table = Required<Layered> & { synced?(options?: SignalOptions): Promise<void> };
+type Table = Required<Layered> & { synced?(options: SignalOptions | undefined, from: number): Promise<void> };
 
 /** `replicas` returns those that `source` has open. */
 export async function resealGroups(
@@ -32,19 +32,22 @@ export async function resealGroups(
   await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
 }
 
-/** `synced` also resolves offline, so it counts only with a link before and after it. */
+/** Each peer may have partitions of its own. `synced` also resolves offline, so it counts only with enough links before and after it. */
 async function findPartitions(table: Table, { ack, timeoutMs, signal }: MutateOptions): Promise<void> {
   const role = openRole(table["~layer"].node as BaseNode);
-  const isLinked = (): boolean => role.peers().length > 0;
-  const roster = role.driver.options.rosters.get(domainOf(table["~layer"].id));
-  const needsPeer = typeof ack === "object" && (typeof ack.replicas === "number" || roster?.length !== 1);
-  if (!needsPeer && !isLinked()) return;
-  const late = (): Error => new ReplicationError("TIMEOUT", "the table was not resealed: no peer is linked");
+  const domain = domainOf(table["~layer"].id);
+  const size = role.driver.options.rosters.get(domain)?.length ?? 2;
+  const replicas = typeof ack === "object" ? ack.replicas : 0;
+  const from = replicas === "all" ? size - 1 : replicas === "majority" ? size >> 1 : replicas;
+  const isLinked = (): boolean =>
+    role.peers().filter(({ domains }) => domains?.includes(domain) ?? true).length >= (from || 1);
+  if (!from && !isLinked()) return;
+  const late = (): Error => new ReplicationError("TIMEOUT", "the table was not resealed: too few peers are linked");
   const begin = (done: () => void): (() => void) => role.driver.subscriptions.ticks.add(() => isLinked() && done());
   do {
     if (!isLinked())
       await waitFor({ environment: role.driver, timeoutMs: checkTimeout(timeoutMs), signal, begin, late });
-    await table.synced?.(signal && { signal });
+    await table.synced?.(signal && { signal }, from);
   } while (!isLinked());
 }
 

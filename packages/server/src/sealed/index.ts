@@ -87,8 +87,13 @@ export function sealed<Value, Mutator extends View, View>(
     const ring = rings.get(use?.keys ?? keys);
     if (ring) device.follow(ring);
     if (!use) return;
-    const ordered = (group: string) => device.order(keysOf(group)) as [Uint8Array];
-    const current = (): AnyCrdtType => sealedType(type, { cipher, keysOf: ordered, nameOf });
+    let last = use.keys;
+    const asked = (group: string) => (last = keysOf(group));
+    const remembered = () => (rings.get(last)?.list ?? last) as [Uint8Array];
+    const current = (usesLast?: boolean): AnyCrdtType => {
+      const ordered = (group: string) => device.order(usesLast ? remembered() : asked(group)) as [Uint8Array];
+      return sealedType(type, { cipher, keysOf: ordered, nameOf });
+    };
     device.use(use.group, { type: current, ring }, use.isOpen, use.keys);
   };
   const result = sealedType(type, { cipher, keysOf, nameOf, attend });

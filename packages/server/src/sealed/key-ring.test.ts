@@ -318,6 +318,67 @@ describe("a partition without a key", () => {
   });
 });
 
+describe("a rotation of a table", () => {
+  async function write(node: Node, team: string): Promise<void> {
+    using table = await openTable(node, users([K1]), { partition: team, recreate: true });
+    await table.put({ team, id: 1 });
+  }
+
+  it.for(["late", "slow"])("covers a partition that only a %s second peer has", { tags: "deep" }, async (how) => {
+    await using keeper = await Keeper.start();
+    await write(keeper.node, "red");
+    const patient = { peerExchange: false, heartbeatMs: 10_000 };
+    await using second = await createNode({ transport: keeper.transport("second"), ...patient });
+    await write(second, "blue");
+    const [ring, node] = [await ringOf(K1), await keeper.member("b", how === "slow" ? patient : {})];
+    const table = await openTable(node, users(ring));
+    await table.synced();
+    const text = await ring.rotate();
+    if (how === "slow") {
+      keeper.network.setFaults({ delayMs: [600, 600] }, "second", "b");
+      await node.connect("memory:/second");
+    }
+    const resealed = reseal(table, { ...SENT, ack: { replicas: 2 } });
+    if (how === "late") {
+      await table.synced();
+      await node.connect("memory:/second");
+    }
+    await resealed;
+    expect((await openTable(second, users(await ringOf(text)))).size).toBe(2);
+  });
+
+  it("covers a partition that was begun anew while a member was offline", async () => {
+    await using keeper = await Keeper.start();
+    for (const team of ["red", "blue"]) await write(keeper.node, team);
+    const [ring, node] = [await ringOf(K1), await keeper.member("b")];
+    const table = await openTable(node, users(ring));
+    await table.synced();
+    await keeper.node.delete(["users", "blue"]);
+    await until(() => table.size).toBe(1);
+    await keeper.unlink(node);
+    await write(keeper.node, "blue");
+    const text = await ring.rotate();
+    await Promise.all([reseal(table, SENT), node.connect("memory:/keeper-members")]);
+    expect((await openTable(keeper.node, users(await ringOf(text)))).size).toBe(2);
+  });
+
+  it("reaches an open partition although its key function fails at that time", async () => {
+    await using node = await createNode({ onNotice: () => {} });
+    const ring = await ringOf(K1);
+    let given: KeyRing | undefined = ring;
+    const table = await openTable(
+      node,
+      users(() => given),
+    );
+    await table.put({ team: "red", id: 1 });
+    given = undefined;
+    const text = await ring.rotate();
+    await table.put({ team: "red", id: 2 });
+    table.close();
+    expect((await openTable(node, users(await ringOf(text)))).size).toBe(2);
+  });
+});
+
 describe("a checkpoint under an unknown key", () => {
   const copies = async (node: Node): Promise<unknown[]> =>
     Promise.all(
