@@ -157,7 +157,9 @@ describeInEngines("the notes example", (engine) => {
     await share("read");
     await bob.device.setOffline(false);
     await shows(bob, "[role=alert]", "were not accepted");
-    expect(await agreed()).not.toContain("late");
+    await expect.poll(status(bob)).toBe(SAVED);
+    // His editor keeps its document, and so the text that was set aside.
+    expect([await text(ann)(), await text(bob)()].map((shown) => shown?.endsWith(" late"))).toEqual([false, true]);
     await shows(bob, ".tiptap[contenteditable=false]", "");
     await share("none");
     await shows(bob, "main", "no longer shared with you");

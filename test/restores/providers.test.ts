@@ -42,8 +42,8 @@ test.for([
   if (isRestored) {
     const other = await stage.start({ types, transport: network.transport("other"), storage: await restored(backup) });
     await other.connect("memory:/near");
-    await expect.poll(() => replica.value().body, SOON).toBe("good");
   }
+  await expect.poll(() => replica.value().body, SOON).toBe(isRestored ? "good" : "good wrong");
 
   const copy = await client.open(NOTE, note);
   await copy.mutate((other) => other.doc.getText("title").insert(0, title));

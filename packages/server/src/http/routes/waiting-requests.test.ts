@@ -42,7 +42,10 @@ test.for([
   const fleet = new NodeInternals(node).fleet as Fleet;
   const [lock, open] = [fleet.lock.bind(fleet), node.open.bind(node)];
   if (cause === "lock") vi.spyOn(fleet, "lock").mockImplementationOnce((...all) => pause().then(() => lock(...all)));
-  else vi.spyOn(node, "open").mockImplementationOnce((...all) => open(...all).finally(pause));
+  else
+    vi.spyOn(node, "open").mockImplementationOnce((...all) =>
+      open(...all).then((opened) => pause().then(() => opened)),
+    );
   const isDocument = path === "doc/document";
   const type = isDocument ? "application/octet-stream" : "application/json";
   const answer = fetch(`${gateway.url}/v1/groups/${path}`, {
