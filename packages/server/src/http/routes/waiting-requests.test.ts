@@ -52,15 +52,13 @@ test.for([
     method,
     headers: { authorization: "Bearer ann", "if-match": "*", ...(method === "POST" && { "content-type": type }) },
     ...(method === "POST" && { body: isDocument ? update() : OPERATIONS }),
-  });
-  expect(await Promise.race([paused, answer.then((early) => early.text())])).toBe("paused");
+  }).then(async (response) => ({ status: response.status, text: await response.text() }));
+  expect(await Promise.race([paused, answer])).toBe("paused");
   isAllowed = false;
   node.recheckAccess();
   await expect.poll(() => refusals).toBeGreaterThan(0);
   resume();
 
-  const response = await answer;
-  await response.body?.cancel();
-  expect(response.status).toBe(401);
+  expect((await answer).status).toBe(401);
   expect(digests()).toEqual(before);
 });
