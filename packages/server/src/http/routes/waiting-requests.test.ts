@@ -25,9 +25,9 @@ test.for([
   ["GET", "doc/document", "load"],
   ["GET", "map/presence", "load"],
 ] as const)("%s %s is refused if the right ends while it waits for a %s", async ([method, path, cause]) => {
-  let [isAllowed, refusals] = [true, 0];
+  let isAllowed = true;
   const access: Access = {
-    identify: (id) => (isAllowed ? { id, rules: { delete: ["map", "doc"] } } : void refusals++),
+    identify: (id) => (isAllowed ? { id, rules: { delete: ["map", "doc"] } } : undefined),
   };
   const types = [...builtinTypes, NOTE];
   const { node, gateway } = await serve({ types }, { types, access, fleet: memoryFleet().journal() });
@@ -56,7 +56,8 @@ test.for([
   expect(await Promise.race([paused, answer])).toBe("paused");
   isAllowed = false;
   node.recheckAccess();
-  await expect.poll(() => refusals).toBeGreaterThan(0);
+  const list = () => fetch(`${gateway.url}/v1/groups`, { method: "HEAD", headers: { authorization: "Bearer ann" } });
+  await expect.poll(async () => (await list()).status).toBe(401);
   resume();
 
   expect((await answer).status).toBe(401);
