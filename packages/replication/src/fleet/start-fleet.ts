@@ -1,5 +1,5 @@
 // `createNode` with the option `fleet`.
-import { type GroupId, createGroupStore, encodeGroupId } from "@coppice/storage";
+import { createGroupStore } from "@coppice/storage";
 import type { SharedJournal } from "@coppice/storage/fleet";
 import type { Access } from "../access/access-options.ts";
 import { bytesToHex, randomBytes } from "../bytes.ts";
@@ -10,6 +10,7 @@ import type { NodeOptions } from "../node/node-options.ts";
 import { startNode } from "../node/start-node.ts";
 import { invalid } from "../option-checks.ts";
 import type { Transport, TransportContext } from "../transport.ts";
+import { checkDependsOn, mistakeInDependsOn } from "./depends-on.ts";
 import { FleetNode } from "./fleet-node.ts";
 import { FleetRole } from "./fleet-role.ts";
 import { FleetStore } from "./fleet-store.ts";
@@ -39,9 +40,7 @@ export async function startFleetNode(
     throw invalid(`fleetPollMs must be a number of milliseconds from 1 to 5000, not ${JSON.stringify(fleetPollMs)}`);
   checkRefused(options);
   const { dependsOn = [] } = options.access ?? {};
-  if (!Array.isArray(dependsOn))
-    throw invalid('access.dependsOn must be a list of group ids, such as [["roles", "all"]]');
-  dependsOn.forEach((id: GroupId) => encodeGroupId(id));
+  checkDependsOn(dependsOn);
   const checks: (() => void)[] = [];
   const access = options.access && dependsOn.length > 0 && { access: withChecks(options.access, checks) };
   const store = new FleetStore(journal);
@@ -58,9 +57,16 @@ export async function startFleetNode(
       const services = new NodeServices(store, (hooks, own) => new FleetRole(parts, hooks, own, store, fleetPollMs));
       const { fleet } = services.role;
       services.fleet = fleet;
-      checks.push(...dependsOn.map((id: GroupId) => fleet.require(id)));
+      checks.push(...dependsOn.map((id) => fleet.require(id)));
       fleet.onInterrupted(renew);
       const node = new FleetNode(services, new MemberInquiries(services), fleet.committer);
+      // By the first login, the application has opened its groups of permissions.
+      let isReviewed = false;
+      checks.push(() => {
+        const mistake = isReviewed ? undefined : mistakeInDependsOn(dependsOn, node);
+        isReviewed = true;
+        if (mistake !== undefined) services.role.driver.notice("SIMILAR_GROUP", mistake);
+      });
       assembled?.(node, services);
       return { node, role: services.role };
     },
