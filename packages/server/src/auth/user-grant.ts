@@ -16,6 +16,8 @@ export interface UserGrantEnvironment {
   /** A pipelined request is not told when its connection ends. */
   isConnected(): boolean;
   closed(): void;
+  /** Grows whenever a right of any user may have ended. */
+  changes(): number;
   /** Throws `RATE_LIMITED`. */
   countNewGroup(): void;
 }
@@ -52,7 +54,8 @@ export class UserGrant extends Grant {
   readonly #interval: NodeJS.Timeout;
   #retry: NodeJS.Timeout | undefined;
   #identified: Promise<void> | undefined;
-  #isClosed = false;
+  /** The environment's `changes` when the request ended. */
+  #closedAt: number | undefined;
 
   constructor(credential: string, user: User, environment: UserGrantEnvironment) {
     const { id, expiresAt } = user;
@@ -74,6 +77,12 @@ export class UserGrant extends Grant {
 
   override get user(): User {
     return this.#rights.user;
+  }
+
+  /** A request whose caller has left may still be waiting to write, and no recheck reaches it any more. */
+  override checkValid(): void {
+    super.checkValid();
+    if (this.#closedAt !== undefined && this.#closedAt !== this.#environment.changes()) throw accessUnavailable();
   }
 
   override countNewGroup(): void {
@@ -103,14 +112,14 @@ export class UserGrant extends Grant {
 
   /** Identifies the user again, and decides anew about the groups whose keys begin with `prefix`. */
   recheck(prefix: string): void {
-    if (this.#isClosed || !this.#environment.isConnected()) return this.close();
+    if (this.#closedAt !== undefined || !this.#environment.isConnected()) return this.close();
     this.#rights.recheck(prefix);
     this.#ask();
   }
 
   /** The request has ended. */
   close(): void {
-    this.#isClosed = true;
+    this.#closedAt ??= this.#environment.changes();
     clearInterval(this.#interval);
     clearTimeout(this.#retry);
     this.#environment.closed();
@@ -162,7 +171,7 @@ export class UserGrant extends Grant {
       if (groups.length === 1) giveUp();
       else if (first.length > 0) setTimeout(giveUp, PATIENCE_MS).unref();
       if (asked.some(([key]) => this.#hasLostRule(key))) this.revoke(accessUnavailable());
-      if (groups.length > 1 && !this.#isClosed) this.#rights.retryGroups();
+      if (groups.length > 1 && this.#closedAt === undefined) this.#rights.retryGroups();
       this.#retryLater();
     }
   }

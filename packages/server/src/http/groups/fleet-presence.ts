@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import type { GroupStatus } from "@coppice/replication";
 import { allKept } from "@coppice/storage/fleet";
+import type { Grant } from "../../auth/grant.ts";
 import type { PresenceBody } from "../api.ts";
 import type { FleetServer } from "../server/fleet-server.ts";
 import type { RouteContext } from "./context.ts";
@@ -34,9 +35,9 @@ export class FleetPresence {
     void look();
   }
 
-  async tell(group: GroupStatus, user: string, state: unknown): Promise<void> {
+  async tell(group: GroupStatus, user: string, state: unknown, grant: Grant): Promise<void> {
     this.#held.get(group.key)?.users.delete(user);
-    await this.#desk.tell(group, user, state);
+    await this.#desk.tell(group, user, state, grant);
     const body = Buffer.from(JSON.stringify({ node: this.#self, user, state } satisfies Present));
     await this.#fleet.journal.keep({ kind: KIND, name: nameOf(group, user), body }, { lifetimeMs: PRESENT_MS });
     const held = this.#held.get(group.key) ?? { group, users: new Map<string, object>() };

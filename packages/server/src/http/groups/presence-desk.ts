@@ -1,4 +1,5 @@
 import type { GroupStatus } from "@coppice/replication";
+import type { Grant } from "../../auth/grant.ts";
 import { type AnyReplica, type RouteContext, openReplica } from "./context.ts";
 import { rateLimited } from "../server/rate-limited.ts";
 import { fromJson } from "./wire-json.ts";
@@ -26,9 +27,10 @@ export class PresenceDesk {
   }
 
   /** A user is there with a state, in JSON, from now on. Errors: as {@link openReplica}, `RATE_LIMITED`, `RangeError`. */
-  async tell(group: GroupStatus, user: string, state: unknown): Promise<void> {
+  async tell(group: GroupStatus, user: string, state: unknown, grant: Grant): Promise<void> {
     const room = await this.#room(group);
     try {
+      grant.checkValid();
       if (!room.users.has(user) && room.users.size >= USERS_MAX) {
         throw rateLimited(`${USERS_MAX} users are present in this group already`, PRESENT_MS);
       }

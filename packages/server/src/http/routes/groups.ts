@@ -1,7 +1,7 @@
-import type { GroupListOptions, GroupStatus } from "@coppice/replication";
-import { decodeGroupKey, encodeGroupPrefix, formatGroupId, parseGroupId } from "@coppice/storage";
+import { CompiledRules, type GroupListOptions, type GroupStatus } from "@coppice/replication";
+import { decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { FastifyInstance, FastifyReply } from "fastify";
-import type { Grant } from "../../auth/grant.ts";
+import { type Grant, accessUnavailable } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import { type GroupBody, type GroupPageBody, type ValueBody, groupBody } from "../api.ts";
 import {
@@ -78,8 +78,10 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
       },
     },
     async ({ query, grant }, reply) => {
+      const { user } = grant;
       const page = await listGroups(context, query, grant);
       grant.checkValid();
+      if (grant.user !== user) checkCovered(page, grant);
       context.budgets?.sent(reply, page);
       return page;
     },
@@ -213,6 +215,13 @@ async function listGroups({ node, fleet }: RouteContext, query: ListQuery, grant
 function listedFor({ user, info }: Grant): GroupListOptions {
   if (user !== undefined) return { within: Object.values(user.rules ?? {}).flatMap((ids) => ids ?? []) };
   return info.domains === undefined ? {} : { domains: info.domains };
+}
+
+/** A recheck may have withdrawn a rule while the database of a fleet was listing its groups. */
+function checkCovered({ groups, next }: GroupPageBody, { user }: Grant): void {
+  const rules = new CompiledRules(user?.rules);
+  const ids = groups.map(({ id }) => id).concat(next ?? []);
+  if (ids.some((id) => rules.levelOf(encodeGroupId(parseGroupId(id))) === undefined)) throw accessUnavailable();
 }
 
 function pick(value: unknown, key: ValueQuery["key"]): unknown {

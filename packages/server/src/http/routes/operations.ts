@@ -2,7 +2,7 @@ import { type MutateOptions, ReplicationError } from "@coppice/replication";
 import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { FastifyInstance, FastifyReply } from "fastify";
-import { type Grant, forbidden } from "../../auth/grant.ts";
+import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import type { OperationsBody, OperationsRequest } from "../api.ts";
 import {
@@ -28,6 +28,7 @@ import { jsonBytes } from "../server/json-bytes.ts";
 import { RequestFailure, unacknowledged } from "../server/problem.ts";
 import { rateLimited } from "../server/rate-limited.ts";
 import { exactObject, groupIdParams } from "../server/schemas.ts";
+import { holdLevel } from "../server/users.ts";
 import { toJson } from "../groups/wire-json.ts";
 
 const OPERATIONS_MAX = 10_000;
@@ -130,15 +131,12 @@ export function operationRoutes(app: FastifyInstance, context: RouteContext): vo
         body: requestSchema,
         response: { 200: responseSchema },
       },
-      preHandler: ({ params, body, grant }, _reply, done) => {
-        // To begin anew undoes a deletion.
-        if (body.recreate === true && grant.levelOf(parseGroupId(params.id)) !== "delete") throw forbidden("delete");
-        done();
-      },
     },
     async ({ params, body, headers, grant }, reply) => {
-      const sent = tokenOf(headers);
       const id = parseGroupId(params.id);
+      // To begin anew undoes a deletion. A token that may write may also delete.
+      if (body.recreate === true && grant.user !== undefined) await holdLevel(grant, "delete", id);
+      const sent = tokenOf(headers);
       const key = headers["idempotency-key"];
       // Two users may choose the same key.
       const owner = grant.user === undefined ? "" : `${grant.user.id}\n`;

@@ -75,7 +75,7 @@ export function presenceRoutes(app: FastifyInstance, context: RouteContext): voi
     async ({ params, body, grant }, reply) => {
       checkOwnName(grant, body.user);
       try {
-        await desk.tell(findGroup(context, params.id), body.user, body.state);
+        await desk.tell(findGroup(context, params.id), body.user, body.state, grant);
       } catch (cause) {
         if (!(cause instanceof RangeError)) throw cause;
         throw new ServerError("INVALID_REQUEST", cause.message, { cause });

@@ -18,6 +18,7 @@ export class Users {
   readonly #fleet: Fleet | undefined;
   readonly #countNewGroup: (user: User, reply: FastifyReply) => void;
   readonly #open = new Set<UserGrant>();
+  #changes = 0;
   readonly close: () => void;
 
   constructor(node: Node) {
@@ -34,11 +35,14 @@ export class Users {
     };
     const stopRechecks = this.#access.onRecheck((user, prefix) => {
       for (const grant of this.#open) if (user === "" || grant.user.id === user) grant.recheck(prefix);
+      // Afterwards, so that it counts for the grants that this recheck has found disconnected.
+      this.#changes++;
     });
     // Open streams and sockets are first told to reconnect. That misses the requests that are still on their way.
     const stopInterruptions = this.#fleet?.onInterrupted(() =>
       setImmediate(() => {
         for (const grant of this.#open) if (this.#mayBeOutdated(grant.user)) grant.revoke(accessUnavailable());
+        this.#changes++;
       }),
     );
     this.close = () => {
@@ -75,6 +79,7 @@ export class Users {
       access: this.#access,
       isConnected: () => !socket.destroyed,
       closed: () => void this.#open.delete(grant),
+      changes: () => this.#changes,
       countNewGroup: () => this.#countNewGroup(user, reply),
     });
     this.#open.add(grant);
