@@ -161,7 +161,7 @@ describe("in a fleet", DEEP, () => {
     const positions = (board: string): number[] =>
       sink.changes.filter(({ group }) => group[1] === board).map(({ position }) => position);
     expect(positions("a")).toEqual(positions("a").toSorted((a, b) => a - b));
-    await expect.poll(() => positions("same"), WAIT).toHaveLength(state === "running" ? 1 : 2);
+    await expect.poll(() => positions("same"), WAIT).toHaveLength(2);
   });
 
   test("one server delivers, notes are folded while it hangs, and the next takes over", async () => {

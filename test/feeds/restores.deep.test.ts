@@ -1,5 +1,6 @@
-// A sink that is ahead of a node's restored storage, and is not asked for its versions.
+// A sink that is ahead of a restored storage.
 import { cp, rm } from "node:fs/promises";
+import { StorageError } from "@coppice/storage";
 import { type MemoryFleet, type SharedJournal, memoryFleet } from "@coppice/storage/fleet";
 import { type NodeOptions, createDomains, createMemoryNetwork } from "coppice";
 import { defineTable, openTable } from "coppice/collections";
@@ -174,7 +175,7 @@ test("a second restore of a fleet does not cancel the prune of the first", async
   await sink.expectRows(card("a", 1));
 });
 
-test("a server that was cut off does not vouch for a term that a restore has erased", async () => {
+test("a restore undoes what another server has sent while the first was cut off", async () => {
   let [aheadMs, isCut] = [0, false];
   const now = performance.now.bind(performance);
   const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + aheadMs);
@@ -210,7 +211,7 @@ test("a server that began on an emptied database prunes when the backup is resto
   await sink.expectRows(card("a", 1));
 });
 
-test("a server does not vouch for what its predecessor has sent after the backup", async () => {
+test("a restore undoes what a server's predecessor has sent without storing the acknowledgement", async () => {
   const [sink, fleet] = [new Sink(), memoryFleet()];
   await deliverOne(fleet, sink, "a");
   const restore = fleet.backUp();
@@ -229,5 +230,61 @@ test("a server does not vouch for what its predecessor has sent after the backup
     return read(reads);
   };
   await start({ fleet: journal, feeds: [sink.feed()] });
+  await sink.expectRows(card("a", 1));
+});
+
+test("two restores while the delivering server is cut off take the sink back", async () => {
+  let [aheadMs, isCut] = [0, false];
+  const [sink, fleet] = [new Sink(), memoryFleet(() => Date.now() + aheadMs)];
+  const journal = fleet.journal();
+  for (const name of ["append", "claim", "release", "poll", "read", "list", "listKept"] as const) {
+    const call = journal[name].bind(journal) as (...values: unknown[]) => Promise<never>;
+    journal[name] = (...values: unknown[]) =>
+      isCut ? Promise.reject<never>(new StorageError("IO", "cut off")) : call(...values);
+  }
+  const first = await start({ fleet: journal, feeds: [sink.feed()] });
+  await (await openTable(first, cards)).put(card("a", 1));
+  await expect.poll(() => journal.listKept("feed", { prefix: "copy/d", limit: 9 }), WAIT).toHaveLength(1);
+  const restore = fleet.backUp();
+  // The claim in the backup has expired, although the server has only just renewed its own.
+  [aheadMs, isCut] = [11_000, true];
+  restore();
+  const second = await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
+  await (await openTable(second, cards)).putAll([card("a", 2), card("lost", 1)]);
+  await sink.expectRows(card("a", 1), card("a", 2), card("lost", 1));
+  await second.close();
+  restore();
+  isCut = false;
+  await sink.expectRows(card("a", 1));
+});
+
+test("a server that notices a restore has the sink pruned, also if a new one delivers from an empty database", async () => {
+  let isCut = false;
+  const [sink, fleet] = [new Sink(), memoryFleet()];
+  const [empty, journal] = [fleet.backUp(), fleet.journal()];
+  const claim: SharedJournal["claim"] = journal.claim.bind(journal);
+  journal.claim = (wanted) => (isCut ? Promise.resolve("busy") : claim(wanted));
+  await (await openTable(await start({ fleet: journal, feeds: [sink.feed()] }), cards)).put(card("lost", 1));
+  await sink.expectRows(card("lost", 1));
+  isCut = true;
+  empty();
+  await (await openTable(await start({ fleet: fleet.journal(), feeds: [sink.feed()] }), cards)).put(card("a", 1));
+  await sink.expectRows(card("a", 1));
+});
+
+test("a restore undoes half a change in a sink whose version has stayed the same", async () => {
+  const [sink, work] = [new Sink(), await temporaryDirectory()];
+  const feeds = [sink.feed({ prune: undefined as never, versions: () => sink.changes.slice(0, 1) })];
+  const run = async (id: number): Promise<void> => {
+    const node = await start({ storage: levelStorage(`${work}/data`), feeds });
+    await (await openTable(node, cards)).put(card("a", id));
+    await expectStatus(node, { delivered: 1, pending: 0 });
+    await node.close();
+  };
+  await run(1);
+  await cp(`${work}/data`, `${work}/copy`, { recursive: true });
+  await run(2);
+  await sink.expectRows(card("a", 1), card("a", 2));
+  await start({ storage: levelStorage(`${work}/copy`), feeds });
   await sink.expectRows(card("a", 1));
 });

@@ -7,12 +7,10 @@ import type { FeedStatus, FeedVersion } from "../node/feed.ts";
 import type { FeedEnvironment } from "./capture.ts";
 import { Delivery } from "./delivery.ts";
 import { Ledger, writeAll } from "./ledger.ts";
-import { USERS, doubtOf, newTag } from "./records.ts";
+import { USERS, doubtOf, newTag, restartOf } from "./records.ts";
 import { LEASE_MS } from "./source.ts";
 
 const TICK_MS = 1000;
-/** After a failover or restore, other servers let the last consumer go first: it knows what the sink has. */
-const YIELD_MS = 3000;
 /** Doubts of other servers are rare, and the list may be long. */
 const DOUBTS_PER_MS = 1;
 const NOTICES_BURST = 5;
@@ -23,7 +21,6 @@ interface Term {
   readonly ledger: Ledger;
   readonly delivery: Delivery;
   readonly end: AbortController;
-  readonly generation: number;
   claimedAt: number;
   doubtsReadAt: number;
   needsScan: boolean;
@@ -40,20 +37,12 @@ export class Consumer {
   readonly #notices = new Bucket(1 / 10_000, NOTICES_BURST);
   /** Doubts that are not stored yet. */
   readonly #doubts = new Set<string>();
-  /** What the comparisons have found. A second restore may remove the stored doubts before any server has read them. */
-  readonly #forgotten = new Set<string>();
   #owner = newTag();
   #term: Term | undefined;
-  /** The ledger of this server's last term, until another has begun; and whether this generation was compared with it. */
-  #witness: Ledger | undefined;
-  #isCompared = true;
-  /** Until when the witness knows all that the sink has: it had nothing left to prune, and no other server can have had a term. */
-  #vouchesUntil = 0;
-  /** Whether the storage had none of the feed's groups before this node could write or replicate. A restore ends that. */
+  /** Whether the storage had none of the feed's groups before this node could write or replicate. */
   #wasEmpty = Promise.resolve(false);
   #generation = 0;
   #position = 0;
-  #yieldsUntil = 0;
   #timer: ReturnType<typeof setInterval> | undefined;
   #isTicking = false;
   #isStopped = false;
@@ -126,32 +115,23 @@ export class Consumer {
 
   async #claim(): Promise<void> {
     const { name, source, sink } = this.#environment;
-    if (this.#generation !== source.generation) {
-      this.#generation = source.generation;
-      this.#isCompared = false;
-      this.#wasEmpty = Promise.resolve(false);
+    const { generation } = source;
+    if (this.#generation !== generation) {
       await this.#resign();
-      if (this.#witness === undefined) this.#yieldsUntil = performance.now() + YIELD_MS;
+      // The stored era does not always tell: a backup may be older than the feed, and a machine's snapshot keeps the era.
+      await source.write([restartOf(name, sink.home)]);
+      this.#generation = generation;
     }
-    if (!this.#isCompared) {
-      for (const key of (await this.#witness?.forgotten()) ?? []) this.#forgotten.add(key);
-      for (const key of this.#forgotten) this.#doubts.add(key);
-    }
-    this.#isCompared = true;
     // The next term starts over, when no call of this one can be acknowledged any more.
     if (this.#term?.ledger.isComplete === true && this.#term.ledger.restarts.size > 0) await this.#resign();
     await this.#storeDoubts();
     const [startedAt, owner] = [performance.now(), this.#owner];
-    if (startedAt < this.#yieldsUntil || this.#isStopped) return;
-    const answer = await source.claim(name, owner, sink.selection);
+    if (this.#isStopped) return;
+    const isClaimed = await source.claim(name, owner, sink.selection);
     if (this.#isStopped) return await source.release(name, owner);
     if (this.#generation !== source.generation) return;
     // After an expiry, another server may have had a whole term in between.
-    if (answer !== "claimed" || (this.#term !== undefined && !this.#isClaimed(this.#term))) {
-      await this.#resign();
-      if (answer === "busy") this.#witness = undefined;
-      return;
-    }
+    if (!isClaimed || (this.#term !== undefined && !this.#isClaimed(this.#term))) return await this.#resign();
     this.#term ??= this.#begin();
     this.#term.claimedAt = startedAt;
   }
@@ -188,7 +168,7 @@ export class Consumer {
       doubt: (keys) => keys.forEach((key) => this.#doubts.add(key)),
     });
     const progress = { claimedAt: 0, doubtsReadAt: 0, needsScan: true, scannedAt: undefined, isBusy: false };
-    const term: Term = { ledger, delivery, end, generation, ...progress, pruneAt: 0, pruneFailures: 0 };
+    const term: Term = { ledger, delivery, end, ...progress, pruneAt: 0, pruneFailures: 0 };
     return term;
   }
 
@@ -197,20 +177,12 @@ export class Consumer {
     if (term === undefined) return;
     [this.#term, this.#owner] = [undefined, newTag()];
     this.#position = Math.max(this.#position, term.ledger.position);
-    const { isComplete, staleBelow, restarts } = term.ledger;
-    if (isComplete) this.#witness = term.ledger;
-    this.#vouchesUntil = isComplete && staleBelow === undefined && restarts.size === 0 ? term.claimedAt + LEASE_MS : 0;
     term.end.abort(this.#isStopped ? closed() : new Error("this server no longer delivers the feed"));
     // Otherwise the last deliveries are repeated.
     await term.ledger.flush().catch(() => {});
     const { name, source } = this.#environment;
-    try {
-      await source.release(name, owner);
-      // Another server may now have a term, of which a restore leaves no trace.
-      if (term.generation === source.generation) this.#vouchesUntil = 0;
-    } catch {
-      // The claim expires.
-    }
+    // Otherwise the claim expires.
+    await source.release(name, owner).catch(() => {});
   }
 
   /** Runs beside the renewals, because it may take longer than a claim lasts. */
@@ -240,18 +212,17 @@ export class Consumer {
     const isRestored = await ledger.load(
       Math.max(this.#position, Math.floor(driver.options.now()) * 1000),
       held,
-      performance.now() < this.#vouchesUntil ? this.#witness : undefined,
       await this.#wasEmpty,
     );
     end.signal.throwIfAborted();
     if (isRestored) {
       const rest =
-        sink.prune === undefined ? "; without prune or versions, groups that have vanished stay in its sink" : "";
+        (sink.prune ?? sink.versions) === undefined
+          ? "; without prune or versions, groups that have vanished stay in its sink"
+          : "";
       const message = `the feed ${name} sends every group again, because its storage may have been restored${rest}`;
       driver.options.logger.warn({ event: "feed-starts-over", feed: name }, message);
     }
-    this.#witness = undefined;
-    this.#forgotten.clear();
     for (const key of ledger.doubts.keys()) delivery.add(key);
     delivery.wake();
   }

@@ -144,7 +144,6 @@ export class Delivery {
       await this.#doubt([...sent.keys()].filter(isSpoilt).map(({ key }) => key));
     }
     await ledger.acknowledge(records.filter(({ key }) => !overtaken.has(key)));
-    for (const { key } of sent.keys()) if (!overtaken.has(key)) ledger.unanswered.delete(key);
     this.#environment.succeeded(sent.size);
   }
 
@@ -203,11 +202,10 @@ export class Delivery {
 
   async #call(sent: ReadonlyMap<Captured, unknown>): Promise<void> {
     const environment = this.#environment;
-    const { sink, node, ended, ledger } = environment;
+    const { sink, node, ended } = environment;
     ended.throwIfAborted();
     if (!environment.isClaimed()) throw new Error("this server could not renew its claim in time");
     const keys = Array.from(sent.keys(), ({ key }) => key);
-    for (const key of keys) ledger.unanswered.add(key);
     const late = (): Error => new Error(`no answer within ${sink.timeoutMs} ms (timeoutMs)`);
     await withTimeout(sink.callMs, late, [ended], (signal) => {
       const calling = (async (): Promise<unknown> => await sink.deliver([...sent.values()], node, signal))();

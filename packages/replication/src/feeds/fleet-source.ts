@@ -59,13 +59,13 @@ export class FleetSource implements FeedSource {
     };
   }
 
-  async claim(feed: string, owner: string, selection: string): ReturnType<FeedSource["claim"]> {
+  async claim(feed: string, owner: string, selection: string): Promise<boolean> {
     const fleet = this.#fleet;
-    if (fleet.isStalled) return "unable";
+    if (fleet.isStalled) return false;
     if ((await fleet.journal.claim({ kind: CLAIM, name: feed, owner, lifetimeMs: LEASE_MS })) !== "claimed")
-      return "busy";
+      return false;
     if (!this.#claimed.has(feed)) this.#claimed.set(feed, { selection, release: fleet.hold(NO_GROUP) });
-    return "claimed";
+    return true;
   }
 
   async release(feed: string, owner: string): Promise<void> {

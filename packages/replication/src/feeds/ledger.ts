@@ -32,9 +32,7 @@ export class Ledger {
   readonly delivered: Map<string, Delivered> = new Map();
   /** The stored doubts, by group and tag. */
   readonly doubts: Map<string, Map<string, FeedRecord>> = new Map();
-  /** Groups of which the sink may have more than it has acknowledged. */
-  readonly unanswered: Set<string> = new Set();
-  /** The calls of `removeFeed` that the next term must carry out. */
+  /** The requests to start over that the next term must carry out. */
   readonly restarts: Map<string, FeedRecord> = new Map();
   position = 0;
   /** Whether this describes the sink. */
@@ -59,16 +57,10 @@ export class Ledger {
 
   /**
    * @param held what the sink says that it has, if it can tell
-   * @param witness the ledger of the last term, if it was compared with this era of the storage
    * @param wasEmpty whether the storage had none of the feed's groups when this node started
-   * @returns whether the storage may have been restored, and nothing tells what the sink has
+   * @returns whether the storage may have been restored
    */
-  async load(
-    floor: number,
-    held: readonly FeedVersion[] | undefined,
-    witness: Ledger | undefined,
-    wasEmpty: boolean,
-  ): Promise<boolean> {
+  async load(floor: number, held: readonly FeedVersion[] | undefined, wasEmpty: boolean): Promise<boolean> {
     const [source, feed, { home, selection }] = [this.#source, this.#feed, this.#sink];
     const era = source.eraOf(this.#sink);
     // There are several after a crash while the feed moved to another domain.
@@ -80,11 +72,9 @@ export class Ledger {
       (max, { position }) => Math.max(max, position),
       Math.max(floor, state?.ceiling ?? 0),
     );
-    if (held !== undefined)
-      await this.doubt(this.#differences(new Map(held.map((each) => [encodeGroupId(each.group), each]))));
-    // Of earlier terms, the witness knows only what the storage had when it began. An older backup may lack more than that.
-    const isWitnessed = witness !== undefined && state?.owner === witness.#owner;
-    const isRestored = held === undefined && state !== undefined && state.era !== era && !isWitnessed;
+    if (held !== undefined) await this.doubt(this.#differences(held));
+    // Nothing that was stored or remembered in another era describes the sink: a restore erases the traces of later deliveries.
+    const isRestored = state !== undefined && state.era !== era;
     // A storage that was restored from an export has groups, but no records of feeds. An empty one may be the wrong one, or a
     // member that has yet to join. It must not prune, because the right one would not know that the sink was emptied.
     const isNew = state === undefined ? !wasEmpty : state.selection !== selection;
@@ -106,14 +96,8 @@ export class Ledger {
     await this.#storeState({ ...this.#state, staleBelow: undefined });
   }
 
-  /** After the storage may have lost commits: the groups of which it does not know what was sent. */
-  async forgotten(): Promise<string[]> {
-    const stored = await this.#source.list<Delivered>(this.#feed, DELIVERED);
-    const differing = this.#differences(new Map(stored.map(({ key, body }) => [key, body])));
-    return [...differing, ...this.unanswered, ...this.doubts.keys()];
-  }
-
-  #differences(other: ReadonlyMap<string, { readonly version: string }>): string[] {
+  #differences(held: readonly FeedVersion[]): string[] {
+    const other = new Map(held.map((each) => [encodeGroupId(each.group), each]));
     // A sink need not remember deleted groups.
     const content = (version = ABSENT): string => (/^\d+$/.test(version) ? ABSENT : version);
     const keys = new Set([...this.delivered.keys(), ...other.keys()]);
@@ -150,7 +134,7 @@ export class Ledger {
   }
 
   async #storeState(state: FeedState): Promise<void> {
-    const body = { ...state, ceiling: this.position + RESERVED_POSITIONS, owner: this.#owner };
+    const body = { ...state, ceiling: this.position + RESERVED_POSITIONS };
     await this.write([{ feed: this.#feed, kind: STATE, key: this.#sink.home, tag: "", body }]);
     this.#state = body;
   }

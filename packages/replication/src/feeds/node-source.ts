@@ -97,8 +97,8 @@ export class NodeSource implements FeedSource {
   }
 
   /** The lock of the storage excludes other consumers. */
-  async claim(): Promise<"claimed"> {
-    return "claimed";
+  async claim(): Promise<boolean> {
+    return true;
   }
 
   async release(): Promise<void> {}

@@ -45,8 +45,6 @@ export interface FeedState {
   readonly selection: string;
   /** The era of the storage in which the sink was last known not to be ahead. */
   readonly era: string | undefined;
-  /** The owner of the claim under which this was stored. */
-  readonly owner?: string;
   /** Every group is being sent with a higher position. What the sink then has with a lower one does not exist. */
   readonly staleBelow?: number | undefined;
 }
@@ -77,6 +75,11 @@ export function removal(record: FeedRecord): FeedRecord {
 
 export function doubtOf(feed: string, key: string): FeedRecord {
   return { feed, kind: DOUBT, key, tag: newTag(), body: true };
+}
+
+/** Makes the feed send every group and prune, at whichever server delivers it. */
+export function restartOf(feed: string, home: string): FeedRecord {
+  return { ...doubtOf(feed, home), tag: START_OVER + newTag() };
 }
 
 const decoder = new TextDecoder();

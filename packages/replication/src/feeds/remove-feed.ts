@@ -4,7 +4,7 @@ import { type Node, servicesOf } from "../member/node.ts";
 import { FleetSource } from "./fleet-source.ts";
 import { writeAll } from "./ledger.ts";
 import { NodeSource } from "./node-source.ts";
-import { DELIVERED, DOUBT, START_OVER, STATE, USERS, newTag, removal } from "./records.ts";
+import { DELIVERED, DOUBT, STATE, USERS, removal, restartOf } from "./records.ts";
 
 /** The home of each feed that a node has, by name. */
 export const homes: WeakMap<Node, ReadonlyMap<string, string>> = new WeakMap();
@@ -14,7 +14,7 @@ export async function forgetFeed(node: Node, name: string): Promise<void> {
   const { role, fleet } = servicesOf(node);
   const source = fleet === undefined ? new NodeSource(role.driver) : new FleetSource(role.driver, fleet as FleetServer);
   const key = homes.get(node)?.get(name);
-  if (key !== undefined) await source.write([{ feed: name, kind: DOUBT, key, tag: START_OVER + newTag(), body: true }]);
+  if (key !== undefined) await source.write([restartOf(name, key)]);
   else
     for (const kind of [DELIVERED, USERS, DOUBT, STATE])
       await writeAll(source, (await source.list(name, kind)).map(removal));

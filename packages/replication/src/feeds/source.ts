@@ -20,8 +20,8 @@ export interface FeedSource {
   readonly generation: number;
   /** The same across processes, where the storage of a feed's groups can tell. */
   eraOf(sink: FeedSink): string | undefined;
-  /** Takes or renews the right to deliver; see `LEASE_MS`. `busy`: another server has it. */
-  claim(feed: string, owner: string, selection: string): Promise<"claimed" | "busy" | "unable">;
+  /** Takes or renews the right to deliver; see `LEASE_MS`. Returns whether this owner has it. */
+  claim(feed: string, owner: string, selection: string): Promise<boolean>;
   release(feed: string, owner: string): Promise<void>;
   list<Body>(feed: string, kind: RecordKind): Promise<FeedRecord<Body>[]>;
   /** The stored notes of some groups. */
