@@ -103,7 +103,7 @@ export async function serveClients(
     linkUp: (link) => clients.linkUp(link),
     linkDown: (link) => {
       clients.linkDown(link);
-      accounts?.unlink(link.peer);
+      if (!IS_PAGE) accounts?.unlink(link.peer);
     },
     frame: (link, bytes) => {
       traffic.framesIn++;

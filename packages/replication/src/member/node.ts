@@ -64,7 +64,7 @@ export class Node extends BaseNode {
     this.#driver.checkOpen();
     const signal = checkSignal("find", options);
     checkAborted(signal);
-    await this.#services.fleet?.find(id, signal);
+    if (!IS_PAGE) await this.#services.fleet?.find(id, signal);
     return (this.#driver.core.groups.view(encodeGroupId(id))?.phase ?? "deleted") !== "deleted";
   }
 

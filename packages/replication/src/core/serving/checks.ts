@@ -1,5 +1,6 @@
 // Takes the runs of clients through the `WriteGuard`.
 import type { Actor, Dot } from "@coppice/crdt";
+import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import { type Run, RunWalk } from "../events/run.ts";
 import type { GroupEngine } from "../group/engine.ts";
@@ -56,7 +57,7 @@ export class ClientChecks {
     const hasRoom = isBuiltIn(engine.type)
       ? sizes.seemsToFit(engine, total)
       : sizes.hasRoom(engine, total, charge) || (later.length === 0 && sizes.fitsAsCheckpoint(engine, run, charge));
-    if (hasRoom && !guard.covers(engine.key) && guard.budgets?.isTight(user, engine.key, total) !== true)
+    if (hasRoom && !guard.covers(engine.key) && (IS_PAGE || guard.budgets?.isTight(user, engine.key, total) !== true))
       return undefined;
     const hearing = guard.hear(user, engine, !hasRoom, charge);
     let refused = this.#firstRefused(client, engine, hearing, run);

@@ -89,7 +89,7 @@ export class Pacing {
     const { guard, lookups, takeNewGroup } = this.#environment;
     const { groups, limits } = this.#core;
     const now = this.#core.now();
-    if (!client.work.take(0, now) || guard.budgets?.mustWait(user) === true) return true;
+    if (!client.work.take(0, now) || (!IS_PAGE && guard.budgets?.mustWait(user) === true)) return true;
     if (!mayWrite(message)) return false;
     const hasEvents = message.kind === "events" || message.kind === "bundle";
     if (hasEvents && (!client.events.take(0, now) || this.#awaitsRoom(client, now))) return true;

@@ -256,7 +256,7 @@ export class WriteGuard {
   }
 
   recordDeletion(user: User, group: Group): void {
-    this.budgets?.deleted(user, group.key);
+    if (!IS_PAGE) this.budgets?.deleted(user, group.key);
     this.#environment.wrote?.(group, { user, group: group.id, keys: [], isDeletion: true });
   }
 }

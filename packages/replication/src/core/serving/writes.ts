@@ -10,6 +10,7 @@ import {
   parseActor,
 } from "@coppice/crdt";
 import { decodeGroupKey, formatGroupId } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import { divideRun, prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
@@ -220,7 +221,7 @@ export class ClientWrites {
   apply(client: Client, user: User, group: Group, { group: ref, wants }: Events, run: Run): void {
     try {
       const { guard } = this.#environment;
-      if (group.engine !== undefined) guard.budgets?.chargeRun(user, group.engine, run);
+      if (!IS_PAGE && group.engine !== undefined) guard.budgets?.chargeRun(user, group.engine, run);
       const received = guard.record(user, group, () => group.engine?.receive(run, client.id, false), run.actor);
       if (received?.isNew === true) client.counts.events += run.count;
     } catch (error) {
