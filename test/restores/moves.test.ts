@@ -1,6 +1,6 @@
 // A row is moved between two partitions after the first has been restored, and before anybody has announced the second.
 import { fleetGroups } from "@coppice/storage/fleet";
-import { type Node, type NodeOptions, digestOf, exportGroups, importGroups, memoryStorage } from "coppice";
+import { type Node, type NodeOptions, digestOf, exportGroups, importGroups } from "coppice";
 import { defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { expect, test } from "vitest";
 import { Stage } from "../acknowledgements/roles.ts";
@@ -34,28 +34,27 @@ async function halfRestored(role: Mover) {
   // The member's clock stops before the restore, so that no refusal ends early on a busy machine.
   const clock: { stoppedAt?: number } = {};
   const own = { ...common, now: () => clock.stoppedAt ?? Date.now() };
-  const member = await stage.node(role === "client" ? "member" : role, {
-    ...own,
-    ...(role === "client" && { clients: network.transport("server"), access }),
-  });
+  const startMember = () =>
+    stage.node(role === "client" ? "member" : role, {
+      ...own,
+      ...(role === "client" && { clients: network.transport("server"), access }),
+    });
+  let member = await startMember();
   await member.connect("memory:/origin");
-  const held = await openTable(member, cards);
+  let held = await openTable(member, cards);
   await expect.poll(() => held.has(["x", "x"]) && held.has(["y", "y"]), SOON).toBe(true);
   await origin.close();
   await held.putAll(["x", "y"].map((list) => ({ list, id: "mistake" })));
 
   let node = member;
   if (role === "tab of a member") node = await stage.node(role, own);
-  if (role === "client") {
-    node = await stage.start({
-      ...common,
-      credential: "ann",
-      storage: memoryStorage(),
-      transport: network.transport("ann"),
-    });
+  const startClient = async (): Promise<void> => {
+    const device = { credential: "ann", storage: stage.far.storage(), transport: network.transport("ann") };
+    node = await stage.start({ ...common, ...device });
     await node.connect("memory:/server");
-  }
-  const table = await openTable(node, cards);
+  };
+  if (role === "client") await startClient();
+  let table = await openTable(node, cards);
   const rows = (of = table) => Array.from(of.rows(), ({ list, id }) => `${list}:${id}`);
   await expect.poll(() => rows().length, SOON).toBe(4);
   const stoppedAt = (clock.stoppedAt = Date.now());
@@ -67,8 +66,29 @@ async function halfRestored(role: Mover) {
     await y.connect("memory:/near");
     await expect.poll(() => table.has(["y", "mistake"]), SOON).toBe(false);
   };
+  // The server answers in order, so it has seen all earlier writes by then.
+  const fence = (id = "z") => transact(() => table.put({ list: "z", id }), ACK);
   const skip = (ms: number) => (clock.stoppedAt = stoppedAt + ms);
-  return { table, held, rows, move, restoreRest, skip, newTab: () => stage.node("tab of a member", own) };
+  /** Of tabs, the other one becomes the holder. */
+  const restart = async (atMs = 0, shortRuns: readonly number[] = []): Promise<void> => {
+    await member.close();
+    for (const ms of shortRuns) {
+      skip(ms);
+      await (await startMember()).close();
+    }
+    skip(atMs);
+    if (role === "tab of a member") return;
+    held = await openTable((member = await startMember()), cards);
+    if (role === "member") table = held;
+    else await node.connect("memory:/server");
+  };
+  const reload = async (): Promise<void> => {
+    await node.close();
+    await startClient();
+    table = await openTable(node, cards);
+  };
+  const newTab = () => stage.node("tab of a member", own);
+  return { held, rows, move, restoreRest, skip, newTab, restart, reload, heldRows: () => rows(held), fence };
 }
 
 test.for<Mover>(["member", "tab of a member"])("a %s refuses the move until the restore is complete", async (role) => {
@@ -102,23 +122,71 @@ test.for([
   ["x", "y"],
   ["y", "x"],
 ] as const)("a client's move from %s to %s is set aside whole", async ([from, to]) => {
-  const { held, rows, move, restoreRest, table } = await halfRestored("client");
+  const { held, rows, move, restoreRest, fence } = await halfRestored("client");
   const outcome = move(from, from, to).catch((error: unknown) => error);
-  // The server answers in order, so it has seen the move by then.
-  await transact(() => table.put({ list: "z", id: "z" }), ACK);
+  await fence();
   await restoreRest();
   expect(await outcome).toBeInstanceOf(Error);
   await expect.poll(() => [rows(), rows(held)], SOON).toEqual([0, 1].map(() => ["x:x", "y:y", "z:z"]));
 });
 
 test("a client's move counts if the rest is not restored", async () => {
-  const { held, rows, move, table, skip } = await halfRestored("client");
+  const { held, rows, move, fence, skip } = await halfRestored("client");
   const moved = move("x", "x", "y");
-  await transact(() => table.put({ list: "z", id: "z" }), ACK);
+  await fence();
   expect(held.has(["y", "x"])).toBe(false);
   skip(30_000);
   await moved;
   expect(rows(held)).toEqual(["y:mistake", "y:x", "y:y", "z:z"]);
+});
+
+test.for([0, 3_600_000])("a member that restarts twice after %i ms still refuses the move", async (downMs) => {
+  const { rows, move, restoreRest, restart } = await halfRestored("member");
+  await restart(downMs);
+  expect(() => move("x", "x", "y")).toThrow(PENDING);
+  await restart(downMs + 10_000);
+  expect(() => move("y", "y", "x")).toThrow(PENDING);
+  await restoreRest();
+  await move("x", "x", "y");
+  expect(rows()).toEqual(["y:x", "y:y"]);
+});
+
+test("restarts do not prolong the refusal", async () => {
+  const { rows, move, restart } = await halfRestored("member");
+  await restart(30_000, [0, 20_000]);
+  void move("x", "x", "y").catch(() => {});
+  expect(rows()).toEqual(["y:mistake", "y:x", "y:y"]);
+});
+
+test("a restart does not bring back a refusal that has ended", async () => {
+  const { rows, move, restart, skip } = await halfRestored("member");
+  skip(30_000);
+  void move("x", "x", "y").catch(() => {});
+  await restart(30_000);
+  void move("x", "y", "x").catch(() => {});
+  expect(rows()).toEqual(["x:x", "y:mistake", "y:y"]);
+});
+
+test("a tab of a new holder refuses the move", async () => {
+  const { newTab, restart, restoreRest } = await halfRestored("tab of a member");
+  await restart();
+  const table = await openTable(await newTab(), cards);
+  const move = () => transact(() => [table.delete(["x", "x"]), table.put({ list: "y", id: "x" })]);
+  expect(move).toThrow(PENDING);
+  await restoreRest();
+  await expect.poll(() => table.has(["y", "mistake"]), SOON).toBe(false);
+  await move();
+});
+
+test.for(["restart", "reload"] as const)("a client's move is set aside whole after a %s", async (step) => {
+  const scene = await halfRestored("client");
+  const { rows, heldRows, move, restoreRest, fence } = scene;
+  void move("x", "x", "y").catch(() => {});
+  await fence();
+  await scene[step]();
+  await fence("again");
+  await restoreRest();
+  await expect.poll(() => [rows(), heldRows()], SOON).toEqual([0, 1].map(() => ["x:x", "y:y", "z:again", "z:z"]));
 });
 
 test("a server of a fleet refuses the move if it opens the table during an import", async () => {

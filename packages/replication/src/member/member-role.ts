@@ -2,6 +2,8 @@
 import { type NodeRecord } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
+import { IS_PAGE } from "#page";
+import { ARRIVAL_NOTE } from "../core/sync/awaited-restores.ts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
 import { LocalRole } from "../node/local-role.ts";
@@ -36,9 +38,12 @@ export class MemberRole extends LocalRole {
   }
 
   override async start(former: NodeRecord | undefined, signal: AbortSignal | undefined): Promise<void> {
-    // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
-    if (this.#services.fleet === undefined)
-      this.#saveMembers = await keepKnownMembers(this.driver, this.#services.members.collection, former);
+    const { fleet, members } = this.#services;
+    if (fleet === undefined) {
+      // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
+      this.#saveMembers = await keepKnownMembers(this.driver, members.collection, former);
+      members.restores.resume(await this.driver.listNotes(ARRIVAL_NOTE));
+    }
     this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
     await super.start(former, signal);
     const { options, subscriptions } = this.driver;
@@ -47,7 +52,7 @@ export class MemberRole extends LocalRole {
       this.#clientEvents.attach({ ...events, damaged: () => {} });
     }
     if (options.redialKnownPeers ?? true) options.transport?.discovered(toDial(former?.peers ?? []), "record");
-    const { known } = this.#services.members.collection;
+    const { known } = members.collection;
     const bans = options.transport?.bans;
     const forgetBanned = (): void => known.ids.forEach((id) => bans?.isBanned?.(id) === true && known.forget(id));
     forgetBanned();
@@ -71,7 +76,7 @@ export class MemberRole extends LocalRole {
 
   protected override async saveFiles(): Promise<void> {
     await this.#saveMembers?.();
-    await this.#services.accounts?.ledger.close();
+    if (!IS_PAGE) await this.#services.accounts?.ledger.close();
   }
 
   protected override knownAddresses(former: readonly string[]): readonly string[] {

@@ -1,4 +1,6 @@
 // Restored states arrive by group. In between, only half of a transaction would stay, and a moved row would be lost or doubled.
+import type { GroupId, GroupNote } from "@coppice/storage";
+import { decodeJson, encodeJson } from "../../bytes.ts";
 import type { Group } from "../directory/group.ts";
 import { spansRestore } from "../group/restored-epoch.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
@@ -10,7 +12,15 @@ const LOST_LINK_MS = 30_000;
 /** A member that relays a restore cannot announce the groups that it has yet to fetch, so only a pause shows the end. */
 const PAUSE_MS = 5000;
 
+/**
+ * The note that a restore is arriving. The epochs alone look the same years after a restore of some groups. It holds JSON: the
+ * lowest epoch, and the time of the first start since the last arrival, if there was one.
+ */
+export const ARRIVAL_NOTE = "p";
+type Noted = readonly [epoch: number, startedAt?: number];
+
 const isComparing = ({ requests, progress }: Peer): boolean => requests.open + progress.open.length > 0;
+const hasAnnounced = ({ requests }: Peer): boolean => requests.restored.size > 0;
 
 /** The lowest epoch of the restores that are still arriving, and when the pause begins that ends the wait for them. */
 export type Arrival = readonly [epoch: number, pauseFrom: number];
@@ -23,15 +33,41 @@ export class AwaitedRestores {
   /** The lowest epoch of the restores that are still arriving, and when a group last entered one. */
   #arriving = Infinity;
   #arrivedAt = 0;
+  /** When this node was started in the middle of a restore. That counts as the loss of all links. */
+  #startedAt = -Infinity;
+  #keepsNote = false;
+  /** The stored note, and the group that has it. */
+  #note: readonly [GroupId, ...Noted] | undefined;
 
   constructor(core: CoreEnvironment, requests: Requests) {
     this.#core = core;
     this.#requests = requests;
   }
 
+  /** Goes on with the wait of an earlier run, and keeps the note from now on. */
+  resume([note]: readonly GroupNote[]): void {
+    this.#keepsNote = true;
+    if (note?.bytes === undefined) return;
+    const now = this.#core.now();
+    // Further starts do not prolong it, or a program with short runs would be refused for good.
+    const [epoch, startedAt = now] = decodeJson(note.bytes) as Noted;
+    this.#arriving = epoch;
+    this.#arrivedAt = this.#startedAt = Math.min(startedAt, now);
+    this.#store(note.id, [epoch, this.#startedAt]);
+  }
+
   enters(group: Group, epoch: number): void {
     // A new member learns of restores that ended long ago.
-    if (spansRestore(group.epoch, epoch) && !group.isBlank) this.arrived(epoch);
+    if (!spansRestore(group.epoch, epoch) || group.isBlank) return;
+    this.arrived(epoch);
+    const [id = group.id, noted = Infinity, startedAt] = this.#note ?? [];
+    // It is stored no later than the group's new epoch.
+    if (this.#keepsNote && (epoch < noted || startedAt !== undefined)) this.#store(id, [Math.min(epoch, noted)]);
+  }
+
+  #store(id: GroupId, noted?: Noted): void {
+    this.#note = noted && [id, ...noted];
+    this.#core.storage.note({ id, name: ARRIVAL_NOTE, bytes: noted && encodeJson(noted) });
   }
 
   /** A group has entered the epoch of a restore, which may cover groups that no peer has announced yet. */
@@ -41,19 +77,24 @@ export class AwaitedRestores {
   }
 
   left(peer: Peer): void {
-    if (peer.requests.restored.size > 0 || (this.#arriving < Infinity && isComparing(peer)))
-      this.#lost.set(peer, this.#core.now());
+    if (hasAnnounced(peer) || (this.#arriving < Infinity && isComparing(peer))) this.#lost.set(peer, this.#core.now());
   }
 
   tick(now: number): void {
     for (const [peer, at] of this.#lost) if (now - at >= LOST_LINK_MS) this.#lost.delete(peer);
-    if (now - this.#pauseFrom() >= PAUSE_MS) this.#arriving = Infinity;
+    if (now - this.#pauseFrom() < PAUSE_MS) return;
+    this.#arriving = Infinity;
+    if (this.#note !== undefined && !this.#isAny(hasAnnounced)) this.#store(this.#note[0]);
+  }
+
+  #isAny(test: (peer: Peer) => boolean): boolean {
+    return [...this.#core.peers.members.values(), ...this.#lost.keys()].some(test);
   }
 
   #pauseFrom(): number {
     if (this.#arriving === Infinity) return this.#arrivedAt;
-    const isUnfinished = [...this.#core.peers.members.values(), ...this.#lost.keys()].some(isComparing);
-    return this.#arrivedAt + (isUnfinished ? LOST_LINK_MS - PAUSE_MS : 0);
+    const unfinishedAt = this.#isAny(isComparing) ? this.#arrivedAt : this.#startedAt;
+    return Math.max(this.#arrivedAt, unfinishedAt + LOST_LINK_MS - PAUSE_MS);
   }
 
   /** For tabs, which see only the groups that they have open. Undefined if no restore has arrived in this run. */
@@ -61,7 +102,7 @@ export class AwaitedRestores {
     return this.#arrivedAt === 0 ? undefined : [this.#arriving, this.#pauseFrom()];
   }
 
-  /** Takes the report of a tab's holder. A new holder has none, so that of the former one stays. */
+  /** Takes the report of a tab's holder. A holder of a release has none. */
   follow(arrival: Arrival | undefined): void {
     if (arrival !== undefined) [this.#arriving, this.#arrivedAt] = arrival;
   }
