@@ -247,3 +247,31 @@ test.each(["read", "own"])("a client that opens a group gets no unconfirmed writ
   expect(events).toBeLessThan(2);
   await lab.expectAll([await opening], { old: 1, lamp: 1 });
 });
+
+test.each(["made offline on a single server", "made offline", "lost in a restore"])(
+  "a deletion that was %s also removes the writes that precede its arrival",
+  async (kind) => {
+    await using lab = new StallLab();
+    for (const id of ["ann", "bob"]) lab.users.set(id, { id, rules: { delete: [[]] } });
+    const options = { types: [stock] };
+    const a = await (kind.endsWith("single server") ? lab.server(options, "a") : lab.fleetServer("a", options));
+    const ann = await lab.client("ann", {}, ["a"]);
+    await add(await openStock(ann), "lamp", 1);
+    const restore = lab.database.backUp();
+    if (kind.startsWith("made offline")) await ann.disconnect("a-clients");
+    await ann.delete(STOCK);
+    await expect.poll(() => a.group(STOCK)?.phase === "deleted", SOON).toBe(kind === "lost in a restore");
+    if (kind === "lost in a restore") {
+      await a.sync().then(() => ann.disconnect("a-clients"));
+      restore();
+    }
+    const bob = await lab.client("bob", {}, ["a"]);
+    const [ofBob, deleted] = [await openStock(bob), gate()];
+    await ofBob.synced();
+    expect(await add(ofBob, "sofa", 1)).toBe("counts");
+    ofBob.onDelete(deleted.open);
+    await ann.connect("memory:/a-clients");
+    await deleted.opened;
+    expect([a.group(STOCK)?.phase, await a.superseded(), await bob.superseded()]).toEqual(["deleted", [], []]);
+  },
+);
