@@ -16,12 +16,7 @@ export const FLEET_BUGS: readonly PlantedBug[] = [
     "head === mark.position + 1 ? head : mark.position",
     "head ?? mark.position",
   ),
-  bug(
-    "the cursor ignores running transactions",
-    "rounds",
-    "[changes.cursor,",
-    '[changes.cursor.replace(/[^:]*$/, ""),',
-  ),
+  bug("the cursor ignores running transactions", "polls", "[changes.cursor,", '[changes.cursor.replace(/[^:]*$/, ""),'),
   bug(
     "a failed commit is acknowledged",
     "committer",

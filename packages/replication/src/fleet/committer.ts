@@ -9,6 +9,7 @@ import {
 } from "@coppice/storage";
 import { backoffMs } from "@coppice/storage/basics";
 import { encodeSuperseded } from "@coppice/storage/fleet";
+import { membersOf } from "../core/member-protocol.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
 import { decodeReceipt } from "../member/receipts.ts";
@@ -19,6 +20,7 @@ import { Compactor } from "./compactor.ts";
 import { type FleetEnvironment, isFatal, pause, unreachable } from "./environment.ts";
 import type { Followed, Mark } from "./followed.ts";
 import type { Follower } from "./follower.ts";
+import type { Notes } from "./notes.ts";
 import { type Part, entryOf } from "./parts.ts";
 import { Rollback } from "./rollback.ts";
 import type { Rounds } from "./rounds.ts";
@@ -36,6 +38,7 @@ export class Committer {
   readonly #environment: FleetEnvironment;
   readonly #follower: Follower;
   readonly #rounds: Rounds;
+  readonly #notes: Notes;
   readonly #claims: Claims;
   readonly #appender: Appender;
   #nextAppendAt = 0;
@@ -46,12 +49,14 @@ export class Committer {
     environment: FleetEnvironment,
     follower: Follower,
     rounds: Rounds,
+    notes: Notes,
     claims: Claims,
     clients: ClientClaims,
   ) {
     this.#environment = environment;
     this.#follower = follower;
     this.#rounds = rounds;
+    this.#notes = notes;
     this.#claims = claims;
     this.rollback = new Rollback(environment, follower, clients);
     this.#appender = new Appender(environment, follower, claims, clients, this.rollback);
@@ -112,7 +117,10 @@ export class Committer {
       // A program that awaits each write before the next would only be slowed down.
       this.#nextAppendAt = size > 1 ? performance.now() + APPEND_INTERVAL_MS : 0;
     }
+    // A write must not overtake the recheck that was requested before it.
+    if (size > 0) await this.#repeat(() => this.#notes.sendRechecks());
     await this.#repeat(() => this.#appender.drain(backlog));
+    if (size > 0) await this.#applyRevocations(backlog);
     if (size > 0) this.#rounds.resume();
     for (const { held } of receipts) void this.#claims.free(held);
     const { superseded } = this.#follower.intake;
@@ -124,6 +132,13 @@ export class Committer {
     }
     if (this.compactor.isFull) await this.compactor.done();
     for (const state of superseded) await this.#keep(state).then(() => superseded.delete(state));
+  }
+
+  /** The core passes the writes on to clients when the commit ends. If the wait is given up, they have been disconnected. */
+  async #applyRevocations(backlog: Backlog): Promise<void> {
+    if ((membersOf(this.#environment.core)?.clients?.linked.size ?? 0) === 0) return;
+    await this.#environment.applyRevocations();
+    if (this.#follower.suspects.size > 0) await this.#repeat(() => this.#appender.drain(backlog));
   }
 
   #backlogOf(commit: GroupCommit): Backlog {

@@ -27,6 +27,10 @@ export interface FleetEnvironment {
   readonly ended: AbortSignal;
   /** Begins a round soon. */
   wake(): void;
+  /** Call between reading writes and showing them to users; see `Polls`. */
+  pollForUsers(): Promise<void> | undefined;
+  /** See `Fleet.applyRevocations`. */
+  applyRevocations(): Promise<boolean>;
   /** Disconnects all users. */
   interrupt(): void;
   /** Ends this server. */

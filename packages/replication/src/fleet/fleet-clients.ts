@@ -9,6 +9,9 @@ import type { Follower } from "./follower.ts";
 import type { Notes } from "./notes.ts";
 import type { Rounds, Waiter } from "./rounds.ts";
 
+/** Rechecks that come faster than their answers must not hold a client's output back for ever. */
+const HELD_ANSWERS_MAX = 4;
+
 /** Without this, a server would answer that a group does not exist only because it has not read it. */
 export class FleetClients implements ClientLookups {
   readonly inTurn: ClientLookups["inTurn"];
@@ -24,6 +27,8 @@ export class FleetClients implements ClientLookups {
   readonly #changed = new Set<Client>();
   /** Read barriers that have caused their round. */
   readonly #barriers = new WeakSet<Message>();
+  /** The clients with a requested recheck, and how often each was identified since its output last left. */
+  readonly #held = new WeakMap<Client, number>();
 
   constructor(
     environment: FleetEnvironment,
@@ -63,7 +68,26 @@ export class FleetClients implements ClientLookups {
     return this.#open.has(client) || this.#environment.ended.aborted;
   }
 
-  /** Call before each poll. */
+  rechecks(client: Client): void {
+    if (!this.#held.has(client)) this.#held.set(client, 0);
+  }
+
+  identified(client: Client): void {
+    const answers = this.#held.get(client);
+    if (answers !== undefined) this.#held.set(client, answers + 1);
+  }
+
+  /** The recheck of a link waits for rounds, which bring later writes. They are discarded if it ends a right. */
+  holdsOutput(client: Client): boolean {
+    const answers = this.#held.get(client);
+    if (answers === undefined) return false;
+    if (!client.login.rights.some(({ mayWithdraw }) => mayWithdraw)) this.#held.delete(client);
+    else if (answers < HELD_ANSWERS_MAX) return true;
+    else this.#held.set(client, 0);
+    return false;
+  }
+
+  /** Call before each round. */
   begin(): void {
     for (const client of this.#changed) this.#findPrefixes(client);
   }

@@ -14,7 +14,7 @@ import { CheckedTurns, TURN_MS } from "./checked-turns.ts";
 import { Claims } from "./claims.ts";
 import { ClientClaims } from "./client-claims.ts";
 import { Committer } from "./committer.ts";
-import { type FleetCounts, type FleetEnvironment, unreachable } from "./environment.ts";
+import { type FleetCounts, type FleetEnvironment, isFatal, pause, unreachable } from "./environment.ts";
 import { Eras } from "./eras.ts";
 import { FleetClients } from "./fleet-clients.ts";
 import type { FleetStore } from "./fleet-store.ts";
@@ -22,11 +22,13 @@ import { Follower } from "./follower.ts";
 import { GroupReader } from "./group-reader.ts";
 import { Health } from "./health.ts";
 import { Notes } from "./notes.ts";
+import { Polls } from "./polls.ts";
 import { Rounds } from "./rounds.ts";
 import { Ties } from "./ties.ts";
 
 /** How long `close` waits for a database that does not answer. */
 const CLOSE_MS = 10_000;
+const POLL_RETRY_MS = 100;
 const SHARE = "share";
 
 export class FleetServer implements Fleet {
@@ -37,6 +39,7 @@ export class FleetServer implements Fleet {
   readonly committer: Committer;
   readonly notes: Notes;
   readonly #driver: Driver;
+  readonly #polls: Polls;
   readonly #rounds: Rounds;
   readonly #claims: Claims;
   readonly #clientClaims: ClientClaims;
@@ -66,6 +69,8 @@ export class FleetServer implements Fleet {
     evictions: 0,
     rollbacks: 0,
   };
+  /** Those who wait in `applyRevocations`. */
+  readonly #applying = new Set<(isApplied: boolean) => void>();
   #closeTimer: ReturnType<typeof setTimeout> | undefined;
   #isFound = false;
 
@@ -86,6 +91,8 @@ export class FleetServer implements Fleet {
       limits: options.limits,
       counts: this.#counts,
       ended: this.#ended.signal,
+      pollForUsers: () => (this.#polls.hasListeners ? this.#polls.next() : undefined),
+      applyRevocations: () => this.applyRevocations(),
       interrupt: () => this.#interrupt(),
       lose: (cause) => this.#lose(cause),
       now: options.now,
@@ -94,7 +101,8 @@ export class FleetServer implements Fleet {
     this.#claims = new Claims(environment, (key) => this.follower.doubt(this.follower.follow(key), true));
     this.follower = new Follower(environment, new GroupReader(environment, this.#claims));
     this.notes = new Notes(environment, this.follower, (resolve) => this.#rounds.wait({ resolve }));
-    this.#rounds = new Rounds(environment, this.follower, {
+    this.#polls = new Polls(environment, this.follower, (changes) => this.notes.hear(changes));
+    this.#rounds = new Rounds(environment, this.follower, this.#polls, {
       pollMs,
       isBusy: () => !this.notes.isEmpty || (membersOf(core)?.clients?.linked.size ?? 0) > 0,
       begin: () => {
@@ -102,14 +110,20 @@ export class FleetServer implements Fleet {
         this.#clientClaims.begin();
         this.notes.begin();
       },
-      hear: (changes) => this.notes.hear(changes),
       clientPrefixes: () => this.clients.wanted(),
     });
     this.clients = new FleetClients(environment, this.follower, this.#rounds, this.notes, (...turn) =>
       this.#clientTurn(...turn),
     );
     this.#clientClaims = new ClientClaims(environment, this.#claims, () => driver.committed());
-    this.committer = new Committer(environment, this.follower, this.#rounds, this.#claims, this.#clientClaims);
+    this.committer = new Committer(
+      environment,
+      this.follower,
+      this.#rounds,
+      this.notes,
+      this.#claims,
+      this.#clientClaims,
+    );
     store.writer = {
       commit: (commit) => this.committer.commit(commit),
       receipt: (key, name) => this.#receipt(key, name),
@@ -185,7 +199,32 @@ export class FleetServer implements Fleet {
   }
 
   onKept(kind: string, fn: () => Promise<void> | void): () => void {
-    return this.#rounds.onKept(kind, fn);
+    return this.#polls.onKept(kind, fn);
+  }
+
+  applyRevocations(): Promise<boolean> {
+    if (this.isStalled || this.#ended.signal.aborted) return Promise.resolve(false);
+    return new Promise((resolve) => {
+      this.#applying.add(resolve);
+      void this.#pollFor(resolve);
+    });
+  }
+
+  async #pollFor(resolve: (isApplied: boolean) => void): Promise<void> {
+    for (let retries = 0; this.#applying.has(resolve); retries++) {
+      try {
+        await this.#polls.next();
+        this.#applying.delete(resolve);
+        resolve(true);
+      } catch (error) {
+        if (isFatal(error)) this.#lose(error);
+        if (this.#ended.signal.aborted) return resolve(false);
+        // The first failure is often a connection that was closed while it was idle.
+        if (retries > 0) await pause(POLL_RETRY_MS, this.#ended.signal);
+      }
+      // Rounds take what the poll has found, and notice an outage.
+      this.#rounds.resume();
+    }
   }
 
   // Writing
@@ -314,6 +353,8 @@ export class FleetServer implements Fleet {
     const clients = membersOf(this.#driver.core)?.clients;
     for (const id of clients?.linked.keys() ?? []) clients?.drop(id);
     for (const fn of this.#interruptions) fn();
+    for (const resolve of this.#applying) resolve(false);
+    this.#applying.clear();
   }
 
   #healthChanged(): void {

@@ -210,7 +210,7 @@ export class Follower {
   }
 
   /** Takes the result of a poll. */
-  note({ keys, hasGap }: SharedChanges): void {
+  note({ keys, hasGap }: Pick<SharedChanges, "keys" | "hasGap">): void {
     for (const key of keys) {
       const followed = this.#groups.get(key) ?? (this.isBelowPrefix(key) ? this.follow(key) : undefined);
       if (followed === undefined) continue;
@@ -261,6 +261,13 @@ export class Follower {
     }
   }
 
+  /** Reads the groups that permissions depend on, also during a round. `poll` is called before they are applied. */
+  async readRequired(poll: () => Promise<void>): Promise<void> {
+    const all = [...this.required].flatMap((key) => this.#groups.get(key) ?? []);
+    for (let due = all.filter((followed) => followed.read >= 0 && this.#isDue(followed)); due.length > 0;)
+      due = await this.#read(due, poll);
+  }
+
   #isDue(followed: Followed): boolean {
     const { isTrusted, failure } = followed;
     return (
@@ -273,6 +280,7 @@ export class Follower {
     const { journal, eras, ended, health } = this.#environment;
     const era = eras.count;
     const rows = await journal.list(range);
+    if (rows.length > 0) await this.#environment.pollForUsers();
     // Clients act on a deletion at once.
     if (rows.some(({ epoch }) => epoch % 2 === 0)) await journal.confirm?.();
     ended.throwIfAborted();
@@ -288,13 +296,14 @@ export class Follower {
   }
 
   /** Returns the groups that must be read again. */
-  async #read(due: readonly Followed[]): Promise<Followed[]> {
+  async #read(due: readonly Followed[], poll?: () => Promise<void>): Promise<Followed[]> {
     const [again, left] = [[] as Followed[], new Set(due)];
     // An own append may mark a group again while it is read.
     for (const followed of due) this.#stale.delete(followed);
     try {
       await this.reader.read(due, {
         by: "rounds",
+        poll,
         fail: (...what) => void this.fail(...what),
         take: (followed, decoded) => {
           if (!(decoded === undefined ? this.intake.takeNothing(followed) : this.intake.take(followed, decoded)))

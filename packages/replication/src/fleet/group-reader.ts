@@ -11,6 +11,8 @@ const READ_BYTES = 2 * 1024 * 1024;
 export interface Reading {
   /** A commit reads groups from their beginning, whatever this server knows of them. */
   readonly by: "rounds" | "commits";
+  /** Takes the place of `FleetEnvironment.pollForUsers`. */
+  readonly poll?: (() => Promise<void>) | undefined;
   /** `decoded` is undefined for a group without a row. */
   take(followed: Followed, decoded: Decoded | undefined): void;
   fail(followed: Followed, cause: Error, tookMs: number): void;
@@ -54,7 +56,8 @@ export class GroupReader {
     const found = new Map<string, Decoded>();
     const waits: Promise<unknown>[] = [];
     let mustConfirm = false;
-    for (const row of await journal.read(reads, READ_BYTES)) {
+    const rows = await journal.read(reads, READ_BYTES);
+    for (const row of rows) {
       const decoded = decodeGroup(row, whole.has(row.key));
       if (decoded instanceof Promise) waits.push(decoded.then((unpacked) => found.set(row.key, unpacked)));
       else found.set(row.key, decoded);
@@ -63,10 +66,12 @@ export class GroupReader {
       const isAddition = engine?.epoch === row.epoch && engine.typeName === row.type && row.snapshot === undefined;
       mustConfirm ||= row.isUnconfirmed === true && (isAnew || !isAddition);
     }
+    const hasNews = rows.some(({ entries, snapshot, epoch }) => entries.length > 0 || snapshot || epoch % 2 === 0);
+    const poll = reading.poll ?? this.#environment.pollForUsers;
     try {
+      await Promise.all([...waits, hasNews && poll()]);
       // If another server has repeated a write of this one, the group would hold it twice.
       await Promise.all([
-        ...waits,
         mustConfirm && journal.confirm?.(),
         this.#claims.checkExpired((key) => reads.some((read) => read.key === key)),
       ]);

@@ -43,6 +43,10 @@ export class Notes {
   readonly #inRound = new RecheckSet();
   #awaitsRound = false;
   #sending: Promise<void> | undefined;
+  /** Why the last notes were not sent. */
+  #failure: string | undefined;
+  /** Whether the notes on their way have rechecks. */
+  #sendsRechecks = false;
   #isRechecking = false;
   #expiredAt = 0;
 
@@ -152,7 +156,7 @@ export class Notes {
     });
   }
 
-  /** Call before each poll. */
+  /** Call before each round. */
   begin(): void {
     // The application may have read a permission from a write that the database has refused since.
     for (const followed of this.#follower.failed)
@@ -169,19 +173,32 @@ export class Notes {
     return this.#sending ?? Promise.resolve();
   }
 
+  /** Resolves once the journal has the rechecks that were requested so far. */
+  async sendRechecks(): Promise<void> {
+    if (this.#unsent.isEmpty && !this.#sendsRechecks) return;
+    await this.#sending;
+    if (this.#unsent.isEmpty && !this.#sendsRechecks) return;
+    await this.send();
+    if (this.#failure !== undefined) throw new Error(`a recheck was not sent: ${this.#failure}`);
+  }
+
   async #send(): Promise<void> {
     const rechecks = this.#unsent.take();
+    this.#sendsRechecks = rechecks.length > 0;
     const notes = [...this.#waiting].map(([key, messages]) => noteOf(key, messages.values()));
     for (const key of this.#questions) notes.push(noteOf(key, []));
     if (rechecks.length > 0) notes.push(noteOf("", rechecks.map(messageOf)));
     [this.#waiting, this.#waitingBytes, this.#questions] = [new Map(), 0, new Set()];
     try {
       await this.#environment.journal.append({ notes });
+      this.#failure = undefined;
     } catch (error) {
+      this.#failure = String(error);
       if (isFatal(error)) this.#environment.lose(error);
       // Presence is repeated anyway, and a broadcast arrives at most once.
       this.#unsent.add(...rechecks);
     }
+    this.#sendsRechecks = false;
   }
 
   /** Nobody says goodbye in a group that was deleted. */

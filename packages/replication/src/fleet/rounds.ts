@@ -1,12 +1,10 @@
 // The loop that polls the shared journal and serves all who wait for it.
 import { backoffMs, nextTurn } from "@coppice/storage/basics";
-import type { SharedChanges } from "@coppice/storage/fleet";
 import { closed } from "../error.ts";
 import { type FleetEnvironment, isFatal, unreachable } from "./environment.ts";
 import type { Follower } from "./follower.ts";
+import type { Polls } from "./polls.ts";
 
-/** After this long without a poll, starting again costs less than reading the feed. */
-const CURSOR_MS = 10_000;
 const SWEEP_MS = 1000;
 /** Sweeps become rarer with more groups. */
 const SWEPT_PER_MS = 20;
@@ -26,10 +24,8 @@ export interface RoundParts {
   readonly pollMs: number;
   /** Whether something other than a followed group needs polling. */
   isBusy(): boolean;
-  /** Called before each poll. */
+  /** Called before the poll of each round. */
   begin(): void;
-  /** Takes the notes of a poll. Must not throw. */
-  hear(changes: SharedChanges): void;
   clientPrefixes(): ReadonlySet<string>;
 }
 
@@ -37,21 +33,17 @@ export class Rounds {
   readonly #environment: FleetEnvironment;
   readonly #follower: Follower;
   readonly #parts: RoundParts;
-  readonly #listeners = new Map<() => Promise<void> | void, string>();
-  /** Listeners whose kind has changed. */
-  readonly #due = new Set<() => Promise<void> | void>();
+  readonly #polls: Polls;
   /** Those whose round has not begun, and those that a round has not satisfied. */
   #waiting: Waiter[] = [];
   #carried: Waiter[] = [];
-  #cursor: string | undefined;
-  #cursorEra = 0;
-  #polledAt = 0;
   #sweptAt = 0;
   #failures = 0;
   #isRunning = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(environment: FleetEnvironment, follower: Follower, parts: RoundParts) {
+  constructor(environment: FleetEnvironment, follower: Follower, polls: Polls, parts: RoundParts) {
+    this.#polls = polls;
     this.#environment = environment;
     this.#follower = follower;
     this.#parts = parts;
@@ -59,13 +51,6 @@ export class Rounds {
       clearTimeout(this.#timer);
       this.#reject(closed());
     });
-  }
-
-  /** See `Fleet.onKept`. */
-  onKept(kind: string, fn: () => Promise<void> | void): () => void {
-    const listener = (): Promise<void> | void => fn();
-    this.#listeners.set(listener, kind);
-    return () => void (this.#listeners.delete(listener), this.#due.delete(listener));
   }
 
   /** Calls back after a round that begins after this call. */
@@ -101,7 +86,7 @@ export class Rounds {
     } catch (error) {
       if (isFatal(error)) this.#environment.lose(error);
       // The database answers again, so nobody need be turned away.
-      else if (era !== eras.count && era === this.#cursorEra) this.#failures = 1;
+      else if (era !== eras.count && era === this.#polls.era) this.#failures = 1;
       // The first failure is often a connection that was closed while it was idle.
       else if (++this.#failures > 1 && !ended.aborted) {
         this.#follower.failLoads(error);
@@ -132,7 +117,7 @@ export class Rounds {
   }
 
   async #round(): Promise<void> {
-    const { journal, counts, ended, eras } = this.#environment;
+    const { journal, ended, eras } = this.#environment;
     const follower = this.#follower;
     this.#carried = this.#carried.concat(this.#waiting);
     this.#waiting = [];
@@ -140,30 +125,15 @@ export class Rounds {
       if (selection !== undefined) follower.use(selection, isPrefix);
     this.#parts.begin();
     const era = eras.count;
-    const isRecent = era === this.#cursorEra && performance.now() - this.#polledAt < CURSOR_MS;
-    const changes = await journal.poll(isRecent ? this.#cursor : undefined, follower.interest);
-    ended.throwIfAborted();
-    [this.#cursor, this.#cursorEra, this.#polledAt] = [changes.cursor, era, performance.now()];
-    counts.polls++;
-    counts.polledAt = this.#environment.now();
-    follower.note(changes);
-    for (const [listener, kind] of this.#listeners)
-      if (changes.hasGap || changes.kinds.includes(kind)) this.#due.add(listener);
-    try {
-      // A recheck among the notes must see the new tokens and shares.
-      for (const listener of this.#due) {
-        await listener();
-        this.#due.delete(listener);
-      }
-    } finally {
-      if (!ended.aborted) this.#parts.hear(changes);
-    }
+    await this.#polls.next();
+    const { polledAt } = this.#polls;
+    follower.note(this.#polls.take());
     await follower.catchUp();
     ended.throwIfAborted();
     if (era !== eras.count) throw unreachable(journal, "another era has begun");
     this.#resolve();
-    if (this.#polledAt - this.#sweptAt < Math.max(SWEEP_MS, follower.size / SWEPT_PER_MS)) return;
-    this.#sweptAt = this.#polledAt;
+    if (polledAt - this.#sweptAt < Math.max(SWEEP_MS, follower.size / SWEPT_PER_MS)) return;
+    this.#sweptAt = polledAt;
     follower.sweep(this.#parts.clientPrefixes());
   }
 

@@ -41,6 +41,11 @@ export interface Fleet {
   readonly shareRows: ShareRows;
   /** Resolves once this server has all that any server had committed before the call. Rejects with `STORAGE_FAILED`, `CLOSED`. */
   round(signal?: AbortSignal): Promise<void>;
+  /**
+   * Resolves with true once the revocations that any server had committed before the call apply here, and its rechecks have begun.
+   * Resolves with false if users must connect again first, or this server is stalled or has ended.
+   */
+  applyRevocations(): Promise<boolean>;
   /** As {@link round}, and brings a group into the directory, where it stays for at least five seconds. */
   find(id: GroupId, signal?: AbortSignal): Promise<void>;
   /** Calls `fn`. An `open` or `delete` that it calls synchronously skips its own look-up if the group was found before. */

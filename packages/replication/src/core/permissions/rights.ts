@@ -1,5 +1,6 @@
 // What one accepted credential allows, and the questions to the application that keep this current.
 import { type GroupId, decodeGroupKey } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import type { Level } from "../wire/messages.ts";
 import { CompiledRules, type User } from "./rules.ts";
 
@@ -86,6 +87,13 @@ export class Rights {
   /** Whether a recheck waits for `identify`. */
   get isRechecking(): boolean {
     return this.#prefixes.length > 0 || this.#identifying === "yes";
+  }
+
+  /** Whether an answer is awaited that may withdraw a right. Retries of failed questions do not count. */
+  get mayWithdraw(): boolean {
+    if (IS_PAGE) return false;
+    const isAsked = [...this.#calls].some(({ purpose, kind }) => purpose === "batch" && kind === "decided");
+    return this.isRechecking || isAsked || [...this.#wanted].some((key) => this.#decided.has(key));
   }
 
   /** Takes another credential of the same user. */

@@ -23,6 +23,11 @@ export interface ClientLookups {
   prefixes(client: Client): void;
   /** Whether messages about groups must wait until `ClientProtocol.proceed` is called. */
   mustWait(client: Client, message?: Message): boolean;
+  /** A recheck was requested for the client, or its credentials were identified. */
+  rechecks(client: Client): void;
+  identified(client: Client): void;
+  /** Whether what is queued for the client must wait for the answer to a recheck. */
+  holdsOutput(client: Client): boolean;
   /** Calls `write` later, while the groups are current and no other server accepts a user's write to them. */
   inTurn(client: Client, keys: readonly string[], write: () => void): void;
 }

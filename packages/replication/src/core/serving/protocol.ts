@@ -396,6 +396,7 @@ export class ClientProtocol {
       client.lastUser = client.user;
     }
     this.#levels.update(client, keys);
+    if (!IS_PAGE && keys === undefined) this.#effects.lookups?.identified(client);
     this.#ready.add(client);
     this.#environment.wake();
   }
@@ -408,7 +409,11 @@ export class ClientProtocol {
 
   /** See `Node.recheckAccess`. */
   recheck(user: string, prefix: string): void {
-    for (const client of this.#clients.values()) if (client.login.recheck(user, prefix)) this.#rechecked.add(client);
+    for (const client of this.#clients.values()) {
+      if (!client.login.recheck(user, prefix)) continue;
+      this.#rechecked.add(client);
+      if (!IS_PAGE) this.#effects.lookups?.rechecks(client);
+    }
   }
 
   /** Call at every heartbeat. */
@@ -455,6 +460,7 @@ export class ClientProtocol {
       if (this.#clientOf(client.link) !== client) continue;
       this.#checkExpiry(client);
       for (const rights of client.login.rights) rights.ask();
+      if (!IS_PAGE && this.#effects.lookups?.holdsOutput(client) === true) continue;
       for (const key of client.flush((link, frame) => this.#effects.send(link, frame))) {
         const group = this.#core.groups.get(key);
         if (group !== undefined) antiEntropy.tell(client, group, "tell");

@@ -61,6 +61,8 @@ interface Desk {
   readonly sinceMs: number;
   /** When a fleet was last asked for it. */
   foundMs: number;
+  /** Whether the right to read it has ended while it was open. */
+  isForbidden?: boolean;
   leave: () => void;
 }
 
@@ -179,6 +181,7 @@ export class AutomergeSession {
     // Only a new connection makes a client send the changes again that were ignored.
     if (client.mayWrite()) return this.#socket.close(RECONNECT, "LEVEL_CHANGED");
     if (!isOpening || this.#grant.levelOf(this.#environment.groupOf(documentId)) !== "none") return;
+    desk.isForbidden = true;
     client.gone();
     // It goes on when the right comes back.
     this.#sit(documentId).isRefused = true;
@@ -199,7 +202,7 @@ export class AutomergeSession {
     const { node } = this.#environment;
     const client: AutomergeClient = {
       isReady: () => !this.#socket.isFull,
-      sync: (data) => this.#send({ type: "sync", documentId, data }),
+      sync: (data) => this.#send({ type: "sync", documentId, data }, () => desk.isForbidden === true),
       relay: (message) => {
         // Whoever may write in this group can broadcast any bytes there, but must not speak in another document.
         if (message.documentId === documentId) this.#socket.send(relayedMessage(message, this.#peerId ?? ""));
@@ -315,7 +318,7 @@ export class AutomergeSession {
     }
   }
 
-  #send(fields: { readonly [name: string]: unknown }): void {
-    this.#socket.send(repoMessage({ ...fields, senderId: this.#selfId, targetId: this.#peerId }));
+  #send(fields: { readonly [name: string]: unknown }, isWithdrawn?: () => boolean): void {
+    this.#socket.send(repoMessage({ ...fields, senderId: this.#selfId, targetId: this.#peerId }), false, isWithdrawn);
   }
 }

@@ -54,7 +54,7 @@ export function automergeRoutes(
       errorHandler: refuseWithClose(app),
     },
     (socket, request) => {
-      void new AutomergeSession(new GuardedSocket(socket, request, context.limits), request.grant, environment).run();
+      void new AutomergeSession(new GuardedSocket(socket, request, context), request.grant, environment).run();
     },
   );
 }

@@ -44,7 +44,7 @@ export function socketRoutes(app: FastifyInstance, context: RouteContext, hub: W
       },
     },
     (socket, request) => {
-      void new SocketSession(new GuardedSocket(socket, request, context.limits), context, hub, request.grant).run();
+      void new SocketSession(new GuardedSocket(socket, request, context), context, hub, request.grant).run();
     },
   );
 }
@@ -53,6 +53,7 @@ export function socketRoutes(app: FastifyInstance, context: RouteContext, hub: W
 interface Watched {
   place: Watch | undefined;
   readonly following: Following;
+  isForbidden?: boolean;
 }
 
 class SocketSession {
@@ -118,6 +119,7 @@ class SocketSession {
     if (!isUser) this.#grant.require("read", group);
     const check = (): void => {
       if (this.#grant.levelOf(group) !== "none" || !this.#isWatched(id, watched)) return;
+      watched.isForbidden = true;
       this.#unwatch(id);
       this.#report(id, forbidden("read"));
     };
@@ -150,7 +152,7 @@ class SocketSession {
     return {
       send: (event) => {
         if (this.#socket.isFull) return "refused";
-        return this.#socket.send(messageOf(event), true) ? "more" : "last";
+        return this.#socket.send(messageOf(event), true, () => watched.isForbidden === true) ? "more" : "last";
       },
       end: () => {
         if (this.#isWatched(id, watched)) this.#unwatch(id);

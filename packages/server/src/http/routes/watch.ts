@@ -34,7 +34,7 @@ export function watchRoutes(app: FastifyInstance, context: RouteContext, hub: Wa
     },
     async ({ params, query, headers, grant }, reply) => {
       const after = query.after ?? headers["last-event-id"];
-      const stream = new EventStream(reply, context.limits.stalledMs);
+      const stream = new EventStream(reply, context.limits.stalledMs, context.fleet);
       const watcher: Watcher = {
         send: (event) => stream.sendEncoded(messageOf(event)),
         end: () => stream.end(),

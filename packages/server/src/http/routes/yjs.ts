@@ -45,7 +45,7 @@ export function yjsRoutes(app: FastifyInstance, context: RouteContext, yjs: YjsL
     },
     (socket, request) => {
       const closeCodeOf = request.grant.user === undefined ? yjsCloseCode : userCloseCode;
-      const guarded = new GuardedSocket(socket, request, context.limits, closeCodeOf);
+      const guarded = new GuardedSocket(socket, request, context, closeCodeOf);
       void serveEditor(context, guarded, rooms, request.grant, parseGroupId(request.params.id));
     },
   );

@@ -1,6 +1,7 @@
 import type { ServerResponse } from "node:http";
 import type { FastifyReply } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
+import { HeldOutput, type HeldOutputEnvironment } from "./held-output.ts";
 import { toProblem } from "./problem.ts";
 import { StallTimer } from "./stall-timer.ts";
 
@@ -30,10 +31,18 @@ export class EventStream {
   readonly #reply: FastifyReply;
   readonly #raw: ServerResponse;
   readonly #stalled: StallTimer;
+  readonly #output: HeldOutput | undefined;
+  #drained: (() => void) | undefined;
+  /** Whether the held events are as much as the response may buffer. */
+  #isHoldFull = false;
   #heartbeat: NodeJS.Timeout | undefined;
 
-  /** @param stalledMs a reader that takes nothing for so long is disconnected */
-  constructor(reply: FastifyReply, stalledMs: number) {
+  /**
+   * @param stalledMs a reader that takes nothing for so long is disconnected
+   * @param fleet makes events wait for news of revocations
+   */
+  constructor(reply: FastifyReply, stalledMs: number, fleet?: HeldOutputEnvironment) {
+    this.#output = fleet && new HeldOutput(fleet, reply.request.grant, () => this.#raw.end());
     this.#reply = reply;
     this.#raw = reply.raw;
     this.#stalled = new StallTimer(reply.request.raw.socket, stalledMs, () => this.#raw.destroy());
@@ -42,6 +51,7 @@ export class EventStream {
   /** Sends the head: from here on the response is a stream. It ends with an error when the grant does. */
   begin(grant: Grant, { drained, closed }: StreamEvents): void {
     const raw = this.#raw;
+    this.#drained = drained;
     this.#reply.hijack();
     raw.writeHead(200, {
       ...(this.#reply.getHeaders() as Record<string, string>),
@@ -77,11 +87,21 @@ export class EventStream {
   /** The same for what {@link eventText} has made. */
   sendEncoded(message: string | Buffer): Sent {
     if (this.#stalled.isRunning) return "refused";
-    return this.#write(message) ? "more" : "last";
+    const output = this.#output;
+    if (output === undefined) return this.#write(message) ? "more" : "last";
+    output.add(message.length, () => {
+      this.#write(message);
+      if (!this.#isHoldFull || output.bytes > 0) return;
+      this.#isHoldFull = false;
+      if (!this.#stalled.isRunning) this.#drained?.();
+    });
+    this.#isHoldFull = output.bytes > this.#raw.writableHighWaterMark;
+    return this.#isHoldFull ? "last" : "more";
   }
 
   end(): void {
-    this.#raw.end();
+    if (this.#output === undefined) this.#raw.end();
+    else this.#output.end(() => this.#raw.end());
   }
 
   #refuse({ endReason }: Grant): void {

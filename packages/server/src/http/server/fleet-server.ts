@@ -71,6 +71,11 @@ export class FleetServer {
     await this.#within(BRIEF_WAIT_MS, (signal) => this.#fleet.round(signal)).catch(() => undefined);
   }
 
+  /** See `Fleet.applyRevocations`. A closing gateway does not wait for the database. */
+  applyRevocations(): Promise<boolean> {
+    return abortable(this.#fleet.applyRevocations(), this.#closed).catch(() => false);
+  }
+
   /** Runs `change` on the current state of a group, while no other exclusive change of that group runs at any server. */
   async exclusively<Result>(id: GroupId, change: () => Promise<Result>): Promise<Result> {
     const late = (): Error => new ReplicationError("STORAGE_FAILED", "other conditional writes keep the group busy");

@@ -1,6 +1,7 @@
 /** What all WebSockets of the server have in common. */
 import type { WebSocket } from "@fastify/websocket";
 import type { FastifyRequest } from "fastify";
+import { HeldOutput, type HeldOutputEnvironment } from "./held-output.ts";
 import type { HttpLimits } from "./limits.ts";
 import { toProblem } from "./problem.ts";
 import { RateLimiter } from "../../rate-limiter.ts";
@@ -45,6 +46,7 @@ export class GuardedSocket {
   readonly #closeCodeOf: CloseCodeOf;
   readonly #stalled: StallTimer;
   readonly #rate: RateLimiter;
+  readonly #output: HeldOutput | undefined;
   #handler: SocketHandler | undefined;
   /** Runs while the peer is ahead of its rate. */
   #slowing: NodeJS.Timeout | undefined;
@@ -56,7 +58,7 @@ export class GuardedSocket {
   constructor(
     socket: WebSocket,
     { grant, raw }: FastifyRequest,
-    limits: HttpLimits,
+    { limits, fleet }: { readonly limits: HttpLimits; readonly fleet?: HeldOutputEnvironment | undefined },
     closeCodeOf: CloseCodeOf = () => undefined,
   ) {
     this.#socket = socket;
@@ -64,6 +66,7 @@ export class GuardedSocket {
     this.#closeCodeOf = closeCodeOf;
     this.#stalled = new StallTimer(raw.socket, limits.stalledMs, () => socket.terminate());
     this.#rate = new RateLimiter(limits.messagesPerSecond, 1000);
+    this.#output = fleet && new HeldOutput(fleet, grant, () => this.#closeNow(RECONNECT, "STORAGE_FAILED"));
     const stop = grant.onEnd(() => this.refuse(grant.endReason));
     socket.on("message", (data: Buffer, isBinary: boolean) => {
       this.#heardAt = performance.now();
@@ -110,15 +113,28 @@ export class GuardedSocket {
     return new Promise((resolve) => this.#socket.once("close", () => resolve()));
   }
 
-  /** False when the queue is full: then send nothing more until `drained`. Nothing happens once it has closed. */
-  send(data: string | Uint8Array, isText: boolean = typeof data === "string"): boolean {
+  /**
+   * False when the queue is full: then send nothing more until `drained`. Nothing happens once it has closed. In a fleet the
+   * message waits for news of revocations, and is dropped if `isWithdrawn` returns true by then.
+   */
+  send(data: string | Uint8Array, isText: boolean = typeof data === "string", isWithdrawn?: () => boolean): boolean {
     const socket = this.#socket;
     if (socket.readyState !== socket.OPEN) return true;
-    socket.send(data, { binary: !isText }, () => this.#onSent());
-    if (socket.bufferedAmount <= this.#limits.queueBytesMax) return true;
+    if (this.#output === undefined) this.#sendNow(data, isText);
+    else this.#output.add(data.length, () => (isWithdrawn?.() ? this.#onSent() : this.#sendNow(data, isText)));
+    if (this.#queuedBytes <= this.#limits.queueBytesMax) return true;
     this.#stalled.start();
     socket.pause();
     return false;
+  }
+
+  #sendNow(data: string | Uint8Array, isText: boolean): void {
+    const socket = this.#socket;
+    if (socket.readyState === socket.OPEN) socket.send(data, { binary: !isText }, () => this.#onSent());
+  }
+
+  get #queuedBytes(): number {
+    return this.#socket.bufferedAmount + (this.#output?.bytes ?? 0);
   }
 
   /** Exempts the message that is being handled from the rate. */
@@ -134,6 +150,12 @@ export class GuardedSocket {
 
   close(code: number, reason: string): void {
     this.#isEnded = true;
+    if (this.#output === undefined) this.#closeNow(code, reason);
+    else this.#output.end(() => this.#closeNow(code, reason));
+  }
+
+  #closeNow(code: number, reason: string): void {
+    this.#isEnded = true;
     this.#socket.close(code, reason);
     // The peer's close frame is still to be read.
     this.#socket.resume();
@@ -141,7 +163,7 @@ export class GuardedSocket {
 
   #onSent(): void {
     if (this.#socket.bufferedAmount === 0) freeZlib(this.#socket, "_deflate");
-    if (!this.isFull || this.#socket.bufferedAmount > this.#limits.queueBytesMax) return;
+    if (!this.isFull || this.#queuedBytes > this.#limits.queueBytesMax) return;
     this.#stalled.stop();
     this.#handler?.drained?.();
     this.#handle();
@@ -150,7 +172,8 @@ export class GuardedSocket {
 
   /** An answer may fill the queue: what else was asked waits, too. */
   #handle(): void {
-    while (this.#handler !== undefined && !this.#isPaused && this.#socket.readyState === this.#socket.OPEN) {
+    const socket = this.#socket;
+    while (this.#handler !== undefined && !this.#isPaused && !this.#isEnded && socket.readyState === socket.OPEN) {
       const message = this.#held.shift();
       if (message === undefined) return;
       this.#handler.message(message.data, message.isBinary);
