@@ -133,7 +133,7 @@ export class ClientProtocol {
     };
     const clientPresence = (this.#presence = new ClientPresence(core, environment));
     const holds = (key: string): boolean =>
-      effects.lookups?.isUnavailable(key) !== true &&
+      (IS_PAGE || effects.lookups?.isUnavailable(key) !== true) &&
       core.selection.replicates(key) &&
       (domains?.includes(domainOf(decodeGroupKey(key))) ?? true);
     const tellFeatures = (client: Client): void => this.#tellFeatures(client);
@@ -321,7 +321,7 @@ export class ClientProtocol {
   #compareIfDecided(client: Client): void {
     const { firstSums, levels, selections } = client;
     if (firstSums === undefined || client.user === undefined || levels.size < selections.groups.size) return;
-    if (this.#effects.lookups?.mustWait(client) === true) return;
+    if (!IS_PAGE && this.#effects.lookups?.mustWait(client) === true) return;
     client.firstSums = undefined;
     this.#take(client, firstSums, 0);
   }
@@ -371,7 +371,7 @@ export class ClientProtocol {
           this.#levels.onSelections(client, message);
           return this.#compareIfDecided(client);
         }
-        if (message.kind !== "select" && this.#effects.lookups?.mustWait(client, message) === true)
+        if (!IS_PAGE && message.kind !== "select" && this.#effects.lookups?.mustWait(client, message) === true)
           return client.wait(message, bytes);
         return message.kind === "select"
           ? this.#levels.onSelect(client, message)
