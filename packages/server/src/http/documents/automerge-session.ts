@@ -179,9 +179,10 @@ export class AutomergeSession {
     // Only a new connection makes a client send the changes again that were ignored.
     if (client.mayWrite()) return this.#socket.close(RECONNECT, "LEVEL_CHANGED");
     if (!isOpening || this.#grant.levelOf(this.#environment.groupOf(documentId)) !== "none") return;
-    client.gone();
-    // It goes on when the right comes back.
-    this.#sit(documentId).isRefused = true;
+    // A new desk goes on when the right comes back. It follows the level before the old one stops, so no change is missed.
+    this.#desks.delete(documentId);
+    this.#refuse(documentId, this.#sit(documentId));
+    this.#remove(documentId, desk);
   }
 
   #remove(documentId: string, desk: Desk): void {

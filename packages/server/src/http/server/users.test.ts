@@ -242,6 +242,33 @@ test("for automerge-repo a document without a right is unavailable, as one that 
   expect(await closed).toBe("4503 LEVEL_CHANGED");
 });
 
+test("an automerge-repo reader reconnects to send ignored edits, even if it had no right only briefly", async () => {
+  const { ws, node, levels, database, setLevel } = await start();
+  const documentId = "there".padEnd(28, "1");
+  const id = `automerge/${documentId}`;
+  const kept = await node.open(parseGroupId(id), automergeDoc<{ n?: number }>());
+  await kept.mutate((mutator) => mutator.change((draft) => void (draft.n = 1)));
+  levels.set(id, "read");
+  const { socket, heard, closed } = await connect(`${ws}/v1/automerge-repo`, (data) => decode(data).type);
+  const own = A.from({ ignored: true });
+  const data = A.encodeSyncMessage({ heads: A.getHeads(own), need: [], have: [], changes: A.getAllChanges(own) });
+  socket.send(encode({ type: "join", senderId: "c" }));
+  socket.send(encode({ type: "sync", senderId: "c", documentId, data }));
+  await expect.poll(() => heard.at(-1)).toBe("sync");
+  // Only one call answers `none`.
+  vi.spyOn(levels, "get").mockImplementationOnce(() => {
+    database.isDown = true;
+    return "none";
+  });
+  setLevel(id, "none");
+  await expect.poll(() => heard.at(-1)).toBe("doc-unavailable");
+  database.isDown = false;
+  setLevel(id, "write");
+  void closed.then((reason) => heard.push(reason));
+  await expect.poll(() => heard.at(-1)).not.toBe("doc-unavailable");
+  expect(heard.at(-1)).toBe("4503 LEVEL_CHANGED");
+});
+
 test("an automerge-repo document for which decide throws waits, and the others go on", async () => {
   const [good, bad] = ["g".repeat(28), "b".repeat(28)];
   let isBroken = true;
