@@ -132,7 +132,8 @@ export class AdmissionStore implements Admission {
   /** Whether there was such an invite. */
   async revoke(id: string): Promise<boolean> {
     const isThere = this.#invites.delete(id);
-    if (isThere) await this.save();
+    // An earlier call may have deleted it without storing that.
+    await this.save();
     return isThere;
   }
 

@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { type TestPeer, linked } from "../../testing/test-peer.ts";
 import { LOOPBACK, Lab } from "../lab.test-support.ts";
 import type { Libp2pTransportOptions } from "../libp2p-transport.ts";
@@ -37,6 +37,12 @@ function peersOf({ devices }: Device): Set<string> {
   return new Set(devices.list().map(({ peer }) => peer));
 }
 
+function failWrites({ secrets }: Device): Disposable {
+  return vi.spyOn(secrets, "set").mockImplementation(() => {
+    throw new Error("the disk is full");
+  });
+}
+
 test("a code pairs two devices, once", async () => {
   const [laptop, phone, late] = await Promise.all([start(), start({ listen: [] }), start()]);
   const code = await laptop.devices.invite({ label: "phone" });
@@ -60,7 +66,7 @@ test("expired, revoked and mistyped codes fail with their cause, and leave the r
   const { address } = host.peer;
   const cases: readonly [string, object][] = [
     [revoked, failure("NOT_ADMITTED", /revoked/)],
-    [changed(code, { expiresAt: 1e12 }), failure("INVITE_EXPIRED", /expired at 2001-09-09/)],
+    [changed(code, { expiresAt: 1e12 }), failure("INVITE_EXPIRED", /expired at 2001-09-09.*clocks/)],
     [
       changed(code, { code: parseInvite(code).code.with(20, 0).with(21, 0).with(22, 0) }),
       failure("NOT_ADMITTED", /mistyped/),
@@ -163,4 +169,35 @@ test("remove rejects anything but a peer id, and names the device that has a lab
     await expect(laptop.devices.remove(wrong as never)).rejects.toMatchObject(failure("INVALID_OPTIONS", /peer id/));
   }
   expect(peersOf(laptop)).toEqual(new Set([id]));
+});
+
+test("a call of remove that overlaps another ends as that one does", async () => {
+  const [laptop, phone] = await Promise.all([start(), start()]);
+  await pair(laptop, phone);
+  const remove = async (): Promise<boolean[]> => [
+    await laptop.devices.remove(phone.peer.id),
+    laptop.peer.links.has(phone.peer.id),
+  ];
+  {
+    using _ = failWrites(laptop);
+    const results = await Promise.allSettled([remove(), remove()]);
+    expect(results.map(({ status }) => status)).toEqual(["rejected", "rejected"]);
+  }
+  expect(await Promise.all([remove(), remove()])).toEqual([
+    [true, false],
+    [false, false],
+  ]);
+});
+
+test("a code stays revoked after a restart if revoke was repeated after a failure", async () => {
+  const [host, guest] = await Promise.all([start(), start()]);
+  const code = await host.devices.invite();
+  {
+    using _ = failWrites(host);
+    await expect(host.devices.revoke(code)).rejects.toThrow("full");
+  }
+  await host.devices.revoke(code);
+  await host.peer.transport.stop();
+  const addresses = [(await start({}, host.secrets)).peer.address];
+  await expect(guest.devices.join(changed(code, { addresses }))).rejects.toMatchObject({ code: "NOT_ADMITTED" });
 });

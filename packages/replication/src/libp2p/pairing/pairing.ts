@@ -80,6 +80,7 @@ export class DevicePairing implements Pairing {
   #devices: Devices | undefined;
   #isOpening = false;
   #leaving: Promise<boolean> | undefined;
+  readonly #removing = new Map<PeerId, Promise<void>>();
 
   static devicesOf(own: DevicePairing): Devices {
     return own.#running();
@@ -169,10 +170,14 @@ export class DevicePairing implements Pairing {
     const devices = this.#running();
     if (!devices.admits(peer)) {
       checkPeerId(peer, devices.list());
+      // Until an earlier call has stored its removal, the link is up, and a failure takes the removal back.
+      await this.#removing.get(peer);
       return false;
     }
     // A ban, because a plain removal would leave a lost device linked to each daemon that once joined it.
-    await devices.store.ban(peer, devices.list().find((device) => device.peer === peer)?.label ?? "");
+    const removal = devices.store.ban(peer, devices.list().find((device) => device.peer === peer)?.label ?? "");
+    this.#removing.set(peer, removal);
+    await removal.finally(() => this.#removing.delete(peer));
     return true;
   }
 
@@ -230,7 +235,7 @@ function hostOf({ addresses }: Invite): PeerId {
 function checkUsable({ expiresAt, networkKey }: Invite, host: PeerId, transport: AdmittingTransport): void {
   if (host === transport.self) throw invalid("this device created the invite; enter the code on the other device");
   if (expiresAt <= Date.now()) {
-    const message = `the invite expired at ${new Date(expiresAt).toISOString()}; ask for a new one`;
+    const message = `the invite expired at ${new Date(expiresAt).toISOString()}; ask for a new one, or check both clocks`;
     throw new ReplicationError("INVITE_EXPIRED", message);
   }
   if (networkKey !== undefined && !transport.isLent && swarmKey(parseNetworkKey(networkKey)) !== transport.networkKey) {
