@@ -218,7 +218,7 @@ test("bad options are refused with their cause", async () => {
     [{}, "either a function handle"],
     [{ table: cards }, "either table or prefix"],
     [{ handle: down, batchSize: 0 }, "batchSize"],
-    [{ handle: down, versions: down, prune: down }, "prune must"],
+    [{ url: "http://127.0.0.1/", prune: down }, "prune must"],
     [{ url: "nowhere" }, "url must"],
     [{ url: "http://127.0.0.1/", secret: "short" }, "secret must"],
   ] as const)

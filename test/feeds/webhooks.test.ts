@@ -3,6 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { type ServerResponse, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
+import { memoryFleet } from "@coppice/storage/fleet";
 import { gCounter, lwwMap, lwwRegister, orMap } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";
 import { changeFeed, removeFeed } from "coppice/feeds";
@@ -170,5 +171,33 @@ test.each(["--data", ...(hasPostgres ? ["--fleet"] : [])])(
       const change = { group: ["notes", id], isDeletion, entries, users: [{ id: "ann", keys: ["k"], isDeletion }] };
       await expect.poll(() => receiver.changes, WAIT).toContainEqual(expect.objectContaining(change));
     }
+  },
+);
+
+test(
+  "a sink with versions is also pruned, so that it ignores a late call of a server that has stopped",
+  { tags: "deep" },
+  async () => {
+    const [fleet, receiver, prunes] = [memoryFleet(), new Receiver(), [] as number[]];
+    const [url, versions] = [await receiver.listen(), (): never[] => []];
+    const feeds = [
+      changeFeed({ name: "hook", table: cards, url, secret, versions }),
+      changeFeed({ name: "own", table: cards, handle() {}, versions, prune: (position) => prunes.push(position) }),
+    ];
+    const first = await start({ fleet: fleet.journal(), feeds });
+    await expectStatus(first);
+    await (await openTable(first, cards)).put(card("a", 1));
+    await expectStatus(first, { delivered: 1 });
+    const restore = fleet.backUp();
+    receiver.refuse = () => {};
+    await (await openTable(first, cards)).put(card("lost", 1));
+    await expect.poll(() => receiver.requests.length, WAIT).toBeGreaterThan(1);
+    await first.close();
+    const late = receiver.requests[1]?.position ?? Infinity;
+    receiver.refuse = undefined;
+    restore();
+    await start({ fleet: fleet.journal(), feeds });
+    await expect.poll(() => receiver.prunes, WAIT).toMatchObject([{ position: expect.toSatisfy((at) => at > late) }]);
+    await expect.poll(() => prunes, WAIT).not.toEqual([]);
   },
 );

@@ -58,8 +58,8 @@ export function changeFeed(options: AnyOptions): Feed {
   )
     throw refuse("give either a function handle, or url and secret");
   if (versions !== undefined && typeof versions !== "function") throw refuse("versions must be a function");
-  if (prune !== undefined && (typeof prune !== "function" || (url ?? versions) !== undefined))
-    throw refuse("prune must be a function, and cannot be combined with url or versions");
+  if (prune !== undefined && (typeof prune !== "function" || url !== undefined))
+    throw refuse("prune must be a function, and cannot be combined with url");
   for (const [option, value, min, max] of [
     ["timeoutMs", timeoutMs, 1, 2 ** 31 - 1],
     ["batchSize", batchSize, 1, 1000],
@@ -75,7 +75,7 @@ export function changeFeed(options: AnyOptions): Feed {
   if (url !== undefined) {
     const hook = webhook({ name, url, secret, timeoutMs, bodyBytesMax }, refuse);
     const deliver: FeedSink["deliver"] = (changes, _, signal) => hook.changes(changes as Outgoing[], signal);
-    const own: FeedSink["prune"] = versions ? undefined : (position, signal) => hook.prune(below, position, signal);
+    const own: FeedSink["prune"] = (position, signal) => hook.prune(below, position, signal);
     // Each request has its own timeout, and a large group takes many.
     return {
       name,

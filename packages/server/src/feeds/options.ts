@@ -31,8 +31,8 @@ export interface FeedOptions<Change> {
   /**
    * Removes from the sink every group whose last change had a lower position; the sink must then ignore such changes. It is
    * called after a feed has sent all groups: at first unless there were none, after a restore that it has noticed, and after
-   * `removeFeed`. Only with `handle` and without `versions`; a webhook gets the event `coppice.prune`.
-   * Default: groups that a restore has removed stay in the sink.
+   * `removeFeed`. Only with `handle`; a webhook gets the event `coppice.prune`.
+   * Default: groups that a restore has removed stay in the sink, unless `versions` returns them.
    */
   readonly prune?: (position: number, signal: AbortSignal) => unknown;
   /** How long one call or request may take, in milliseconds. Default 15 000. */
