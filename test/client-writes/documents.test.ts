@@ -1,7 +1,7 @@
 // An editor stays bound to its Y.Doc, and loses no text, whatever the server refuses.
 import { eraseClient } from "coppice";
 import { createKey, sealed } from "coppice/sealed";
-import { yjsDoc } from "coppice/yjs";
+import { YjsProvider, yjsDoc } from "coppice/yjs";
 import { describe, expect, it } from "vitest";
 import * as Y from "yjs";
 import { ID, type Page, STORED, startEditing, until } from "./editing.ts";
@@ -247,4 +247,19 @@ it("a reader's edits stay in their tab, also when the leader tab closes", async 
   grant("write");
   await connect(second.client);
   await until(() => [stored.value().body, third.body.toJSON()]).toEqual(["start mine", "start mine"]);
+});
+
+it("the version that a document requires arrives before its content, also if the edits are sent in parts", async () => {
+  const { client, server, stored, grant } = await startEditing({ type: plain, hasTabs: false, level: "read", limits });
+  using older = new YjsProvider(server, ID, new Y.Doc());
+  using newer = new YjsProvider(client, ID, new Y.Doc(), { version: 2, writableFrom: 2 });
+  // An update begins with the highest client id.
+  newer.doc.clientID = 2 ** 32 - 1;
+  await Promise.all([older.doc.whenSynced, newer.doc.whenSynced]);
+  const shown = older.doc.getText("body");
+  shown.observe(() => shown.toJSON().startsWith("?") && shown.delete(0, 1));
+  newer.doc.getText("body").insert(0, `?${"x".repeat(200_000)}`);
+  grant("write");
+  await until(() => [older.mode, shown.length]).toEqual(["outdated", 200_005]);
+  expect(stored.value().body[0]).toBe("?");
 });

@@ -79,6 +79,12 @@ function partsOf(struct: Struct, bytesMax: number): (readonly [Struct, Uint8Arra
   return [...partsOf(struct, bytesMax), ...partsOf(rest, bytesMax)];
 }
 
+/** An entry of a reserved root, such as the version that a document requires, must not arrive after the content that it protects. */
+function isReserved(struct: Struct): boolean {
+  const parent: unknown = struct instanceof Y.Item && struct.parent;
+  return typeof parent === "string" && parent.startsWith("coppice.");
+}
+
 /** Orders structs so that each follows those that it refers to. An update lists them by client. */
 function inCausalOrder(structs: readonly Struct[]): Struct[] {
   const waiting = new Map<number, Struct[]>();
@@ -89,7 +95,7 @@ function inCausalOrder(structs: readonly Struct[]): Struct[] {
   const ordered: Struct[] = [];
   const isWaiting = (id: unknown): id is Y.ID =>
     id instanceof Y.ID && (waiting.get(id.client)?.at(-1)?.id.clock ?? Infinity) <= id.clock;
-  for (const last of structs) {
+  for (const last of [...structs.filter(isReserved), ...structs]) {
     const needed = [last.id];
     for (let id = needed.at(-1); id !== undefined && needed.length <= structs.length + 1; id = needed.at(-1)) {
       const queue = waiting.get(id.client) ?? [];
