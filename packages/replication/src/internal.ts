@@ -8,6 +8,7 @@ import { awaitLateGroups } from "./node/late-groups.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
+import type { TabDriver } from "./tabs/tab-driver.ts";
 
 export { subdocumentId } from "./access/subdocument-ids.ts";
 export { bytesToHex, concatBytes, hexToBytes, sha256, utf8ToBytes } from "./bytes.ts";
@@ -29,6 +30,17 @@ export { hasUnconfirmed, sharedPresence, unchangedWrite } from "./replica/open-w
 /** Throws `TypeError` for what is no node. The methods throw `CLOSED` unless they say otherwise. */
 export function internalsOf(node: BaseNode): Internals {
   return new Internals(roleOf(node));
+}
+
+/** The user of the last accepted login on a client's storage. It is no method, so that pages without editors omit it. */
+export function lastUserOf(node: BaseNode): string | undefined {
+  const { driver } = roleOf(node);
+  return driver.serverLink?.outbox.record.user ?? (driver as Partial<TabDriver>).holder?.user;
+}
+
+/** Whether a replica's node is a client whose server has not said yet what the group holds. */
+export function awaitsServer(replica: Replica<unknown, unknown>): boolean {
+  return (Replica.host(replica).environment as Role).driver.isClient && !replica.status.isCompared;
 }
 
 class Internals {

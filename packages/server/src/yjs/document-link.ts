@@ -1,7 +1,7 @@
 // Keeps one document of an application and one group in step, from a provider's `connect` to its `disconnect`.
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type BaseNode, ReplicationError } from "@coppice/replication";
-import { internalsOf } from "@coppice/replication/internal";
+import { internalsOf, lastUserOf } from "@coppice/replication/internal";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { backoffMs, onAbort } from "@coppice/storage/basics";
 import * as Y from "yjs";
@@ -20,6 +20,8 @@ export type ProviderMode = "loading" | "write" | "read" | "none" | "outdated" | 
 export interface DocumentPast {
   /** The epoch that its content is from. */
   epoch?: number;
+  /** The user whose edits it has. */
+  user?: string | undefined;
   /** The replica's state vector when the last link stopped. */
   held?: ReadonlyMap<number, number>;
   /** The client id of initial content that only the application's document has so far. */
@@ -34,6 +36,8 @@ export interface DocumentLinkEnvironment extends MirrorEnvironment {
   readonly type: AnyCrdtType;
   readonly past: DocumentPast;
   readonly initialContent: ((doc: Y.Doc) => void) | undefined;
+  /** Whether a writer has created the document here, so that no peer needs to be asked for it. */
+  readonly isNew: boolean;
   /** `mode`, `isSynced` or `replica` may have changed. */
   changed(): void;
   /** The link stops, because the document has content that the group has dropped. */
@@ -125,8 +129,11 @@ export class DocumentLink {
 
   /** A server reports new permissions only for open groups, so this has to ask again. */
   async #whenPermitted(): Promise<YjsReplica> {
-    const { node, id, type } = this.#environment;
+    const { node, id, type, isNew } = this.#environment;
     const { signal } = this.#life;
+    // While `open` waits for a slow server, edits are not stored, and the save state does not know of them.
+    const created = isNew ? internalsOf(node).openUnknown(id, type) : undefined;
+    if (created !== undefined) return created as YjsReplica;
     for (let retries = 0; ; retries++) {
       try {
         return (await node.open(id, type, { signal })) as YjsReplica;
@@ -143,7 +150,7 @@ export class DocumentLink {
     const { past, version } = this.#environment;
     try {
       const mirror = new Mirror(documentOf(replica), this.#environment);
-      const isCurrent = past.isReplaced !== true && (past.epoch ?? replica.status.epoch) === replica.status.epoch;
+      const isCurrent = past.isReplaced !== true && this.#continues(replica);
       if (this.#isForgotten(replica)) return;
       if (this.#last !== undefined && isCurrent && replica.access !== "read" && mirror.required <= version)
         mirror.push(this.#last);
@@ -207,25 +214,34 @@ export class DocumentLink {
 
   /** Returns the mirror of the replica's current document; undefined while it is unclear whether there can be one. */
   #bind(replica: YjsReplica): Mirror | undefined {
-    const { doc, past } = this.#environment;
+    const { node, doc, past } = this.#environment;
     const live = documentOf(replica);
-    if (this.#mirror?.live === live && !this.#hasLostAccess) return this.#mirror;
+    if (this.#mirror?.live === live && !this.#hasLostAccess) {
+      past.user = lastUserOf(node);
+      return this.#mirror;
+    }
     if (this.#mirror === undefined && !this.isSynced && this.#isForgotten(replica)) return undefined;
-    const { epoch } = replica.status;
     // A replica drops its document for a reason, such as a restore or another user. What it has dropped must not return.
-    if ((this.#mirror !== undefined || (past.epoch ?? epoch) !== epoch) && wouldChange(difference(doc, live), live)) {
+    if ((this.#mirror !== undefined || !this.#continues(replica)) && wouldChange(difference(doc, live), live)) {
       if (this.#forwards) {
         this.mode = "loading";
         this.#compare(replica);
       } else if (this.#isCurrent) this.#replace();
       return undefined;
     }
-    past.epoch = epoch;
+    past.epoch = replica.status.epoch;
+    past.user = lastUserOf(node);
     this.#hasLostAccess = false;
     this.#mirror?.stop();
     const mirror = (this.#mirror = new Mirror(live, this.#environment));
     mirror.start();
     return mirror;
+  }
+
+  /** Whether the epoch and the user are those that the document's content is from. */
+  #continues({ status: { epoch } }: YjsReplica): boolean {
+    const { node, past } = this.#environment;
+    return (past.epoch ?? epoch) === epoch && (past.user === undefined || past.user === lastUserOf(node));
   }
 
   /**
@@ -296,6 +312,7 @@ export class DocumentLink {
     if (this.mode === "loading" || !this.#isRunning || this.mode === this.#warnedIn) return;
     this.#warnedIn = this.mode;
     const { node, id, version } = this.#environment;
+    past.user ??= lastUserOf(node);
     const reason = this.mode === "outdated" ? tooOld(mirror?.required ?? 0, version) : "the user has no access";
     const message = `${formatGroupId(id)}: edits are not saved, because ${reason}. Make the editor read-only unless provider.mode is "write"`;
     internalsOf(node).notice("EDITS_NOT_SAVED", message, id);

@@ -29,6 +29,8 @@ export class Office implements AsyncDisposable {
   readonly levels: Map<string, Level> = new Map();
   /** As `USER CODE: MESSAGE`. */
   readonly notices: string[] = [];
+  /** While it is pending, the server answers no question about access. */
+  stall: Promise<void> | undefined;
   declare server: Node;
   readonly #network = createMemoryNetwork();
   readonly #devices = new Map<string, BaseNode>();
@@ -41,7 +43,13 @@ export class Office implements AsyncDisposable {
     office.server = await createNode({
       types: [type],
       clients: office.#network.transport("server"),
-      access: { identify: (id) => ({ id }), decide: (user, ids) => ids.map((id) => levelOf(user.id, id)) },
+      access: {
+        identify: (id) => ({ id }),
+        async decide(user, ids) {
+          await office.stall;
+          return ids.map((id) => levelOf(user.id, id));
+        },
+      },
       onNotice: () => {},
     });
     return office;

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import * as Y from "yjs";
-import { createNode, gCounter } from "../index.ts";
+import { createNode, gCounter, saveState } from "../index.ts";
 import { createKey, sealed } from "../sealed/index.ts";
 import { type ProviderEvents, YjsProvider, yjsDoc } from "./index.ts";
 import { type Editor, NOTE, Office } from "./office.test-support.ts";
@@ -153,6 +153,27 @@ describe("a provider", () => {
     await expect.poll(() => office.stored()).toBe("by Bob");
   });
 
+  it.for(["read", "none"] as const)(
+    "nor those of the mode %s, if it was not bound to the group meanwhile",
+    async (level) => {
+      await using office = await Office.start();
+      office.levels.set("ann", level);
+      const ann = await office.edit("ann");
+      await modeOf(ann).toBe(level);
+      ann.text.insert(0, "by Ann");
+      ann.provider.disconnect();
+      await office.signIn("ann", "bob");
+      const bob = await office.edit("ann");
+      await modeOf(bob).toBe("write");
+      const replaced = vi.fn<() => void>();
+      ann.provider.on("replaced", replaced);
+      ann.provider.connect();
+      await expect.poll(() => replaced).toHaveBeenCalled();
+      bob.text.insert(0, "by Bob");
+      await expect.poll(() => office.stored()).toBe("by Bob");
+    },
+  );
+
   it("works alone on a member, with an encrypted type, and reports errors and bad arguments", async () => {
     const onNotice = vi.fn<(notice: unknown) => void>();
     await using node = await createNode({ onNotice });
@@ -286,6 +307,34 @@ describe("subdocuments", () => {
     addPage(ann.doc, "a").destroy();
     pageOf(ann.doc)?.getText("body").insert(0, "a");
     await bodyOf(await load((await office.edit("bob")).doc)).toBe("aa");
+  });
+
+  it("keep the successor's text if that happens while the provider is disconnected", async () => {
+    await using office = await Office.start();
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    const first = addPage(ann.doc, "a");
+    const theirs = await load(bob.doc);
+    await bodyOf(theirs).toBe("a");
+    ann.provider.disconnect();
+    first.destroy();
+    pageOf(ann.doc)?.getText("body").insert(0, "a");
+    ann.provider.connect();
+    await bodyOf(theirs).toBe("aa");
+  });
+
+  it("count as unsent from their creation on, also while the server stalls", async () => {
+    await using office = await Office.start();
+    const [ann, node] = [await office.edit("ann"), await office.device("ann")];
+    await ann.doc.whenSynced;
+    let resume = (): void => {};
+    office.stall = new Promise((resolve) => (resume = resolve));
+    addPage(ann.doc, "text");
+    await (await node.open(NOTE, yjsDoc())).readBarrier({ from: 1 });
+    await expect.poll(() => office.server.group(NOTE)?.events).toBe(1);
+    expect([...node.groups()].map(({ events }) => events)).toEqual([1, 1]);
+    expect(saveState(node).getSnapshot().hasUnsent).toBe(true);
+    resume();
+    await bodyOf(await load((await office.edit("bob")).doc)).toBe("text");
   });
 
   it("raise a notice where they cannot be stored: below a string id, and without a provider", async () => {

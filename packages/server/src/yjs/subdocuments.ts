@@ -49,6 +49,11 @@ export function followSubdocuments(root: Y.Doc, use: (doc: Y.Doc) => () => void,
   };
 }
 
+/** Whether this instance of its parent has inserted a subdocument. */
+export function isCreatedHere({ _item: item }: Y.Doc): boolean {
+  return item !== null && item.parent instanceof Y.AbstractType && item.id.client === item.parent.doc?.clientID;
+}
+
 /** Yjs gives every instance its parent's client id. A second one that is edited before it has loaded would reuse the first one's clocks. */
 function keepClientIdUnique(root: Y.Doc, doc: Y.Doc): void {
   const instances = firstInstances.get(root) ?? new Map<string, WeakRef<Y.Doc>>();
