@@ -1,6 +1,6 @@
 import * as A from "@automerge/automerge";
 import { expect, it } from "vitest";
-import { createMemoryNetwork, createNode } from "../index.ts";
+import { createClient, createMemoryNetwork, createNode, memoryStorage } from "../index.ts";
 import { AutomergeHandle, type AutomergeHandleChange, automergeDoc } from "./index.ts";
 
 type Page = { text: string; tags: string[] };
@@ -34,4 +34,34 @@ it("handles that start apart share their initial content, report patches, and lo
   await expect.poll(() => theirs.isWritable).toBe(false);
   expect(() => theirs.change((draft) => draft.tags.pop())).toThrow("requires version 2");
   expect(changes).toHaveLength(1);
+});
+
+it("a client without its server's answer stores initial content only with an edit, and so hides no existing text", async () => {
+  const network = createMemoryNetwork();
+  const access = { identify: (id: string) => ({ id, rules: { write: [["pages"]] } }) };
+  await using server = await createNode({ types: [type], clients: network.transport("server"), access });
+  const [essay, fresh] = [await server.open(["pages", "essay"], type), await server.open(["pages", "fresh"], type)];
+  await essay.mutate((document) => void document.change((draft) => (draft.text = "An essay")));
+  const transport = network.transport("ann");
+  await using client = await createClient({ types: [type], storage: memoryStorage(), transport, credential: "ann" });
+  // Of two conflicting texts, Automerge shows the one with the later operation.
+  const options = { initialContent: (draft: Page) => void Object.assign(draft, { tags: ["new"], text: "Title" }) };
+  const opened = new AutomergeHandle(await client.open(essay.id, type), options);
+  const edited = new AutomergeHandle(await client.open(fresh.id, type), options);
+  let shown = opened.doc().text;
+  // As the binding of ProseMirror does, which ignores `put`.
+  opened.on("change", ({ doc, patches, patchInfo }) => {
+    shown = A.view(doc, A.getHeads(patchInfo.before)).text;
+    for (const patch of patches.filter(({ path }) => path[0] === "text" && path.length === 2)) {
+      const at = patch.path[1] as number;
+      if (patch.action === "splice") shown = shown.slice(0, at) + patch.value + shown.slice(at);
+      if (patch.action === "del") shown = shown.slice(0, at) + shown.slice(at + (patch.length ?? 1));
+    }
+  });
+  expect(shown).toBe("Title");
+  edited.change((draft) => A.splice(draft, ["text"], 5, 0, "!"));
+  await client.connect("memory:/server");
+  await expect.poll(() => [shown, fresh.value().text]).toEqual(["An essay", "Title!"]);
+  opened.change((draft) => A.splice(draft, ["text"], 8, 0, "!"));
+  await expect.poll(() => essay.value()).toEqual({ text: "An essay!" });
 });

@@ -3,7 +3,7 @@ import * as A from "@automerge/automerge";
 import { CrdtError } from "@coppice/crdt";
 import type { AutomergeMutator, AutomergeView } from "@coppice/crdt/automerge";
 import type { Replica } from "@coppice/replication";
-import { bytesToHex, checkFunction, sha256 } from "@coppice/replication/internal";
+import { awaitsServer, bytesToHex, checkFunction, sha256 } from "@coppice/replication/internal";
 import { type OptionNames, checkNames } from "@coppice/storage/basics";
 import { type DocumentVersionOptions, checkVersions, requiredVersion, stampName, tooOld } from "../schema-version.ts";
 
@@ -38,6 +38,8 @@ export class AutomergeHandle<T> {
   readonly #versions: Required<DocumentVersionOptions>;
   readonly #stops = new Map<Listener<T>, () => void>();
   readonly #reports = new Set<() => void>();
+  /** The initial content while only this handle shows it. In an existing document, it could hide the text. */
+  #provisional: A.Doc<T> | undefined;
 
   /** Throws `TypeError` or `RangeError` for invalid options, and as `Replica.mutate` does. */
   constructor(
@@ -52,10 +54,8 @@ export class AutomergeHandle<T> {
     checkFunction(initialContent, "initialContent");
     if (replica.access === "read" || Object.keys(this.doc()).length > 0) return;
     const changes = initialChanges(initialContent);
-    void replica.mutate((document) => {
-      document.applyChanges(changes);
-      this.#stamp(document);
-    });
+    if (awaitsServer(replica)) [this.#provisional] = A.applyChanges(A.init<T>(), changes);
+    else void replica.mutate((document) => this.#begin(document, changes));
   }
 
   /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */
@@ -71,7 +71,9 @@ export class AutomergeHandle<T> {
 
   /** Returns the current document. Throws as `Replica.read` does. */
   doc(): A.Doc<T> {
-    return this.#replica.read(({ doc }) => doc);
+    const current = this.#replica.read(({ doc }) => doc);
+    if (this.#provisional !== undefined && Object.keys(current).length > 0) this.#provisional = undefined;
+    return this.#provisional ?? current;
   }
 
   /** Changes the document, and calls the listeners before it returns. Throws `UNSUPPORTED_VERSION`, and as `Replica.mutate` does. */
@@ -79,6 +81,7 @@ export class AutomergeHandle<T> {
     const [required, { version }] = [requiredVersion(Object.keys(this.doc())), this.#versions];
     if (required > version) throw new CrdtError("UNSUPPORTED_VERSION", tooOld(required, version));
     void this.#replica.mutate((document) => {
+      if (this.#provisional !== undefined) this.#begin(document, A.getAllChanges(this.#provisional));
       const before = document.doc;
       if (document.change(change) !== before) this.#stamp(document);
     });
@@ -90,13 +93,19 @@ export class AutomergeHandle<T> {
     checkFunction(listener, "on");
     if (this.#stops.has(listener)) return;
     let heads = A.getHeads(this.doc());
+    let provisional = this.#provisional;
     const report = (): void => {
       const doc = this.doc();
       const former = heads;
       heads = A.getHeads(doc);
       if (heads.join() === former.join()) return;
-      const patchInfo = { before: A.view(doc, former), after: doc, source: "change" } as const;
-      listener({ handle: this, doc, patches: A.diff(doc, former, heads), patchInfo });
+      const steps =
+        provisional === undefined || A.hasHeads(doc, former)
+          ? [{ before: A.view(doc, former), after: doc, patches: A.diff(doc, former, heads) }]
+          : replacement(provisional, doc);
+      provisional = undefined;
+      for (const { before, after, patches } of steps)
+        listener({ handle: this, doc: after, patches, patchInfo: { before, after, source: "change" } });
     };
     const unsubscribe = this.#replica.subscribe(report);
     this.#reports.add(report);
@@ -112,11 +121,42 @@ export class AutomergeHandle<T> {
     this.#stops.delete(listener);
   }
 
+  #begin(document: AutomergeMutator<T>, changes: readonly Uint8Array[]): void {
+    document.applyChanges(changes);
+    this.#stamp(document);
+  }
+
   #stamp(document: AutomergeMutator<T>): void {
     const { version, writableFrom } = this.#versions;
     if (requiredVersion(Object.keys(document.doc)) >= writableFrom) return;
     document.change((draft) => Object.assign(draft as object, { [stampName(writableFrom)]: version }));
   }
+}
+
+/** The changes from one document to an unrelated one. Bindings ignore that a text is replaced, so the first one empties it. */
+function replacement<T>(before: A.Doc<T>, doc: A.Doc<T>): { before: A.Doc<T>; after: A.Doc<T>; patches: A.Patch[] }[] {
+  const emptied = A.change(A.clone(before), (draft) => {
+    const empty = (value: unknown, path: A.Prop[]): void => {
+      if (typeof value === "string") A.splice(draft as A.Doc<T>, path, 0, value.length);
+      else if (Array.isArray(value)) value.forEach((item, index) => empty(item, [...path, index]));
+      else if (value?.constructor === Object)
+        for (const [key, item] of Object.entries(value)) empty(item, [...path, key]);
+    };
+    empty(before, []);
+  });
+  const [former, between, heads] = [A.getHeads(before), A.getHeads(emptied), A.getHeads(doc)];
+  // Bindings view the later document at the former heads.
+  const after = A.view(A.merge(A.clone(doc), emptied), heads);
+  return [
+    { before, after: emptied, patches: A.diff(emptied, former, between).flatMap(singly) },
+    { before: emptied, after, patches: [...A.diff(emptied, between, []), ...A.diff(doc, [], heads)] },
+  ];
+}
+
+/** The binding of ProseMirror miscounts a deletion that spans blocks. */
+function singly(patch: A.Patch): A.Patch[] {
+  if (patch.action !== "del") return [patch];
+  return Array.from({ length: patch.length ?? 1 }, () => ({ action: "del", path: patch.path }));
 }
 
 /** The actor is the hash of the content, so equal content is the same change on every device. */
