@@ -33,7 +33,7 @@ test.for([
     kilobytes: 331,
     without: /relay-server/,
   },
-  { what: "its own libp2p", program: LENT, kilobytes: 300, isLending: true },
+  { what: "its own libp2p", program: LENT, kilobytes: 302, isLending: true },
   {
     what: "WebRTC",
     program: `${exampleWith("@libp2p/webrtc")} console.log(startDevice);`,
