@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, readdir, rm, stat, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -175,4 +175,17 @@ test("writes made together are all kept", async () => {
   const made = await Promise.all(Array.from({ length: 20 }, () => store.create({ scope: "read" })));
   const again = await TokenStore.open(data);
   expect(made.every(({ text }) => again.identify(text) !== undefined)).toBe(true);
+});
+
+test("a revocation that is repeated after a failure of the disk is stored", async () => {
+  const data = await directory();
+  const store = await TokenStore.open(data);
+  const { text, info } = await store.create({ scope: "write" });
+  await rename(data, `${data}-away`);
+  await writeFile(data, "");
+  await expect(store.revoke(info.id)).rejects.toThrow(/ENOTDIR|EEXIST/);
+  await rm(data);
+  await rename(`${data}-away`, data);
+  await store.revoke(info.id);
+  expect((await TokenStore.open(data)).identify(text)).toBeUndefined();
 });

@@ -156,7 +156,11 @@ export class TokenStore {
    */
   async revoke(id: string): Promise<boolean> {
     const entry = this.#entries.get(id);
-    if (entry === undefined) return false;
+    if (entry === undefined) {
+      // An earlier call may have revoked it without storing that.
+      await this.#save();
+      return false;
+    }
     const { grant, file } = entry;
     this.#entries.delete(id);
     grant.revoke();
