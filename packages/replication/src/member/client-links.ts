@@ -55,7 +55,7 @@ export async function serveClients(
   const { access, members, fleet, guard, accounts } = services;
   access.shares = await Shares.open({
     storage: driver.storage,
-    rows: fleet?.shareRows,
+    ...(!IS_PAGE && { rows: fleet?.shareRows }),
     now: driver.options.now,
     addresses: () => transport.addresses(),
     recheck: (user) => members.rechecks.send(user, ""),
@@ -79,14 +79,14 @@ export async function serveClients(
         recheckIntervalMs: access.recheckIntervalMs,
         guard,
         isSole: () => mayBeSole && members.collection.known.ids.size === 0,
-        lookups: fleet?.clients,
+        ...(!IS_PAGE && { lookups: fleet?.clients }),
         identify: (peer, credential, done) =>
           void answer(() => identify(services, credential, peer), "unavailable", done),
         decide: (user, groups, done) =>
           void answer(
             () => decide(services, user, groups),
             undefined,
-            (levels) => done(levels, fleet !== undefined),
+            (levels) => done(levels, !IS_PAGE && fleet !== undefined),
           ),
         send: (link, frame) => {
           traffic.framesOut++;

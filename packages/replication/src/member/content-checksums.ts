@@ -57,12 +57,15 @@ export class ContentChecksums {
       // Not in the middle of the frame that brought the question.
       await nextTurn();
       const sums = new Sums(new Uint8Array(buckets * CHECKSUM_BYTES));
-      let toldAt = performance.now();
-      for await (const _ of this.scan((group, hash) => peer.replicates(group) && sums.add(group, hash))) {
-        if (!this.isLinked(peer)) return;
-        if (performance.now() - toldAt < SIGN_OF_LIFE_MS) continue;
-        toldAt = performance.now();
-        this.send(peer, { id, isReply: true, buckets, sums: NO_SUMS });
+      // The scan of a page is empty.
+      if (!IS_PAGE) {
+        let toldAt = performance.now();
+        for await (const _ of this.scan((group, hash) => peer.replicates(group) && sums.add(group, hash))) {
+          if (!this.isLinked(peer)) return;
+          if (performance.now() - toldAt < SIGN_OF_LIFE_MS) continue;
+          toldAt = performance.now();
+          this.send(peer, { id, isReply: true, buckets, sums: NO_SUMS });
+        }
       }
       this.send(peer, { id, isReply: true, buckets, sums: sums.bytes });
     } finally {

@@ -65,7 +65,7 @@ export class NodeServices<OwnRole extends Role = Role> {
     this.checksums = new ContentChecksums(driver, storage);
     this.guard = createGuard(driver);
     // A fleet checks a deletion against all that the group holds.
-    members.isProtected = (group) => this.fleet === undefined && this.guard.protects(group);
+    members.isProtected = (group) => (IS_PAGE || this.fleet === undefined) && this.guard.protects(group);
     this.access = new AccessControl(options.access, {
       onStop: driver.onStop,
       now: options.now,

@@ -97,7 +97,7 @@ export class Pacing {
     const isPaced = limits.clientNewGroupsPerMinuteMax >= PACED_GROUPS_PER_MINUTE_MIN;
     const creates = (key: string): boolean => (groups.get(key)?.phase ?? "deleted") === "deleted";
     if (isPaced && keys.some(creates) && !takeNewGroup(client.login.rights, 0)) return true;
-    const turn = this.#turns.get(client);
+    const turn = IS_PAGE ? undefined : this.#turns.get(client);
     if (!IS_PAGE && lookups !== undefined && keys.some((key) => guard.covers(key) && turn?.includes(key) !== true)) {
       this.#needsTurn.add(client);
       return true;
