@@ -125,6 +125,7 @@ export class MemberProtocol implements CoreRole {
     environment.table.changeListeners.add(() => this.#quiet.changed());
     this.#warnings = new ActorWarnings(core);
     this.restores = new AwaitedRestores(core, antiEntropy.requests);
+    environment.admission.onAdded = (group) => this.restores.enters(group, group.epoch, 0);
     this.#compareAt = core.now() + environment.syncIntervalMs;
   }
 

@@ -39,12 +39,13 @@ export class MemberRole extends LocalRole {
 
   override async start(former: NodeRecord | undefined, signal: AbortSignal | undefined): Promise<void> {
     const { fleet, members } = this.#services;
-    if (fleet === undefined) {
+    if (IS_PAGE || fleet === undefined) {
       // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
       this.#saveMembers = await keepKnownMembers(this.driver, members.collection, former);
-      members.restores.resume(await this.driver.listNotes(ARRIVAL_NOTE));
+      members.restores.resume(await this.driver.listNotes(ARRIVAL_NOTE), former === undefined);
     }
-    this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
+    if (!IS_PAGE)
+      this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
     await super.start(former, signal);
     const { options, subscriptions } = this.driver;
     if (options.clients !== undefined) {

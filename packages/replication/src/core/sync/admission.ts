@@ -14,6 +14,8 @@ export type Standing = "current" | "outdated" | "deleted" | "refused";
 
 /** Decides whether a peer's message about a group applies here: finds the group, compares epochs, checks the type. */
 export class Admission {
+  /** A peer has named a group that was unknown here. */
+  declare onAdded?: (group: Group) => void;
   readonly #core: CoreEnvironment;
   readonly #tell: (peer: Peer, group: Group) => void;
 
@@ -29,7 +31,9 @@ export class Admission {
     // What is kept on the disk and not replicated now takes no part.
     if (known !== undefined && !this.#core.selection.replicates(ref.key)) return undefined;
     if (known !== undefined || !exists || ref.epoch === 0) return known;
-    return this.#core.add(decodeGroupKey(ref.key), ref);
+    const group = this.#core.add(decodeGroupKey(ref.key), ref);
+    if (group !== undefined) this.onAdded?.(group);
+    return group;
   }
 
   /**

@@ -2,7 +2,7 @@
 import type { GroupId, GroupNote } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../../bytes.ts";
 import type { Group } from "../directory/group.ts";
-import { spansRestore } from "../group/restored-epoch.ts";
+import { restoredAt, spansRestore } from "../group/restored-epoch.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { Requests } from "./requests.ts";
@@ -11,6 +11,8 @@ import type { Requests } from "./requests.ts";
 const LOST_LINK_MS = 30_000;
 /** A member that relays a restore cannot announce the groups that it has yet to fetch, so only a pause shows the end. */
 const PAUSE_MS = 5000;
+/** For so long a restore is presumed to be spreading: an operator has to start its node first. */
+const RECENT_MS = 600_000;
 
 /**
  * The note that a restore is arriving. The epochs alone look the same years after a restore of some groups. It holds JSON: the
@@ -35,7 +37,8 @@ export class AwaitedRestores {
   #arrivedAt = 0;
   /** When this node was started in the middle of a restore. That counts as the loss of all links. */
   #startedAt = -Infinity;
-  #keepsNote = false;
+  /** From when on a restore is news: the start of a member's first run, or 0 in later ones. Undefined in tabs and fleets, which keep no note. */
+  #since: number | undefined;
   /** The stored note, and the group that has it. */
   #note: readonly [GroupId, ...Noted] | undefined;
 
@@ -45,8 +48,8 @@ export class AwaitedRestores {
   }
 
   /** Goes on with the wait of an earlier run, and keeps the note from now on. */
-  resume([note]: readonly GroupNote[]): void {
-    this.#keepsNote = true;
+  resume([note]: readonly GroupNote[], isFirstRun: boolean): void {
+    this.#since = isFirstRun ? this.#core.wallNow() : 0;
     if (note?.bytes === undefined) return;
     const now = this.#core.now();
     // Further starts do not prolong it, or a program with short runs would be refused for good.
@@ -56,13 +59,16 @@ export class AwaitedRestores {
     this.#store(note.id, [epoch, this.#startedAt]);
   }
 
-  enters(group: Group, epoch: number): void {
-    // A new member learns of restores that ended long ago.
-    if (!spansRestore(group.epoch, epoch) || group.isBlank) return;
+  /** @param from the group's former epoch; 0 if it had no content here */
+  enters(group: Group, epoch: number, from: number = group.isBlank ? 0 : group.epoch): void {
+    // A new member, and one that selects groups, also learn of restores that ended long ago.
+    const since = this.#core.selection.isPartial ? this.#core.wallNow() : (this.#since ?? Infinity);
+    if (!spansRestore(from, epoch) || (from === 0 && restoredAt(epoch) < since - RECENT_MS)) return;
     this.arrived(epoch);
     const [id = group.id, noted = Infinity, startedAt] = this.#note ?? [];
     // It is stored no later than the group's new epoch.
-    if (this.#keepsNote && (epoch < noted || startedAt !== undefined)) this.#store(id, [Math.min(epoch, noted)]);
+    if (this.#since !== undefined && (epoch < noted || startedAt !== undefined))
+      this.#store(id, [Math.min(epoch, noted)]);
   }
 
   #store(id: GroupId, noted?: Noted): void {
