@@ -116,9 +116,10 @@ export class ClientBundles {
   #isWithinRates(client: Client, shares: readonly Share[]): boolean {
     const runs = shares.flatMap(({ fresh }) => fresh);
     // The meters remember each actor that has passed, so every repetition gets further.
-    const mayAdd = ({ actor, firstSeq }: Run): boolean =>
-      firstSeq > 1 || this.#environment.writes.mayAddActor(client, actor);
-    if (!runs.every(mayAdd)) return false;
+    const { writes } = this.#environment;
+    const mayAdd = ({ ref, fresh }: Share): boolean =>
+      fresh.every((run) => run.firstSeq > 1 || writes.mayAddActor(client, run.actor, this.#core.groups.get(ref.key)));
+    if (!shares.every(mayAdd)) return false;
     client.events.charge(runs.reduce((sum, { count }) => sum + count, 0));
     return true;
   }

@@ -34,6 +34,8 @@ import { type UserRate, userRate } from "./user-rates.ts";
 const EPOCH_STEP_MAX = 64;
 /** Clients may use this part of a group's actors, so that they cannot make it pause for members. */
 const ACTORS_PART = 1 / 2;
+/** After a longer gap in the numbers of writes, an actor counts as unrelated. */
+const OMITTED_MAX = 2 ** 16;
 /** A request can name any number of actors, and each costs a search of the group's. */
 const SEARCHED_ACTORS_MAX = 256;
 /** Stands for the deletion that precedes an epoch, in a refusal. */
@@ -121,7 +123,7 @@ export class ClientWrites {
       if (this.#core.storage.failure !== undefined) return;
       const objection = this.objection(known, ref, run);
       if (objection !== undefined) return this.refuseEvent(client, ref, { actor: run.actor, seq: seq + 1 }, objection);
-      if (seq === 0 && !this.mayAddActor(client, run.actor)) return;
+      if (seq === 0 && !this.mayAddActor(client, run.actor, known)) return;
       client.events.charge(run.count);
     }
     const group = known ?? (this.mayCreate(client) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
@@ -257,8 +259,10 @@ export class ClientWrites {
     return false;
   }
 
-  mayAddActor(client: Client, actor: Actor): boolean {
-    if (client.actors.judge(0, actor, this.#core.now()) !== "take") return false;
+  /** A rebase continues under another actor after each omitted write. Those count only against the higher limit of the user. */
+  mayAddActor(client: Client, actor: Actor, group: Group | undefined): boolean {
+    const isRebased = group && new HeldWrites(group.vector).findOther(actor, -OMITTED_MAX, 0);
+    if (!isRebased && client.actors.judge(0, actor, this.#core.now()) !== "take") return false;
     if (this.#takeActor(client.login.rights, actor)) return true;
     const message = `user ${JSON.stringify(client.user)} writes from too many new pages (clientNewActorsPerMinuteMax); the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
