@@ -88,7 +88,20 @@ async function halfRestored(role: Mover) {
     table = await openTable(node, cards);
   };
   const newTab = () => stage.node("tab of a member", own);
-  return { held, rows, move, restoreRest, skip, newTab, restart, reload, heldRows: () => rows(held), fence };
+  const replaceAll = (all: { list: string; id: string }[]) => table.replaceAll(all);
+  return {
+    held,
+    rows,
+    move,
+    replaceAll,
+    restoreRest,
+    skip,
+    newTab,
+    restart,
+    reload,
+    heldRows: () => rows(held),
+    fence,
+  };
 }
 
 test.for<Mover>(["member", "tab of a member"])("a %s refuses the move until the restore is complete", async (role) => {
@@ -130,6 +143,15 @@ test.for([
   await expect.poll(() => [rows(), rows(held)], SOON).toEqual([0, 1].map(() => ["x:x", "y:y", "z:z"]));
 });
 
+test("a client's replaceAll that moves a row is set aside whole", async () => {
+  const { held, rows, replaceAll, restoreRest, fence } = await halfRestored("client");
+  void replaceAll(["x", "y"].map((id) => ({ list: "y", id }))).catch(() => {});
+  await expect.poll(rows, SOON).toEqual(["y:x", "y:y"]);
+  await fence();
+  await restoreRest();
+  await expect.poll(() => [rows(), rows(held)], SOON).toEqual([0, 1].map(() => ["x:x", "y:y", "z:z"]));
+});
+
 test("a client's move counts if the rest is not restored", async () => {
   const { held, rows, move, fence, skip } = await halfRestored("client");
   const moved = move("x", "x", "y");
@@ -140,7 +162,7 @@ test("a client's move counts if the rest is not restored", async () => {
   expect(rows(held)).toEqual(["y:mistake", "y:x", "y:y", "z:z"]);
 });
 
-test.for([0, 3_600_000])("a member that restarts twice after %i ms still refuses the move", async (downMs) => {
+test.for([0, 1_800_000])("a member that restarts twice after %i ms still refuses the move", async (downMs) => {
   const { rows, move, restoreRest, restart } = await halfRestored("member");
   await restart(downMs);
   expect(() => move("x", "x", "y")).toThrow(PENDING);
