@@ -248,10 +248,12 @@ export class Follower {
 
   /** Lists one page of each new prefix, and reads the groups that have changed. After a failure they remain to be read. */
   async catchUp(): Promise<void> {
-    for (const [selection, prefix] of this.#prefixes)
-      if (prefix.after !== undefined) await this.#list(selection, prefix);
+    // What is followed from here on waits for the next round: a poll that has begun without it would skip its next writes.
+    const [prefixes, stale] = [[...this.#prefixes], new Set(this.#stale)];
+    for (const [selection, prefix] of prefixes)
+      if (prefix.after !== undefined) for (const followed of await this.#list(selection, prefix)) stale.add(followed);
     for (const followed of this.#restoring) if (!this.isRestoring(followed)) this.#restoring.delete(followed);
-    for (let due = [...this.#stale].filter((followed) => this.#isDue(followed)); due.length > 0;)
+    for (let due = [...this.#stale].filter((followed) => stale.has(followed) && this.#isDue(followed)); due.length > 0;)
       due = await this.#read(due);
     for (const followed of this.failed) {
       const { failure, discarded, isSuspect } = followed;
@@ -275,7 +277,8 @@ export class Follower {
     );
   }
 
-  async #list(selection: string, prefix: Prefix): Promise<void> {
+  /** Returns the groups of the page. */
+  async #list(selection: string, prefix: Prefix): Promise<Followed[]> {
     const range = { prefix: selection, after: prefix.after, limit: PAGE_ROWS, deleted: true };
     const { journal, eras, ended, health } = this.#environment;
     const era = eras.count;
@@ -284,7 +287,7 @@ export class Follower {
     // Clients act on a deletion at once.
     if (rows.some(({ epoch }) => epoch % 2 === 0)) await journal.confirm?.();
     ended.throwIfAborted();
-    if (era !== eras.count) return;
+    if (era !== eras.count) return [];
     health.progress("rounds");
     for (const row of rows) {
       const followed = this.follow(row.key);
@@ -293,6 +296,7 @@ export class Follower {
       else if (row.head > followed.read) this.#stale.add(followed);
     }
     prefix.after = rows.length < PAGE_ROWS ? undefined : rows.at(-1)?.key;
+    return rows.map(({ key }) => this.follow(key));
   }
 
   /** Returns the groups that must be read again. */

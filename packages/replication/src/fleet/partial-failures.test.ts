@@ -5,8 +5,9 @@ import { StatementFailed } from "@coppice/storage/fleet";
 import { afterEach, expect, test, vi } from "vitest";
 import { NodeInternals } from "../member/node-internals.ts";
 import type { Node } from "../member/node.ts";
-import { notes } from "../node/nodes.test-support.ts";
+import { gate, notes } from "../node/nodes.test-support.ts";
 import { CONFIRMED, SOON, StallLab, add, openStock, outcomeOf } from "./fences.test-support.ts";
+import type { FleetServer } from "./fleet-server.ts";
 import { FleetLab, fleetOf } from "./fleet.test-support.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -213,4 +214,36 @@ test("a server whose commit hangs is not ready, and lets its clients go", { tags
   expect(await write).toBe("counts");
   await new NodeInternals(a).checkStorage();
   await lab.expectAll([ofA, ofAnn, await openStock(b)], { lamp: 1 });
+});
+
+test.each(["group", "prefix"])("a slow poll skips no write to a %s that it has begun without", async (kind) => {
+  await using lab = new FleetLab();
+  const [listing, listed, polling, polled] = [gate(), gate(), gate(), gate()];
+  let isSlow = false;
+  const a = await lab.fleetServer("a");
+  const b = await lab.fleetServer("b", {}, (journal) => ({
+    list: async (range) => (listing.open(), await listed.opened, await journal.list(range)),
+    // As in PostgreSQL, a poll reports only what was followed when it was called.
+    poll: async (cursor, interest) => {
+      const selections = [...(interest?.selections ?? [])].map((each) => each.trim());
+      if (isSlow) await (polling.open(), polled.opened);
+      const changes = await journal.poll(cursor);
+      return { ...changes, keys: changes.keys.filter((key) => selections.some((each) => key.startsWith(each))) };
+    },
+  }));
+  const [id, ofA] = [["team", "a"], await a.open(["team", "a"], gCounter)];
+  const pinned = b.pin(["empty"]);
+  await listing.opened;
+  isSlow = true;
+  const applied = fleetOf(b).applyRevocations();
+  await polling.opened;
+  if (kind === "group") (fleetOf(b) as FleetServer).follower.use(encodeGroupId(id), false);
+  else void b.pin(["team"]);
+  listed.open();
+  await pinned;
+  await ofA.mutate((count) => count.increment(1));
+  polled.open();
+  await applied;
+  await b.sync();
+  expect(b.group(id)?.events).toBe(1);
 });
