@@ -341,7 +341,7 @@ async function guard(
   const fleet = await FleetServer.open(options.node, given, closed);
   const [tokens, sessions] = [fleet?.tokens ?? given, new BrowserSessions()];
   addGuard(app, { ...options, tokens, sessions, fleet });
-  if (fleet !== undefined) addFleetGuard(app, fleet);
+  if (fleet !== undefined) addFleetGuard(app, fleet, options.node);
   app.addHook("onClose", async () => fleet?.close());
   return { fleet, tokens, sessions: fleet?.sessions ?? sessions };
 }

@@ -61,8 +61,6 @@ interface Desk {
   readonly sinceMs: number;
   /** When a fleet was last asked for it. */
   foundMs: number;
-  /** Whether the right to read it has ended while it was open. */
-  isForbidden?: boolean;
   leave: () => void;
 }
 
@@ -181,7 +179,6 @@ export class AutomergeSession {
     // Only a new connection makes a client send the changes again that were ignored.
     if (client.mayWrite()) return this.#socket.close(RECONNECT, "LEVEL_CHANGED");
     if (!isOpening || this.#grant.levelOf(this.#environment.groupOf(documentId)) !== "none") return;
-    desk.isForbidden = true;
     client.gone();
     // It goes on when the right comes back.
     this.#sit(documentId).isRefused = true;
@@ -200,12 +197,15 @@ export class AutomergeSession {
     }
     const group = this.#environment.groupOf(documentId);
     const { node } = this.#environment;
+    // Once a desk is removed, no recheck covers the messages that still wait.
+    const isWithdrawn = (): boolean => this.#desks.get(documentId) !== desk || this.#grant.levelOf(group) === "none";
     const client: AutomergeClient = {
       isReady: () => !this.#socket.isFull,
-      sync: (data) => this.#send({ type: "sync", documentId, data }, () => desk.isForbidden === true),
+      sync: (data) => this.#send({ type: "sync", documentId, data }, isWithdrawn),
       relay: (message) => {
         // Whoever may write in this group can broadcast any bytes there, but must not speak in another document.
-        if (message.documentId === documentId) this.#socket.send(relayedMessage(message, this.#peerId ?? ""));
+        if (message.documentId === documentId)
+          this.#socket.send(relayedMessage(message, this.#peerId ?? ""), false, isWithdrawn);
       },
       gone: () => {
         // Only a new connection makes an idle client compare its copy with the restored document.

@@ -53,7 +53,6 @@ export function socketRoutes(app: FastifyInstance, context: RouteContext, hub: W
 interface Watched {
   place: Watch | undefined;
   readonly following: Following;
-  isForbidden?: boolean;
 }
 
 class SocketSession {
@@ -119,7 +118,6 @@ class SocketSession {
     if (!isUser) this.#grant.require("read", group);
     const check = (): void => {
       if (this.#grant.levelOf(group) !== "none" || !this.#isWatched(id, watched)) return;
-      watched.isForbidden = true;
       this.#unwatch(id);
       this.#report(id, forbidden("read"));
     };
@@ -152,7 +150,9 @@ class SocketSession {
     return {
       send: (event) => {
         if (this.#socket.isFull) return "refused";
-        return this.#socket.send(messageOf(event), true, () => watched.isForbidden === true) ? "more" : "last";
+        // Once a watch has ended, no recheck covers the values that still wait.
+        const isWithdrawn = (): boolean => event.event === "value" && !this.#isWatched(id, watched);
+        return this.#socket.send(messageOf(event), true, isWithdrawn) ? "more" : "last";
       },
       end: () => {
         if (this.#isWatched(id, watched)) this.#unwatch(id);
