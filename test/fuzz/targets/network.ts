@@ -1,6 +1,7 @@
 import { type AnyCrdtType, gCounter, jsonMap, lwwMap, lwwRegister, orMap, orSet, struct, tree } from "@coppice/crdt";
 import { TestReplica, createReplicas } from "@coppice/crdt/testing";
 import type { YjsMutator } from "@coppice/crdt/yjs";
+import { createNode } from "coppice";
 import { internal } from "../internal.ts";
 import { type Target, accept, hex, isNamed, must, mustBeBounded, mustBePlain, mustEqual } from "../target.ts";
 
@@ -190,6 +191,8 @@ async function editorTarget(): Promise<Target> {
   doc.getMap("map").set("a", 1);
   const update = Y.encodeStateAsUpdate(doc);
   const vector = Y.encodeStateVector(doc);
+  // The room needs the presence and the identity of a real handle. Its document is replaced by one that records events.
+  const handle = await (await createNode({ types: [type] })).open("document", type);
   // Yjs throws errors of no class of its own; the route turns them into one that closes the connection.
   const isRefused = (error: unknown): boolean => error instanceof Error && error.name !== "Broken";
   return {
@@ -211,7 +214,7 @@ async function editorTarget(): Promise<Target> {
       let hear: (message: Uint8Array) => void = () => undefined;
       const room = new YjsRoom(
         { ...Y, ...ours },
-        {
+        Object.assign(handle, {
           mutate: (change: (mutator: YjsMutator) => unknown) => {
             let result: unknown;
             replica.mutate((mutator) => void (result = change(mutator)));
@@ -221,9 +224,10 @@ async function editorTarget(): Promise<Target> {
           broadcast: () => true,
           onBroadcast: (heard: typeof hear) => {
             hear = heard;
+            return () => undefined;
           },
           close: () => undefined,
-        },
+        }),
         () => [],
       );
       const client = { send: () => true, mayWrite: () => true };
