@@ -166,4 +166,5 @@ export function stateOf(replica: Replica<unknown, unknown>): unknown {
 }
 export { uniqueValues } from "./core/permissions/unique-values.ts";
 export type { Accounts } from "./member/accounts/accounts.ts";
+export { ringSecrets } from "./keys/ring-list.ts";
 export { USAGE_SECRETS } from "./member/accounts/account.ts";

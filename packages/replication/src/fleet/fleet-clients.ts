@@ -25,7 +25,7 @@ export class FleetClients implements ClientLookups {
   readonly #prefixes = new Map<Client, ReadonlySet<string>>();
   /** Clients whose prefixes may have changed. */
   readonly #changed = new Set<Client>();
-  /** Read barriers that have caused their round. */
+  /** Read barriers and requests for lists that have caused their round. */
   readonly #barriers = new WeakSet<Message>();
   /** The clients with a requested recheck, and how often each was identified since its output last left. */
   readonly #held = new WeakMap<Client, number>();
@@ -60,9 +60,11 @@ export class FleetClients implements ClientLookups {
 
   mustWait(client: Client, message?: Message): boolean {
     if (this.#changed.has(client)) this.#findPrefixes(client);
-    if (message?.kind === "point" && !this.#barriers.has(message)) {
+    // A list, like a barrier, must include all that other servers have committed.
+    const isBarrier = message?.kind === "point" || (message?.kind === "more" && message.from === 0);
+    if (isBarrier && !this.#barriers.has(message)) {
       this.#barriers.add(message);
-      this.#find(client, isLastFence(client, message) ? { selection: message.key } : {});
+      this.#find(client, message.kind === "point" && isLastFence(client, message) ? { selection: message.key } : {});
     }
     if (message?.kind === "bundle") this.#environment.ties.add(message.parts.map(({ group }) => group.key));
     return this.#open.has(client) || this.#environment.ended.aborted;

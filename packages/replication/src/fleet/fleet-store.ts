@@ -31,6 +31,7 @@ export interface StoreWriter {
 export class FleetStore implements GroupStorage {
   /** The server replaces it by one that continues in later eras. */
   journal: SharedJournal;
+  readonly losesSecrets = true;
   readonly #handle: SharedJournal;
   readonly #secrets = new Map<string, Uint8Array>();
   #record: NodeRecord | undefined;

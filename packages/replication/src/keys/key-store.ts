@@ -1,9 +1,11 @@
 // Where a node keeps the texts of a key ring: in a secret with one on each line, and in the rings of its other tabs.
+import { IS_PAGE } from "#page";
 import { bytesToUtf8, utf8ToBytes } from "../bytes.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { Driver } from "../node/driver.ts";
 import { checkNames, invalid } from "../option-checks.ts";
 import { type ChangingKeys, DeviceKeys } from "./device-keys.ts";
+import { listRing } from "./ring-list.ts";
 import type { TabKeys, TabKeysEnvironment } from "./tab-keys.ts";
 
 interface KeyStoreOptions {
@@ -27,6 +29,7 @@ export class KeyStore {
     const { driver } = openRole(node);
     const device = DeviceKeys.of(driver);
     if (typeof store !== "boolean") throw invalid("store must be a boolean");
+    if (store && driver.storage.losesSecrets) throw invalid("store needs a durable default adapter, and no fleet");
     // Two rings under one name would overwrite each other's keys.
     if (device.stores.get(name)?.isClosed === false)
       throw invalid("this node has a key ring already: give another name");
@@ -56,7 +59,11 @@ export class KeyStore {
     const read = (): Promise<string> => storage.readSecret(this.#name).then(bytesToUtf8);
     const replace = async (stored: string): Promise<string[]> => {
       const texts = change(stored.split("\n").filter(Boolean));
-      if (texts.join("\n") !== stored) await storage.writeSecret(this.#name, utf8ToBytes(texts.join("\n")));
+      if (texts.join("\n") !== stored) {
+        // The storage of a page cannot be migrated.
+        if (!IS_PAGE) await listRing(storage, this.#name);
+        await storage.writeSecret(this.#name, utf8ToBytes(texts.join("\n")));
+      }
       return texts;
     };
     return this.tabs?.alone(read, replace) ?? read().then(replace);

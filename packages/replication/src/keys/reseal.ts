@@ -1,9 +1,11 @@
 // Fetches what the peers have of encrypted groups, writes it under the newest key, and checks the result.
 import { CrdtError, type SealedState, sealedState } from "@coppice/crdt";
 import { domainOf, formatGroupId } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { LocalRole } from "../node/local-role.ts";
+import type { Role } from "../node/role.ts";
 import type { SignalOptions } from "../option-checks.ts";
 import { type Layered, isLayered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
@@ -32,9 +34,15 @@ export async function resealGroups(
   await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
 }
 
+/** A server of a fleet has no peers: what the others have written is in the database. */
+function isInFleet(role: Role): boolean {
+  return role.findBelow !== undefined;
+}
+
 /** Each peer may have partitions of its own. `synced` also resolves offline, so it counts only with enough links before and after it. */
 async function findPartitions(table: Table, { ack, timeoutMs, signal }: MutateOptions): Promise<void> {
   const role = openRole(table["~layer"].node as BaseNode);
+  if (!IS_PAGE && isInFleet(role)) return await table.synced?.(signal && { signal }, 1);
   const domain = domainOf(table["~layer"].id);
   const size = role.driver.options.rosters.get(domain)?.length ?? 2;
   const replicas = typeof ack === "object" ? ack.replicas : 0;
@@ -62,7 +70,8 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   // The core of a tab has no peers.
   const peers = group === undefined || "holder" in driver ? role.peers() : driver.core.peersOf(group);
   const from = typeof ack === "object" ? ack.replicas : Math.min(1, peers.length);
-  if (from !== 0) await replica.readBarrier({ ...wait, from });
+  if (!IS_PAGE && isInFleet(role)) await replica.readBarrier({ ...wait, from: 1 });
+  else if (from !== 0) await replica.readBarrier({ ...wait, from });
   device.refresh(key);
   const state = host.engine().state as SealedState;
   // Release 0.2.0, which has only lists, promises that a stranger's writes under a wrong key stop nobody.

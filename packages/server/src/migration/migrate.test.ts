@@ -10,6 +10,7 @@ import { openStorage } from "@coppice/storage/registry";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type Layout, PLAIN_LAYOUT, createStorage, layoutOf, writeLayout } from "../daemon/layout.ts";
 import { checkDirectory } from "../daemon/offline.ts";
+import { createKeyRing } from "../sealed/index.ts";
 import { SECRETS, migrate } from "./migrate.ts";
 import { afterMoves, readMoves } from "./moves.ts";
 
@@ -53,6 +54,23 @@ test("a node moves on and back as itself, with unchanged settings, also in a ren
   await rm(join(data, "two"), { recursive: true });
   expect(await visit(data)).toEqual({ ...first, starts: 4 });
   expect(await checkDirectory(data)).toMatchObject({ groups: 1, damaged: 0 });
+});
+
+test("stored key rings move with the node", async () => {
+  const data = await directory();
+  const storedKeys = async (): Promise<string[][]> => {
+    const storage = await createStorage(data, afterMoves(data, PLAIN_LAYOUT, await readMoves(data)));
+    await using node = await createNode({ storage });
+    const load = async (name: string): Promise<string[]> => {
+      const ring = createKeyRing();
+      await ring.attach(node, { store: true, name });
+      return ring.keys().length > 0 ? ring.export() : [await ring.rotate()];
+    };
+    return await Promise.all(["keys", "work"].map(load));
+  };
+  const before = await storedKeys();
+  await migrate(data, { to: `lmdb:${data}/new`, signal });
+  expect(await storedKeys()).toEqual(before);
 });
 
 test("every secret that a node writes is on the list of those that move", () => {

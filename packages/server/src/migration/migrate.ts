@@ -1,5 +1,5 @@
 // Moves a stopped node to another storage engine, with its identity, journals and all. The former storage is only read.
-import { USAGE_SECRETS } from "@coppice/replication/internal";
+import { USAGE_SECRETS, ringSecrets } from "@coppice/replication/internal";
 import { resolve } from "node:path";
 import { type StorageBackend, StorageError } from "@coppice/storage";
 import { type StorageTarget, resolveStorage } from "@coppice/storage/registry";
@@ -40,6 +40,7 @@ export const SECRETS: readonly string[] = [
   "outbox",
   "pairing",
   "pins",
+  "rings",
   "shares",
   ...USAGE_SECRETS,
 ];
@@ -77,7 +78,7 @@ export async function migrate(data: string, options: MigrateOptions): Promise<Mi
     writeMoves(data, [...others, { from, to, isDone: false, hashes }]),
   );
   await destination.inventory?.replace((await source.inventory?.read()) ?? "");
-  for (const name of SECRETS) {
+  for (const name of [...SECRETS, ...(await ringSecrets(source))]) {
     const secret = await source.readSecret(name);
     if (secret !== undefined) await destination.writeSecret(name, secret);
   }

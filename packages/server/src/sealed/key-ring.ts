@@ -48,7 +48,8 @@ export interface KeyRing {
   /**
    * Makes this the ring of a node: loads the stored keys, and shares all keys with the node's other tabs. Rejects with
    * `TypeError` if the ring is attached to a running node, and with `INVALID_OPTIONS` if the node has a ring of that name, or has
-   * tabs and the option `tabs` is missing.
+   * tabs and the option `tabs` is missing. It also refuses `store` where the groups would outlast the keys: in a fleet, and with
+   * durable domains whose default adapter is in memory.
    */
   attach(node: BaseNode, options?: KeyRingOptions): Promise<void>;
   /** Adds a random key of the next generation, and resolves to its text. With `store`, it is stored before it is used. */

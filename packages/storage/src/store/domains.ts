@@ -116,6 +116,12 @@ export class Domains implements GroupStorage {
     return [...this.#configs.keys()];
   }
 
+  /** @internal For the other packages of this project. */
+  get losesSecrets(): boolean {
+    const isDurable = ({ adapter }: DomainConfig): boolean => adapter.capabilities.durable;
+    return !isDurable(this.domainConfig("")) && this.#used().some(isDurable);
+  }
+
   /** Returns the backend of a domain. */
   adapter(domain: string): StorageBackend {
     return this.domainConfig(domain).adapter;

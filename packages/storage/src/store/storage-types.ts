@@ -261,6 +261,8 @@ export interface GroupStorage extends AsyncDisposable {
   readNode(): Promise<NodeRecord | undefined>;
   /** Replaces the node record. */
   writeNode(record: NodeRecord): Promise<void>;
+  /** @internal Whether secrets end with the process, although groups outlast it. */
+  readonly losesSecrets?: boolean;
   /** A small secret (the node's private key): outside snapshots, listings and exports; a file of mode 0600 on disk. */
   readSecret(name: string): Promise<Uint8Array | undefined>;
   /** Replaces a secret. */
