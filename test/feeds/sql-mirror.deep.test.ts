@@ -2,16 +2,18 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { cp } from "node:fs/promises";
+import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import type { FeedStatus } from "coppice/feeds";
+import type { Feed, FeedStatus } from "coppice/feeds";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { temporaryDirectory, until } from "../daemon/daemon.test-support.ts";
 import { type PostgresServer, hasPostgres, postgresUrl } from "../support/postgres-server.ts";
 import { WAIT, database } from "./sink.test-support.ts";
 
-const MAIN = fileURLToPath(new URL("../../examples/sql-mirror/dist/main.js", import.meta.url));
+const DIST = new URL("../../examples/sql-mirror/dist/", import.meta.url);
+const MAIN = fileURLToPath(new URL("main.js", DIST));
 
 interface Server {
   /** Undefined once it was killed. */
@@ -75,6 +77,26 @@ describe.runIf(hasPostgres)("the SQL mirror", { timeout: 480_000 }, () => {
     await expectEqual(postgres, last);
     await last.kill();
     await expectEqual(postgres, start(postgres, "--data", `${work}/backup`));
+  });
+
+  test("ignores a late batch for a board that a restore has removed", async () => {
+    const [postgres, work] = [await database(), await temporaryDirectory()];
+    // The built example is imported by its URL, since it is no dependency of the tests.
+    const { mirror } = (await import(new URL("mirror.js", DIST).href)) as { mirror(pool: object): Feed };
+    const { Pool } = createRequire(MAIN)("pg") as { Pool: new (options: object) => { end(): Promise<void> } };
+    const server = start(postgres, "--data", `${work}/data`);
+    for (let id = 0; id < 6; id++) await server.ask(`put a ${id} t`);
+    await expectEqual(postgres, server);
+    const position = Number(await postgres.sql("SELECT position FROM boards")) + 1;
+    await server.kill();
+    await cp(`${work}/data`, `${work}/backup`, { recursive: true });
+    const restored = start(postgres, "--data", `${work}/backup`);
+    await expect.poll(() => postgres.sql("SELECT count(*) FROM prunes"), WAIT).toBe("1");
+    const pool = new Pool({ connectionString: postgresUrl(postgres.port) });
+    const late = { group: ["cards", "lost"], version: "1.0", position, rows: [{ board: "lost", id: 1, title: "t" }] };
+    await mirror(pool)["~sink"].deliver([late], undefined as never, new AbortController().signal);
+    await pool.end();
+    await expectEqual(postgres, restored);
   });
 
   test("of a fleet survives kills of writers, consumers and the database", async () => {

@@ -7,7 +7,11 @@ import { type Card, cards } from "./cards.ts";
 const CREATE_TABLES = `
   SELECT pg_advisory_xact_lock(hashtext('sql-mirror'));
   CREATE TABLE IF NOT EXISTS cards (board text, id bigint, title text NOT NULL, PRIMARY KEY (board, id));
-  CREATE TABLE IF NOT EXISTS boards (board text PRIMARY KEY, version text NOT NULL, position bigint NOT NULL)`;
+  CREATE TABLE IF NOT EXISTS boards (board text PRIMARY KEY, version text NOT NULL, position bigint NOT NULL);
+  CREATE TABLE IF NOT EXISTS prunes (position bigint PRIMARY KEY)`;
+
+/** Batches share this lock and a prune has it alone, so a late batch either ends before the prune or sees it. */
+const PRUNE_LOCK = "hashtext('sql-mirror prune')";
 
 export function mirror(pool: Pool): Feed {
   return changeFeed({
@@ -18,31 +22,47 @@ export function mirror(pool: Pool): Feed {
       const select = `SELECT ARRAY['cards', board] AS "group", version, position::float8 FROM boards`;
       return (await pool.query<FeedVersion>(select)).rows;
     },
-    async handle(changes) {
-      const client = await pool.connect();
-      try {
-        await client.query("BEGIN");
+    handle: (changes) =>
+      inTransaction(pool, async (client) => {
+        await client.query(`SELECT pg_advisory_xact_lock_shared(${PRUNE_LOCK})`);
         for (const change of changes) await apply(client, change);
-        await client.query("COMMIT");
-        client.release();
-      } catch (error) {
-        // Closing the connection rolls the transaction back.
-        client.release(true);
-        throw error;
-      }
-    },
+      }),
+    prune: (position) =>
+      inTransaction(pool, async (client) => {
+        await client.query(`SELECT pg_advisory_xact_lock(${PRUNE_LOCK})`);
+        await client.query("INSERT INTO prunes VALUES ($1) ON CONFLICT DO NOTHING", [position]);
+        await client.query(
+          `WITH gone AS (DELETE FROM boards WHERE position < $1 RETURNING board)
+           DELETE FROM cards USING gone WHERE cards.board = gone.board`,
+          [position],
+        );
+      }),
   });
+}
+
+async function inTransaction(pool: Pool, work: (client: PoolClient) => Promise<void>): Promise<void> {
+  const client = await pool.connect();
+  try {
+    await client.query("BEGIN");
+    await work(client);
+    await client.query("COMMIT");
+    client.release();
+  } catch (error) {
+    // Closing the connection rolls the transaction back.
+    client.release(true);
+    throw error;
+  }
 }
 
 async function apply(client: PoolClient, change: TableChange<Card, readonly [string, number]>): Promise<void> {
   const { group, version, position, keys, rows } = change;
   const board = group[1];
   const { rowCount } = await client.query(
-    `INSERT INTO boards VALUES ($1, $2, $3)
+    `INSERT INTO boards SELECT $1, $2, $3 WHERE NOT EXISTS (SELECT FROM prunes WHERE position > $3)
      ON CONFLICT (board) DO UPDATE SET version = $2, position = $3 WHERE boards.position <= $3`,
     [board, version, position],
   );
-  // This server was frozen, and another has delivered a later state.
+  // This server was frozen, and another has delivered a later state, or has pruned.
   if (rowCount === 0) return;
   if (keys === undefined) await client.query("DELETE FROM cards WHERE board = $1", [board]);
   else await client.query("DELETE FROM cards WHERE board = $1 AND id = ANY ($2)", [board, keys.map(([, id]) => id)]);
