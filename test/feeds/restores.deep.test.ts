@@ -288,3 +288,22 @@ test("a restore undoes half a change in a sink whose version has stayed the same
   await start({ storage: levelStorage(`${work}/copy`), feeds });
   await sink.expectRows(card("a", 1));
 });
+
+test.each(["waits", "arrives again"])("a restored sink keeps its groups when a prune %s", async (when) => {
+  const [sink, fleet, prunes] = [new Sink(), memoryFleet(), [] as number[]];
+  const prune = (position: number): void => {
+    if (prunes.push(position) === 1 && when === "waits") throw new Error("not now");
+  };
+  // The sink is restored to its first change, which has the current version.
+  const feeds = [sink.feed({ prune, versions: () => sink.changes.slice(0, 1) })];
+  const first = await start({ fleet: fleet.journal(), feeds });
+  await expectStatus(first);
+  await (await openTable(first, cards)).put(card("a", 1));
+  await expectStatus(first, { delivered: 1, pending: 0 });
+  await removeFeed(first, "copy");
+  await expect.poll(() => prunes, WAIT).not.toEqual([]);
+  await first.close();
+  sink.changes.length = 1;
+  await expectStatus(await start({ fleet: fleet.journal(), feeds }));
+  expect(sink.changes.at(-1)?.position).toBeGreaterThanOrEqual(prunes[0] ?? Infinity);
+});

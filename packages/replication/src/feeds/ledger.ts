@@ -72,7 +72,7 @@ export class Ledger {
       (max, { position }) => Math.max(max, position),
       Math.max(floor, state?.ceiling ?? 0),
     );
-    if (held !== undefined) await this.doubt(this.#differences(held));
+    if (held !== undefined) await this.doubt(this.#differences(held, state?.staleBelow ?? 0));
     // Nothing that was stored or remembered in another era describes the sink: a restore erases the traces of later deliveries.
     const isRestored = state !== undefined && state.era !== era;
     // A storage that was restored from an export has groups, but no records of feeds. An empty one may be the wrong one, or a
@@ -80,28 +80,32 @@ export class Ledger {
     const isNew = state === undefined ? !wasEmpty : state.selection !== selection;
     const startsOver = isRestored || isNew || this.restarts.size > 0;
     if (startsOver) await this.doubt([...this.delivered.keys()]);
-    this.#state = { ceiling: 0, selection, era, staleBelow: startsOver ? ++this.position : state?.staleBelow };
+    this.#state = { ...(startsOver ? { staleBelow: ++this.position } : state), ceiling: 0, selection, era };
     await this.reserve();
     await this.write([...this.restarts.values(), ...states.filter(({ key }) => key !== home)].map(removal));
     this.isComplete = true;
     return isRestored;
   }
 
-  /** See {@link FeedState.staleBelow}. */
+  /** The position for a prune that is due; see {@link FeedState.staleBelow}. */
   get staleBelow(): number | undefined {
-    return this.#state.staleBelow;
+    return this.#state.isPruned === true ? undefined : this.#state.staleBelow;
   }
 
   async pruned(): Promise<void> {
-    await this.#storeState({ ...this.#state, staleBelow: undefined });
+    await this.#storeState({ ...this.#state, isPruned: true });
   }
 
-  #differences(held: readonly FeedVersion[]): string[] {
+  #differences(held: readonly FeedVersion[], staleBelow: number): string[] {
     const other = new Map(held.map((each) => [encodeGroupId(each.group), each]));
     // A sink need not remember deleted groups.
     const content = (version = ABSENT): string => (/^\d+$/.test(version) ? ABSENT : version);
     const keys = new Set([...this.delivered.keys(), ...other.keys()]);
-    return [...keys].filter((key) => content(this.delivered.get(key)?.version) !== content(other.get(key)?.version));
+    return [...keys].filter((key) => {
+      const [own, theirs] = [content(this.delivered.get(key)?.version), other.get(key)];
+      // A restored sink may have the right content at a position that a due or late prune removes.
+      return own !== content(theirs?.version) || (own !== ABSENT && (theirs?.position ?? 0) < staleBelow);
+    });
   }
 
   /** Returns the groups of which other servers have stored new doubts. */

@@ -45,8 +45,10 @@ export interface FeedState {
   readonly selection: string;
   /** The era of the storage in which the sink was last known not to be ahead. */
   readonly era: string | undefined;
-  /** Every group is being sent with a higher position. What the sink then has with a lower one does not exist. */
+  /** Every group is being sent, or was, with a higher position. What the sink then has with a lower one does not exist. */
   readonly staleBelow?: number | undefined;
+  /** Whether the sink has acknowledged a prune at `staleBelow`. */
+  readonly isPruned?: boolean;
 }
 
 /** Lasts until a node starts on a copy of its directory. */
