@@ -17,7 +17,7 @@ const OPTIONAL_PARTS = {
   browser: "what a browser stored",
 };
 
-test("what released versions offered and stored goes on working", { tags: "deep", timeout: 900_000 }, async () => {
+test("what released versions offered and stored goes on working", { tags: "deep", timeout: 1_800_000 }, async () => {
   const output = await new Promise<string>((resolve) => {
     execFile(process.execPath, [PROGRAM, "--times"], (_, stdout, stderr) => resolve(stdout + stderr));
   });

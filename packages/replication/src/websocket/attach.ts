@@ -4,7 +4,7 @@ import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import { checkNames, checkStrings, invalid } from "../option-checks.ts";
 
-/** Options of {@link WebSocketClients.attach}. */
+/** Options of {@link AttachableClients.attach}. */
 export interface AttachOptions {
   /** The path that clients dial. Default `/v1/link`. */
   readonly path?: string;

@@ -50,22 +50,26 @@ export interface UpgradeOptions {
 
 /** A transport for the option `clients` of a node. It neither listens nor dials. */
 export interface WebSocketClients extends Transport {
-  /**
-   * Takes the WebSockets of one path of an HTTP or HTTPS server until the node closes, and leaves other paths to their
-   * listeners. Returns this transport. Throws `INVALID_OPTIONS`.
-   */
-  attach(server: Server, options?: AttachOptions): this;
   /** Handles the `upgrade` event of an HTTP server, whatever its path. `startGateway` calls it automatically. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, options: UpgradeOptions): void;
   /** Ends all links, so that the HTTP server can close; the clients dial their next address. */
   disconnectAll(): void;
 }
 
+/** What {@link webSocketClients} returns. */
+export interface AttachableClients extends WebSocketClients {
+  /**
+   * Takes the WebSockets of one path of an HTTP or HTTPS server until the node closes, and leaves other paths to their
+   * listeners. Returns this transport. Throws `INVALID_OPTIONS`.
+   */
+  attach(server: Server, options?: AttachOptions): this;
+}
+
 /**
  * Returns the server side of `webSocketTransport`. Pass it to `createNode`, and either to `startGateway` or to your own
  * server with `attach`. Throws `INVALID_OPTIONS`.
  */
-export function webSocketClients(options: WebSocketClientsOptions = {}): WebSocketClients {
+export function webSocketClients(options: WebSocketClientsOptions = {}): AttachableClients {
   checkNames("webSocketClients", options, { heartbeatMs: true, compression: true });
   const { heartbeatMs, compression = true } = options;
   if (typeof compression !== "boolean")
@@ -88,7 +92,7 @@ interface Running {
   readonly heartbeat: NodeJS.Timeout;
 }
 
-class Clients implements WebSocketClients {
+class Clients implements AttachableClients {
   readonly #heartbeatMs: number;
   readonly #compressor = new FrameCompressor();
   /** The preferred one is first. */

@@ -6,6 +6,7 @@
 export {
   type AttachOptions,
   type UpgradeOptions,
+  type AttachableClients,
   type WebSocketClients,
   type WebSocketClientsOptions,
   webSocketClients,
