@@ -307,3 +307,30 @@ test.each(["waits", "arrives again"])("a restored sink keeps its groups when a p
   await expectStatus(await start({ fleet: fleet.journal(), feeds }));
   expect(sink.changes.at(-1)?.position).toBeGreaterThanOrEqual(prunes[0] ?? Infinity);
 });
+
+test.each([
+  ["ahead", 86_400_000],
+  ["behind", -1e12],
+])("positions rise across restores after a clock has once been %s", async (_, errorMs) => {
+  const [sink, fleet] = [new Sink(), memoryFleet()];
+  let minutes = 0;
+  const run = async (skewMs = 0): Promise<() => void> => {
+    const aheadMs = 60_000 * ++minutes + skewMs;
+    const node = await start({ fleet: fleet.journal(), feeds: [sink.feed()], now: () => Date.now() + aheadMs });
+    const table = await openTable(node, cards);
+    await table.put(card("a", minutes));
+    await sink.expectRows(...table.rows());
+    await node.close();
+    return fleet.backUp();
+  };
+  const before = await run();
+  await run(errorMs);
+  const [older, newer] = [await run(), await run()];
+  await run();
+  for (const restore of errorMs > 0 ? [older, newer] : [older, before]) {
+    restore();
+    await run();
+  }
+  const positions = sink.changes.map(({ position }) => position);
+  expect(positions).toEqual(positions.toSorted((a, b) => a - b));
+});

@@ -210,7 +210,8 @@ export class Consumer {
     for (const { key } of await source.list(name, USERS)) delivery.add(key);
     const held = await this.#askSink(end.signal);
     const isRestored = await ledger.load(
-      Math.max(this.#position, Math.floor(driver.options.now()) * 1000),
+      Math.floor(driver.options.now()) * 1000,
+      this.#position,
       held,
       await this.#wasEmpty,
     );

@@ -17,6 +17,8 @@ import { ABSENT } from "./versions.ts";
 
 /** Positions start at the time in microseconds, so that they also rise across a restore. This is a tenth of a second. */
 const RESERVED_POSITIONS = 100_000;
+/** While positions are ahead of the clock, a start over advances them by this share of the time, so that the clock catches up. */
+const AHEAD_PACE = 0.1;
 const WRITTEN_MAX = 1000;
 /** Notes of users are read again until their removal is stored. */
 const UNSTORED_MAX = 200;
@@ -56,11 +58,17 @@ export class Ledger {
   }
 
   /**
+   * @param now the time in microseconds
    * @param held what the sink says that it has, if it can tell
    * @param wasEmpty whether the storage had none of the feed's groups when this node started
    * @returns whether the storage may have been restored
    */
-  async load(floor: number, held: readonly FeedVersion[] | undefined, wasEmpty: boolean): Promise<boolean> {
+  async load(
+    now: number,
+    floor: number,
+    held: readonly FeedVersion[] | undefined,
+    wasEmpty: boolean,
+  ): Promise<boolean> {
     const [source, feed, { home, selection }] = [this.#source, this.#feed, this.#sink];
     const era = source.eraOf(this.#sink);
     // There are several after a crash while the feed moved to another domain.
@@ -70,7 +78,7 @@ export class Ledger {
     await this.readDoubts();
     this.position = (held ?? []).reduce(
       (max, { position }) => Math.max(max, position),
-      Math.max(floor, state?.ceiling ?? 0),
+      Math.max(now, floor, state?.ceiling ?? 0),
     );
     if (held !== undefined) await this.doubt(this.#differences(held, state?.staleBelow ?? 0));
     // Nothing that was stored or remembered in another era describes the sink: a restore erases the traces of later deliveries.
@@ -80,7 +88,12 @@ export class Ledger {
     const isNew = state === undefined ? !wasEmpty : state.selection !== selection;
     const startsOver = isRestored || isNew || this.restarts.size > 0;
     if (startsOver) await this.doubt([...this.delivered.keys()]);
-    this.#state = { ...(startsOver ? { staleBelow: ++this.position } : state), ceiling: 0, selection, era };
+    // A clock that was once too fast has left the positions ahead. Only the time since then exceeds those that a restore has erased.
+    let ahead = (state?.ceiling ?? 0) > now ? state?.ahead : undefined;
+    if (startsOver && ahead !== undefined)
+      this.position = Math.max(this.position, ahead.position + Math.floor((now - ahead.at) * AHEAD_PACE));
+    if (this.position > now) ahead ??= { position: this.position, at: now };
+    this.#state = { ...(startsOver ? { staleBelow: ++this.position } : state), ceiling: 0, selection, era, ahead };
     await this.reserve();
     await this.write([...this.restarts.values(), ...states.filter(({ key }) => key !== home)].map(removal));
     this.isComplete = true;
