@@ -38,6 +38,8 @@ export interface DocumentLinkEnvironment extends MirrorEnvironment {
   readonly initialContent: ((doc: Y.Doc) => void) | undefined;
   /** Whether a writer has created the document here, so that no peer needs to be asked for it. */
   readonly isNew: boolean;
+  /** Whether the user is known to have write access before the group is open, as for the subdocuments of a writable root. */
+  isWritable(): boolean;
   /** `mode`, `isSynced` or `replica` may have changed. */
   changed(): void;
   /** The link stops, because the document has content that the group has dropped. */
@@ -57,6 +59,10 @@ export class DocumentLink {
   readonly #environment: DocumentLinkEnvironment;
   readonly #life = new AbortController();
   readonly #stops: (() => void)[] = [];
+  /** Aborted by an edit that should not wait for the peers' answer to `open`. */
+  readonly #patience = new AbortController();
+  /** Whether the group was opened without that answer, so that its content may be missing. */
+  #isEarly = false;
   #opened: YjsReplica | undefined;
   #mirror: Mirror | undefined;
   #comparison: AbortController | undefined;
@@ -101,6 +107,11 @@ export class DocumentLink {
     this.#opened?.close();
   }
 
+  /** Whether the document shows the stored content. */
+  get isLoaded(): boolean {
+    return this.replica !== undefined && this.mode !== "loading" && (!this.#isEarly || this.#isCurrent);
+  }
+
   get #isRunning(): boolean {
     return this.mode !== "closed";
   }
@@ -129,20 +140,36 @@ export class DocumentLink {
 
   /** A server reports new permissions only for open groups, so this has to ask again. */
   async #whenPermitted(): Promise<YjsReplica> {
-    const { node, id, type, isNew } = this.#environment;
     const { signal } = this.#life;
-    // While `open` waits for a slow server, edits are not stored, and the save state does not know of them.
-    const created = isNew ? internalsOf(node).openUnknown(id, type) : undefined;
-    if (created !== undefined) return created as YjsReplica;
     for (let retries = 0; ; retries++) {
       try {
-        return (await node.open(id, type, { signal })) as YjsReplica;
+        return await this.#openGroup(signal);
       } catch (error) {
         if (!hasCode(error, "FORBIDDEN") || !this.#isRunning) throw error;
       }
       this.mode = "none";
       this.#environment.changed();
       await pause(backoffMs(retries, RETRY_FIRST_MS, RETRY_MAX_MS), signal);
+    }
+  }
+
+  /** While `open` waits for a slow server, edits are not stored, and the save state does not know of them. */
+  async #openGroup(life: AbortSignal): Promise<YjsReplica> {
+    const { node, id, type, doc, isNew, isWritable } = this.#environment;
+    const { signal: edited } = this.#patience;
+    const isUrgent = isNew || (isWritable() && !isEmpty(doc));
+    const early = isUrgent ? internalsOf(node).openUnknown(id, type) : undefined;
+    this.#isEarly = early !== undefined && !isNew;
+    if (early !== undefined) return early as YjsReplica;
+    if (life.aborted) this.#patience.abort();
+    const stop = onAbort(life, () => this.#patience.abort());
+    try {
+      return (await node.open(id, type, { signal: edited.aborted ? life : edited })) as YjsReplica;
+    } catch (error) {
+      if (life.aborted || !edited.aborted || error !== edited.reason) throw error;
+      return await this.#openGroup(life);
+    } finally {
+      stop();
     }
   }
 
@@ -304,6 +331,7 @@ export class DocumentLink {
       past.provisional = undefined;
       this.#isAhead = true;
     }
+    if (this.#opened === undefined && this.#environment.isWritable()) this.#patience.abort();
     // Subscribers hear of a new stamp or document only at the end of the tick.
     this.#review();
     const mirror = this.#mirror;

@@ -337,6 +337,25 @@ describe("subdocuments", () => {
     await bodyOf(await load((await office.edit("bob")).doc)).toBe("text");
   });
 
+  it("store an edit that precedes their content, while the server stalls", async () => {
+    await using office = await Office.start();
+    const [ann, bob, node] = [await office.edit("ann"), await office.edit("bob"), await office.device("ann")];
+    const theirs = addPage(bob.doc, "a");
+    await theirs.whenSynced;
+    await expect.poll(() => pageOf(ann.doc)).toBeDefined();
+    let resume = (): void => {};
+    office.stall = new Promise((resolve) => (resume = resolve));
+    const ours = pageOf(ann.doc) as Y.Doc;
+    ours.load();
+    await new Promise(setImmediate);
+    ours.getText("body").insert(0, "a");
+    await new Promise(setImmediate);
+    expect([saveState(node).getSnapshot().hasUnsent, ours.isLoaded]).toEqual([true, false]);
+    resume();
+    await ours.whenLoaded;
+    for (const page of [ours, theirs]) await bodyOf(page).toBe("aa");
+  });
+
   it("raise a notice where they cannot be stored: below a string id, and without a provider", async () => {
     const onNotice = vi.fn<(notice: unknown) => void>();
     await using node = await createNode({ onNotice });

@@ -192,10 +192,12 @@ export class YjsProvider implements Disposable {
 
   #newLink(doc: Doc, id: GroupId): DocumentLink {
     const isRoot = doc === this.doc;
+    const isWritable = (): boolean => !isRoot && this.mode === "write";
     const link: DocumentLink = new DocumentLink({
       ...this.#options,
       initialContent: isRoot ? this.#options.initialContent : undefined,
-      isNew: !isRoot && this.mode === "write" && isCreatedHere(doc),
+      isNew: isWritable() && isCreatedHere(doc),
+      isWritable,
       node: this.#node,
       id,
       doc,
@@ -258,7 +260,7 @@ export class YjsProvider implements Disposable {
   #tellDocument(doc: Doc, link: DocumentLink | undefined): void {
     const isSynced = link?.isSynced === true;
     this.#guard(() => {
-      if (!doc.isLoaded && link?.replica !== undefined && link.mode !== "loading") doc.emit("load", [doc]);
+      if (!doc.isLoaded && link?.isLoaded === true) doc.emit("load", [doc]);
       if (doc.isSynced !== isSynced) doc.emit("sync", [isSynced, doc]);
     });
   }
