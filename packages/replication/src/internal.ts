@@ -1,6 +1,6 @@
 // What the other packages of this project need of a node beyond its public API. Any version may change it.
 import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
-import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
+import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "./error.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import { knowBelow, selectBelow } from "./node/groups-below.ts";
@@ -41,6 +41,12 @@ export function lastUserOf(node: BaseNode): string | undefined {
 /** Whether a replica's node is a client whose server has not said yet what the group holds. */
 export function awaitsServer(replica: Replica<unknown, unknown>): boolean {
   return (Replica.host(replica).environment as Role).driver.isClient && !replica.status.isCompared;
+}
+
+/** Raises a notice about a replica's group. */
+export function noticeAbout(replica: Replica<unknown, unknown>, code: string, message: string): void {
+  const { driver } = Replica.host(replica).environment as Role;
+  driver.notice(code, `${formatGroupId(replica.id)}: ${message}`, { group: replica.id });
 }
 
 class Internals {

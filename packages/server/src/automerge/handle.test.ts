@@ -44,13 +44,47 @@ it("a client without its server's answer stores initial content only with an edi
   await essay.mutate((document) => void document.change((draft) => (draft.text = "An essay")));
   const transport = network.transport("ann");
   await using client = await createClient({ types: [type], storage: memoryStorage(), transport, credential: "ann" });
-  // Of two conflicting texts, Automerge shows the one with the later operation.
   const options = { initialContent: (draft: Page) => void Object.assign(draft, { tags: ["new"], text: "Title" }) };
   const opened = new AutomergeHandle(await client.open(essay.id, type), options);
   const edited = new AutomergeHandle(await client.open(fresh.id, type), options);
-  let shown = opened.doc().text;
-  // As the binding of ProseMirror does, which ignores `put`.
-  opened.on("change", ({ doc, patches, patchInfo }) => {
+  const shown = follow(opened);
+  expect(shown()).toBe("Title");
+  edited.change((draft) => A.splice(draft, ["text"], 5, 0, "!"));
+  await client.connect("memory:/server");
+  await expect.poll(() => [shown(), fresh.value().text]).toEqual(["An essay", "Title!"]);
+  opened.change((draft) => A.splice(draft, ["text"], 8, 0, "!"));
+  await expect.poll(() => essay.value()).toEqual({ text: "An essay!" });
+});
+
+it("edited initial content gives way to an existing text, and its editor follows with a notice", async () => {
+  const network = createMemoryNetwork();
+  const access = { identify: (id: string) => ({ id, rules: { write: ["essay"] } }) };
+  await using server = await createNode({ types: [type], clients: network.transport("server"), access });
+  const essay = await server.open("essay", type);
+  await essay.mutate((document) => void document.change((draft) => (draft.text = "An essay")));
+  const codes: string[] = [];
+  await using client = await createClient({
+    types: [type],
+    storage: memoryStorage(),
+    transport: network.transport("ann"),
+    credential: "ann",
+    onNotice: ({ code }) => codes.push(code),
+  });
+  const handle = new AutomergeHandle(await client.open("essay", type), {
+    initialContent: (draft) => void Object.assign(draft, { tags: ["new"], text: "Title" }),
+  });
+  const shown = follow(handle);
+  handle.change((draft) => A.splice(draft, ["text"], 5, 0, "!"));
+  await client.connect("memory:/server");
+  await expect.poll(() => [shown(), essay.value()]).toEqual(["An essay", { text: "An essay", tags: ["new"] }]);
+  expect(Object.values(A.getConflicts(handle.doc(), "text") ?? {})).toContain("Title!");
+  expect(codes).toEqual(["EDITS_NOT_SAVED"]);
+});
+
+/** Returns the text as the binding of ProseMirror shows it, which ignores `put`. */
+function follow(handle: AutomergeHandle<Page>): () => string {
+  let shown = handle.doc().text;
+  handle.on("change", ({ doc, patches, patchInfo }) => {
     shown = A.view(doc, A.getHeads(patchInfo.before)).text;
     for (const patch of patches.filter(({ path }) => path[0] === "text" && path.length === 2)) {
       const at = patch.path[1] as number;
@@ -58,10 +92,5 @@ it("a client without its server's answer stores initial content only with an edi
       if (patch.action === "del") shown = shown.slice(0, at) + shown.slice(at + (patch.length ?? 1));
     }
   });
-  expect(shown).toBe("Title");
-  edited.change((draft) => A.splice(draft, ["text"], 5, 0, "!"));
-  await client.connect("memory:/server");
-  await expect.poll(() => [shown, fresh.value().text]).toEqual(["An essay", "Title!"]);
-  opened.change((draft) => A.splice(draft, ["text"], 8, 0, "!"));
-  await expect.poll(() => essay.value()).toEqual({ text: "An essay!" });
-});
+  return () => shown;
+}

@@ -3,9 +3,10 @@ import * as A from "@automerge/automerge";
 import { CrdtError } from "@coppice/crdt";
 import type { AutomergeMutator, AutomergeView } from "@coppice/crdt/automerge";
 import type { Replica } from "@coppice/replication";
-import { awaitsServer, bytesToHex, checkFunction, sha256 } from "@coppice/replication/internal";
+import { awaitsServer, checkFunction, noticeAbout } from "@coppice/replication/internal";
 import { type OptionNames, checkNames } from "@coppice/storage/basics";
 import { type DocumentVersionOptions, checkVersions, requiredVersion, stampName, tooOld } from "../schema-version.ts";
+import { hiddenKeys, initialChanges } from "./initial-changes.ts";
 
 /** Options of {@link AutomergeHandle}. */
 export interface AutomergeHandleOptions<T> extends DocumentVersionOptions {
@@ -25,6 +26,12 @@ export interface AutomergeHandleChange<T> {
 }
 
 type Listener<T> = (change: AutomergeHandleChange<T>) => void;
+
+interface Step<T> {
+  readonly before: A.Doc<T>;
+  readonly after: A.Doc<T>;
+  readonly patches: A.Patch[];
+}
 
 const OPTIONS: OptionNames<AutomergeHandleOptions<unknown>> = {
   initialContent: true,
@@ -100,9 +107,7 @@ export class AutomergeHandle<T> {
       heads = A.getHeads(doc);
       if (heads.join() === former.join()) return;
       const steps =
-        provisional === undefined || A.hasHeads(doc, former)
-          ? [{ before: A.view(doc, former), after: doc, patches: A.diff(doc, former, heads) }]
-          : replacement(provisional, doc);
+        provisional === undefined || A.hasHeads(doc, former) ? this.#steps(former, doc) : replacement(provisional, doc);
       provisional = undefined;
       for (const { before, after, patches } of steps)
         listener({ handle: this, doc: after, patches, patchInfo: { before, after, source: "change" } });
@@ -121,6 +126,15 @@ export class AutomergeHandle<T> {
     this.#stops.delete(listener);
   }
 
+  #steps(former: A.Heads, doc: A.Doc<T>): Step<T>[] {
+    const [before, patches] = [A.view(doc, former), A.diff(doc, former, A.getHeads(doc))];
+    const hidden = hiddenKeys(former, doc, patches);
+    if (hidden.length === 0) return [{ before, after: doc, patches }];
+    const message = `the document exists with other content, so edits of its initial content are hidden; read them with getConflicts for the keys ${hidden.join(", ")}`;
+    noticeAbout(this.#replica, "EDITS_NOT_SAVED", message);
+    return replacement(before, doc);
+  }
+
   #begin(document: AutomergeMutator<T>, changes: readonly Uint8Array[]): void {
     document.applyChanges(changes);
     this.#stamp(document);
@@ -134,7 +148,7 @@ export class AutomergeHandle<T> {
 }
 
 /** The changes from one document to an unrelated one. Bindings ignore that a text is replaced, so the first one empties it. */
-function replacement<T>(before: A.Doc<T>, doc: A.Doc<T>): { before: A.Doc<T>; after: A.Doc<T>; patches: A.Patch[] }[] {
+function replacement<T>(before: A.Doc<T>, doc: A.Doc<T>): Step<T>[] {
   const emptied = A.change(A.clone(before), (draft) => {
     const empty = (value: unknown, path: A.Prop[]): void => {
       if (typeof value === "string") A.splice(draft as A.Doc<T>, path, 0, value.length);
@@ -157,22 +171,4 @@ function replacement<T>(before: A.Doc<T>, doc: A.Doc<T>): { before: A.Doc<T>; af
 function singly(patch: A.Patch): A.Patch[] {
   if (patch.action !== "del") return [patch];
   return Array.from({ length: patch.length ?? 1 }, () => ({ action: "del", path: patch.path }));
-}
-
-/** The actor is the hash of the content, so equal content is the same change on every device. */
-function initialChanges<T>(fill: (draft: T) => void): Uint8Array[] {
-  const actor = "0".repeat(32);
-  const change = A.getLastLocalChange(A.change(A.init<T>({ actor }), { time: 0 }, fill));
-  if (change === undefined) return [];
-  const hashed = bytesToHex(sha256(change)).slice(0, actor.length);
-  // `fill` is called once: a second call might write something else under this actor.
-  const rename = (id: unknown): unknown => (typeof id === "string" ? id.replace(`@${actor}`, `@${hashed}`) : id);
-  const decoded = A.decodeChange(change);
-  const ops = decoded.ops.map((op) => ({
-    ...op,
-    obj: rename(op.obj),
-    pred: op.pred.map(rename),
-    ...("elemId" in op && { elemId: rename(op.elemId) }),
-  }));
-  return [A.encodeChange({ ...decoded, actor: hashed, ops: ops as typeof decoded.ops })];
 }
