@@ -118,10 +118,40 @@ describe.for(SETTINGS)("without write access, in $name, with tabs: $hasTabs", (s
       await until(() => stored.value().body).toBe("> start one two three");
       body.insert(body.length, " four");
       await until(() => stored.value().body).toBe("> start one two three four");
-      await until(state).toMatchObject({ ...SAVED, setAside: 1 });
-      expect(codes()).toEqual(["WRITE_REFUSED", "WRITE_REFUSED"]);
+      // An application that offered the state to its user would double the text.
+      await until(state).toMatchObject({ ...SAVED, setAside: 0 });
+      expect([await client.superseded(), codes()]).toEqual([[], ["WRITE_REFUSED", "WRITE_REFUSED"]]);
     },
   );
+
+  it("states stay if their edits are not sent: a large value, and a closed document", depthOf(setting), async () => {
+    const editing = await startEditing({ ...setting, limits });
+    const { client, stored, state, grant } = editing;
+    const refuse = async ({ body }: { body: Y.Text }, word: string, setAside: number): Promise<void> => {
+      await editing.disconnect();
+      body.insert(body.length, word);
+      await client.sync();
+      grant("read");
+      await editing.connect(client);
+      await until(state).toMatchObject({ ...SAVED, setAside });
+    };
+    editing.body.insertEmbed(5, IMAGE);
+    await until(state).toMatchObject({ ...SAVED, setAside: 1 });
+    await refuse(editing, " closed", 2);
+    editing.page.close();
+    await until(async () => {
+      using again = await client.open(ID, setting.type);
+      return again.value().body;
+    }).toBe("start");
+    const second = await editing.bind(client);
+    grant("write");
+    await until(() => second.page.access).toBe("write");
+    await refuse(second, " sent", 3);
+    const kept = (await client.superseded()).slice(0, 2);
+    grant("write");
+    await until(() => stored.value().body).toBe("start sent");
+    await until(() => client.superseded()).toEqual(kept);
+  });
 
   it("edits are never stored, and end with the last handle", depthOf(setting), async () => {
     const { body, page, stored, client, state, codes, bind, load, grant, connect } = await startEditing({

@@ -25,11 +25,17 @@ function restoring<State>(
   return { parts, loses: lost.length > 0 ? loses : undefined };
 }
 
+function includes<State>(this: Rebaser<State>, type: AnyCrdtType, state: State, body: Uint8Array): boolean {
+  const other = type.decode(body) as State;
+  type.encryption?.unlock(other, { isShared: false, allowsLocked: false });
+  return this.difference?.(state, other) === undefined;
+}
+
 /** Registers the rebaser of the types with an `apply` function, and completes that of a document. */
 export function registerRebaser<State>(apply: object, own: Rebaser<State>): void {
   const rebaser: Rebaser<State> = {
     ...own,
-    ...(own.difference !== undefined && { restoring, sealedMembers }),
+    ...(own.difference !== undefined && { restoring, includes, sealedMembers }),
     ...(own.deletions !== undefined && { condensedBytes }),
   };
   documentRebasers.set(apply, rebaser as Rebaser<never>);

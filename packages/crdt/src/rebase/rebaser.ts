@@ -145,6 +145,8 @@ export interface Rebaser<State> {
   hold?(live: State, state: State): boolean;
   /** Whether a state shows edits that are in no event. Its encoding lacks them. */
   isHolding?(state: State): boolean;
+  /** Whether the events of `state` have all that an encoded state has. See `registerRebaser`. */
+  includes?(type: AnyCrdtType, state: State, body: Uint8Array): boolean;
 
   // For documents that drop deleted content
 

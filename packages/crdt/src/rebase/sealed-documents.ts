@@ -19,6 +19,7 @@ export function sealedMembers<Sealed>(this: Rebaser<unknown>, boxing: Boxing<Sea
   };
   return {
     restoring: Reflect.get(this, "restoring") as Required<Rebaser<Sealed>>["restoring"],
+    includes: Reflect.get(this, "includes") as Required<Rebaser<Sealed>>["includes"],
     difference: (state, former) => {
       const delta = this.difference?.(openedOf(state).state, openedOf(former).state);
       return delta && placeholder(state, delta);

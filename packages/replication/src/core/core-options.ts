@@ -51,6 +51,8 @@ export interface CoreEffects {
   moved(group: Group): void;
   /** What this node may do with a group may have changed. */
   levelChanged?(group: Group): void;
+  /** A document has made events of the edits that it held. */
+  resent?(group: Group): void;
   /** This node or another member has said that rights may have changed; see `Recheck`. */
   rechecked?(user: string, prefix: string): void;
   /** A peer that this node should dial may be reached at these addresses. */

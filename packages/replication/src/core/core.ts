@@ -211,6 +211,7 @@ export class Core {
         checkMembership: (group) => options.checkMembership(group),
         builders: new RunBuilders(),
         dirty: (key) => this.#dirty(key),
+        resent: (key) => this.#effects.resent?.(this.groups.get(key) as Group),
         tellWritten: (key) => this.tellWritten(this.groups.get(key) as Group),
         notice: this.#notice,
       },

@@ -30,6 +30,7 @@ import type { Link, PeerId, Transport } from "../transport.ts";
 import type { OnStop } from "../waiting.ts";
 import type { NodeEvents } from "./early-events.ts";
 import { Interruptions } from "./interruptions.ts";
+import { removeResent } from "./resent-states.ts";
 import { SetAside } from "./set-aside.ts";
 import { type ResolvedNodeOptions, policyOf, rosterOf } from "./settings.ts";
 
@@ -179,6 +180,8 @@ export class Driver {
         ),
       commit: (commit, sync) => void this.#commit(commit, sync),
       superseded: (state) => this.setAside.addNew(state),
+      // After a failure the states stay, which loses nothing.
+      resent: (group) => void removeResent(this, group).catch(() => {}),
       discovered: () => {},
       notice: (code, message, about) => this.notice(code, message, about),
       ...this.#hooks.effects,

@@ -39,6 +39,8 @@ export interface EngineEnvironment extends StateEnvironment, WriterEnvironment {
   dirty(key: string): void;
   /** Calls the `atOnce` subscribers of a group whose document was edited directly. */
   tellWritten?(key: string): void;
+  /** A document has made events of the edits that it held. */
+  resent?(key: string): void;
 }
 
 /** Nothing; never added to. */
@@ -205,9 +207,10 @@ export class GroupEngine extends GroupState {
   settleType(): boolean {
     if (this.type.settle === undefined || this.isMutating) return true;
     const own = this.#ownEvents();
-    const before = own.count;
+    const [before, wasHolding] = [own.count, this.#isHolding];
     const fits = own.settle(this.type, this.state, this.#touchedIfWatched("local"), this.#deltaBytesMax());
     this.#wrote(own, before);
+    if (wasHolding && !this.#isHolding) this.#environment.resent?.(this.key);
     return fits;
   }
 
@@ -250,9 +253,14 @@ export class GroupEngine extends GroupState {
     this.#settleRemote();
   }
 
-  /** Replaces a live document that shows edits which are in no event. */
+  /** Whether a live document shows edits which are in no event. */
+  get #isHolding(): boolean {
+    return rebaserOf(this.type)?.isHolding?.(this.state) === true;
+  }
+
+  /** Replaces a live document that is holding edits. */
   dropHeldEdits(): void {
-    if (rebaserOf(this.type)?.isHolding?.(this.state) !== true) return;
+    if (!this.#isHolding) return;
     this.settleType();
     const snapshot = this.snapshot() as GroupSnapshot;
     this.state = this.type.decode(snapshot.body);

@@ -1,0 +1,20 @@
+// A document keeps showing edits that were set aside for lack of write access, and sends them when that returns.
+import { rebaserOf } from "@coppice/crdt";
+import type { Group } from "../core/directory/group.ts";
+import { keptStates } from "../replica/superseded.ts";
+import type { Driver } from "./driver.ts";
+import { removeSuperseded } from "./remove-superseded.ts";
+
+/** Removes the states whose edits are all in stored events again. An application that restored one would double its text. */
+export async function removeResent(driver: Driver, group: Group): Promise<void> {
+  const storage = await driver.committed();
+  driver.core.pipeline.check();
+  for await (const { id, epoch, serial, body, rounds = [] } of keptStates(storage, { id: group.id })) {
+    const { engine } = group;
+    // A value that was too large is deleted from the document, so the document seems to include it.
+    const isHeld = rounds.every(({ writes }) => writes.every(({ reason }) => reason === 'the level is "read"'));
+    if (isHeld && engine?.epoch === epoch && rebaserOf(engine.type)?.includes?.(engine.type, engine.state, body))
+      await removeSuperseded(driver, id, epoch, rounds.at(-1)?.serial ?? serial);
+  }
+  driver.tellTick();
+}
