@@ -161,7 +161,6 @@ export class DocumentLink {
     const early = isUrgent ? internalsOf(node).openUnknown(id, type) : undefined;
     this.#isEarly = early !== undefined && !isNew;
     if (early !== undefined) return early as YjsReplica;
-    if (life.aborted) this.#patience.abort();
     const stop = onAbort(life, () => this.#patience.abort());
     try {
       return (await node.open(id, type, { signal: edited.aborted ? life : edited })) as YjsReplica;
