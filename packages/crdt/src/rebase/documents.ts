@@ -25,8 +25,12 @@ function restoring<State>(
   return { parts, loses: lost.length > 0 ? loses : undefined };
 }
 
-function includes<State>(this: Rebaser<State>, type: AnyCrdtType, state: State, body: Uint8Array): boolean {
-  const other = type.decode(body) as State;
+function includes<State>(
+  this: Rebaser<State>,
+  ...[{ type, state, epoch }, kept]: Parameters<Required<Rebaser<State>>["includes"]>
+): boolean {
+  if (kept.epoch !== epoch) return false;
+  const other = type.decode(kept.body) as State;
   type.encryption?.unlock(other, { isShared: false, allowsLocked: false });
   return this.difference?.(state, other) === undefined;
 }

@@ -145,8 +145,11 @@ export interface Rebaser<State> {
   hold?(live: State, state: State): boolean;
   /** Whether a state shows edits that are in no event. Its encoding lacks them. */
   isHolding?(state: State): boolean;
-  /** Whether the events of `state` have all that an encoded state has. See `registerRebaser`. */
-  includes?(type: AnyCrdtType, state: State, body: Uint8Array): boolean;
+  /** Whether the events of a group have all that an encoded state of the same epoch has. See `registerRebaser`. */
+  includes?(
+    group: { readonly type: AnyCrdtType; readonly state: State; readonly epoch: number },
+    kept: { readonly body: Uint8Array; readonly epoch: number },
+  ): boolean;
 
   // For documents that drop deleted content
 

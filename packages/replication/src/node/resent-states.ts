@@ -1,7 +1,7 @@
 // A document keeps showing edits that were set aside for lack of write access, and sends them when that returns.
 import { rebaserOf } from "@coppice/crdt";
 import type { Group } from "../core/directory/group.ts";
-import { keptStates } from "../replica/superseded.ts";
+import { describe, keptStates } from "../replica/superseded.ts";
 import type { Driver } from "./driver.ts";
 import { removeSuperseded } from "./remove-superseded.ts";
 
@@ -9,12 +9,13 @@ import { removeSuperseded } from "./remove-superseded.ts";
 export async function removeResent(driver: Driver, group: Group): Promise<void> {
   const storage = await driver.committed();
   driver.core.pipeline.check();
-  for await (const { id, epoch, serial, body, rounds = [] } of keptStates(storage, { id: group.id })) {
+  for await (const state of keptStates(storage, { id: group.id })) {
     const { engine } = group;
+    const { id, epoch, serial, writes = [] } = describe(state);
     // A value that was too large is deleted from the document, so the document seems to include it.
-    const isHeld = rounds.every(({ writes }) => writes.every(({ reason }) => reason === 'the level is "read"'));
-    if (isHeld && engine?.epoch === epoch && rebaserOf(engine.type)?.includes?.(engine.type, engine.state, body))
-      await removeSuperseded(driver, id, epoch, rounds.at(-1)?.serial ?? serial);
+    const isHeld = writes.every(({ reason }) => reason === 'the level is "read"');
+    if (isHeld && engine && rebaserOf(engine.type)?.includes?.(engine, state))
+      await removeSuperseded(driver, id, epoch, serial);
   }
   driver.tellTick();
 }

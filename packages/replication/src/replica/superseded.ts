@@ -89,7 +89,7 @@ export function contentOf(state: KeptState, type: AnyCrdtType | undefined): Supe
   return { ...about, body, value: type?.isKeyless === true ? undefined : type?.value(decoded) };
 }
 
-function describe({ id, type, epoch, vector, keptAt, body, rounds, ...state }: KeptState): SupersededGroup {
+export function describe({ id, type, epoch, vector, keptAt, body, rounds, ...state }: KeptState): SupersededGroup {
   const serial = rounds?.at(-1)?.serial ?? state.serial;
   return {
     id,

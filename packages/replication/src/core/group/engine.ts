@@ -207,7 +207,8 @@ export class GroupEngine extends GroupState {
   settleType(): boolean {
     if (this.type.settle === undefined || this.isMutating) return true;
     const own = this.#ownEvents();
-    const [before, wasHolding] = [own.count, this.#isHolding];
+    const before = own.count;
+    const wasHolding = this.#isHolding;
     const fits = own.settle(this.type, this.state, this.#touchedIfWatched("local"), this.#deltaBytesMax());
     this.#wrote(own, before);
     if (wasHolding && !this.#isHolding) this.#environment.resent?.(this.key);
