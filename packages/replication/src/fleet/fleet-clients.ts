@@ -67,7 +67,19 @@ export class FleetClients implements ClientLookups {
       this.#find(client, message.kind === "point" && isLastFence(client, message) ? { selection: message.key } : {});
     }
     if (message?.kind === "bundle") this.#environment.ties.add(message.parts.map(({ group }) => group.key));
-    return this.#open.has(client) || this.#environment.ended.aborted;
+    const mustWait = this.#open.has(client) || this.#environment.ended.aborted;
+    if (!mustWait && (message?.kind === "more" || message?.kind === "sums")) this.#tellGaps(client);
+    return mustWait;
+  }
+
+  /** A group that could never be read is in no list or sum, so the client would take the others below its prefix for all. */
+  #tellGaps(client: Client): void {
+    const { groups } = this.#environment.core;
+    const missing = [...this.#follower.failed].filter(({ key }) => !groups.has(key) && client.replicates({ key }));
+    for (const selection of client.selections.prefixes) {
+      if (missing.some(({ key }) => key.startsWith(selection)))
+        client.tell({ kind: "access", level: "unavailable", selection });
+    }
   }
 
   rechecks(client: Client): void {

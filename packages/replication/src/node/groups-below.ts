@@ -51,7 +51,8 @@ async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefin
       !core.selection.isPartial || peer.knowsSelections || now - startedAt < ALONE_AFTER_MS;
     const peers = waits.peers((peer) => peer.isInterestedIn(domain) && canList(peer));
     const listed = peers.filter((peer) => listing.advance(peer, now)).length;
-    const isEnough = listed === peers.length || now - startedAt >= OTHERS_MS;
+    // A client that is leaving its server may have an incomplete list from it.
+    const isEnough = !role.expectsLink() && (listed === peers.length || now - startedAt >= OTHERS_MS);
     if (peers.length === 0 ? !waits.expectsLink() : listed > 0 && isEnough && !isFetchingGroups(driver)) return;
     core.flush();
     await waits.wait(signal, (wake) => [driver.subscriptions.ticks.add(wake)]);

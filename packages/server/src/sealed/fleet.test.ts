@@ -1,11 +1,11 @@
-import { createDomains } from "@coppice/storage";
-import { memoryFleet } from "@coppice/storage/fleet";
+import { createDomains, encodeGroupId } from "@coppice/storage";
+import { StatementFailed, memoryFleet } from "@coppice/storage/fleet";
 import { expect, it } from "vitest";
 import { defineTable, openTable, transact, unchecked } from "../collections/index.ts";
 import { type Node, createNode, sealedLog } from "../index.ts";
 import { levelStorage } from "../level/index.ts";
 import { type KeyRing, createKeyRing, reseal, sealStatus, sealed } from "./index.ts";
-import { Keeper } from "./keeper.test-support.ts";
+import { Keeper, until } from "./keeper.test-support.ts";
 
 const SENT = { ack: { replicas: 1 }, timeoutMs: 120_000 } as const;
 
@@ -39,6 +39,41 @@ it.for([
   await newest.add(await ring.rotate());
   await reseal(table, options);
   await using later = await createNode(inFleet());
+  const fresh = await openTable(later, users(newest));
+  expect([fresh.size, sealStatus(fresh).locked]).toEqual([2, 0]);
+});
+
+it.for([1, 2])("reseal rejects if %i servers cannot read a new partition", { tags: "deep" }, async (servers) => {
+  const database = memoryFleet();
+  let unreadable = encodeGroupId(["users", "blue"]);
+  const damaged = () => {
+    const journal = database.journal();
+    const read = journal.read.bind(journal);
+    journal.read = async (reads) => {
+      if (reads.some(({ key }) => key === unreadable)) throw new StatementFailed("invalid page");
+      return await read(reads);
+    };
+    return { fleet: journal, transport: undefined as never };
+  };
+  await using keeper = await Keeper.start(damaged());
+  const client = await keeper.client("a");
+  if (servers === 2) {
+    await keeper.restart({ ...damaged(), clients: keeper.transport("second") });
+    await client.connect("memory:/second");
+  }
+  await using other = await createNode({ fleet: database.journal() });
+  const [old, ring, newest] = [createKeyRing(), createKeyRing(), createKeyRing()];
+  await ring.add(await old.rotate());
+  const table = await openTable(client, users(ring));
+  await table.synced();
+  await (await openTable(other, users(old))).put({ team: "blue", id: 1 });
+  await newest.add(await ring.rotate());
+  await expect(reseal(table, SENT)).rejects.toMatchObject({ code: "NOT_REPLICATED" });
+  await transact(() => table.put({ team: "red", id: 2 }), SENT);
+  unreadable = "";
+  await until(() => table.size).toBe(2);
+  await reseal(table, SENT);
+  await using later = await createNode({ fleet: database.journal() });
   const fresh = await openTable(later, users(newest));
   expect([fresh.size, sealStatus(fresh).locked]).toEqual([2, 0]);
 });
