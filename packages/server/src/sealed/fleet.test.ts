@@ -43,6 +43,29 @@ it.for([
   expect([fresh.size, sealStatus(fresh).locked]).toEqual([2, 0]);
 });
 
+it("reseal does not take the reply to an earlier comparison for the list", { tags: "deep" }, async () => {
+  const database = memoryFleet();
+  const inFleet = () => ({ fleet: database.journal(), fleetPollMs: 5000, heartbeatMs: 5000 });
+  await using keeper = await Keeper.start({ ...inFleet(), transport: undefined as never });
+  await using other = await createNode(inFleet());
+  const [old, ring, newest] = [createKeyRing(), createKeyRing(), createKeyRing()];
+  await ring.add(await old.rotate());
+  const table = await openTable(await keeper.client("a", { heartbeatMs: 5000 }), users(ring));
+  await transact(() => table.put({ team: "red", id: 1 }), SENT);
+  await table.synced();
+  const written = await openTable(other, users(old));
+  await newest.add(await ring.rotate());
+  keeper.network.setFaults({ delayMs: [150, 150] });
+  const sent = keeper.frames.length;
+  // A comparison and its reply.
+  await until(() => keeper.frames.length).toBeGreaterThan(sent + 1);
+  await written.put({ team: "blue", id: 2 });
+  await reseal(table, SENT);
+  await using later = await createNode(inFleet());
+  const fresh = await openTable(later, users(newest));
+  expect([fresh.size, sealStatus(fresh).locked]).toEqual([2, 0]);
+});
+
 it.for([1, 2])("reseal rejects if %i servers cannot read a new partition", { tags: "deep" }, async (servers) => {
   const database = memoryFleet();
   let unreadable = encodeGroupId(["users", "blue"]);
