@@ -184,10 +184,11 @@ export class Responder {
 
   /** The peer needs more cells. It gets the whole list where that is shorter, or when there are no more cells. */
   onMore(peer: Peer, { domain: name, version, from, upto }: More): void {
-    const index = this.#antiEntropy.sections.get(peer, name)?.index;
-    if (index === undefined) return;
+    const section = this.#antiEntropy.sections.get(peer, name);
+    if (section === undefined) return;
+    const { index } = section;
     const to = Math.min(upto, 2 * from, SKETCH_CELLS_MAX);
-    if (from === 0 || from >= to || to > index.sum().groups) return this.#list(peer, name);
+    if (index === undefined || from === 0 || from >= to || to > index.sum().groups) return this.#list(peer, name);
     this.#sketch(peer, name, version === index.version ? from : 0, to);
   }
 
