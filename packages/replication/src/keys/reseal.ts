@@ -27,18 +27,11 @@ export async function resealGroups(
     host.checkWritable();
     host.checkAck(options);
   }
-  // The reply to an earlier comparison can pass for the list of partitions. The real list precedes the replies to the first
-  // pass's read barriers, so a second pass finds the rest.
-  let done: AnyReplica[] = [];
-  for (let pass = 0; pass < 2; pass++) {
-    if (isLayered(source)) {
-      await findPartitions(source, options);
-      await source["~layer"].openLeftOut?.(allowLocked, options.signal);
-    }
-    const former = new Set(done);
-    done = replicas();
-    await Promise.all(done.map((replica) => former.has(replica) || resealGroup(replica, options, allowLocked)));
+  if (isLayered(source)) {
+    await findPartitions(source, options);
+    await source["~layer"].openLeftOut?.(allowLocked, options.signal);
   }
+  await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
 }
 
 /** A server of a fleet has no peers: what the others have written is in the database. */

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from "node:timers/promises";
 import { createDomains, encodeGroupId } from "@coppice/storage";
 import { StatementFailed, memoryFleet } from "@coppice/storage/fleet";
 import { expect, it } from "vitest";
@@ -65,6 +66,33 @@ it("reseal does not take the reply to an earlier comparison for the list", { tag
   const fresh = await openTable(later, users(newest));
   expect([fresh.size, sealStatus(fresh).locked]).toEqual([2, 0]);
 });
+
+it.for(["client", "member"] as const)(
+  "a %s's reseal finds a table's first partition behind an earlier list",
+  { tags: "deep" },
+  async (role) => {
+    const rarely = { heartbeatMs: 5000, syncIntervalMs: 5000 };
+    await using keeper = await Keeper.start(rarely);
+    const [old, ring, newest] = [createKeyRing(), createKeyRing(), createKeyRing()];
+    await ring.add(await old.rotate());
+    const table = await openTable(await keeper[role]("a", rarely), users(ring));
+    await table.synced();
+    const written = await openTable(keeper.node, users(old));
+    await newest.add(await ring.rotate());
+    keeper.network.setFaults({ delayMs: [300, 300] });
+    const sent = keeper.frames.length;
+    const earlier = table.synced();
+    // The request and its reply.
+    await until(() => keeper.frames.length).toBeGreaterThan(sent + 1);
+    await delay(100);
+    await written.put({ team: "blue", id: 1 });
+    await Promise.all([earlier, reseal(table, SENT)]);
+    keeper.network.setFaults({});
+    const fresh = await openTable(await keeper.client("b", rarely), users(newest), { allowLocked: true });
+    await fresh.synced();
+    expect([fresh.size, sealStatus(fresh).locked]).toEqual([1, 0]);
+  },
+);
 
 it.for([1, 2])("reseal rejects if %i servers cannot read a new partition", { tags: "deep" }, async (servers) => {
   const database = memoryFleet();

@@ -18,6 +18,9 @@ export class PeerProgress {
   hasSums = false;
   /** Since when a section waits to be compared, or its list was last asked for. */
   waitsSince: number | undefined;
+  /** The keys of the fences behind requested lists that the peer has not answered. */
+  readonly fences: Set<string> = new Set();
+  lastFence = 0;
 
   /** The sums of a section differ. `theirs` is undefined where the peer did not say how many groups it has. */
   differs(name: string, ours: number, theirs: number = ours): void {

@@ -184,6 +184,8 @@ export class PeerProtocol {
     if (received?.kind === "short")
       return this.#message(peer, expandVector(this.#core, this.#environment.antiEntropy, peer, received));
     if (received?.kind === "state") peer.lastState = { key: received.group.key, vector: received.vector };
+    if (received?.kind === "access") peer.progress.fences.delete(received.selection);
+    if (received?.kind === "point" && received.isReply) peer.progress.fences.delete(received.key);
     const message = received && this.#role.admit?.(peer, received);
     if (message !== undefined) this.#dispatch(peer, message);
   }
