@@ -334,3 +334,39 @@ test.each([
   const positions = sink.changes.map(({ position }) => position);
   expect(positions).toEqual(positions.toSorted((a, b) => a - b));
 });
+
+test.each([
+  ["while its server runs", [[24, 0]]],
+  ["again after a smaller error", [[24], [0], [1], [0]]],
+])("positions rise across a restore after a fast clock was corrected %s", async (_, history) => {
+  const [sink, fleet] = [new Sink(), memoryFleet()];
+  let minutes = 0;
+  const run = async ([errorHours = 0, correctedHours]: number[]): Promise<void> => {
+    let hours = errorHours;
+    const passedMs = 60_000 * ++minutes;
+    const now = (): number => Date.now() + passedMs + hours * 3_600_000;
+    // Each run starts over, which moves the positions to its time.
+    fleet.backUp()();
+    const node = await start({ fleet: fleet.journal(), feeds: [sink.feed()], now });
+    const table = await openTable(node, cards);
+    await table.put(card("a", minutes));
+    await sink.expectRows(...table.rows());
+    if (correctedHours !== undefined) {
+      hours = correctedHours;
+      const journal = fleet.journal();
+      await journal.open();
+      const state = async (): Promise<string> =>
+        new TextDecoder().decode((await journal.listKept("feed", { prefix: "copy/f", limit: 1 }))[0]?.body);
+      await expect.poll(state, WAIT).toContain("ahead");
+    }
+    await node.close();
+  };
+  for (const errors of history) await run(errors);
+  const restore = fleet.backUp();
+  await run([]);
+  await run([]);
+  restore();
+  await run([]);
+  const positions = sink.changes.map(({ position }) => position);
+  expect(positions).toEqual(positions.toSorted((a, b) => a - b));
+});

@@ -193,6 +193,7 @@ export class Consumer {
       await ledger.flush();
       await delivery.fold();
       if (!ledger.isComplete) await this.#load(term);
+      await ledger.checkClock(this.#nowMicros());
       if (term.needsScan) await this.#scan(term);
       void this.#prune(term);
       if (performance.now() - term.doubtsReadAt < ledger.doubts.size / DOUBTS_PER_MS) return;
@@ -209,12 +210,7 @@ export class Consumer {
     const { name, source, driver, sink } = this.#environment;
     for (const { key } of await source.list(name, USERS)) delivery.add(key);
     const held = await this.#askSink(end.signal);
-    const isRestored = await ledger.load(
-      Math.floor(driver.options.now()) * 1000,
-      this.#position,
-      held,
-      await this.#wasEmpty,
-    );
+    const isRestored = await ledger.load(this.#nowMicros(), this.#position, held, await this.#wasEmpty);
     end.signal.throwIfAborted();
     if (isRestored) {
       const rest =
@@ -226,6 +222,10 @@ export class Consumer {
     }
     for (const key of ledger.doubts.keys()) delivery.add(key);
     delivery.wake();
+  }
+
+  #nowMicros(): number {
+    return Math.floor(this.#environment.driver.options.now()) * 1000;
   }
 
   async #askSink(ended: AbortSignal): Promise<FeedVersion[] | undefined> {

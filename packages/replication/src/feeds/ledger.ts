@@ -19,6 +19,8 @@ import { ABSENT } from "./versions.ts";
 const RESERVED_POSITIONS = 100_000;
 /** While positions are ahead of the clock, a start over advances them by this share of the time, so that the clock catches up. */
 const AHEAD_PACE = 0.1;
+/** A quick restart also leaves the positions ahead, but by less than a restore takes. */
+const LEAD_MAX = 1_000_000;
 const WRITTEN_MAX = 1000;
 /** Notes of users are read again until their removal is stored. */
 const UNSTORED_MAX = 200;
@@ -89,15 +91,29 @@ export class Ledger {
     const startsOver = isRestored || isNew || this.restarts.size > 0;
     if (startsOver) await this.doubt([...this.delivered.keys()]);
     // A clock that was once too fast has left the positions ahead. Only the time since then exceeds those that a restore has erased.
-    let ahead = (state?.ceiling ?? 0) > now ? state?.ahead : undefined;
-    if (startsOver && ahead !== undefined)
-      this.position = Math.max(this.position, ahead.position + Math.floor((now - ahead.at) * AHEAD_PACE));
-    if (this.position > now) ahead ??= { position: this.position, at: now };
+    const former = (state?.ceiling ?? 0) > now ? state?.ahead : undefined;
+    if (startsOver) this.position = Math.max(this.position, boundOf(former, now));
+    const ahead = this.#aheadAt(now, former);
     this.#state = { ...(startsOver ? { staleBelow: ++this.position } : state), ceiling: 0, selection, era, ahead };
     await this.reserve();
     await this.write([...this.restarts.values(), ...states.filter(({ key }) => key !== home)].map(removal));
     this.isComplete = true;
     return isRestored;
+  }
+
+  /** A clock is usually corrected while its server runs, and the next backup must know of that. */
+  async checkClock(now: number): Promise<void> {
+    const ahead = this.#aheadAt(now, this.#state.ahead);
+    if (ahead !== this.#state.ahead) await this.#storeState({ ahead });
+  }
+
+  #aheadAt(now: number, former: FeedState["ahead"]): FeedState["ahead"] {
+    const { position } = this;
+    if (position <= now + LEAD_MAX) return undefined;
+    // A time before the last finding is that of a slow clock, and would make the next start over leap.
+    return former !== undefined && (now < former.at || position <= boundOf(former, now))
+      ? former
+      : { position, at: now };
   }
 
   /** The position for a prune that is due; see {@link FeedState.staleBelow}. */
@@ -106,7 +122,7 @@ export class Ledger {
   }
 
   async pruned(): Promise<void> {
-    await this.#storeState({ ...this.#state, isPruned: true });
+    await this.#storeState({ isPruned: true });
   }
 
   #differences(held: readonly FeedVersion[], staleBelow: number): string[] {
@@ -147,13 +163,16 @@ export class Ledger {
 
   /** Makes sure that no successor uses the positions so far. */
   async reserve(): Promise<void> {
-    if (this.position > this.#state.ceiling) await this.#storeState(this.#state);
+    if (this.position > this.#state.ceiling) await this.#storeState({});
   }
 
-  async #storeState(state: FeedState): Promise<void> {
-    const body = { ...state, ceiling: this.position + RESERVED_POSITIONS };
-    await this.write([{ feed: this.#feed, kind: STATE, key: this.#sink.home, tag: "", body }]);
-    this.#state = body;
+  /** One at a time, so that no change undoes another. */
+  #storeState(change: Partial<FeedState>): Promise<void> {
+    return this.#inTurn(async () => {
+      const body = { ...this.#state, ...change, ceiling: this.position + RESERVED_POSITIONS };
+      await this.#store([{ feed: this.#feed, kind: STATE, key: this.#sink.home, tag: "", body }]);
+      this.#state = body;
+    });
   }
 
   /** Counts at once, and is stored with a later write. A crash before that only repeats the delivery. */
@@ -165,21 +184,19 @@ export class Ledger {
   }
 
   async flush(): Promise<void> {
-    if (this.#unstored.size > 0) await this.#store([]);
+    if (this.#unstored.size > 0) await this.#inTurn(() => this.#store([]));
   }
 
   async write(records: readonly FeedRecord[]): Promise<void> {
-    if (records.length > 0) await this.#store(records);
+    if (records.length > 0) await this.#inTurn(() => this.#store(records));
   }
 
-  #store(records: readonly FeedRecord[]): Promise<void> {
-    return this.#inTurn(async () => {
-      this.#checkGeneration();
-      const acknowledged = [...this.#unstored];
-      await writeAll(this.#source, [...acknowledged.map(([, record]) => record), ...records], this.#owner);
-      for (const [name, record] of acknowledged) if (this.#unstored.get(name) === record) this.#unstored.delete(name);
-      this.#apply(records);
-    });
+  async #store(records: readonly FeedRecord[]): Promise<void> {
+    this.#checkGeneration();
+    const acknowledged = [...this.#unstored];
+    await writeAll(this.#source, [...acknowledged.map(([, record]) => record), ...records], this.#owner);
+    for (const [name, record] of acknowledged) if (this.#unstored.get(name) === record) this.#unstored.delete(name);
+    this.#apply(records);
   }
 
   /** A restored database may have the same claim, but other events at the same positions. */
@@ -210,6 +227,11 @@ export class Ledger {
       else if (tags.delete(tag) && tags.size === 0) this.doubts.delete(key);
     }
   }
+}
+
+/** A position that a feed has not passed by `now`, if it was found to be ahead. */
+function boundOf(ahead: FeedState["ahead"], now: number): number {
+  return ahead === undefined ? 0 : ahead.position + Math.floor((now - ahead.at) * AHEAD_PACE);
 }
 
 function nameOf({ kind, key, tag }: FeedRecord): string {
