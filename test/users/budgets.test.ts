@@ -1,9 +1,14 @@
 /** The budget of an account, across links, HTTP, restarts and the servers of a fleet. */
+import { once } from "node:events";
+import { type Accounts, NodeInternals } from "@coppice/replication/internal";
 import { memoryFleet } from "@coppice/storage/fleet";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { type Budget, type NodeOptions, builtinTypes, createMemoryNetwork, createNode, lwwMap } from "coppice";
+import { automergeDoc } from "coppice/automerge";
 import { yjsDoc } from "coppice/yjs";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { WebSocket } from "ws";
+import * as Y from "yjs";
 import { serve } from "./serve.ts";
 
 const STORED = { ack: { replicas: 1 } } as const;
@@ -59,6 +64,20 @@ test("an edit of a document waits on the device until there is room", async () =
   await call("DELETE", "/v1/groups/m%2Fown", { token: "bob" });
   await edit;
 });
+
+test(
+  "Automerge counts by its operations, and not by the changes that have brought them",
+  { tags: "deep" },
+  async () => {
+    const { link, notices } = await start({ bytesMax: 5000 }, { types: [automergeDoc()] });
+    const note = await (await link()).open(["note"], automergeDoc<{ n: number; list: object[] }>());
+    for (let n = 0; n < 60; n++) await note.mutate((each) => each.change((draft) => void (draft.n = n)), STORED);
+    const objects = Array.from({ length: 1000 }, () => ({}));
+    await note.mutate((each) => each.change((draft) => void (draft.list = objects)), STORED);
+    void note.mutate((each) => each.change((draft) => void (draft.n = 0)));
+    await expect.poll(() => notices.join(), SOON).toContain("the account would exceed");
+  },
+);
 
 test("groups and kept results still count after a restart, and an operator's deletion frees a group", async () => {
   const [disk, budget] = [new SimulatedDisk(), { groupsMax: 1, keptBytesMax: 6000 }];
@@ -136,6 +155,46 @@ test("a server of a fleet knows the usage at a user's first write", async () => 
   expect(await (await server()).post("bob", "2", "set", ["k", text("b")])).toBe(422);
   const map = await (await (await server()).link()).open(["m", "2"], lwwMap());
   await expect(map.mutate((each) => each.set("k", text("b")), STORED)).rejects.toThrow("budget");
+});
+
+test("an editor is not read while its account has had its time, and loses nothing", async () => {
+  const network = createMemoryNetwork();
+  const types = [...builtinTypes, yjsDoc()];
+  const access = { identify: (id: string) => ({ id, rules: { write: [[]] } }) };
+  const { node, url } = await serve({ types }, { types, access, clients: network.transport("server") });
+  const mustWait = vi.spyOn(new NodeInternals(node).userWrites.accounts as Accounts, "mustWait");
+  const editor = new WebSocket(`${url.replace("http", "ws")}/v1/yjs/note%2F`, {
+    headers: { authorization: "Bearer bob" },
+  });
+  onTestFinished(() => editor.terminate());
+  await once(editor, "message");
+  mustWait.mockClear().mockReturnValue(true);
+  const doc = new Y.Doc();
+  doc.on("update", (update: Uint8Array) => editor.send(Buffer.concat([Buffer.of(0, 2, update.length), update])));
+  for (const letter of "abc") doc.getText("t").insert(0, letter);
+  await expect.poll(() => mustWait.mock.calls.length, SOON).toBeGreaterThan(1);
+  const note = await node.open(["note"], yjsDoc({ t: "text" }));
+  expect(note.value().t).toBe("");
+  editor.close();
+  mustWait.mockRestore();
+  await expect.poll(() => note.value().t, SOON).toBe("cba");
+});
+
+test("an account with many groups, deleted ones included, creates no more while the heap is short", async () => {
+  const { node, post, link, notices } = await start({});
+  await post("bob", "1", "set", ["k", 1]);
+  const accounts = new NodeInternals(node).userWrites.accounts as Accounts;
+  const account = accounts.ledger.of("bob");
+  expect(account.created).toBe(1);
+  account.created = accounts.heapBytesMax / 2 ** 15;
+  const isShort = vi.spyOn(accounts.memory, "isShort").mockReturnValue(true);
+  const write = (user: string, group: string) => post(user, group, "set", ["k", 2]);
+  expect([await write("bob", "2"), await write("bob", "1"), await write("ann", "3")]).toEqual([429, 200, 200]);
+  const map = await (await link()).open(["m", "4"], lwwMap());
+  const saved = map.mutate((each) => each.set("k", 1), { ...STORED, timeoutMs: 60_000 });
+  await expect.poll(() => notices.join(), SOON).toContain("has created many groups");
+  isShort.mockRestore();
+  await saved;
 });
 
 test("a budget that is no number is reported", async () => {

@@ -1,11 +1,13 @@
 // A server with default limits, whose users write below their own name. Prints its address.
-import { builtinTypes, createNode } from "coppice";
+import { builtinTypes, createNode, lwwMap } from "coppice";
+import { automergeDoc } from "coppice/automerge";
 import { startGateway, webSocketClients } from "coppice/http";
 import { levelStorage } from "coppice/level";
 import { yjsDoc } from "coppice/yjs";
 
-const types = [...builtinTypes, yjsDoc()];
+const custom = { ...lwwMap(), name: "custom", apply: (_, delta) => JSON.parse(Buffer.from(delta)) };
+const types = [...builtinTypes, yjsDoc(), automergeDoc(), custom];
 const clients = webSocketClients();
-const access = { identify: (id) => ({ id, rules: { read: [["public"]], delete: [["notes", id]] } }) };
+const access = { identify: (id) => ({ id, rules: { read: [["public"]], delete: [["notes", id], ["automerge"]] } }) };
 const node = await createNode({ types, clients, access, storage: levelStorage(process.argv[2]) });
 process.stdout.write((await startGateway({ node, types, clients, port: 0 })).url);

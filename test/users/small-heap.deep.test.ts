@@ -4,8 +4,12 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Writer } from "@coppice/crdt";
+import * as A from "@automerge/automerge";
+import { cbor } from "@automerge/automerge-repo";
+import { type CrdtType, type Transaction, Writer } from "@coppice/crdt";
+
 import { createClient, createNode, lwwMap, memoryStorage } from "coppice";
+import { automergeDoc } from "coppice/automerge";
 import { transact } from "coppice/collections";
 import { levelStorage } from "coppice/level";
 import { webSocketTransport } from "coppice/websocket";
@@ -47,7 +51,16 @@ async function start(fill?: (folder: string) => Promise<void>) {
     onTestFinished(() => bob.close());
     return bob;
   };
-  return { url, call, post, link, messages };
+  const editor = async (path: string, ...sent: Uint8Array[]) => {
+    const socket = new WebSocket(`${url.replace("http", "ws")}/v1/${path}`, {
+      headers: { authorization: "Bearer bob" },
+    });
+    const closed = once(socket, "close").then(([, reason]) => String(reason), String);
+    await once(socket, "open");
+    for (const message of sent) socket.send(message);
+    return { socket, closed };
+  };
+  return { url, call, post, link, editor, messages };
 }
 
 const set = (key: unknown, value: unknown) => [{ op: "set", args: [String(key), value] }];
@@ -137,17 +150,108 @@ function updateOf(numbers: readonly number[]): Uint8Array {
   return writer.take();
 }
 
-test("an editor that cuts a text into millions of pieces", async () => {
-  const { post, url } = await start();
-  const editor = new WebSocket(`${url.replace("http", "ws")}/v1/yjs/notes%2Fbob%2Fdoc`, {
-    headers: { authorization: "Bearer bob" },
+const DOCUMENT = "yjs/notes%2Fbob%2Fdoc";
+const JOIN = cbor.encode({ type: "join", senderId: "bob" });
+const framed = (head: number[], bytes: Uint8Array) => Buffer.concat([updateOf([...head, bytes.length]), bytes]);
+const syncOf = (index: number, changes: Uint8Array[] = []): Uint8Array =>
+  cbor.encode({
+    type: "sync",
+    documentId: String(index).replaceAll("0", "z").padStart(20, "a"),
+    data: A.encodeSyncMessage({ heads: changes.slice(0, 1).map(() => "0".repeat(64)), need: [], have: [], changes }),
   });
-  await once(editor, "open");
+
+test("an editor that cuts a text into millions of pieces", async () => {
+  const { post, editor } = await start();
   const doc = new Y.Doc();
   doc.getText("t").insert(0, "x".repeat(3e6));
   const cuts = [0, 1, doc.clientID, 1.5e6].concat(times(3e6, (index) => (index % 2 === 0 ? index : 1)));
-  for (const update of [Y.encodeStateAsUpdate(doc), updateOf(cuts)])
-    editor.send(Buffer.concat([updateOf([0, 2, update.length]), update]));
-  expect(String((await once(editor, "close"))[1])).toBe("WRITE_REFUSED");
+  const updates = [Y.encodeStateAsUpdate(doc), updateOf(cuts)].map((update) => framed([0, 2], update));
+  expect(await (await editor(DOCUMENT, ...updates)).closed).toBe("WRITE_REFUSED");
+  expect(await post("ann", set("k", 1))).toBe(200);
+});
+
+test("messages of editors with millions of entries", async () => {
+  const { post, editor } = await start();
+  const entries = Buffer.concat([updateOf([3e6]), Buffer.alloc(9e6)]);
+  const maps = Buffer.concat([Buffer.of(0x9a, 0, 0x40, 0, 0), Buffer.alloc(1 << 22, 0xa0)]);
+  expect(await (await editor(DOCUMENT, framed([1], entries))).closed).toBe("INVALID_REQUEST");
+  expect(await (await editor(DOCUMENT, framed([0, 0], entries))).closed).toBe("WRITE_REFUSED");
+  expect(await (await editor("automerge-repo", maps)).closed).toBe("INVALID_REQUEST");
+  expect(await post("ann", set("k", 1))).toBe(200);
+});
+
+test("updates of Yjs that wait for a missing one are dropped, and the editor can send them again", async () => {
+  const { call, editor } = await start();
+  const [doc, updates] = [new Y.Doc(), [] as Uint8Array[]];
+  doc.on("update", (update: Uint8Array) => updates.push(framed([0, 2], update)));
+  doc.getMap("m").set("k", "first");
+  // The second does not fit beside the first.
+  for (const name of ["a", "b"]) doc.getArray(name).push([times(200_000, () => [])]);
+  const [first, ...later] = updates as [Uint8Array, ...Uint8Array[]];
+  const { socket } = await editor(DOCUMENT, ...later, first);
+  const names = async (): Promise<string[]> => {
+    const { body } = await call("GET", "/v1/groups/notes%2Fbob%2Fdoc/value", { token: "bob" });
+    const entries = Object.entries((body as { value: object }).value);
+    return entries.flatMap(([name, content]) => (name === "m" || Array.isArray(content) ? [name] : []));
+  };
+  await expect.poll(names).toContain("m");
+  expect(await names()).toEqual(["m"]);
+  for (const update of later) socket.send(update);
+  await expect.poll(async () => (await names()).toSorted()).toEqual(["a", "b", "m"]);
+});
+
+test("the presence of editors, links and requests shares one part of the heap", async () => {
+  const { call, post, editor, link } = await start();
+  await post("bob", set("k", 1));
+  const tell = async () =>
+    (await call("POST", "/v1/groups/notes%2Fbob/presence", { token: "bob", body: { user: "bob", state: 1 } })).status;
+  // The smaller states fill what the large ones leave.
+  for (const length of [60_000, 1000, 2]) {
+    const states = times(100, (client) => framed([client, 1], Buffer.alloc(length, "1")));
+    const awareness = framed([1], Buffer.concat([updateOf([100]), ...states]));
+    const { socket } = await editor(`${DOCUMENT}${length}`, awareness, framed([0, 0], updateOf([0])));
+    await new Promise((resolve) =>
+      socket.on("message", (data: Buffer) => data[0] === 0 && data[1] === 1 && resolve(0)),
+    );
+  }
+  expect(await tell()).toBe(429);
+  const notes = await (await link()).open(["notes", "bob"], lwwMap());
+  await notes.synced();
+  notes.presence.set("x".repeat(2000));
+  await notes.mutate((map) => map.set("k", 2), { ack: { replicas: 1 }, timeoutMs: 60_000 });
+  expect((await call("GET", "/v1/groups/notes%2Fbob/presence", { token: "bob" })).body).toEqual({ present: [] });
+});
+
+test("a small change of Automerge with very many objects, on every route", async () => {
+  const { post, url, editor, link, messages } = await start();
+  const doc = A.change(A.init<{ k: object[] }>(), (draft) => void (draft.k = times(10_000, () => ({}))));
+  const changes = times(10, () => A.getLastLocalChange(doc) as Uint8Array);
+  const headers = { authorization: "Bearer bob", "content-type": "application/octet-stream" };
+  const upload = (body: Buffer<ArrayBuffer>) =>
+    fetch(`${url}/v1/groups/notes%2Fbob%2Fa/document?type=automerge`, { method: "POST", headers, body });
+  expect((await upload(Buffer.concat(changes))).status).toBe(422);
+  expect((await upload(Buffer.concat(changes.slice(9)))).status).toBe(200);
+  expect(await (await editor("automerge-repo", JOIN, syncOf(1, changes))).closed).toBe("WRITE_REFUSED");
+  const note = await (await link()).open(["notes", "bob", "b"], automergeDoc<{ k: object[] }>());
+  await note.mutate((each) => void each.change((draft) => void (draft.k = times(90_000, () => ({})))));
+  await expect.poll(() => messages.join()).toContain("memory");
+  expect(await post("ann", set("k", 1))).toBe(200);
+});
+
+test("connections of automerge-repo that ask for thousands of documents", async () => {
+  const { post, editor } = await start();
+  const requests = times(1000, (index) => syncOf(index));
+  const editors = await Promise.all(times(12, () => editor("automerge-repo", JOIN, ...requests)));
+  expect(await Promise.race(editors.map(({ closed }) => closed))).toBe("RATE_LIMITED");
+  expect(await post("ann", set("k", 1))).toBe(200);
+});
+
+test("a write of a custom type with millions of objects", async () => {
+  const { post, link, messages } = await start();
+  const mutator = (_: unknown, { delta }: Transaction) => delta;
+  const custom = { ...lwwMap(), name: "custom", mutator } as unknown as CrdtType<unknown, unknown, Writer>;
+  const notes = await (await link()).open(["notes", "bob", "c"], custom);
+  await notes.mutate((delta) => delta.raw(Buffer.from(`[${"{},".repeat(7e6)}{}]`)));
+  await expect.poll(() => messages.join()).toContain("memory");
   expect(await post("ann", set("k", 1))).toBe(200);
 });

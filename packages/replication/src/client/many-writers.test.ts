@@ -131,6 +131,22 @@ test("the pages of one user share a rate of new actors, and the writes above it 
   expect(own.value()).toBe(111);
 });
 
+test("a page above the rate of new actors is paused, and sends its write once", async () => {
+  using clock = stoppedClock();
+  await using app = new Application();
+  app.users.set("ann", ANN);
+  const own = await (await app.server({ limits: { clientNewActorsPerMinuteMax: 60 } })).open(ID, gCounter);
+  const pages: Node[] = [];
+  for (let n = 0; n < 61; n++)
+    pages.push(await app.client(`page${n}`, { credential: "ann", heartbeatMs: 60_000, syncIntervalMs: 60_000 }));
+  for (const copy of await Promise.all(pages.map((page) => page.open(ID, gCounter))))
+    void copy.mutate((counter) => counter.increment(), { ack: "memory" });
+  await clock.advance(100);
+  expect(own.value()).toBe(60);
+  await clock.advance(1200);
+  expect(own.value()).toBe(61);
+});
+
 test.each([
   [gCounter, (counter: MutatorOf<typeof gCounter>) => counter.increment(), 20],
   [notes, (map: MutatorOf<typeof notes>) => map.set("seen", "yes"), { seen: "yes" }],

@@ -2,7 +2,7 @@
 import type { AnyCrdtType, Transaction } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
-import type { Accounts } from "./accounts/accounts.ts";
+import type { Accounts, DocumentBytes } from "./accounts/accounts.ts";
 import type { User } from "../core/permissions/rules.ts";
 import { type Objection, type WriteGuard, type WrittenEvent, retried } from "../core/serving/write-guard.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -95,13 +95,30 @@ export class UserWrites {
   ): Result {
     if (user === undefined) return write();
     const engine = this.#engineFor(user, replica);
-    if (update !== undefined) this.#raise(user, replica.id, this.accounts?.judgeUpdate(user, engine, update));
+    // Changes of Automerge without `bytes` have waited for others, and were judged when they came.
+    if (update !== undefined && (bytes > 0 || engine.typeName !== "automerge"))
+      this.#raise(user, replica.id, this.accounts?.judgeUpdate(user, engine, update));
     if (bytes > 0 && !this.guard.sizes.hasRoom(engine, bytes)) this.#raise(user, replica.id, this.guard.full(engine));
     if (bytes > 0) this.#raise(user, replica.id, this.accounts?.judge(user, engine, bytes));
     const { version } = engine;
     const result = this.guard.record(user, known(this.#driver, replica.id), write);
-    if (engine.version !== version) this.accounts?.charge(user, engine, update?.length ?? bytes);
+    if (engine.version === version) return result;
+    if (update === undefined) this.accounts?.charge(user, engine, bytes);
+    else this.accounts?.chargeUpdate(user, engine, update);
     return result;
+  }
+
+  /** Call before a library decodes what an editor has sent. */
+  checkDecoding(user: User | undefined, id: GroupId, format: DocumentBytes, bytes: Uint8Array): void {
+    if (user !== undefined) this.#raise(user, id, this.accounts?.judgeDecoding(format, bytes));
+  }
+
+  /** Counts an update that waits in a document for others, and adds to `holds` what ends that. False if there is no room. */
+  holdWaiting(user: User | undefined, replica: AnyReplica, update: Uint8Array, holds: (() => void)[]): boolean {
+    if (user === undefined || this.accounts === undefined) return true;
+    const release = this.accounts.holdWaiting(user, Replica.host(replica).engine(), update);
+    if (release !== undefined) holds.push(release);
+    return release !== undefined;
   }
 
   #engineFor(user: User, replica: AnyReplica): GroupEngine {

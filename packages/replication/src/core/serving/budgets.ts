@@ -22,6 +22,10 @@ export interface Budgets {
   mayLoad(user: User, key: string): boolean;
   /** The same for a response, which may be large. */
   mayRespond(user: User, client: Client, key: string): boolean;
+  /** Counts a state of presence, which is known by `name`. False if there is no memory for it. */
+  mayBePresent(user: User, name: string, bytes: number): boolean;
+  /** Counts a new group. False if there is no memory for its record. */
+  mayCreate(user: User): boolean;
   /** Whether the account has had its share of the server's time. */
   mustWait(user: User): boolean;
   /** Call before a link's messages are handled, and the result after them. That throws if the link must end. */

@@ -1,8 +1,10 @@
 // Holds back the messages of a client that has to wait: for a rate limit, for its account's share of the time, or for its turn in a fleet.
+import { type Actor, Reader, actorNode } from "@coppice/crdt";
 import { IS_PAGE } from "#page";
+import type { Group } from "../directory/group.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { allows } from "../permissions/rules.ts";
-import type { GroupRef, Message } from "../wire/messages.ts";
+import type { Events, GroupRef, Message } from "../wire/messages.ts";
 import { type Client, type WaitingMessage, mayWrite } from "./client.ts";
 import type { ClientLookups } from "./levels.ts";
 import type { UserRate } from "./user-rates.ts";
@@ -10,8 +12,8 @@ import type { WriteGuard } from "./write-guard.ts";
 
 /** Each costs a statement, and the first stays locked until the last is. */
 const TURN_GROUPS_MAX = 32;
-/** Below this rate, one new group would hold up the client's other groups for seconds. */
-const PACED_GROUPS_PER_MINUTE_MIN = 60;
+/** Below this rate, one new group or actor would hold up the client's other groups for seconds. */
+const PACED_PER_MINUTE_MIN = 60;
 /** How long writes are held for room among the waiting messages. A decision that never comes must not block the link. */
 const ROOM_MS = 2000;
 /** A paused transport may still deliver what it has read. */
@@ -21,6 +23,8 @@ export interface PacingEnvironment {
   readonly guard: WriteGuard;
   readonly lookups: ClientLookups | undefined;
   readonly takeNewGroup: UserRate<number>;
+  /** Counts an actor once, however often it is called. */
+  mayAddActor?(client: Client, actor: Actor, group: Group | undefined): boolean;
   pause(client: Client): void;
   /** Passes the held messages of a client to `admits` again, at once. */
   serve(client: Client): void;
@@ -94,9 +98,13 @@ export class Pacing {
     const hasEvents = message.kind === "events" || message.kind === "bundle";
     if (hasEvents && (!client.events.take(0, now) || this.#awaitsRoom(client, now))) return true;
     const keys = this.#written(client, message);
-    const isPaced = limits.clientNewGroupsPerMinuteMax >= PACED_GROUPS_PER_MINUTE_MIN;
+    const isPaced = limits.clientNewGroupsPerMinuteMax >= PACED_PER_MINUTE_MIN;
     const creates = (key: string): boolean => (groups.get(key)?.phase ?? "deleted") === "deleted";
     if (isPaced && keys.some(creates) && !takeNewGroup(client.login.rights, 0)) return true;
+    if (!IS_PAGE && hasEvents && limits.clientNewActorsPerMinuteMax >= PACED_PER_MINUTE_MIN) {
+      const parts = message.kind === "bundle" ? message.parts : [message];
+      if (parts.some((part) => awaitsActor(this.#environment, client, groups.get(part.group.key), part))) return true;
+    }
     const turn = IS_PAGE ? undefined : this.#turns.get(client);
     if (!IS_PAGE && lookups !== undefined && keys.some((key) => guard.covers(key) && turn?.includes(key) !== true)) {
       this.#needsTurn.add(client);
@@ -144,4 +152,17 @@ export class Pacing {
       this.served(client);
     });
   }
+}
+
+/** Whether a run is the first of its actor in the group, and the rates have no room for that yet. */
+function awaitsActor(
+  environment: PacingEnvironment,
+  client: Client,
+  group: Group | undefined,
+  { run }: Events,
+): boolean {
+  const reader = new Reader(run);
+  const actor = reader.actor();
+  if (reader.uint() > 1 || group?.vector.covers(actor, 1) === true || actorNode(actor) !== client.node) return false;
+  return environment.mayAddActor?.(client, actor, group) === false;
 }

@@ -1,8 +1,11 @@
 // Presence and broadcasts of clients, under names that they cannot choose.
+import { IS_PAGE } from "#page";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import type { Broadcast, Presence } from "../wire/messages.ts";
 import type { Client } from "./client.ts";
+import type { WriteGuard } from "./write-guard.ts";
+import { userOf } from "./writes.ts";
 
 /** States of one client in one group, such as one for each tab. */
 const STATES_MAX = 64;
@@ -13,11 +16,13 @@ const GONE = new Uint8Array(0);
 export class ClientPresence {
   readonly #core: CoreEnvironment;
   readonly #parts: SyncParts;
+  readonly #guard: WriteGuard;
   #clock = 0;
 
-  constructor(core: CoreEnvironment, parts: SyncParts) {
+  constructor(core: CoreEnvironment, parts: SyncParts, guard: WriteGuard) {
     this.#core = core;
     this.#parts = parts;
+    this.#guard = guard;
   }
 
   /** Passes a message on as `USER/CLIENT`. Of the origin that the client gave, only what follows its own id is kept. */
@@ -33,6 +38,10 @@ export class ClientPresence {
     const origin = client.origin + suffix;
     const origins = client.present.get(message.key) ?? new Set();
     if (!origins.has(origin) && (origins.size >= STATES_MAX || message.state.length === 0)) return;
+    if (!IS_PAGE && message.state.length > 0) {
+      const { key, state } = message;
+      if (this.#guard.budgets?.mayBePresent(userOf(client, key), `${key} ${origin}`, state.length) === false) return;
+    }
     if (message.state.length === 0) origins.delete(origin);
     else client.present.set(message.key, origins.add(origin));
     this.#parts.presence.onPresence(client, { ...message, origin, clock });

@@ -116,6 +116,7 @@ export class ClientProtocol {
       guard: effects.guard,
       lookups: effects.lookups,
       takeNewGroup: this.takeNewGroup,
+      ...(!IS_PAGE && { mayAddActor: (...what) => writes.mayAddActor(...what) }),
       pause: ({ link }) => effects.pause(link),
       serve: (client) => {
         this.proceed(client);
@@ -131,7 +132,7 @@ export class ClientProtocol {
       queued: (client) => void this.#due.add(client),
       defers: (client, key, isResponse) => this.#defers(client, key, isResponse),
     };
-    const clientPresence = (this.#presence = new ClientPresence(core, environment));
+    const clientPresence = (this.#presence = new ClientPresence(core, environment, effects.guard));
     const holds = (key: string): boolean =>
       (IS_PAGE || effects.lookups?.isUnavailable(key) !== true) &&
       core.selection.replicates(key) &&

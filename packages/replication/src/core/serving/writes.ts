@@ -253,8 +253,13 @@ export class ClientWrites {
   }
 
   mayCreate(client: Client): boolean {
-    if (this.#environment.takeNewGroup(client.login.rights, 1)) return true;
-    const message = `user ${JSON.stringify(client.user)} creates groups too quickly (clientNewGroupsPerMinuteMax); the writes wait on the client`;
+    const { guard, takeNewGroup } = this.#environment;
+    let reason = "creates groups too quickly (clientNewGroupsPerMinuteMax)";
+    if (takeNewGroup(client.login.rights, 1)) {
+      if (IS_PAGE || client.login.rights.every(({ user }) => guard.budgets?.mayCreate(user) !== false)) return true;
+      reason = "has created many groups, and the server is short of memory";
+    }
+    const message = `user ${JSON.stringify(client.user)} ${reason}; the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
     return false;
   }

@@ -30,6 +30,8 @@ export class Account {
   groups = 0;
   connections = 0;
   watchers = 0;
+  /** The groups that it has begun since the server started. Their records outlast their deletion. */
+  created = 0;
   /** By `performance.now()`. */
   savedAt: number = performance.now();
   recountAt = 0;

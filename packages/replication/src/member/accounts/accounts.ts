@@ -15,13 +15,15 @@ import type { Fleet } from "../fleet.ts";
 import type { Driver } from "../../node/driver.ts";
 import type { PeerId } from "../../transport.ts";
 import { type Account, GROUP_BYTES } from "./account.ts";
+import { automergeMemory } from "./automerge-memory.ts";
 import { heapBytesMax } from "./heap.ts";
 import { Ledger } from "./ledger.ts";
 import { LinkMemory } from "./link-memory.ts";
 import { MemoryGuard, encodedBytes } from "./memory-guard.ts";
+import { PresenceMemory } from "./presence-memory.ts";
 import { repeatRechecks } from "./repeated-rechecks.ts";
 import { TimeShares } from "./time-shares.ts";
-import { EXPANSION_MAX, deltaMemory, isYjs, yjsMemory } from "./write-memory.ts";
+import { EXPANSION_MAX, deltaMemory, isAutomerge, isYjs, yjsMemory } from "./write-memory.ts";
 
 const GROUPS_MAX = 250_000;
 const CONNECTIONS_MAX = 5000;
@@ -32,6 +34,12 @@ const RECOUNT_REST = 20;
 const RECOUNT_FREE_MS = 5;
 /** What one write may take of the heap. */
 const WRITE_PART = 1 / 4;
+/** And the updates that wait in documents, since one small update can release them all. */
+const WAITING_PART = 1 / 8;
+/** A change of Automerge counts with its size, or with its memory divided by this. Typed text gives about the same. */
+const MEMORY_PER_BYTE = 128;
+/** A decoded state vector of Yjs takes this multiple of its size. */
+const VECTOR_EXPANSION = 16;
 const NOTICE_MS = 10_000;
 const NO_MEMORY: Objection = {
   cause: "unavailable",
@@ -39,6 +47,14 @@ const NO_MEMORY: Objection = {
 };
 
 const TOO_MANY: Objection = { cause: "unavailable", reason: "the writes have too many parts for the server's memory" };
+
+const MEMORY_OF = {
+  yjs: yjsMemory,
+  "yjs-vector": ({ length }: Uint8Array): number => VECTOR_EXPANSION * length,
+  automerge: automergeMemory,
+};
+
+export type DocumentBytes = "yjs" | "yjs-vector" | "automerge";
 
 export interface AccountsEnvironment {
   readonly access: AccessControl;
@@ -52,14 +68,16 @@ interface Usage extends Pick<Account, "bytes" | "groups" | "connections" | "watc
   readonly keptBytes: number;
 }
 
-/** A user's share of a group is what the user has added to it, and at most its size. */
+/** A user's share of a group is what the user has added to it, and at most its size; see {@link weight} for Automerge. */
 export class Accounts implements Budgets {
   readonly ledger: Ledger;
+  readonly memory: MemoryGuard;
   readonly heapBytesMax: number = heapBytesMax();
   readonly #driver: Driver;
   readonly #environment: AccountsEnvironment;
-  readonly #memory: MemoryGuard;
   readonly #linkMemory = new LinkMemory((client) => this.#clientOf(client.id) === client);
+  readonly #presence = new PresenceMemory();
+  readonly #waitingBytes = new Map<string, number>();
   readonly #time = new TimeShares();
   readonly #links = new Map<PeerId, Set<Account>>();
   #noticedAt = -Infinity;
@@ -67,7 +85,7 @@ export class Accounts implements Budgets {
   constructor(driver: Driver, environment: AccountsEnvironment) {
     this.#driver = driver;
     this.#environment = environment;
-    this.#memory = new MemoryGuard(driver.core);
+    this.memory = new MemoryGuard(driver.core);
     this.ledger = new Ledger(driver, environment.fleet, (account, key) => this.#recount(account, key, false));
   }
 
@@ -86,8 +104,9 @@ export class Accounts implements Budgets {
   isTight(user: User, key: string, bytes: number): boolean {
     const account = this.ledger.of(user.id);
     return (
+      isAutomerge(this.#driver.core.groups.get(key)?.typeName) ||
       this.#isHalfFull(user, account, bytes) ||
-      this.#memory.isFull(account, key, bytes) ||
+      this.memory.isFull(account, key, bytes) ||
       !this.#fits(EXPANSION_MAX * bytes)
     );
   }
@@ -97,11 +116,12 @@ export class Accounts implements Budgets {
     let [total, encoded, decoded] = [0, 0, 0];
     return (event) => {
       const [{ delta }, { type, key }] = [event, engine];
-      const own = this.#fits(EXPANSION_MAX * (encoded += delta.length)) ? 0 : deltaMemory(type, delta);
+      const isSmall = this.#fits(EXPANSION_MAX * (encoded += delta.length)) && !isAutomerge(type.name);
+      const own = isSmall ? 0 : deltaMemory(type, delta);
       if (!this.#fits(own)) return tooComplex(isBuiltIn(type));
       // Nothing is wrong with this event. It is sent again once the earlier ones are applied.
       if (!this.#fits((decoded += own))) return TOO_MANY;
-      const isFull = this.#memory.isFull(this.ledger.of(user.id), key, total + delta.length);
+      const isFull = this.memory.isFull(this.ledger.of(user.id), key, total + weight(type.name, delta, () => own));
       // A deletion in Yjs splits items, and so may take memory.
       if (isFull && isYjs(type)) return NO_MEMORY;
       if (rebaserOf(type)?.onlyDeletes?.(delta) === true) return undefined;
@@ -115,24 +135,60 @@ export class Accounts implements Budgets {
   }
 
   judgeTogether(runs: readonly (readonly [GroupEngine, Run])[]): Lack | undefined {
-    if (this.#fits(EXPANSION_MAX * runs.reduce((sum, [, { bytes }]) => sum + bytes.length, 0))) return undefined;
+    const isSmall = this.#fits(EXPANSION_MAX * runs.reduce((sum, [, { bytes }]) => sum + bytes.length, 0));
+    if (isSmall && !runs.some(([{ typeName }]) => isAutomerge(typeName))) return undefined;
     let decoded = 0;
     for (const [{ type }, run] of runs) for (const { delta } of eventsOf(run)) decoded += deltaMemory(type, delta);
     return this.#fits(decoded) ? undefined : tooComplex(runs.every(([{ type }]) => isBuiltIn(type)));
   }
 
-  /** The objection to the memory that an update of Yjs from HTTP or an editor takes. */
+  /** The objection to decoding a message of an editor, or the body of a request. */
+  judgeDecoding(format: DocumentBytes, bytes: Uint8Array): Objection | undefined {
+    if (format === "yjs" && this.#fits(EXPANSION_MAX * bytes.length)) return undefined;
+    return this.#fits(MEMORY_OF[format](bytes)) ? undefined : tooComplex(false);
+  }
+
+  /** The objection to the memory that an update of a document from HTTP or an editor takes. */
   judgeUpdate(user: User, { type, key }: GroupEngine, update: Uint8Array): Objection | undefined {
     // An editor that has nothing to add sends two zeros.
-    if (!isYjs(type) || update.length <= 2) return undefined;
-    if (!this.#fits(EXPANSION_MAX * update.length) && !this.#fits(yjsMemory(update))) return tooComplex(false);
-    return this.#memory.isFull(this.ledger.of(user.id), key, update.length) ? NO_MEMORY : undefined;
+    if (update.length <= 2) return undefined;
+    const objection = this.judgeDecoding(isYjs(type) ? "yjs" : "automerge", update);
+    if (objection !== undefined) return objection;
+    const bytes = weight(type.name, update, automergeMemory);
+    return this.memory.isFull(this.ledger.of(user.id), key, bytes) ? NO_MEMORY : undefined;
+  }
+
+  /** Counts an update that waits in a document for others, until the result is called. Undefined if there is no room. */
+  holdWaiting(user: User, engine: GroupEngine, update: Uint8Array): (() => void) | undefined {
+    const { length } = update;
+    const bytes = GROUP_BYTES + MEMORY_OF[isYjs(engine.type) ? "yjs" : "automerge"](update);
+    const held = this.#waitingBytes.get(user.id) ?? 0;
+    if (held > 0 && held + bytes > WAITING_PART * this.heapBytesMax) return undefined;
+    this.#waitingBytes.set(user.id, held + bytes);
+    return () => {
+      const left = (this.#waitingBytes.get(user.id) ?? 0) - bytes;
+      if (left > 0) this.#waitingBytes.set(user.id, left);
+      else this.#waitingBytes.delete(user.id);
+      // Yjs applies it as a part of the update that it has waited for, whose author pays only for that.
+      if (isYjs(engine.type)) this.charge(user, engine, length);
+    };
+  }
+
+  mayBePresent(user: User, name: string, bytes: number): boolean {
+    return this.#presence.admits(user.id, name, bytes, performance.now());
+  }
+
+  mayCreate(user: User): boolean {
+    const account = this.ledger.of(user.id);
+    if (this.memory.hasManyRecords(account)) return false;
+    account.created++;
+    return true;
   }
 
   /** The objection to making a group so much larger. */
   judge(user: User, engine: GroupEngine, bytes: number): Objection | undefined {
     const account = this.ledger.of(user.id);
-    if (this.#memory.isFull(account, engine.key, bytes)) return NO_MEMORY;
+    if (this.memory.isFull(account, engine.key, bytes)) return NO_MEMORY;
     const lack = (): string | undefined => {
       if (account.bytes + bytes > this.#bytesMax(user)) return `${this.#bytesMax(user)} bytes`;
       return account.groups >= groupsMax(user) && !account.shares.has(engine.key)
@@ -168,12 +224,29 @@ export class Accounts implements Budgets {
       return account.add(key, -share);
     const engine = phase === "active" ? groups.get(key)?.engine : undefined;
     if (engine === undefined) return;
-    const size = isExact && engine.bytes < 4 * share ? this.#environment.guard.sizes.measure(engine) : engine.bytes;
+    const isMeasured = isExact && engine.bytes < 4 * share;
+    let size = engine.bytes;
+    if (!isAutomerge(engine.typeName)) size = isMeasured ? this.#environment.guard.sizes.measure(engine) : size;
+    else if (isMeasured || GROUP_BYTES + size < share) {
+      // The saved document follows a version byte.
+      const saved = engine.snapshot()?.body.subarray(1);
+      size = saved === undefined ? share : weight(engine.typeName, saved, automergeMemory);
+    }
     account.add(key, Math.min(0, GROUP_BYTES + size - share));
   }
 
   chargeRun(user: User, engine: GroupEngine, run: Run): void {
-    if (!engine.vector.covers(run.actor, run.lastSeq)) this.charge(user, engine, run.bytes.length, eventsOf(run));
+    if (engine.vector.covers(run.actor, run.lastSeq)) return;
+    if (!isAutomerge(engine.typeName)) return this.charge(user, engine, run.bytes.length, eventsOf(run));
+    let bytes = 0;
+    for (const { actor, seq, delta } of eventsOf(run))
+      if (!engine.vector.covers(actor, seq))
+        bytes += weight(engine.typeName, delta, () => deltaMemory(engine.type, delta));
+    this.charge(user, engine, bytes);
+  }
+
+  chargeUpdate(user: User, engine: GroupEngine, update: Uint8Array): void {
+    this.charge(user, engine, weight(engine.typeName, update, automergeMemory));
   }
 
   /** Above half of the budget, `events` that are not applied yet count with what they add, less what they replace. */
@@ -200,11 +273,11 @@ export class Accounts implements Budgets {
 
   /** Whether the heap is short, and much of it is this user's. */
   fillsMemory(user: User): boolean {
-    return this.#memory.isFilledBy(this.ledger.of(user.id));
+    return this.memory.isFilledBy(this.ledger.of(user.id));
   }
 
   mayLoad(user: User, key: string): boolean {
-    return this.#memory.mayLoad(this.ledger.of(user.id), key);
+    return this.memory.mayLoad(this.ledger.of(user.id), key);
   }
 
   mayRespond(user: User, client: Client, key: string): boolean {
@@ -232,6 +305,14 @@ export class Accounts implements Budgets {
   /** Charges the time of the running callback, and of the promises that continue it. */
   work(user: User): void {
     this.#time.beginTask(user, this.ledger.of(user.id));
+  }
+
+  /** Begins to charge the handling of one message. False if the account has had its share of the time. */
+  mayWork(user: User): boolean {
+    this.#time.end();
+    if (this.mustWait(user)) return false;
+    this.work(user);
+    return true;
   }
 
   /** Resolves when the account has time for a request. False if too many wait for that already. */
@@ -311,6 +392,12 @@ export class Accounts implements Budgets {
   #clientOf(peer: PeerId): Client | undefined {
     return this.#environment.members.clients?.linked.get(peer);
   }
+}
+
+/** What a write counts in an account. */
+function weight(typeName: string, bytes: Uint8Array, memoryOf: (bytes: Uint8Array) => number): number {
+  if (!isAutomerge(typeName)) return bytes.length;
+  return Math.max(bytes.length, Math.ceil(Math.min(memoryOf(bytes), heapBytesMax()) / MEMORY_PER_BYTE));
 }
 
 /** Only built-in types can set a write aside. */

@@ -79,7 +79,7 @@ export class Ledger {
       if (account.unsaved.size > 0) due.add(account);
       else if (account.connections + account.watchers === 0) {
         this.#recent.delete(account);
-        if (this.#isShared || account.shares.size === 0) this.accounts.delete(account.id);
+        if (this.#isShared || account.shares.size + account.created === 0) this.accounts.delete(account.id);
       }
     }
     for (const account of due) for (const key of account.unsaved.keys()) this.#recount(account, key);

@@ -34,7 +34,9 @@ export class LinkMemory {
     const [bytes, others] = [bytesOf(client, held), this.#sums.get(account) ?? 0];
     this.#held.set(client.id, { account, bytes });
     this.#sums.set(account, others + bytes);
-    return bytes <= former || others === 0 || others + bytes <= this.#bytesMax;
+    // A single link has limits of its own, but these allow millions of presence states.
+    const isAlone = others === 0 && presenceBytes(client) <= this.#bytesMax;
+    return bytes <= former || isAlone || others + bytes <= this.#bytesMax;
   }
 
   forget(peer: PeerId): void {
@@ -59,10 +61,16 @@ export class LinkMemory {
   }
 }
 
-function bytesOf(client: Client, held: readonly WaitingMessage[]): number {
-  const { selections, listed, responses, present, reassembly, waiting } = client;
-  let sum = reassembly.bytes + SELECTION_BYTES * Math.max(selections.size, listed.length, responses.waiting.size);
+function presenceBytes({ present }: Client): number {
+  let sum = 0;
   for (const origins of present.values()) sum += PRESENCE_BYTES * origins.size;
+  return sum;
+}
+
+function bytesOf(client: Client, held: readonly WaitingMessage[]): number {
+  const { selections, listed, responses, reassembly, waiting } = client;
+  let sum = reassembly.bytes + SELECTION_BYTES * Math.max(selections.size, listed.length, responses.waiting.size);
+  sum += presenceBytes(client);
   for (const list of [held, waiting]) for (const each of list) sum += messageBytes(each);
   return sum;
 }

@@ -3,9 +3,13 @@ import type { GroupDirectory } from "../../core/directory/group-directory.ts";
 import type { Group } from "../../core/directory/group.ts";
 import type { Account } from "./account.ts";
 import { heapBytesMax, isHeapShort } from "./heap.ts";
+import { isAutomerge } from "./write-memory.ts";
 
 /** Less than this part of the heap in encoded bytes cannot fill it. */
 const HEAVY_PART = 1 / 512;
+/** The record of a group takes up to this much, with the longest key and a share. */
+const RECORD_BYTES = 2048;
+const RECORDS_PART = 1 / 16;
 /** How long a sum is used, and how long an admitted load may take to begin. */
 const MOMENT_MS = 50;
 
@@ -15,6 +19,12 @@ const COMPRESSION_MAX = 256;
 /** A high estimate for a group that is not loaded. */
 export function encodedBytes({ engine, stateBytes, journalBytes }: Group): number {
   return engine?.bytes ?? COMPRESSION_MAX * stateBytes + journalBytes;
+}
+
+/** An account's part of a loaded group. A share of Automerge reflects its operations, which its size does not. */
+function writtenBytes(account: Account, group: Group | undefined): number {
+  if (group?.engine === undefined) return 0;
+  return Math.min(account.shares.get(group.key) ?? 0, isAutomerge(group.typeName) ? Infinity : group.engine.bytes);
 }
 
 interface Groups {
@@ -51,17 +61,26 @@ export class MemoryGuard {
     this.#core = core;
   }
 
+  isShort(): boolean {
+    return isHeapShort();
+  }
+
   /** Whether an account must not add so many bytes to a loaded group. */
   isFull(account: Account, key: string, bytes: number): boolean {
-    if (account.bytes + bytes < this.#heavyBytes || !isHeapShort()) return false;
+    if (account.bytes + bytes < this.#heavyBytes || !this.isShort()) return false;
     // The group may have been loaded after the sum.
-    const own = Math.min(account.shares.get(key) ?? 0, this.#core.groups.get(key)?.engine?.bytes ?? 0);
+    const own = writtenBytes(account, this.#core.groups.get(key));
     return Math.max(own, this.#loadedOf(account).written) + bytes >= this.#heavyBytes;
+  }
+
+  /** Whether the heap is short, and may hold many records of an account's groups, deleted ones included. */
+  hasManyRecords({ created, groups }: Account): boolean {
+    return RECORD_BYTES * Math.max(created, groups) >= RECORDS_PART * heapBytesMax() && this.isShort();
   }
 
   /** Whether the heap is short, and much of it is there for an account. */
   isFilledBy(account: Account): boolean {
-    return isHeapShort() && this.#loadedOf(account).used >= this.#heavyBytes;
+    return this.isShort() && this.#loadedOf(account).used >= this.#heavyBytes;
   }
 
   #loadedOf(account: Account): Loaded {
@@ -70,9 +89,9 @@ export class MemoryGuard {
     const loaded = { at: performance.now(), written: 0, used: 0, isReleased: false };
     for (const group of this.#core.active) {
       const bytes = group.engine?.bytes ?? 0;
-      const written = Math.min(account.shares.get(group.key) ?? 0, bytes);
+      const written = writtenBytes(account, group);
       loaded.written += written;
-      loaded.used += this.#loadedFor.get(group) === account ? bytes : written;
+      loaded.used += this.#loadedFor.get(group) === account ? Math.max(bytes, written) : written;
     }
     this.#loaded.set(account, loaded);
     return loaded;
@@ -92,7 +111,7 @@ export class MemoryGuard {
     const former = loads.groups.get(key)?.bytes ?? 0;
     if (loads.bytes - former >= this.#heavyBytes) return false;
     // The entry of a small group counts too, which bounds the map.
-    const bytes = Math.max(encodedBytes(group), this.#heavyBytes / 1024);
+    const bytes = Math.max(encodedBytes(group), account.shares.get(key) ?? 0, this.#heavyBytes / 1024);
     loads.groups.set(key, { at: performance.now(), bytes });
     loads.bytes += bytes - former;
     this.#loadedFor.set(group, account);

@@ -2,25 +2,32 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type Decoder, createDecoder, hasContent, readUint8, readVarUint, readVarUint8Array } from "lib0/decoding";
 import { isBuiltIn } from "../../core/serving/group-sizes.ts";
+import { automergeMemory } from "./automerge-memory.ts";
 
 const TAG_BYTES = 48;
 /** With its id and content, and the copies that are decoded to validate it. A deletion splits up to two. */
 const ITEM_BYTES = 400;
 const SHARED_TYPE_BYTES = 600;
-/** No write takes more than this multiple of its size. */
+/** No write takes more than this multiple of its size, except in Automerge. */
 export const EXPANSION_MAX = 256;
 
 export function isYjs({ name }: AnyCrdtType): boolean {
   return name === "yjs" || name === "yjs-history";
 }
 
-/** A high estimate for the delta of an event; its length for a type whose format is unknown here. */
+export function isAutomerge(typeName: string | undefined): boolean {
+  return typeName === "automerge";
+}
+
+/** A high estimate for the delta of an event. A custom type is taken to encode as the built-in ones do, or as JSON. */
 export function deltaMemory(type: AnyCrdtType, delta: Uint8Array): number {
+  if (type.name === "sealed") return delta.length;
   if (isBuiltIn(type)) return builtInMemory(delta);
+  if (!isYjs(type) && !isAutomerge(type.name)) return builtInMemory(delta) + jsonMemory(delta);
+  const memoryOf = isYjs(type) ? yjsMemory : automergeMemory;
   let bytes = delta.length;
   try {
-    for (const updates = createDecoder(delta); isYjs(type) && hasContent(updates);)
-      bytes += yjsMemory(readVarUint8Array(updates));
+    for (const updates = createDecoder(delta); hasContent(updates);) bytes += memoryOf(readVarUint8Array(updates));
   } catch {
     // The type refuses it.
   }
@@ -32,6 +39,12 @@ function builtInMemory(delta: Uint8Array): number {
   let tags = 0;
   for (let at = 0; at < delta.length; at++) if ((delta[at] as number) < 16) tags++;
   return delta.length + TAG_BYTES * tags;
+}
+
+function jsonMemory(text: Uint8Array): number {
+  let bytes = 0;
+  for (const byte of text) if (byte === 0x7b || byte === 0x5b || byte === 0x2c) bytes += TAG_BYTES;
+  return bytes;
 }
 
 /** For an update in the V1 format. Of a malformed one it counts the part that Yjs would read before it throws. */
@@ -131,7 +144,7 @@ class YjsWalk {
   }
 
   #json(): void {
-    for (const byte of this.#skip()) if (byte === 0x7b || byte === 0x5b || byte === 0x2c) this.bytes += TAG_BYTES;
+    this.bytes += jsonMemory(this.#skip());
   }
 
   #byte(): number {

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import type * as Automerge from "@automerge/automerge";
 import type { AutomergeMutator, AutomergeView } from "@coppice/crdt/automerge";
 import { type Replica, ReplicationError } from "@coppice/replication";
@@ -5,6 +6,7 @@ import { ServerError } from "../../error.ts";
 import type { AnyReplica } from "../groups/context.ts";
 import { type EphemeralMessage, readRepoMessage, relayedMessage } from "./automerge-wire.ts";
 import { oncePerTurn } from "../server/once-per-turn.ts";
+import { rateLimited } from "../server/rate-limited.ts";
 import { automergeMark, followMark } from "./epoch-marks.ts";
 import { tellOtherRooms } from "./room-broadcast.ts";
 import { followEnd } from "./rooms.ts";
@@ -26,11 +28,14 @@ export interface AutomergeClient {
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
   /** Calls `write`, which applies changes of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
-  edit(replica: AnyReplica, bytes: number, write: () => void): void;
+  edit(replica: AnyReplica, bytes: number, write: () => void, changes: Uint8Array): void;
+  /** See `UserWrites.holdWaiting`. */
+  holdWaiting(replica: AnyReplica, message: Uint8Array, holds: (() => void)[]): boolean;
 }
 
-/** Sessions of clients whose ephemeral messages are counted; of more, those longest silent are forgotten. */
-const SESSIONS_MAX = 1000;
+/** Sessions whose ephemeral messages are counted, in all rooms; of more, those longest silent are forgotten. */
+const SESSIONS_MAX = 20_000;
+const RETRY_MS = 5000;
 
 /**
  * A document and everyone who edits it through this server. The room has a copy of its own, with which it takes part in
@@ -46,7 +51,9 @@ export class AutomergeRoom {
   #waiting: AutomergeClient | undefined;
   readonly #clients = new Map<AutomergeClient, Automerge.SyncState>();
   /** The count of the latest ephemeral message of each session; latest last. */
-  readonly #counts = new Map<string, number>();
+  readonly #counts: Map<string, number>;
+  /** Each ends the count of a user's message whose changes wait in the copy. */
+  readonly #holds: (() => void)[] = [];
   #copy: Automerge.Doc<Content>;
   readonly #isGone: () => boolean;
   /** Of a restored document; see `epoch-marks.ts`. */
@@ -55,16 +62,18 @@ export class AutomergeRoom {
   readonly #current = new WeakSet<AutomergeClient>();
   readonly #outdated = new WeakSet<AutomergeClient>();
 
-  /** The replica is the room's from now on. */
+  /** The replica is the room's from now on. `counts` is shared by the rooms of a server. */
   constructor(
     automerge: typeof Automerge,
     replica: Replica<Content, AutomergeMutator<Content>, AutomergeView<Content>>,
+    counts: Map<string, number>,
     restoredIn?: number,
   ) {
     const mark = restoredIn === undefined ? undefined : automergeMark(automerge, restoredIn);
     if (mark !== undefined && !replica.read(({ doc }) => automerge.hasHeads(doc, [automerge.decodeChange(mark).hash])))
       void replica.mutate((mutator) => void mutator.applyChanges([mark]));
     this.#mark = mark;
+    this.#counts = counts;
     this.#automerge = automerge;
     this.#replica = replica;
     this.#isGone = followEnd(replica);
@@ -109,9 +118,24 @@ export class AutomergeRoom {
     this.#clients.set(client, next);
     const bytes = changes.reduce((sum, { length }) => sum + length, 0);
     if (bytes > 0) this.#keep(client, changes, bytes);
-    if (this.#automerge.getMissingDeps(this.#copy, []).length === 0) this.#waiting = undefined;
-    else if (client.mayWrite()) this.#waiting ??= client;
+    if (this.#automerge.getMissingDeps(this.#copy, []).length === 0) this.#releaseWaiting();
+    else if (client.mayWrite()) this.#hold(client, message);
     this.pump(client);
+  }
+
+  /** Throws `RATE_LIMITED`. A client that connects again sends its changes again. */
+  #hold(client: AutomergeClient, message: Uint8Array): void {
+    this.#waiting ??= client;
+    if (this.#automerge.decodeSyncMessage(message).changes.length === 0) return;
+    if (client.holdWaiting(this.#replica, message, this.#holds)) return;
+    this.#copy = this.#copied();
+    this.#releaseWaiting();
+    throw rateLimited("too many changes of this account wait for missing ones", RETRY_MS);
+  }
+
+  #releaseWaiting(): void {
+    this.#waiting = undefined;
+    for (const release of this.#holds.splice(0)) release();
   }
 
   /** Call after a message has brought its changes into the copy. */
@@ -182,7 +206,8 @@ export class AutomergeRoom {
   }
 
   #isNew({ senderId, sessionId, count }: EphemeralMessage): boolean {
-    const session = JSON.stringify([senderId, sessionId]);
+    const names = JSON.stringify([this.#replica.id, senderId, sessionId]);
+    const session = createHash("sha256").update(names).digest("base64");
     const latest = this.#counts.get(session);
     if (latest !== undefined && latest >= count) return false;
     this.#counts.delete(session);
@@ -193,6 +218,7 @@ export class AutomergeRoom {
   }
 
   close(): void {
+    this.#releaseWaiting();
     this.#replica.close();
   }
 
@@ -200,7 +226,7 @@ export class AutomergeRoom {
     const write = (): void => void this.#replica.mutate((mutator) => void mutator.applyChanges(changes));
     try {
       if (client === undefined) write();
-      else client.edit(this.#replica, bytes, write);
+      else client.edit(this.#replica, bytes, write, Buffer.concat(changes));
     } catch (error) {
       // The copy must not have what the replica has not.
       this.#copy = this.#copied();

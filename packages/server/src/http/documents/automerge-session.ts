@@ -9,6 +9,7 @@ import type { AutomergeClient, AutomergeRoom } from "./automerge-room.ts";
 import { PROTOCOL_VERSION, type RepoMessage, readRepoMessage, relayedMessage, repoMessage } from "./automerge-wire.ts";
 import { outdatedCopy, restoredEpoch } from "./epoch-marks.ts";
 import type { Rooms } from "./rooms.ts";
+import { tooMuchAtOnce } from "../server/byte-pool.ts";
 import { toProblem } from "../server/problem.ts";
 import { type GuardedSocket, POLICY_VIOLATION, RECONNECT } from "../server/sockets.ts";
 
@@ -34,7 +35,7 @@ export function peerMetadata(nodeId: string): PeerMetadata {
 }
 
 /** What sessions share. */
-export interface AutomergeEnvironment extends Pick<RouteContext, "node" | "userWrites" | "fleet"> {
+export interface AutomergeEnvironment extends Pick<RouteContext, "node" | "userWrites" | "fleet" | "budgets"> {
   readonly rooms: Rooms<AutomergeRoom>;
   readonly metadata: PeerMetadata;
   /** The group of a document. */
@@ -67,6 +68,8 @@ interface Desk {
 const DOCUMENTS_MAX = 10_000;
 /** Messages of one connection that wait for documents to open, in bytes; what is more is dropped. */
 const EARLY_BYTES_MAX = 16 << 20;
+/** What a desk and an early message take of the heap. */
+const [DESK_BYTES, EARLY_BYTES] = [3072, 256];
 /** A document that is asked for may just be on its way from a peer. */
 const LOOK_MS = 250;
 const PATIENCE_MS = 1500;
@@ -81,6 +84,8 @@ export class AutomergeSession {
   readonly #desks = new Map<string, Desk>();
   readonly #looking: NodeJS.Timeout;
   #earlyBytes = 0;
+  /** What it holds of its account's pool. */
+  readonly #held: { readonly user: string | undefined; bytes: number };
   /** Whether the user has made too many groups, since the last look. */
   #isLimited = false;
   /** The client's, from its `join`. */
@@ -90,6 +95,7 @@ export class AutomergeSession {
     this.#socket = socket;
     this.#grant = grant;
     this.#environment = environment;
+    this.#held = { user: grant.user?.id, bytes: 0 };
     this.#selfId = `coppice-${environment.node.id}`;
     this.#looking = setInterval(() => this.#guarded(() => this.#look()), LOOK_MS);
     this.#looking.unref();
@@ -106,6 +112,17 @@ export class AutomergeSession {
     clearInterval(this.#looking);
     for (const desk of this.#desks.values()) desk.leave();
     this.#desks.clear();
+    this.#hold(-Infinity);
+  }
+
+  /** Gives back a negative amount. Throws `RATE_LIMITED`. */
+  #hold(change: number): void {
+    const [held, pool] = [this.#held, this.#environment.budgets?.documents];
+    const bytes = Math.max(change, -held.bytes);
+    if (held.user === undefined || pool === undefined) return;
+    if (bytes <= 0) pool.give(held.user, -bytes);
+    else if (!pool.tryTake(held.user, bytes)) throw tooMuchAtOnce();
+    held.bytes += bytes;
   }
 
   #guarded(act: () => void): void {
@@ -136,12 +153,16 @@ export class AutomergeSession {
   }
 
   #sync(documentId: string, data: Uint8Array): void {
+    const { userWrites } = this.#environment;
+    userWrites.checkDecoding(this.#grant.user, this.#environment.groupOf(documentId), "automerge", data);
+    if (!this.#desks.has(documentId)) this.#hold(DESK_BYTES);
     const desk = this.#desks.get(documentId) ?? this.#sit(documentId);
     if (desk.room !== undefined) {
       desk.room.receive(desk.client, data);
       return;
     }
     if (this.#earlyBytes + data.length <= EARLY_BYTES_MAX) {
+      this.#hold(EARLY_BYTES);
       this.#earlyBytes += data.length;
       desk.early.push(data);
     }
@@ -186,7 +207,7 @@ export class AutomergeSession {
   }
 
   #remove(documentId: string, desk: Desk): void {
-    if (this.#desks.get(documentId) === desk) this.#desks.delete(documentId);
+    if (this.#desks.get(documentId) === desk && this.#desks.delete(documentId)) this.#hold(-DESK_BYTES);
     this.#takeEarly(desk);
     desk.following.stop();
     desk.leave();
@@ -223,7 +244,8 @@ export class AutomergeSession {
         this.#send({ type: "doc-unavailable", documentId, reason: code });
       },
       mayWrite: () => allows(this.#grant.levelOf(group), "write"),
-      edit: (replica, bytes, write) => this.#environment.userWrites.edit(this.#grant.user, replica, bytes, write),
+      edit: (...edit) => this.#environment.userWrites.edit(this.#grant.user, ...edit),
+      holdWaiting: (...message) => this.#environment.userWrites.holdWaiting(this.#grant.user, ...message),
     };
     const desk: Desk = {
       room: undefined,
@@ -291,6 +313,7 @@ export class AutomergeSession {
 
   #takeEarly({ early }: Desk): Uint8Array[] {
     for (const { length } of early) this.#earlyBytes -= length;
+    this.#hold(-EARLY_BYTES * early.length);
     return early.splice(0);
   }
 

@@ -14,7 +14,7 @@
  *
  * Others (`remote-subscription-change`, `remote-heads-changed`) tell of what third parties have, and are ignored.
  */
-import { decode, encode } from "cborg";
+import { type Token, Tokenizer, decode, encode } from "cborg";
 import { ServerError } from "../../error.ts";
 
 export const PROTOCOL_VERSION = "1";
@@ -37,6 +37,8 @@ export interface EphemeralMessage {
 }
 
 const NAME_LENGTH_MAX = 256;
+/** Values in one message. An empty map is one byte, and takes 200 when it is decoded. */
+const TOKENS_MAX = 50_000;
 /** Base58 of 16 random bytes and a checksum. */
 const DOCUMENT_ID = /^[1-9A-HJ-NP-Za-km-z]{20,40}$/;
 
@@ -81,11 +83,21 @@ export function relayedMessage({ fields }: EphemeralMessage, targetId = ""): Uin
   }
 }
 
+class BoundedTokenizer extends Tokenizer {
+  #left = TOKENS_MAX;
+
+  override next(): Token {
+    if (this.#left-- === 0) throw new RangeError(`more than ${TOKENS_MAX} values`);
+    return super.next();
+  }
+}
+
 function decodeMap(bytes: Uint8Array): ReadonlyMap<string, unknown> {
   let decoded: unknown;
   try {
     // Maps and not objects: keys come from elsewhere.
-    decoded = decode(bytes, { useMaps: true });
+    const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+    decoded = decode(bytes, { useMaps: true, tokenizer: new BoundedTokenizer(plain, { allowBigInt: true }) });
   } catch (cause) {
     throw malformed("no CBOR", cause);
   }

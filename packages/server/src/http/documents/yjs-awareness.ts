@@ -1,9 +1,7 @@
-import { type AwarenessEntry, GONE, awarenessMessage } from "./yjs-wire.ts";
+import { type AwarenessEntry, ENTRIES_MAX, GONE, awarenessMessage } from "./yjs-wire.ts";
 
 /** Clients that one connection may speak for; a page is one. */
 const OF_ONE_OWNER_MAX = 100;
-/** Clients known of one document. */
-const ENTRIES_MAX = 10_000;
 /** Characters of what one client says of itself, and all clients of one document. */
 const STATE_LENGTH_MAX = 64 << 10;
 const STATES_LENGTH_MAX = 16 << 20;
@@ -45,13 +43,14 @@ export class AwarenessTable<Owner> {
     entries: readonly AwarenessEntry[],
     owner: Owner | undefined,
     nowMs: number,
+    mayKeep: (entry: AwarenessEntry) => boolean = () => true,
   ): { readonly news: AwarenessEntry[]; readonly replies: Reply<Owner>[] } {
     const news: AwarenessEntry[] = [];
     const replies: Reply<Owner>[] = [];
     for (const entry of entries) {
       const known = this.#known.get(entry.client);
       const isNews = known === undefined ? this.#isRoomFor(entry, owner) : isNewer(entry, owner, known);
-      if (isNews && this.#fits(entry)) {
+      if (isNews && this.#fits(entry) && (entry.state === GONE || mayKeep(entry))) {
         this.#put({ entry, owner, heardAt: nowMs });
         news.push(entry);
       } else if (known !== undefined && known.entry.state === GONE) {

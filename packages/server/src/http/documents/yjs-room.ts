@@ -32,6 +32,12 @@ export interface YjsClient {
   mayWrite(): boolean;
   /** Calls `write`, which applies an update of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
   edit<Result>(replica: AnyReplica, bytes: number, write: () => Result, update: Uint8Array): Result;
+  /** Throws `WRITE_REFUSED` for bytes that would take too much memory when they are decoded. */
+  checkDecoding?(format: "yjs" | "yjs-vector", bytes: Uint8Array): void;
+  /** See `UserWrites.holdWaiting`. */
+  holdWaiting?(replica: AnyReplica, update: Uint8Array, holds: (() => void)[]): boolean;
+  /** Whether its account has memory for a state. */
+  readonly mayBePresent?: (entry: AwarenessEntry) => boolean;
   /** Its current message only repeats what it was sent, and so does not count against its rate. */
   excuse(): void;
   /** The group was deleted or restored. */
@@ -70,6 +76,8 @@ export class YjsRoom {
   /** The last answer, good until the document changes: those who come back after a cut mostly ask the same. */
   #answer: { readonly since: Uint8Array; readonly message: Uint8Array } | undefined;
   #met: ReadonlySet<PeerId>;
+  /** Each ends the count of a user's update that waits in the document for others. */
+  readonly #holds: (() => void)[] = [];
   /** While an update of a client is applied: what it has changed. */
   #news: Uint8Array[] | undefined;
 
@@ -127,6 +135,11 @@ export class YjsRoom {
         : new YjsCopyCheck({ yjs, doc, epoch, mayBeEmptied, join, pass, send: (message) => void client.send(message) });
     if (check === undefined) join();
     return (message) => {
+      const reader = new WireReader(message);
+      const step = reader.uint() === MESSAGE_SYNC ? reader.uint() : undefined;
+      // Other updates are judged as writes, or ignored.
+      if (step === SYNC_STEP_1 || (step !== undefined && check !== undefined))
+        client.checkDecoding?.(step === SYNC_STEP_1 ? "yjs-vector" : "yjs", reader.bytes());
       if (this.isGone) client.gone();
       else if (check === undefined) pass(message);
       else check.receive(message);
@@ -171,7 +184,19 @@ export class YjsRoom {
     clearInterval(this.#sweeping);
     this.#channel.close();
     this.#doc.off("update", this.#onUpdate);
+    if (this.#holds.length > 0) this.#dropWaiting();
     this.#replica.close();
+  }
+
+  /** Nothing is lost: these updates were not confirmed, and an editor sends all that it has applied when it is asked. */
+  #dropWaiting(): void {
+    this.#doc.store.pendingStructs = this.#doc.store.pendingDs = null;
+    this.#releaseWaiting();
+  }
+
+  #releaseWaiting(): void {
+    const { pendingStructs, pendingDs } = this.#doc.store;
+    if (pendingStructs === null && pendingDs === null) for (const release of this.#holds.splice(0)) release();
   }
 
   #sync(client: YjsClient, reader: WireReader): void {
@@ -215,6 +240,8 @@ export class YjsRoom {
       this.#news = undefined;
     }
     const isWhole = write.result;
+    if (!isWhole && client.holdWaiting?.(this.#replica, update, this.#holds) === false) this.#dropWaiting();
+    this.#releaseWaiting();
     if (!isWhole) this.#askAgain(client);
     // As the server of y-websocket does, but only once it is stored: newer providers show by it what is saved. What the
     // document had already counts, too, and what had waited for this.
@@ -259,7 +286,7 @@ export class YjsRoom {
 
   /** Tells the editors here what is news, and returns it. */
   #take(entries: readonly AwarenessEntry[], from: YjsClient | undefined): readonly AwarenessEntry[] {
-    const { news, replies } = this.#awareness.take(entries, from, performance.now());
+    const { news, replies } = this.#awareness.take(entries, from, performance.now(), from?.mayBePresent);
     this.#tellAwareness(news);
     for (const { to, entry } of replies) {
       if (to === undefined) this.#channel.tell([entry]);
@@ -270,6 +297,7 @@ export class YjsRoom {
 
   #sweep(): void {
     if (this.isGone) for (const client of this.#clients.keys()) client.gone();
+    this.#releaseWaiting();
     const members = this.#members();
     const isJoined = members.some((member) => !this.#met.has(member));
     this.#met = new Set(members);

@@ -24,6 +24,9 @@ export const SYNC_UPDATE = 2;
 /** The state of a client that has left. */
 export const GONE = "null";
 
+/** Clients known of one document. */
+export const ENTRIES_MAX = 10_000;
+
 const CONTINUES = 0x80;
 const LOW_BITS = 0x7f;
 
@@ -90,6 +93,7 @@ export interface AwarenessEntry {
 export function readAwareness(bytes: Uint8Array): AwarenessEntry[] {
   const reader = new WireReader(bytes);
   const count = reader.uint();
+  if (count > ENTRIES_MAX) throw malformed();
   const entries: AwarenessEntry[] = [];
   while (entries.length < count) entries.push({ client: reader.uint(), clock: reader.uint(), state: reader.text() });
   return entries;

@@ -8,6 +8,8 @@ import { fromJson } from "./wire-json.ts";
 export const PRESENT_MS = 30_000;
 /** Others take no more from all nodes together. */
 const USERS_MAX = 200;
+/** A state, and a small group that it keeps loaded. */
+const PRESENT_BYTES = 12 << 10;
 
 interface Room {
   readonly replica: AnyReplica;
@@ -28,6 +30,8 @@ export class PresenceDesk {
 
   /** A user is there with a state, in JSON, from now on. Errors: as {@link openReplica}, `RATE_LIMITED`, `RangeError`. */
   async tell(group: GroupStatus, user: string, state: unknown, grant: Grant): Promise<void> {
+    if (grant.user && this.#context.userWrites.accounts?.mayBePresent(grant.user, group.key, PRESENT_BYTES) === false)
+      throw rateLimited("this account is present in too many groups for the server's memory", PRESENT_MS);
     const room = await this.#room(group);
     try {
       grant.checkValid();

@@ -25,10 +25,11 @@ export function automergeRoutes(
   automerge: typeof Automerge,
   domain: string,
 ): void {
+  const counts = new Map<string, number>();
   const environment: AutomergeEnvironment = {
     ...context,
     metadata: peerMetadata(context.fleet?.id ?? context.node.id),
-    rooms: new Rooms(context.watchers, (id) => openRoom(context, automerge, id)),
+    rooms: new Rooms(context.watchers, (id) => openRoom(context, automerge, id, counts)),
     groupOf: (documentId) => [domain, documentId],
     hasHeads: (message) => headsOf(automerge, message) > 0,
   };
@@ -67,13 +68,18 @@ function headsOf(automerge: typeof Automerge, message: Uint8Array): number {
   }
 }
 
-async function openRoom(context: RouteContext, automerge: typeof Automerge, id: GroupId): Promise<AutomergeRoom> {
+async function openRoom(
+  context: RouteContext,
+  automerge: typeof Automerge,
+  id: GroupId,
+  counts: Map<string, number>,
+): Promise<AutomergeRoom> {
   type Content = Record<string, unknown>;
   type Document = Replica<Content, AutomergeMutator<Content>, AutomergeView<Content>>;
   return await openForRoom(
     context,
     id,
     AUTOMERGE_TYPE,
-    (replica, restoredIn) => new AutomergeRoom(automerge, replica as Document, restoredIn),
+    (replica, restoredIn) => new AutomergeRoom(automerge, replica as Document, counts, restoredIn),
   );
 }

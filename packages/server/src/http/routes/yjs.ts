@@ -1,6 +1,6 @@
 import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
 import { type Replica, ReplicationError, allows } from "@coppice/replication";
-import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
+import { type GroupId, encodeGroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
 import { type RouteContext, unknownGroup } from "../groups/context.ts";
 import type { Grant } from "../../auth/grant.ts";
@@ -62,13 +62,19 @@ async function serveEditor(
   grant.follow(id, () => {
     if (grant.isValid) socket.close(RECONNECT, "LEVEL_CHANGED");
   });
-  const epoch = node.group(id)?.epoch ?? 1;
+  const [key, epoch] = [encodeGroupId(id), node.group(id)?.epoch ?? 1];
   // A fleet has rolled the document back, and nobody has deleted it.
   const isReloaded = (): boolean => fleet !== undefined && node.group(id)?.epoch === epoch;
   const client: YjsClient = {
     send: (message) => socket.send(message),
     mayWrite: () => allows(grant.levelOf(id), "write"),
     edit: (...edit) => userWrites.edit(grant.user, ...edit),
+    checkDecoding: (...bytes) => userWrites.checkDecoding(grant.user, id, ...bytes),
+    holdWaiting: (...update) => userWrites.holdWaiting(grant.user, ...update),
+    // A character can take two bytes.
+    mayBePresent: ({ client: number, state }) =>
+      grant.user === undefined ||
+      userWrites.accounts?.mayBePresent(grant.user, `${key} ${number}`, 2 * state.length) !== false,
     excuse: () => socket.excuse(),
     gone: () =>
       restoredEpoch(node, id) === undefined && !isReloaded()

@@ -1,7 +1,8 @@
 /** What all WebSockets of the server have in common. */
 import type { WebSocket } from "@fastify/websocket";
 import type { FastifyRequest } from "fastify";
-import { HeldOutput, type HeldOutputEnvironment } from "./held-output.ts";
+import type { RouteContext } from "../groups/context.ts";
+import { HeldOutput } from "./held-output.ts";
 import type { HttpLimits } from "./limits.ts";
 import { toProblem } from "./problem.ts";
 import { RateLimiter } from "../../rate-limiter.ts";
@@ -21,6 +22,8 @@ export type CloseCodeOf = (status: number) => number | undefined;
 const STATUS_TOO_LARGE = 413;
 
 const HEARTBEAT_MS = 15_000;
+/** How often a socket looks whether its account has time again. */
+const LOOK_MS = 50;
 
 export interface SocketHandler {
   /** A throw ends nothing; handlers report by themselves. */
@@ -33,7 +36,7 @@ export interface SocketHandler {
 
 /**
  * One WebSocket, guarded: it ends with `TOKEN_REVOKED` at the moment its token is revoked or expires, and when it
- * shows no life. A peer that sends too many messages is read more slowly. A peer that reads slower than it is sent
+ * shows no life. A peer that sends too many messages, or whose account has had its time, is read more slowly. A peer that reads slower than it is sent
  * things has a bounded queue: `send` tells when that is full, nothing is read from the peer meanwhile, and one that
  * takes nothing for too long is disconnected. Nor is anything read before `listen`.
  */
@@ -46,9 +49,10 @@ export class GuardedSocket {
   readonly #closeCodeOf: CloseCodeOf;
   readonly #stalled: StallTimer;
   readonly #rate: RateLimiter;
+  readonly #mayWork: () => boolean;
   readonly #output: HeldOutput | undefined;
   #handler: SocketHandler | undefined;
-  /** Runs while the peer is ahead of its rate. */
+  /** Runs while the peer is ahead of its rate, or of its account's time. */
   #slowing: NodeJS.Timeout | undefined;
   #isExcused = false;
   /** Whether this side has closed it. */
@@ -58,7 +62,7 @@ export class GuardedSocket {
   constructor(
     socket: WebSocket,
     { grant, raw }: FastifyRequest,
-    { limits, fleet }: { readonly limits: HttpLimits; readonly fleet?: HeldOutputEnvironment | undefined },
+    { limits, fleet, userWrites }: Pick<RouteContext, "limits" | "fleet" | "userWrites">,
     closeCodeOf: CloseCodeOf = () => undefined,
   ) {
     this.#socket = socket;
@@ -66,6 +70,7 @@ export class GuardedSocket {
     this.#closeCodeOf = closeCodeOf;
     this.#stalled = new StallTimer(raw.socket, limits.stalledMs, () => socket.terminate());
     this.#rate = new RateLimiter(limits.messagesPerSecond, 1000);
+    this.#mayWork = () => grant.user === undefined || userWrites.accounts?.mayWork(grant.user) !== false;
     this.#output = fleet && new HeldOutput(fleet, grant, () => this.#closeNow(RECONNECT, "STORAGE_FAILED"));
     const stop = grant.onEnd(() => this.refuse(grant.endReason));
     socket.on("message", (data: Buffer, isBinary: boolean) => {
@@ -174,8 +179,10 @@ export class GuardedSocket {
   #handle(): void {
     const socket = this.#socket;
     while (this.#handler !== undefined && !this.#isPaused && !this.#isEnded && socket.readyState === socket.OPEN) {
-      const message = this.#held.shift();
+      const [message] = this.#held;
       if (message === undefined) return;
+      if (!this.#mayWork()) return this.#slow(LOOK_MS);
+      this.#held.shift();
       this.#handler.message(message.data, message.isBinary);
       if (!this.#isExcused) this.#count();
       this.#isExcused = false;
@@ -185,13 +192,16 @@ export class GuardedSocket {
   /** Counts a handled message, and stops reading until the rate has room for it. */
   #count(): void {
     const waitMs = this.#rate.take();
-    if (waitMs === 0 || this.#isEnded) return;
+    if (waitMs > 0 && !this.#isEnded) this.#slow(waitMs, () => this.#count());
+  }
+
+  #slow(waitMs: number, then?: () => void): void {
     this.#socket.pause();
     this.#slowing = setTimeout(() => {
       this.#slowing = undefined;
       // Its pongs wait behind its messages.
       this.#heardAt = performance.now();
-      this.#count();
+      then?.();
       this.#handle();
       this.#readOn();
     }, waitMs);

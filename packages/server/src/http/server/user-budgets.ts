@@ -13,6 +13,7 @@ import { rateLimited } from "./rate-limited.ts";
 /** Parsed JSON takes up to twenty times its length, and is copied into the state. */
 const BODIES_PART = 1 / 256;
 const RESPONSES_PART = 1 / 16;
+const DOCUMENTS_PART = 1 / 8;
 /** Smaller bodies and results never wait behind large ones. */
 const SMALL_BYTES = 512;
 const WAIT_MS = 30_000;
@@ -23,6 +24,8 @@ export class UserBudgets {
   readonly #accounts: Accounts;
   readonly #bodies: BytePool;
   readonly #responses: BytePool;
+  /** For the documents that the connections of automerge-repo have asked for, whether they exist or not. */
+  readonly documents: BytePool;
   /** The last request of each user that waits to load a group. */
   readonly #loads = new Map<string, Promise<void>>();
   readonly #open = new WeakMap<Socket, Set<() => void>>();
@@ -32,6 +35,7 @@ export class UserBudgets {
     this.#accounts = accounts;
     this.#bodies = new BytePool(BODIES_PART * accounts.heapBytesMax);
     this.#responses = new BytePool(Math.floor(RESPONSES_PART * accounts.heapBytesMax));
+    this.documents = new BytePool(DOCUMENTS_PART * accounts.heapBytesMax);
     app.addHook("onRequest", (request, reply, done) => {
       const user = (request.grant as Grant | undefined)?.user;
       if (user === undefined) return done();
