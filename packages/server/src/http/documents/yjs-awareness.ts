@@ -86,9 +86,9 @@ export class AwarenessTable<Owner> {
     return this.#end((known) => isOld(known) && (known.owner !== undefined || !isListed(known.entry.client)), nowMs);
   }
 
-  /** Everything known, those that have just gone included. */
-  all(): AwarenessEntry[] {
-    return [...this.#known.values()].map(({ entry }) => entry);
+  /** Everything known, or heard of since a time, those that have just gone included. */
+  all(sinceMs: number = -Infinity): AwarenessEntry[] {
+    return [...this.#known.values()].filter(({ heardAt }) => heardAt >= sinceMs).map(({ entry }) => entry);
   }
 
   present(): AwarenessEntry[] {

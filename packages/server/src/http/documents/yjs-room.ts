@@ -51,6 +51,8 @@ const ECHOES_MAX = 50_000;
 interface Seat {
   /** The state vector of the last that fitted its queue; undefined while it gets everything. */
   behindSince: Uint8Array | undefined;
+  /** When it fell behind. The earlier cursors may fill its queue by themselves, so they are not sent again. */
+  behindAt: number;
   /** Its own updates that were stored while it was behind. */
   readonly stored: Uint8Array[];
   /** The state vector for which it was asked last, since parts of what it wrote wait for others. */
@@ -147,7 +149,7 @@ export class YjsRoom {
   }
 
   #seat(client: YjsClient): void {
-    this.#clients.set(client, { behindSince: undefined, stored: [], askedAt: undefined, echoes: 0 });
+    this.#clients.set(client, { behindSince: undefined, behindAt: 0, stored: [], askedAt: undefined, echoes: 0 });
     client.send(this.#question());
     const present = this.#awareness.present();
     if (present.length > 0) client.send(awarenessMessage(present));
@@ -161,8 +163,8 @@ export class YjsRoom {
     seat.behindSince = undefined;
     const missed = [this.#yjs.encodeYjsState(this.#doc, since), ...seat.stored.splice(0)];
     const messages = missed.map((update) => wire(MESSAGE_SYNC, SYNC_UPDATE, update));
-    const sent = [...messages, awarenessMessage(this.#awareness.all())].map((message) => client.send(message));
-    if (sent.includes(false)) seat.behindSince = this.#yjs.encodeStateVector(this.#doc);
+    messages.push(awarenessMessage(this.#awareness.all(seat.behindAt)));
+    for (const message of messages) this.#send(client, seat, message);
   }
 
   leave(client: YjsClient): void {
@@ -327,6 +329,8 @@ export class YjsRoom {
   }
 
   #send(client: YjsClient, seat: Seat, message: Uint8Array): void {
-    if (!client.send(message)) seat.behindSince = this.#yjs.encodeStateVector(this.#doc);
+    if (client.send(message)) return;
+    seat.behindSince = this.#yjs.encodeStateVector(this.#doc);
+    seat.behindAt = performance.now();
   }
 }

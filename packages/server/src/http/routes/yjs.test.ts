@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { builtinTypes } from "@coppice/crdt";
 import { createMemoryNetwork } from "@coppice/replication";
 import { yjsDoc } from "@coppice/crdt/yjs";
@@ -7,7 +8,15 @@ import { WebsocketProvider } from "y-websocket";
 import * as Y from "yjs";
 import { awareness } from "../../yjs/awareness.ts";
 import { READ_TOKEN, TOKEN, type Served, serve } from "../gateway.test-support.ts";
-import { MESSAGE_SYNC, SYNC_STEP_1, SYNC_STEP_2, SYNC_UPDATE, WireReader, wire } from "../documents/yjs-wire.ts";
+import {
+  MESSAGE_SYNC,
+  SYNC_STEP_1,
+  SYNC_STEP_2,
+  SYNC_UPDATE,
+  WireReader,
+  awarenessMessage,
+  wire,
+} from "../documents/yjs-wire.ts";
 
 const types = [...builtinTypes, yjsDoc({ note: "text" })];
 
@@ -365,4 +374,17 @@ test("an editor above its rate loses no edit when it closes", async () => {
   for (let count = 0; count < 300; count++) fast.text.insert(count, "x");
   fast.provider.destroy();
   await expect.poll(other.read).toBe("x".repeat(300));
+});
+
+test("cursors that exceed an editor's queue are sent once, and the editor is read on", async () => {
+  const served = await serve({ types, limits: { queueBytesMax: 1000 } }, { types });
+  const socket = new WebSocket(`${served.gateway.url.replace("http", "ws")}/v1/yjs/n`, ["coppice", `bearer.${TOKEN}`]);
+  onTestFinished(() => socket.terminate());
+  await once(socket, "open");
+  const heard: Buffer[] = [];
+  socket.on("message", (data: Buffer) => heard.push(data));
+  socket.send(awarenessMessage([{ client: 1, clock: 1, state: JSON.stringify("x".repeat(5000)) }]));
+  socket.send(wire(MESSAGE_SYNC, SYNC_STEP_1, wire(0)));
+  await expect.poll(() => heard.some(([kind, step]) => kind === MESSAGE_SYNC && step === SYNC_STEP_2)).toBe(true);
+  expect(heard.filter(({ length }) => length > 5000)).toHaveLength(1);
 });
