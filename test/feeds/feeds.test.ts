@@ -116,6 +116,25 @@ test("a member gets the keys of its peers' writes, and a cleared map whole", asy
     await expect.poll(() => changes, WAIT).toHaveLength(at + 1);
   }
   expect(changes.map(({ keys }) => keys)).toEqual([undefined, ["$schema"], [""], undefined]);
+  expect(changes.map(({ position }) => position)).toEqual([0, 0, 0, 0]);
+});
+
+test("a feed shows its backlog and delivers nothing until the sink has stored its reservation", DEEP, async () => {
+  const [sink, fleet] = [new Sink(), memoryFleet()];
+  await (await openTable(await start({ fleet: fleet.journal() }), cards)).put(card("a", 1));
+  let reserve: (position: number) => unknown = down;
+  const node = await start({ fleet: fleet.journal(), feeds: [sink.feed({ reserve: (at) => reserve(at) as number })] });
+  await expectStatus(node, { isActive: true, pending: 1, error: "down" });
+  for (const [answer, error] of [
+    ["7", "type string"],
+    [7, "not 7"],
+  ] as const) {
+    reserve = () => answer;
+    await expectStatus(node, { error: expect.stringContaining(error) });
+  }
+  expect(sink.changes).toEqual([]);
+  reserve = sink.reserve;
+  await sink.expectRows(card("a", 1));
 });
 
 test("an encrypted table is delivered only while the feed has every key", async () => {
@@ -219,6 +238,8 @@ test("bad options are refused with their cause", async () => {
     [{ table: cards }, "either table or prefix"],
     [{ handle: down, batchSize: 0 }, "batchSize"],
     [{ url: "http://127.0.0.1/", prune: down }, "prune must"],
+    [{ handle: down, prune: down }, "prune needs reserve"],
+    [{ handle: down, reserve: true }, "reserve must"],
     [{ url: "nowhere" }, "url must"],
     [{ url: "http://127.0.0.1/", secret: "short" }, "secret must"],
   ] as const)

@@ -97,6 +97,7 @@ test("a feed of all groups notices the copy of one domain's directory", async ()
   const feed = changeFeed({
     name: "all",
     prefix: [],
+    reserve: new Sink().reserve,
     handle: (changes) => changes.forEach(({ group, position }) => seen.set(group[1], position)),
     prune: (below) => seen.forEach((position, board) => position < below && seen.delete(board)),
   });
@@ -308,65 +309,50 @@ test.each(["waits", "arrives again"])("a restored sink keeps its groups when a p
   expect(sink.changes.at(-1)?.position).toBeGreaterThanOrEqual(prunes[0] ?? Infinity);
 });
 
-test.each([
-  ["ahead", 86_400_000],
-  ["behind", -1e12],
-])("positions rise across restores after a clock has once been %s", async (_, errorMs) => {
-  const [sink, fleet] = [new Sink(), memoryFleet()];
-  let minutes = 0;
-  const run = async (skewMs = 0): Promise<() => void> => {
-    const aheadMs = 60_000 * ++minutes + skewMs;
-    const node = await start({ fleet: fleet.journal(), feeds: [sink.feed()], now: () => Date.now() + aheadMs });
+test.each(["node", "fleet"])("positions rise across restores of a %s, whatever its clock says", async (kind) => {
+  const [sink, fleet, work] = [new Sink(), memoryFleet(), await temporaryDirectory()];
+  let runs = 0;
+  const run = async (directory: string, errorHours: number): Promise<void> => {
+    const place = kind === "node" ? { storage: levelStorage(`${work}/${directory}`) } : { fleet: fleet.journal() };
+    const node = await start({ ...place, feeds: [sink.feed()], now: () => Date.now() + errorHours * 3_600_000 });
     const table = await openTable(node, cards);
-    await table.put(card("a", minutes));
+    await table.put(card(`b${++runs}`, 1));
     await sink.expectRows(...table.rows());
     await node.close();
-    return fleet.backUp();
   };
-  const before = await run();
-  await run(errorMs);
-  const [older, newer] = [await run(), await run()];
-  await run();
-  for (const restore of errorMs > 0 ? [older, newer] : [older, before]) {
+  await run("data", 24);
+  const restore = fleet.backUp();
+  if (kind === "node")
+    for (const copy of ["0", "-24"]) await cp(`${work}/data`, `${work}/${copy}`, { recursive: true });
+  await run("data", 48);
+  for (const errorHours of [0, -24]) {
     restore();
-    await run();
+    await run(String(errorHours), errorHours);
   }
   const positions = sink.changes.map(({ position }) => position);
-  expect(positions).toEqual(positions.toSorted((a, b) => a - b));
+  expect(positions).toEqual([...new Set(positions)].toSorted((a, b) => a - b));
 });
 
-test.each([
-  ["while its server runs", [[24, 0]]],
-  ["again after a smaller error", [[24], [0], [1], [0]]],
-])("positions rise across a restore after a fast clock was corrected %s", async (_, history) => {
+test("a prune after a restore exceeds a call that the sink has yet to see", async () => {
   const [sink, fleet] = [new Sink(), memoryFleet()];
-  let minutes = 0;
-  const run = async ([errorHours = 0, correctedHours]: number[]): Promise<void> => {
-    let hours = errorHours;
-    const passedMs = 60_000 * ++minutes;
-    const now = (): number => Date.now() + passedMs + hours * 3_600_000;
-    // Each run starts over, which moves the positions to its time.
-    fleet.backUp()();
-    const node = await start({ fleet: fleet.journal(), feeds: [sink.feed()], now });
-    const table = await openTable(node, cards);
-    await table.put(card("a", minutes));
-    await sink.expectRows(...table.rows());
-    if (correctedHours !== undefined) {
-      hours = correctedHours;
-      const journal = fleet.journal();
-      await journal.open();
-      const state = async (): Promise<string> =>
-        new TextDecoder().decode((await journal.listKept("feed", { prefix: "copy/f", limit: 1 }))[0]?.body);
-      await expect.poll(state, WAIT).toContain("ahead");
-    }
-    await node.close();
-  };
-  for (const errors of history) await run(errors);
+  await deliverOne(fleet, sink, "a");
   const restore = fleet.backUp();
-  await run([]);
-  await run([]);
+  const late = new Promise<number>((resolve) => {
+    sink.before = ([change]) => new Promise(() => resolve(change?.position ?? Infinity));
+  });
+  const node = await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
+  await (await openTable(node, cards)).put(card("lost", 1));
+  const position = await late;
+  await node.close();
+  sink.before = () => {};
   restore();
-  await run([]);
-  const positions = sink.changes.map(({ position }) => position);
-  expect(positions).toEqual(positions.toSorted((a, b) => a - b));
+  await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
+  await expect.poll(() => sink.prunes[0], WAIT).toBeGreaterThan(position);
+});
+
+test("positions rise after a restore of the sink", async () => {
+  const [sink, restored, fleet] = [new Sink(), new Sink(), memoryFleet()];
+  await deliverOne(fleet, sink, "a");
+  await deliverOne(fleet, restored, "b");
+  expect(restored.changes[0]?.position).toBeGreaterThan(sink.changes[0]?.position ?? Infinity);
 });

@@ -24,6 +24,8 @@ export class Sink {
   readonly #boards = new Map<unknown, Map<number, Card>>();
   readonly #positions = new Map<unknown, number>();
   readonly prunes: number[] = [];
+  #highest = 0;
+  readonly reserve = (position: number): number => (this.#highest = Math.max(this.#highest, position));
   before: (changes: readonly Change[]) => unknown = () => {};
 
   feed(options: Partial<FeedOptions<Change>> & { table?: typeof cards } = {}): Feed {
@@ -31,7 +33,15 @@ export class Sink {
       this.prunes.push(below);
       for (const [board, position] of this.#positions) if (position < below) this.#boards.delete(board);
     };
-    return changeFeed({ name: "copy", table: cards, handle: (changes) => this.#handle(changes), prune, ...options });
+    const { reserve } = this;
+    return changeFeed({
+      name: "copy",
+      table: cards,
+      handle: (changes) => this.#handle(changes),
+      reserve,
+      prune,
+      ...options,
+    });
   }
 
   async #handle(changes: readonly Change[]): Promise<void> {

@@ -13,7 +13,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Daemon, coppice, temporaryDirectory } from "../daemon/daemon.test-support.ts";
 import { TOKEN, call, users } from "../daemon/fleet.test-support.ts";
 import { hasPostgres, postgresUrl } from "../support/postgres-server.ts";
-import { WAIT, card, cards, database, expectStatus, start } from "./sink.test-support.ts";
+import { Sink, WAIT, card, cards, database, expectStatus, start } from "./sink.test-support.ts";
 
 const [secret = "", former = ""] = [1, 2].map((byte) => `whsec_${Buffer.alloc(32, byte).toString("base64")}`);
 
@@ -28,6 +28,8 @@ class Receiver {
   readonly changes: Change[] = [];
   readonly requests: { path: unknown; id: unknown; bytes: number; position: number | undefined }[] = [];
   readonly prunes: unknown[] = [];
+  highest = 0;
+  answer = (): string => JSON.stringify({ position: this.highest });
   refuse: ((response: ServerResponse) => void) | undefined;
   isRefused = (): boolean => false;
 
@@ -36,8 +38,10 @@ class Receiver {
       const take = (body: string): void => {
         const { type, data } = new Webhook(secret).verify(body, request.headers as Record<string, string>) as {
           type: string;
-          data: { changes: Change[] };
+          data: { changes: Change[]; position?: number };
         };
+        this.highest = Math.max(this.highest, data.position ?? 0);
+        if (type === "coppice.reserve") return void response.end(this.answer());
         if (type === "coppice.prune") return void (this.prunes.push(data), response.end());
         this.requests.push({
           path: request.url,
@@ -80,7 +84,12 @@ test("a prefix sends the values of maps with different declarations, and of othe
 
 test("a large group arrives in bounded, signed pieces", async () => {
   const receiver = new Receiver();
-  const options = { url: await receiver.listen(), secret: [former, secret], bodyBytesMax: 16_384 };
+  const options = {
+    url: await receiver.listen(),
+    secret: [former, secret],
+    bodyBytesMax: 16_384,
+    reserve: true,
+  } as const;
   const node = await start({ feeds: [changeFeed({ name: "hook", table: cards, ...options })] });
   const rows = Array.from({ length: 50 }, (_, id) => card("a", id, "é".repeat(id === 7 ? 9000 : 500)));
   const table = await openTable(node, cards);
@@ -103,7 +112,7 @@ test("a large group arrives in bounded, signed pieces", async () => {
 
 test("a piece that would remove later ones if it were applied late is not repeated at its position", async () => {
   const receiver = new Receiver();
-  const options = { url: await receiver.listen(), secret, bodyBytesMax: 16_384 };
+  const options = { url: await receiver.listen(), secret, bodyBytesMax: 16_384, reserve: true } as const;
   const node = await start({ feeds: [changeFeed({ name: "hook", table: cards, ...options })] });
   const refused = new Set([1, 3]);
   receiver.isRefused = () => refused.has(receiver.requests.length);
@@ -114,6 +123,22 @@ test("a piece that would remove later ones if it were applied late is not repeat
   expect(receiver.requests.map(({ position = 0 }) => position > first)).toEqual([false, true, true, true]);
   expect(receiver.changes.map(({ replaces }) => replaces)).toEqual([true, false]);
 });
+
+test.each(["OK", '{"position":"7"}', `{"position":7000000${" ".repeat(2000)}}`])(
+  "a receiver gets changes only once it answers a reservation, case %#",
+  { tags: "deep" },
+  async (wrong) => {
+    const receiver = new Receiver();
+    const { answer } = receiver;
+    [receiver.answer, receiver.highest] = [() => wrong, 5e15];
+    const feeds = [changeFeed({ name: "hook", table: cards, url: await receiver.listen(), secret, reserve: true })];
+    const node = await start({ feeds });
+    await (await openTable(node, cards)).put(card("a", 1));
+    await expectStatus(node, { pending: 1, error: expect.stringContaining("must answer coppice.reserve") });
+    receiver.answer = answer;
+    await expect.poll(() => receiver.changes[0]?.position, WAIT).toBeGreaterThan(5e15);
+  },
+);
 
 test(
   "redirects and silence are failures, and a prefix sends nothing of an encrypted group",
@@ -181,8 +206,15 @@ test(
     const [fleet, receiver, prunes] = [memoryFleet(), new Receiver(), [] as number[]];
     const [url, versions] = [await receiver.listen(), (): never[] => []];
     const feeds = [
-      changeFeed({ name: "hook", table: cards, url, secret, versions }),
-      changeFeed({ name: "own", table: cards, handle() {}, versions, prune: (position) => prunes.push(position) }),
+      changeFeed({ name: "hook", table: cards, url, secret, versions, reserve: true }),
+      changeFeed({
+        name: "own",
+        table: cards,
+        handle() {},
+        reserve: new Sink().reserve,
+        versions,
+        prune: (position) => prunes.push(position),
+      }),
     ];
     const first = await start({ fleet: fleet.journal(), feeds });
     await expectStatus(first);

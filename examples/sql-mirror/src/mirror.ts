@@ -8,7 +8,12 @@ const CREATE_TABLES = `
   SELECT pg_advisory_xact_lock(hashtext('sql-mirror'));
   CREATE TABLE IF NOT EXISTS cards (board text, id bigint, title text NOT NULL, PRIMARY KEY (board, id));
   CREATE TABLE IF NOT EXISTS boards (board text PRIMARY KEY, version text NOT NULL, position bigint NOT NULL);
-  CREATE TABLE IF NOT EXISTS prunes (position bigint PRIMARY KEY)`;
+  CREATE TABLE IF NOT EXISTS prunes (position bigint PRIMARY KEY);
+  CREATE TABLE IF NOT EXISTS reservations (position bigint PRIMARY KEY)`;
+
+const HIGHEST = `
+  SELECT max(position)::float8 AS highest
+  FROM (SELECT position FROM reservations UNION ALL SELECT position FROM boards UNION ALL SELECT position FROM prunes) AS given`;
 
 /** Batches share this lock and a prune has it alone, so a late batch either ends before the prune or sees it. */
 const PRUNE_LOCK = "hashtext('sql-mirror prune')";
@@ -17,8 +22,12 @@ export function mirror(pool: Pool): Feed {
   return changeFeed({
     name: "sql",
     table: cards,
-    async versions() {
+    async reserve(position) {
       await pool.query(CREATE_TABLES);
+      await pool.query("INSERT INTO reservations VALUES ($1) ON CONFLICT DO NOTHING", [position]);
+      return (await pool.query<{ highest: number }>(HIGHEST)).rows[0]?.highest ?? position;
+    },
+    async versions() {
       const select = `SELECT ARRAY['cards', board] AS "group", version, position::float8 FROM boards`;
       return (await pool.query<FeedVersion>(select)).rows;
     },

@@ -72,7 +72,7 @@ function read({ driver, source, sink }: FeedEnvironment, ledger: Ledger, key: st
   const former = ledger.delivered.get(key)?.version ?? ABSENT;
   const keys = engine === undefined || doubts.length > 0 ? undefined : keysSince(engine, former);
   const id = group?.id ?? decodeGroupKey(key);
-  const change = { group: id, epoch, version, position: ++ledger.position, keys, isDeletion: engine === undefined };
+  const change = { group: id, epoch, version, position: ledger.nextPosition(), keys, isDeletion: engine === undefined };
   const content = engine && {
     type: engine.type,
     state: engine.state,

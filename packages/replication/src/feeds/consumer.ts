@@ -6,7 +6,7 @@ import { closed } from "../error.ts";
 import type { FeedStatus, FeedVersion } from "../node/feed.ts";
 import type { FeedEnvironment } from "./capture.ts";
 import { Delivery } from "./delivery.ts";
-import { Ledger, writeAll } from "./ledger.ts";
+import { Ledger, type Reserve, writeAll } from "./ledger.ts";
 import { USERS, doubtOf, newTag, restartOf } from "./records.ts";
 import { LEASE_MS } from "./source.ts";
 
@@ -21,6 +21,7 @@ interface Term {
   readonly ledger: Ledger;
   readonly delivery: Delivery;
   readonly end: AbortController;
+  readonly reserve: Reserve | undefined;
   claimedAt: number;
   doubtsReadAt: number;
   needsScan: boolean;
@@ -87,7 +88,8 @@ export class Consumer {
       if (failures > 0) failing++;
     }
     const [error, term] = [this.#error, this.#term];
-    const isStuck = term !== undefined && (term.scannedAt === undefined || term.pruneFailures > 0);
+    const isStuck =
+      term !== undefined && (!term.ledger.isComplete || term.scannedAt === undefined || term.pruneFailures > 0);
     return {
       name: this.#environment.name,
       isActive: this.#term?.scannedAt !== undefined,
@@ -157,7 +159,9 @@ export class Consumer {
 
   #begin(): Term {
     const { name, source, sink } = this.#environment;
-    const [ledger, end, { generation }] = [new Ledger(name, sink, source, this.#owner), new AbortController(), source];
+    const [end, { generation }] = [new AbortController(), source];
+    const reserve = sink.reserve && ((position: number): Promise<number> => this.#reserve(position, end.signal));
+    const ledger = new Ledger(name, sink, source, this.#owner, reserve);
     const delivery = new Delivery({
       ...this.#environment,
       ledger,
@@ -168,7 +172,7 @@ export class Consumer {
       doubt: (keys) => keys.forEach((key) => this.#doubts.add(key)),
     });
     const progress = { claimedAt: 0, doubtsReadAt: 0, needsScan: true, scannedAt: undefined, isBusy: false };
-    const term: Term = { ledger, delivery, end, ...progress, pruneAt: 0, pruneFailures: 0 };
+    const term: Term = { ledger, delivery, end, reserve, ...progress, pruneAt: 0, pruneFailures: 0 };
     return term;
   }
 
@@ -193,7 +197,6 @@ export class Consumer {
       await ledger.flush();
       await delivery.fold();
       if (!ledger.isComplete) await this.#load(term);
-      await ledger.checkClock(this.#nowMicros());
       if (term.needsScan) await this.#scan(term);
       void this.#prune(term);
       if (performance.now() - term.doubtsReadAt < ledger.doubts.size / DOUBTS_PER_MS) return;
@@ -206,16 +209,26 @@ export class Consumer {
     }
   }
 
-  async #load({ ledger, delivery, end }: Term): Promise<void> {
+  async #load(term: Term): Promise<void> {
+    const { ledger, delivery, end, reserve } = term;
     const { name, source, driver, sink } = this.#environment;
     for (const { key } of await source.list(name, USERS)) delivery.add(key);
-    const held = await this.#askSink(end.signal);
-    const isRestored = await ledger.load(this.#nowMicros(), this.#position, held, await this.#wasEmpty);
+    let floor: number, held: FeedVersion[] | undefined;
+    try {
+      floor = Math.max(this.#position, (await reserve?.(0)) ?? 0);
+      held = await this.#versions(end.signal);
+    } catch (error) {
+      // The status shows the backlog while the sink is down.
+      if (term.needsScan && !end.signal.aborted) await ledger.readDelivered().then(() => this.#scan(term));
+      throw error;
+    }
+    const isRestored = await ledger.load(floor, held, await this.#wasEmpty);
+    [term.needsScan, term.scannedAt] = [true, undefined];
     end.signal.throwIfAborted();
     if (isRestored) {
       const rest =
         (sink.prune ?? sink.versions) === undefined
-          ? "; without prune or versions, groups that have vanished stay in its sink"
+          ? "; without versions, or reserve and a prune, groups that have vanished stay in its sink"
           : "";
       const message = `the feed ${name} sends every group again, because its storage may have been restored${rest}`;
       driver.options.logger.warn({ event: "feed-starts-over", feed: name }, message);
@@ -224,19 +237,31 @@ export class Consumer {
     delivery.wake();
   }
 
-  #nowMicros(): number {
-    return Math.floor(this.#environment.driver.options.now()) * 1000;
+  #ask<Answer>(
+    option: string,
+    limitMs: number,
+    ended: AbortSignal,
+    call: (signal: AbortSignal) => Answer | Promise<Answer>,
+  ): Promise<Answer> {
+    const late = (): Error =>
+      new Error(`${option} gave no answer within ${this.#environment.sink.timeoutMs} ms (timeoutMs)`);
+    return withTimeout(limitMs, late, [ended], (signal) => abortable(Promise.resolve(call(signal)), signal));
   }
 
-  async #askSink(ended: AbortSignal): Promise<FeedVersion[] | undefined> {
+  async #reserve(position: number, ended: AbortSignal): Promise<number> {
+    const { reserve, timeoutMs } = this.#environment.sink;
+    const highest = await this.#ask("reserve", timeoutMs, ended, (signal) => reserve?.(position, signal));
+    if (typeof highest === "number" && Number.isSafeInteger(highest) && highest >= position) return highest;
+    const answer = typeof highest === "number" ? highest : `a value of type ${typeof highest}`;
+    throw new TypeError(
+      `reserve must return the sink's highest position, a safe integer of at least ${position}, not ${answer}`,
+    );
+  }
+
+  async #versions(ended: AbortSignal): Promise<FeedVersion[] | undefined> {
     const { versions, timeoutMs, selection } = this.#environment.sink;
     if (versions === undefined) return undefined;
-    const late = (): Error => new Error(`versions gave no answer within ${timeoutMs} ms (timeoutMs)`);
-    const held = [
-      ...(await withTimeout(timeoutMs, late, [ended], (signal) =>
-        abortable(Promise.resolve(versions(signal)), signal),
-      )),
-    ];
+    const held = [...(await this.#ask("versions", timeoutMs, ended, versions))];
     if (held.some(({ version, position }) => typeof version !== "string" || !Number.isSafeInteger(position)))
       throw new TypeError(
         "versions must return { group, version, position } as they were delivered; position is a number",
@@ -268,13 +293,10 @@ export class Consumer {
     const { staleBelow } = ledger;
     if (staleBelow === undefined || scannedAt === undefined || performance.now() < term.pruneAt) return;
     for (const { since } of delivery.backlog.all.values()) if (since <= scannedAt) return;
-    const { prune, callMs, timeoutMs } = this.#environment.sink;
-    const late = (): Error => new Error(`prune gave no answer within ${timeoutMs} ms (timeoutMs)`);
+    const { prune, callMs } = this.#environment.sink;
     term.pruneAt = Infinity;
     try {
-      await withTimeout(callMs, late, [end.signal], (signal) =>
-        abortable(Promise.resolve(prune?.(staleBelow, signal)), signal),
-      );
+      await this.#ask("prune", callMs, end.signal, (signal) => prune?.(staleBelow, signal));
       await ledger.pruned();
       term.pruneFailures = 0;
     } catch (error) {

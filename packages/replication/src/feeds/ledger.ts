@@ -15,12 +15,7 @@ import {
 import type { FeedSource, UserRecord } from "./source.ts";
 import { ABSENT } from "./versions.ts";
 
-/** Positions start at the time in microseconds, so that they also rise across a restore. This is a tenth of a second. */
-const RESERVED_POSITIONS = 100_000;
-/** While positions are ahead of the clock, a start over advances them by this share of the time, so that the clock catches up. */
-const AHEAD_PACE = 0.1;
-/** A quick restart also leaves the positions ahead, but by less than a restore takes. */
-const LEAD_MAX = 1_000_000;
+const RESERVED_POSITIONS = 1_000_000;
 const WRITTEN_MAX = 1000;
 /** Notes of users are read again until their removal is stored. */
 const UNSTORED_MAX = 200;
@@ -30,6 +25,9 @@ export async function writeAll(source: FeedSource, records: readonly FeedRecord[
   for (let at = 0; at < records.length; at += WRITTEN_MAX)
     await source.write(records.slice(at, at + WRITTEN_MAX), owner);
 }
+
+/** Has the sink store a position, and returns the highest that it was ever given. */
+export type Reserve = (position: number) => Promise<number>;
 
 /** Lasts as long as one claim. */
 export class Ledger {
@@ -46,12 +44,14 @@ export class Ledger {
   readonly #source: FeedSource;
   readonly #owner: string;
   readonly #generation: number;
+  readonly #reserve: Reserve | undefined;
   #state: FeedState = { ceiling: 0, selection: "", era: undefined };
   /** Acknowledgements that count already, by {@link nameOf}. */
   readonly #unstored = new Map<string, FeedRecord>();
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(feed: string, sink: FeedSink, source: FeedSource, owner: string) {
+  constructor(feed: string, sink: FeedSink, source: FeedSource, owner: string, reserve: Reserve | undefined) {
+    this.#reserve = reserve;
     this.#sink = sink;
     this.#feed = feed;
     this.#source = source;
@@ -59,30 +59,28 @@ export class Ledger {
     this.#generation = source.generation;
   }
 
+  async readDelivered(): Promise<void> {
+    for (const { key, body } of await this.#source.list<Delivered>(this.#feed, DELIVERED))
+      this.delivered.set(key, body);
+  }
+
   /**
-   * @param now the time in microseconds
+   * @param floor the highest position of which the sink or this process knows
    * @param held what the sink says that it has, if it can tell
    * @param wasEmpty whether the storage had none of the feed's groups when this node started
    * @returns whether the storage may have been restored
    */
-  async load(
-    now: number,
-    floor: number,
-    held: readonly FeedVersion[] | undefined,
-    wasEmpty: boolean,
-  ): Promise<boolean> {
+  async load(floor: number, held: readonly FeedVersion[] | undefined, wasEmpty: boolean): Promise<boolean> {
     const [source, feed, { home, selection }] = [this.#source, this.#feed, this.#sink];
     const era = source.eraOf(this.#sink);
     // There are several after a crash while the feed moved to another domain.
     const states = await source.list<FeedState>(feed, STATE);
     const state = states.toSorted((a, b) => b.body.ceiling - a.body.ceiling)[0]?.body;
-    for (const { key, body } of await source.list<Delivered>(feed, DELIVERED)) this.delivered.set(key, body);
+    await this.readDelivered();
     await this.readDoubts();
-    this.position = (held ?? []).reduce(
-      (max, { position }) => Math.max(max, position),
-      Math.max(now, floor, state?.ceiling ?? 0),
-    );
-    if (held !== undefined) await this.doubt(this.#differences(held, state?.staleBelow ?? 0));
+    // The stored ceiling counts too, because the sink may have been restored.
+    this.position = Math.max(floor, state?.ceiling ?? 0);
+    if (held !== undefined) await this.doubt(this.#differences(held, (this.#reserve && state?.staleBelow) ?? 0));
     // Nothing that was stored or remembered in another era describes the sink: a restore erases the traces of later deliveries.
     const isRestored = state !== undefined && state.era !== era;
     // A storage that was restored from an export has groups, but no records of feeds. An empty one may be the wrong one, or a
@@ -90,30 +88,16 @@ export class Ledger {
     const isNew = state === undefined ? !wasEmpty : state.selection !== selection;
     const startsOver = isRestored || isNew || this.restarts.size > 0;
     if (startsOver) await this.doubt([...this.delivered.keys()]);
-    // A clock that was once too fast has left the positions ahead. Only the time since then exceeds those that a restore has erased.
-    const former = (state?.ceiling ?? 0) > now ? state?.ahead : undefined;
-    if (startsOver) this.position = Math.max(this.position, boundOf(former, now));
-    const ahead = this.#aheadAt(now, former);
-    this.#state = { ...(startsOver ? { staleBelow: ++this.position } : state), ceiling: 0, selection, era, ahead };
-    await this.reserve();
+    this.#state = { ...(startsOver ? { staleBelow: this.nextPosition() } : state), ceiling: 0, selection, era };
+    await this.#raiseCeiling();
     await this.write([...this.restarts.values(), ...states.filter(({ key }) => key !== home)].map(removal));
     this.isComplete = true;
     return isRestored;
   }
 
-  /** A clock is usually corrected while its server runs, and the next backup must know of that. */
-  async checkClock(now: number): Promise<void> {
-    const ahead = this.#aheadAt(now, this.#state.ahead);
-    if (ahead !== this.#state.ahead) await this.#storeState({ ahead });
-  }
-
-  #aheadAt(now: number, former: FeedState["ahead"]): FeedState["ahead"] {
-    const { position } = this;
-    if (position <= now + LEAD_MAX) return undefined;
-    // A time before the last finding is that of a slow clock, and would make the next start over leap.
-    return former !== undefined && (now < former.at || position <= boundOf(former, now))
-      ? former
-      : { position, at: now };
+  /** Without the sink's help, positions would fall in a restore. They are then all 0, so that no sink ignores a change. */
+  nextPosition(): number {
+    return this.#reserve === undefined ? 0 : ++this.position;
   }
 
   /** The position for a prune that is due; see {@link FeedState.staleBelow}. */
@@ -163,13 +147,20 @@ export class Ledger {
 
   /** Makes sure that no successor uses the positions so far. */
   async reserve(): Promise<void> {
-    if (this.position > this.#state.ceiling) await this.#storeState({});
+    if (this.position > this.#state.ceiling) await this.#raiseCeiling();
+  }
+
+  /** The sink is told first. The write then proves that the claim still held, so every successor asks the sink later. */
+  async #raiseCeiling(): Promise<void> {
+    const ceiling = this.position + RESERVED_POSITIONS;
+    await this.#reserve?.(ceiling);
+    await this.#storeState({ ceiling });
   }
 
   /** One at a time, so that no change undoes another. */
   #storeState(change: Partial<FeedState>): Promise<void> {
     return this.#inTurn(async () => {
-      const body = { ...this.#state, ...change, ceiling: this.position + RESERVED_POSITIONS };
+      const body = { ...this.#state, ...change, ceiling: Math.max(this.#state.ceiling, change.ceiling ?? 0) };
       await this.#store([{ feed: this.#feed, kind: STATE, key: this.#sink.home, tag: "", body }]);
       this.#state = body;
     });
@@ -227,11 +218,6 @@ export class Ledger {
       else if (tags.delete(tag) && tags.size === 0) this.doubts.delete(key);
     }
   }
-}
-
-/** A position that a feed has not passed by `now`, if it was found to be ahead. */
-function boundOf(ahead: FeedState["ahead"], now: number): number {
-  return ahead === undefined ? 0 : ahead.position + Math.floor((now - ahead.at) * AHEAD_PACE);
 }
 
 function nameOf({ kind, key, tag }: FeedRecord): string {

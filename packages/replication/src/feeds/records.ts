@@ -49,8 +49,6 @@ export interface FeedState {
   readonly staleBelow?: number | undefined;
   /** Whether the sink has acknowledged a prune at `staleBelow`. */
   readonly isPruned?: boolean;
-  /** The position and the time, in microseconds, at which positions were found to be ahead of the clock, while they are. */
-  readonly ahead?: { readonly position: number; readonly at: number } | undefined;
 }
 
 /** Lasts until a node starts on a copy of its directory. */

@@ -17,7 +17,10 @@ export interface FeedVersion {
   readonly group: GroupId;
   /** Equal for equal contents of the group. It has no order. */
   readonly version: string;
-  /** A safe integer that rises with each change of a feed. A sink ignores a change with a lower position than it has for the group. */
+  /**
+   * With the option `reserve`, a safe integer that rises with each change of a feed; otherwise 0. A sink ignores a change with a
+   * lower position than it has for the group.
+   */
   readonly position: number;
 }
 
@@ -72,6 +75,8 @@ export interface FeedSink {
   readonly callMs: number;
   readonly batchSize: number;
   readonly versions: ((signal: AbortSignal) => Iterable<FeedVersion> | Promise<Iterable<FeedVersion>>) | undefined;
+  /** Its answer is not checked yet. */
+  readonly reserve: ((position: number, signal: AbortSignal) => unknown) | undefined;
   readonly prune: ((position: number, signal: AbortSignal) => unknown) | undefined;
   /** Copies what is to be delivered, while the state is that of the change. The users are known only later. */
   read(

@@ -27,6 +27,7 @@ const OPTIONS: Record<keyof AnyOptions, true> = {
   url: true,
   secret: true,
   bodyBytesMax: true,
+  reserve: true,
   versions: true,
   prune: true,
   timeoutMs: true,
@@ -44,7 +45,7 @@ export function changeFeed<Input, Row, Key, Fields extends StructFields, IndexNa
 export function changeFeed(options: GroupFeedOptions): Feed;
 export function changeFeed(options: AnyOptions): Feed {
   checkNames("changeFeed", options, OPTIONS, invalid);
-  const { name, table, prefix, handle, url, secret, versions, prune } = options;
+  const { name, table, prefix, handle, url, secret, reserve, versions, prune } = options;
   const { timeoutMs = 15_000, batchSize = 100, bodyBytesMax = 100_000 } = options;
   checkName(name);
   const refuse = (reason: string): Error => invalid(`the feed ${name}: ${reason}`);
@@ -57,9 +58,7 @@ export function changeFeed(options: AnyOptions): Feed {
       : handle !== undefined
   )
     throw refuse("give either a function handle, or url and secret");
-  if (versions !== undefined && typeof versions !== "function") throw refuse("versions must be a function");
-  if (prune !== undefined && (typeof prune !== "function" || url !== undefined))
-    throw refuse("prune must be a function, and cannot be combined with url");
+  checkSink(options, refuse);
   for (const [option, value, min, max] of [
     ["timeoutMs", timeoutMs, 1, 2 ** 31 - 1],
     ["batchSize", batchSize, 1, 1000],
@@ -75,18 +74,30 @@ export function changeFeed(options: AnyOptions): Feed {
   if (url !== undefined) {
     const hook = webhook({ name, url, secret, timeoutMs, bodyBytesMax }, refuse);
     const deliver: FeedSink["deliver"] = (changes, _, signal) => hook.changes(changes as Outgoing[], signal);
-    const own: FeedSink["prune"] = (position, signal) => hook.prune(below, position, signal);
-    // Each request has its own timeout, and a large group takes many.
-    return {
-      name,
-      "~sink": { ...common, callMs: Infinity, read: table ? tableOutgoing(table) : groupOutgoing, deliver, prune: own },
+    const own: Pick<FeedSink, "read" | "reserve" | "prune"> = {
+      read: table ? tableOutgoing(table) : groupOutgoing,
+      reserve: reserve === true ? hook.reserve : reserve,
+      prune: reserve && ((position, signal) => hook.prune(below, position, signal)),
     };
+    // Each request has its own timeout, and a large group takes many.
+    return { name, "~sink": { ...common, ...own, callMs: Infinity, deliver } };
   }
   const read: FeedSink["read"] = table
     ? tableReader(table)
     : (change) =>
         (users): FeedChange => ({ ...change, users });
-  return { name, "~sink": { ...common, callMs: timeoutMs, read, deliver: handle as unknown as FeedSink["deliver"] } };
+  const own = { reserve, deliver: handle } as unknown as Pick<FeedSink, "reserve" | "deliver">;
+  return { name, "~sink": { ...common, ...own, callMs: timeoutMs, read } };
+}
+
+function checkSink({ url, reserve, versions, prune }: AnyOptions, refuse: (reason: string) => Error): void {
+  if (reserve !== undefined && typeof reserve !== "function" && (reserve !== true || url === undefined))
+    throw refuse("reserve must be a function, or true with url");
+  if (versions !== undefined && typeof versions !== "function") throw refuse("versions must be a function");
+  if (prune !== undefined && (typeof prune !== "function" || url !== undefined))
+    throw refuse("prune must be a function, and cannot be combined with url");
+  if (prune !== undefined && reserve === undefined)
+    throw refuse("prune needs reserve, without which all positions are 0");
 }
 
 /** Returns the backlog and the failures of each feed of a node. Throws `CLOSED`. */

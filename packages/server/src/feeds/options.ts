@@ -24,6 +24,12 @@ export interface FeedOptions<Change> {
   /** The largest body of a webhook, at least 16 384 bytes. Larger changes take several requests. Default 100 000. */
   readonly bodyBytesMax?: number;
   /**
+   * Stores `position`, and returns the highest position that the sink was ever given: here, in a change or in a prune. A feed
+   * continues above it, so positions rise across restores. It is called whenever a node begins to deliver, and once in a million
+   * changes. With `url`, `true` asks the receiver by the event `coppice.reserve`. Default: every position is 0.
+   */
+  readonly reserve?: true | ((position: number, signal: AbortSignal) => number | Promise<number>);
+  /**
    * Returns the last change that the sink has stored of each group. It is called whenever a node begins to deliver, and groups
    * that differ are sent whole. That corrects the sink after a restore of either side. Default: the sink is not asked.
    */
@@ -31,7 +37,7 @@ export interface FeedOptions<Change> {
   /**
    * Removes from the sink every group whose last change had a lower position; the sink must then ignore such changes. It is
    * called after a feed has sent all groups: at first unless there were none, after a restore that it has noticed, and after
-   * `removeFeed`. Only with `handle`; a webhook gets the event `coppice.prune`.
+   * `removeFeed`. Needs `reserve` and `handle`; a webhook with `reserve` gets the event `coppice.prune`.
    * Default: groups that a restore has removed stay in the sink, unless `versions` returns them.
    */
   readonly prune?: (position: number, signal: AbortSignal) => unknown;

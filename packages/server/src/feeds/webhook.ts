@@ -11,6 +11,7 @@ const ENVELOPE_BYTES = 192;
 const ATTEMPTS = 3;
 const RETRY_MS = 100;
 const RETRY_AFTER_MS_MAX = 300_000;
+const ANSWER_BYTES_MAX = 1024;
 
 export interface WebhookOptions {
   readonly name: string;
@@ -22,6 +23,7 @@ export interface WebhookOptions {
 
 export interface Webhook {
   changes(changes: readonly Outgoing[], signal: AbortSignal): Promise<void>;
+  readonly reserve: (position: number, signal: AbortSignal) => Promise<number>;
   prune(prefix: GroupId, position: number, signal: AbortSignal): Promise<void>;
 }
 
@@ -43,7 +45,7 @@ export function webhook(
   const late = (): Error => new Error(`the webhook did not answer within ${timeoutMs} ms (timeoutMs)`);
   let quietUntil = 0;
 
-  const send = async (body: string, isRepeatable: boolean, signal: AbortSignal): Promise<void> => {
+  const send = async (body: string, isRepeatable: boolean, signal: AbortSignal, take = discard): Promise<void> => {
     const id = `msg_${randomUUID()}`;
     for (let attempt = 0; ; attempt++) {
       const waitMs = Math.max(
@@ -51,7 +53,7 @@ export function webhook(
         attempt === 0 ? 0 : backoffMs(attempt - 1, RETRY_MS, Infinity),
       );
       if (waitMs > 0) await abortable(delay(waitMs, undefined, { signal }), signal);
-      const failure = await withTimeout(timeoutMs, late, [signal], (own) => post(target, keys, id, body, own));
+      const failure = await withTimeout(timeoutMs, late, [signal], (own) => post(target, keys, id, body, own, take));
       if (failure === undefined) return;
       quietUntil = Math.max(quietUntil, performance.now() + failure.waitMs);
       if (!isRepeatable || attempt + 1 === ATTEMPTS || failure.waitMs > 0)
@@ -59,18 +61,51 @@ export function webhook(
     }
   };
 
+  // The empty list suits a receiver that does not look at the type.
+  const event = (type: string, data: object): string =>
+    JSON.stringify({ type, timestamp: new Date().toISOString(), data: { feed: name, ...data, changes: [] } });
+
   return {
     async changes(changes, signal) {
       const head = `"type":"coppice.changes","timestamp":"${new Date().toISOString()}"`;
       for (const { text, isRepeatable } of listsOf(changes, bodyBytesMax - ENVELOPE_BYTES))
         await send(`{${head},"data":{"feed":"${name}","changes":[${text}]}}`, isRepeatable, signal);
     },
-    async prune(prefix, position, signal) {
-      // The empty list suits a receiver that does not look at the type.
-      const data = { feed: name, prefix, position, changes: [] };
-      await send(JSON.stringify({ type: "coppice.prune", timestamp: new Date().toISOString(), data }), true, signal);
+    async reserve(position, signal) {
+      let answer = "";
+      await send(event("coppice.reserve", { position }), true, signal, async (response) => {
+        answer = await shortText(response);
+      });
+      return positionIn(answer);
     },
+    prune: (prefix, position, signal) => send(event("coppice.prune", { prefix, position }), true, signal),
   };
+}
+
+async function discard(response: Response): Promise<void> {
+  await response.body?.cancel();
+}
+
+/** Empty if the body is too long. */
+async function shortText({ body }: Response): Promise<string> {
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of body ?? []) {
+    bytes = Buffer.concat([bytes, chunk as Uint8Array]);
+    if (bytes.length > ANSWER_BYTES_MAX) return "";
+  }
+  return bytes.toString();
+}
+
+function positionIn(answer: string): number {
+  try {
+    const { position } = JSON.parse(answer) as { position?: unknown };
+    if (typeof position === "number") return position;
+  } catch {
+    // The message below says what is expected.
+  }
+  throw new Error(
+    `the webhook must answer coppice.reserve with { "position": NUMBER }, in at most ${ANSWER_BYTES_MAX} bytes`,
+  );
 }
 
 /** Resolves with the failure, if any. Rejects only on abort. */
@@ -80,6 +115,7 @@ async function post(
   id: string,
   body: string,
   signal: AbortSignal,
+  take: (response: Response) => Promise<void>,
 ): Promise<{ readonly reason: string; readonly waitMs: number } | undefined> {
   const timestamp = String(Math.floor(Date.now() / 1000));
   const sign = (key: Buffer): string =>
@@ -92,7 +128,7 @@ async function post(
   };
   try {
     const response = await fetch(url, { method: "POST", headers, body, redirect: "manual", signal });
-    await response.body?.cancel();
+    await (response.ok ? take : discard)(response);
     if (response.ok) return undefined;
     const after = [429, 503].includes(response.status) ? (response.headers.get("retry-after") ?? "") : "";
     const waitMs = (/^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now()) || 0;
