@@ -1,6 +1,7 @@
 import { Readable } from "node:stream";
 import { type ExportSource, encodeGroupPrefix, exportGroups, parseGroupId } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
+import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { partialObject } from "../server/schemas.ts";
@@ -32,9 +33,14 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
       if (prefix !== undefined) encodeGroupPrefix(prefix);
       // What was applied and not yet committed belongs to the moment that is asked for.
       await context.node.sync();
+      grant.checkValid();
       const history = query.history === "true";
       const selection = prefix === undefined ? {} : { prefix };
-      const chunks = exportGroups(storage, { ...selection, history, signal: context.closing });
+      const chunks = exportGroups(checkedSource(storage, context, grant), {
+        ...selection,
+        history,
+        signal: context.closing,
+      });
       const stream = Readable.from(chunks, { objectMode: false });
       // Half an export shows that it is one: its end is marked.
       const stop = grant.onEnd(() => stream.destroy(new ServerError("TOKEN_REVOKED", "the token was revoked")));
@@ -42,4 +48,18 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
       return reply.type("application/octet-stream").send(stream);
     },
   );
+}
+
+/** In a fleet, each page may hold writes that follow a revocation at another server. */
+function checkedSource(storage: ExportSource, { fleet }: RouteContext, grant: Grant): ExportSource {
+  if (fleet === undefined) return storage;
+  return {
+    ...storage,
+    async *loadGroups(options) {
+      for await (const page of storage.loadGroups(options)) {
+        await fleet.checkAgain(grant);
+        yield page;
+      }
+    },
+  };
 }

@@ -80,6 +80,7 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
     async ({ query, grant }, reply) => {
       const { user } = grant;
       const page = await listGroups(context, query, grant);
+      await context.fleet?.checkAgain(grant);
       grant.checkValid();
       if (grant.user !== user) checkCovered(page, grant);
       context.budgets?.sent(reply, page);

@@ -157,6 +157,9 @@ export function operationRoutes(app: FastifyInstance, context: RouteContext): vo
                 context.userWrites.isChecked(grant.user, id) ? "write" : undefined,
               )
             : await replay(context, keys, id, body, former);
+        // Most writes return nothing of the group, and need not wait for another poll.
+        if (answer.value !== undefined || answer.results.some((result) => (result ?? null) !== null))
+          await context.fleet?.checkAgain(grant).catch((error: unknown) => Promise.reject(unacknowledged(error)));
         // A replay reads the value after its wait, and the right may have ended by then.
         if (former !== undefined && !grant.isValid) throw new RequestFailure(grant.endReason, { applied: true });
         if (former !== undefined) context.budgets?.sent(reply, answer);

@@ -9,7 +9,7 @@ import { NOT_CACHED } from "./caching.ts";
 import { limitConnections } from "./connections.ts";
 import { knownMethods } from "./known-methods.ts";
 import type { HttpLimits } from "./limits.ts";
-import { toProblem } from "./problem.ts";
+import { type Problem, toProblem } from "./problem.ts";
 import { pathAdvice } from "./proxies.ts";
 import { schemaController } from "./schema-compilers.ts";
 
@@ -177,11 +177,17 @@ function sendProblem(error: unknown, reply: FastifyReply, onError: AppOptions["o
   // Node reads on, in the time that a request has. One that was to become a WebSocket ends here.
   if (reply.request.ws) void reply.header("connection", "close");
   else void reply.removeHeader("connection");
+  void reply.send(describeProblem(reply, problem));
+}
+
+/** Sets the status and the headers of a problem, and returns its body. */
+export function describeProblem(reply: FastifyReply, problem: Problem): string {
   if (problem.status === 401) void reply.header("www-authenticate", "Bearer");
   if (problem.retryAfterSeconds !== undefined) void reply.header("retry-after", String(problem.retryAfterSeconds));
   // Malformed URLs are refused before the guard runs, and a route may fail after it has allowed revalidation.
   void reply.headers(NOT_CACHED);
-  void reply.code(problem.status).type("application/problem+json").send(JSON.stringify(problem));
+  void reply.code(problem.status).type("application/problem+json; charset=utf-8");
+  return JSON.stringify(problem);
 }
 
 const REFUSALS: ReadonlyMap<string, readonly [status: number, phrase: string, detail: string]> = new Map([

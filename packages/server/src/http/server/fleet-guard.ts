@@ -1,11 +1,13 @@
 // What a request to a server of a fleet waits for after its token was checked, and which routes a fleet refuses.
 import { callbackify } from "node:util";
-import { type Node, ReplicationError } from "@coppice/replication";
+import type { Node } from "@coppice/replication";
 import { type GroupId, parseGroupId } from "@coppice/storage";
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
+import { describeProblem } from "./app.ts";
 import type { FleetServer } from "./fleet-server.ts";
+import { type Problem, type ProblemDetails, toProblem } from "./problem.ts";
 import { RECONNECT } from "./sockets.ts";
 
 /** By the path of a POST. */
@@ -17,6 +19,15 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
   ["/v1/sessions", "a session of views would exist at one server only"],
   ["/v1/reloads", "it would reach one server only; restart the servers in turn"],
 ]);
+const VIEW = "/v1/views/:name";
+/** The routes whose content no digest of one group covers. Streams, the list of groups and the export check their own. */
+const UNDIGESTED: ReadonlySet<string> = new Set([
+  VIEW,
+  "/v1/groups/:id/presence",
+  "/v1/superseded",
+  "/v1/superseded/state",
+]);
+const REFUSALS: ReadonlySet<number> = new Set([400, 409, 412, 422]);
 
 /** Add it after the guard. Its hook runs once the body has arrived, since a group stays current only for a moment. */
 export function addFleetGuard(app: FastifyInstance, fleet: FleetServer, node: Node): void {
@@ -28,30 +39,44 @@ export function addFleetGuard(app: FastifyInstance, fleet: FleetServer, node: No
       throw new ServerError("NOT_READY", "this server cannot use its database; connect to another");
     if ((request.grant as Grant | undefined) === undefined) return;
     const group = groupOf(request);
-    if (group !== undefined && request.method === "GET") {
+    const url = request.routeOptions.url ?? "";
+    if (UNDIGESTED.has(url)) hasChanged.set(request, () => true);
+    else if (group !== undefined) {
       const digest = node.group(group)?.digest;
       hasChanged.set(request, () => node.group(group)?.digest !== digest);
     }
     await (group === undefined ? fleet.tryToCatchUp() : fleet.find(group));
     request.grant.checkValid();
-    const { method, routeOptions } = request;
     if (request.is404 && /^\/v1\/members(?:[/?]|$)/.test(request.url))
       throw new ServerError("NOT_FOUND", "a fleet has no member list: its servers share a database and have no peers");
-    const reason = method === "POST" ? REFUSED.get(routeOptions.url ?? "") : undefined;
+    const reason = request.method === "POST" ? REFUSED.get(url) : undefined;
     if (reason === undefined) return;
-    throw new ServerError("INVALID_REQUEST", `a fleet has no POST ${routeOptions.url}: ${reason}`);
+    throw new ServerError("INVALID_REQUEST", `a fleet has no POST ${url}: ${reason}`);
   });
-  // A write that has arrived during the request may follow a revocation that the request's poll was too early for.
-  app.addHook("onSend", (request, { statusCode }, _payload, done) => {
-    if (statusCode !== 200 || hasChanged.get(request)?.() !== true) done();
-    else callbackify(checkAgain)(fleet, request.grant, done);
+  app.addHook("onSend", (request, reply, payload, done) => {
+    // A write that has arrived during the request may follow a revocation that the request's poll was too early for.
+    if (hasChanged.get(request)?.() !== true || !showsContent(request, reply)) return done();
+    hasChanged.delete(request);
+    callbackify(checked)(fleet, reply, payload, done);
   });
 }
 
-async function checkAgain(fleet: FleetServer, grant: Grant): Promise<void> {
-  if (!(await fleet.applyRevocations()))
-    throw new ReplicationError("STORAGE_FAILED", "this server cannot learn of revocations; try again");
-  grant.checkValid();
+/** The reason of a refusal can quote a group. A route that writes checks its own result, since it must report that it has written. */
+function showsContent({ method, routeOptions }: FastifyRequest, { statusCode }: FastifyReply): boolean {
+  if (statusCode !== 200) return REFUSALS.has(statusCode);
+  return method !== "POST" || routeOptions.url === VIEW;
+}
+
+/** Returns a problem instead of throwing, because Fastify calls the error handler only once for a request. */
+async function checked(fleet: FleetServer, reply: FastifyReply, payload: unknown): Promise<unknown> {
+  try {
+    await fleet.checkAgain(reply.request.grant);
+    return payload;
+  } catch (error) {
+    const { applied }: ProblemDetails = reply.statusCode === 200 ? {} : (JSON.parse(String(payload)) as Problem);
+    for (const name of ["content-length", "etag", "session-token"]) void reply.removeHeader(name);
+    return describeProblem(reply, { ...toProblem(error), ...(applied !== undefined && { applied }) });
+  }
 }
 
 /** The group that the path or the body names. The route itself reports an invalid id. */

@@ -6,6 +6,7 @@ import { type Fleet, type FleetStats, NodeInternals } from "@coppice/replication
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { abortable, withTimeout } from "@coppice/storage/basics";
 import { type SharedJournal, countSharedGroups } from "@coppice/storage/fleet";
+import type { Grant } from "../../auth/grant.ts";
 import { SharedSessions } from "../../auth/shared-sessions.ts";
 import { SharedTokens, TOKEN_KIND } from "../../auth/shared-tokens.ts";
 import type { TokenStore } from "../../auth/token-store.ts";
@@ -74,6 +75,16 @@ export class FleetServer {
   /** See `Fleet.applyRevocations`. A closing gateway does not wait for the database. */
   applyRevocations(): Promise<boolean> {
     return abortable(this.#fleet.applyRevocations(), this.#closed).catch(() => false);
+  }
+
+  /**
+   * Call between reading a group and sending what was read: it may hold a write that follows a revocation at another server.
+   * Rejects with `STORAGE_FAILED`, and if the grant has ended.
+   */
+  async checkAgain(grant: Grant): Promise<void> {
+    if (!(await this.applyRevocations()))
+      throw new ReplicationError("STORAGE_FAILED", "this server cannot learn of revocations; try again");
+    grant.checkValid();
   }
 
   /** Runs `change` on the current state of a group, while no other exclusive change of that group runs at any server. */
