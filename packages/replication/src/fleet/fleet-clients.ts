@@ -4,6 +4,7 @@ import { isLastFence } from "../core/serving/gate.ts";
 import type { ClientLookups } from "../core/serving/levels.ts";
 import type { Client } from "../core/serving/client.ts";
 import type { Message } from "../core/wire/messages.ts";
+import { EarlyAcks } from "./early-acks.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import type { Follower } from "./follower.ts";
 import type { Notes } from "./notes.ts";
@@ -87,6 +88,7 @@ export class FleetClients implements ClientLookups {
   }
 
   identified(client: Client): void {
+    client.bypass ??= new EarlyAcks(() => this.#held.has(client) && !client.isBlocked);
     const answers = this.#held.get(client);
     if (answers !== undefined) this.#held.set(client, answers + 1);
   }

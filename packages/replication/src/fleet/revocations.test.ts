@@ -112,3 +112,22 @@ test("a client gets writes while rechecks come faster than their answers", async
   await expect.poll(() => ofGuest.value(), SOON).toBe(1);
   isRechecking = false;
 });
+
+test("while `identify` hangs in a recheck, a client gets its acknowledgements, and no writes of others", async () => {
+  await using lab = new FleetLab();
+  const delay = new Delay();
+  const identify: Access["identify"] = async (id) => (await delay.pass(), { id, rules: { write: [ID] } });
+  const a = await lab.fleetServer("a", { access: { identify, timeoutMs: 600_000 } });
+  const [ofA, ofAnn] = [await a.open(ID, gCounter), await (await lab.client("ann", {}, ["a"])).open(ID, gCounter)];
+  const ack = { replicas: 1, durable: false };
+  await ofAnn.mutate((count) => count.increment(1), { ack });
+  await ofAnn.synced();
+  delay.isOn = true;
+  a.recheckAccess();
+  await delay.reached.opened;
+  await ofA.mutate((count) => count.increment(100));
+  for (let count = 0; count < 3; count++) await ofAnn.mutate((each) => each.increment(1), { ack });
+  expect([ofA.value(), ofAnn.value()]).toEqual([104, 4]);
+  delay.end.open();
+  await expect.poll(() => ofAnn.value(), SOON).toBe(104);
+});

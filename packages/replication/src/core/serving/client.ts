@@ -1,4 +1,5 @@
 // A linked client, as the member that serves it sees it.
+import { IS_PAGE } from "#page";
 import { bytesToHex } from "../../bytes.ts";
 import type { Link, PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
@@ -45,6 +46,17 @@ export interface WaitingMessage {
   readonly bytes: number;
 }
 
+/** Takes acknowledgements past a queue that is held; see `ClientLookups.holdsOutput`. */
+export interface AckBypass {
+  /** If it returns false, the reply is queued. */
+  takes(reply: Uint8Array, key: string): boolean;
+  /** A part of a response is queued. */
+  answered(key: string): void;
+  takeFrames(): readonly Uint8Array[];
+  /** The whole queue has left. */
+  flushed(): void;
+}
+
 /** A vector can carry a deletion. */
 export function mayWrite({ kind }: Message): boolean {
   return kind === "events" || kind === "bundle" || kind === "vector" || kind === "short";
@@ -67,6 +79,7 @@ export class Client extends Peer {
   declare readonly presentations: Bucket;
   /** Messages of any kind; an expensive one counts as many. */
   declare readonly work: Bucket;
+  declare bypass: AckBypass | undefined;
   /** Messages dropped since the last heartbeat interval. */
   dropped = 0;
   /** How many messages about its rights were queued. Heartbeats carry the number, so it notices a lost one. */
@@ -161,10 +174,13 @@ export class Client extends Peer {
   override answer(message: Uint8Array, key: string): void {
     if (!this.replicates({ key })) return;
     super.answer(message, key);
+    if (!IS_PAGE) this.bypass?.answered(key);
     this.#environment.queued(this);
   }
 
   override reply(message: Uint8Array, key: string): void {
+    if (!IS_PAGE && this.replicates({ key }) && this.bypass?.takes(message, key) === true)
+      return this.#environment.queued(this);
     if (this.replicates({ key })) this.post(message);
   }
 

@@ -460,11 +460,13 @@ export class ClientProtocol {
       if (this.#clientOf(client.link) !== client) continue;
       this.#checkExpiry(client);
       for (const rights of client.login.rights) rights.ask();
+      if (!IS_PAGE) for (const frame of client.bypass?.takeFrames() ?? []) this.#effects.send(client.link, frame);
       if (!IS_PAGE && this.#effects.lookups?.holdsOutput(client) === true) continue;
       for (const key of client.flush((link, frame) => this.#effects.send(link, frame))) {
         const group = this.#core.groups.get(key);
         if (group !== undefined) antiEntropy.tell(client, group, "tell");
       }
+      if (!IS_PAGE && !client.isBlocked) client.bypass?.flushed();
       responder.resume(client);
     }
   }

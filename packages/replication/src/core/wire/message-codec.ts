@@ -482,3 +482,7 @@ function readSketch(reader: Reader): Sketch {
   const cells = Uint32Array.from({ length: count * CELL_WORDS }, () => reader.uint32());
   return { kind: "sketch", domain, version, from, cells };
 }
+
+export function isAck(encoded: Uint8Array): boolean {
+  return KINDS[(encoded[0] ?? 0) - 1] === "ack";
+}
