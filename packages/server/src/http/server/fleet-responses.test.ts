@@ -14,7 +14,7 @@ const REQUESTS = {
   "the value after operations": ["POST", "/v1/groups/doc/operations", { ...SET, value: true }],
   "a view": ["POST", "/v1/views/show", {}],
   "the refusal of a view": ["POST", "/v1/views/refuse", {}],
-  "a list of groups": ["GET", "/v1/groups"],
+  "a list of groups": ["GET", "/v1/groups?prefix=secret/"],
   "an export": ["GET", "/v1/export"],
 } as const;
 const CASES = Object.keys(REQUESTS).flatMap((name) =>
@@ -44,7 +44,9 @@ async function start() {
   const writeSecret = async (isRevoked: boolean): Promise<void> => {
     if (isRevoked) await a.call("DELETE", `/v1/tokens/${id}`);
     await doc.mutate((map) => map.set("note", "secret"));
-    await (await a.node.open("secret", lwwMap())).mutate((map) => map.set("note", 1));
+    await (await a.node.open(["secret", "a"], lwwMap())).mutate((map) => map.set("note", 1));
+    // A group with a current snapshot is listed without a look-up, which would poll.
+    await a.call("POST", "/v1/snapshots", { body: {} });
   };
   return { b, token, fleet, writeSecret };
 }
