@@ -4,7 +4,6 @@ import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatG
 import { ReplicationError } from "./error.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import { knowBelow, selectBelow } from "./node/groups-below.ts";
-import { awaitLateGroups } from "./node/late-groups.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
@@ -128,10 +127,9 @@ class Internals {
     return this.#open.findBelow?.(id, signal);
   }
 
-  /** See {@link knowBelow} and {@link awaitLateGroups}. */
-  async knowBelow(id: GroupId, signal: AbortSignal | undefined, from: number = 1): Promise<void> {
-    await knowBelow(this.#open, id, signal);
-    await awaitLateGroups(this.#open, id, signal, from);
+  /** See {@link knowBelow}. */
+  async knowBelow(id: GroupId, signal: AbortSignal | undefined, from?: number): Promise<void> {
+    await knowBelow(this.#open, id, signal, from);
   }
 
   /** The ids of the known groups at or below an id, deleted ones included. Cheaper than `Node.groups`, which decodes every row. */

@@ -6,7 +6,6 @@ import { ReplicationError } from "../error.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { LocalRole } from "../node/local-role.ts";
 import type { Role } from "../node/role.ts";
-import type { SignalOptions } from "../option-checks.ts";
 import { type Layered, isLayered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
 import type { MutateOptions } from "../replica/write.ts";
@@ -14,7 +13,7 @@ import { checkTimeout, waitFor } from "../waiting.ts";
 import { DeviceKeys } from "./device-keys.ts";
 
 type AnyReplica = Replica<unknown, unknown>;
-type Table = Required<Layered> & { synced?(options: SignalOptions | undefined, from: number): Promise<void> };
+type Table = Required<Layered> & { synced(options: { signal: AbortSignal | undefined }, from: number): Promise<void> };
 
 /** `replicas` returns those that `source` has open. */
 export async function resealGroups(
@@ -28,7 +27,7 @@ export async function resealGroups(
     host.checkAck(options);
   }
   if (isLayered(source)) {
-    await findPartitions(source, options);
+    await findPartitions(source as Table, options);
     await source["~layer"].openLeftOut?.(allowLocked, options.signal);
   }
   await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
@@ -39,24 +38,30 @@ function isInFleet(role: Role): boolean {
   return role.findBelow !== undefined;
 }
 
-/** Each peer may have partitions of its own. `synced` also resolves offline, so it counts only with enough links before and after it. */
+/** Each peer may have partitions of its own. `synced` also resolves offline, so it counts only if enough links lasted through it. */
 async function findPartitions(table: Table, { ack, timeoutMs, signal }: MutateOptions): Promise<void> {
   const role = openRole(table["~layer"].node as BaseNode);
-  if (!IS_PAGE && isInFleet(role)) return await table.synced?.(signal && { signal }, 1);
+  if (!IS_PAGE && isInFleet(role)) return await table.synced({ signal }, 1);
+  const { driver } = role;
   const domain = domainOf(table["~layer"].id);
-  const size = role.driver.options.rosters.get(domain)?.length ?? 2;
+  const size = driver.options.rosters.get(domain)?.length ?? 2;
   const replicas = typeof ack === "object" ? ack.replicas : 0;
   const from = replicas === "all" ? size - 1 : replicas === "majority" ? size >> 1 : replicas;
   const isLinked = (): boolean =>
     role.peers().filter(({ domains }) => domains?.includes(domain) ?? true).length >= (from || 1);
   if (!from && !isLinked()) return;
-  const late = (): Error => new ReplicationError("TIMEOUT", "the table was not resealed: too few peers are linked");
-  const begin = (done: () => void): (() => void) => role.driver.subscriptions.ticks.add(() => isLinked() && done());
-  do {
+  for (let wasCut = true; wasCut || !isLinked();) {
+    wasCut = false;
     if (!isLinked())
-      await waitFor({ environment: role.driver, timeoutMs: checkTimeout(timeoutMs), signal, begin, late });
-    await table.synced?.(signal && { signal }, from);
-  } while (!isLinked());
+      await waitFor({
+        environment: driver,
+        timeoutMs: checkTimeout(timeoutMs),
+        signal,
+        begin: (done) => driver.subscriptions.ticks.add(() => isLinked() && done()),
+        late: () => new ReplicationError("TIMEOUT", "the table was not resealed: too few peers are linked"),
+      });
+    await table.synced({ signal }, from).finally(driver.subscriptions.ticks.add(() => (wasCut ||= !isLinked())));
+  }
 }
 
 async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLocked?: boolean): Promise<void> {
@@ -68,17 +73,17 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   const device = DeviceKeys.of(driver);
   const group = driver.core.groups.get(key);
   // The core of a tab has no peers.
-  const peers = group === undefined || "holder" in driver ? role.peers() : driver.core.peersOf(group);
+  const peers = !group || "holder" in driver ? role.peers() : driver.core.peersOf(group);
   const from = typeof ack === "object" ? ack.replicas : Math.min(1, peers.length);
   if (!IS_PAGE && isInFleet(role)) await replica.readBarrier({ ...wait, from: 1 });
-  else if (from !== 0) await replica.readBarrier({ ...wait, from });
+  else if (from) await replica.readBarrier({ ...wait, from });
   device.refresh(key);
   const state = host.engine().state as SealedState;
   // Release 0.2.0, which has only lists, promises that a stranger's writes under a wrong key stop nobody.
   const isExcused = allowsLocked ?? (!device.hasRing(key) && sealedState.hasOnlyStrays(state));
   const locked = isExcused ? 0 : sealedState.locked(state);
   const failure = `group ${formatGroupId(replica.id)} was not resealed`;
-  if (locked > 0) {
+  if (locked) {
     const remedy = "add their key, or pass allowLocked";
     throw new CrdtError("NO_KEY", `${failure}: ${locked} writes cannot be decrypted; ${remedy}`);
   }

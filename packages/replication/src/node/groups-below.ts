@@ -1,12 +1,12 @@
 // Replicates and lists the groups below an id, as tables do.
 import { type GroupId, domainOf, encodeGroupPrefix } from "@coppice/storage";
 import type { Peer } from "../core/peers/peer.ts";
-import { Listing } from "../core/sync/listing.ts";
+import { Listing, isFetchingFrom } from "../core/sync/listing.ts";
 import type { Driver } from "./driver.ts";
 import { ALONE_AFTER_MS } from "./peer-waits.ts";
 import type { Role } from "./role.ts";
 
-/** Once one peer has sent its list, the others get this long from the start of the wait. */
+/** Once enough peers have sent their lists, the others get this long from the start of the wait. */
 const OTHERS_MS = 500;
 
 /** How many callers want each prefix that was selected for them. */
@@ -28,32 +28,43 @@ export function selectBelow(role: Role, id: GroupId): () => void {
   return () => count(-1);
 }
 
-/** Resolves once the groups that peers have below an id are known here, or there is no peer. Rejects as `synced` does. */
-export function knowBelow(role: Role, id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-  if (role.knowBelow !== undefined) return role.knowBelow(id, signal);
+/**
+ * Resolves once the groups that peers have below an id are known here, or there is no peer. `from` of the linked peers are
+ * awaited however slow they are. Rejects as `synced` does, and with `from` also if a listed group cannot be fetched.
+ */
+export function knowBelow(role: Role, id: GroupId, signal: AbortSignal | undefined, from?: number): Promise<void> {
+  if (role.knowBelow !== undefined) return role.knowBelow(id, signal, from);
   const release = selectBelow(role, id);
-  return awaitLists(role, id, signal).finally(release);
+  return awaitLists(role, id, signal, from).finally(release);
 }
 
 /** The caller has selected the id. */
-async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefined, from: number = 0): Promise<void> {
   const { driver, waits } = role;
   if (driver.options.transport === undefined) return;
   const { core } = driver;
   const [domain, key, startedAt] = [domainOf(id), encodeGroupPrefix(id), performance.now()];
   const listing = new Listing(core.selection.isPartial ? undefined : domain, key);
+  // A peer may have begun anew a group that is deleted here.
+  const mayRecreate = ({ requests }: Peer): boolean =>
+    [...requests.asked.keys(), ...requests.offers.keys()].some(
+      (other) => other.startsWith(key) && core.groups.get(other)?.phase === "deleted",
+    );
   for (;;) {
     driver.checkOpen();
     role.checkServed({ id, key });
     const now = performance.now();
-    // A peer of the first release never answers a selection.
+    // A peer of the first release never answers a selection. One that announces features does, however late.
     const canList = (peer: Peer): boolean =>
-      !core.selection.isPartial || peer.knowsSelections || now - startedAt < ALONE_AFTER_MS;
+      !core.selection.isPartial || peer.knowsSelections || peer.features.size > 0 || now - startedAt < ALONE_AFTER_MS;
     const peers = waits.peers((peer) => peer.isInterestedIn(domain) && canList(peer));
-    const listed = peers.filter((peer) => listing.advance(peer, now)).length;
+    const listed = peers.filter((peer) => listing.advance(peer, now, from > 0)).length;
+    if (from > 0 && peers.some(({ requests }) => requests.hasOverflowed)) core.table.checkRoom(1);
     // A client that is leaving its server may have an incomplete list from it.
-    const isEnough = !role.expectsLink() && (listed === peers.length || now - startedAt >= OTHERS_MS);
-    if (peers.length === 0 ? !waits.expectsLink() : listed > 0 && isEnough && !isFetchingGroups(driver)) return;
+    const isEnough =
+      !role.expectsLink() && (listed === peers.length || (listed >= (from || 1) && now - startedAt >= OTHERS_MS));
+    if (peers.length === 0 ? !waits.expectsLink() : isEnough && !isFetchingGroups(driver) && !peers.some(mayRecreate))
+      return;
     core.flush();
     await waits.wait(signal, (wake) => [driver.subscriptions.ticks.add(wake)]);
   }
@@ -61,5 +72,5 @@ async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefin
 
 /** Whether groups that peers have listed, and that are not known here, are still on their way. */
 export function isFetchingGroups({ core }: Driver): boolean {
-  return [...core.peers.values()].some(({ requests }) => requests.listed.size > 0 || requests.wanted.size > 0);
+  return [...core.peers.values()].some(isFetchingFrom);
 }

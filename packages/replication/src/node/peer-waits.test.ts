@@ -1,6 +1,8 @@
 import { gCounter } from "@coppice/crdt";
+import { encodeGroupId } from "@coppice/storage";
 import { describe, expect, it, vi } from "vitest";
 import { Application } from "../client/clients.test-support.ts";
+import { membersOf } from "../core/member-protocol.ts";
 import { internalsOf } from "../internal.ts";
 import type { Node } from "../member/node.ts";
 import { roleOf } from "./base-node.ts";
@@ -106,6 +108,32 @@ describe("the groups below an id are known", () => {
     const ann = await app.client("ann", SLOW);
     await internalsOf(ann).knowBelow(["rows"], undefined);
     expect([...internalsOf(ann).idsBelow(["rows"])]).toEqual([["rows", 3]]);
+  });
+
+  it("from a released member, which sends no list of an empty domain", async () => {
+    await using grove = new Grove();
+    const { core } = roleOf(await grove.start("a", [], SLOW)).driver;
+    const b = await grove.start("b", ["a"], SLOW);
+    const peers = [...roleOf(b).driver.core.peers.values()];
+    await expect.poll(() => peers[0]?.hello).toBeDefined();
+    for (const peer of peers) peer.features = new Set();
+    Object.assign(membersOf(core)?.responder ?? {}, { onMore() {} });
+    await expect(internalsOf(b).knowBelow(["rows"], undefined)).resolves.toBeUndefined();
+  });
+
+  it("except one that the peer cannot read, unless all are needed", { tags: "deep" }, async () => {
+    await using grove = new Grove();
+    const a = await grove.start("a", [], SLOW);
+    await fill(a, "rows", 0, 2);
+    roleOf(a)
+      .driver.core.groups.get(encodeGroupId(["rows", 1]))
+      ?.fail();
+    const b = await grove.start("b", ["a"]);
+    await Promise.all([
+      expect(internalsOf(b).knowBelow(["rows"], undefined, 1)).rejects.toMatchObject({ code: "NOT_REPLICATED" }),
+      internalsOf(b).knowBelow(["rows"], undefined),
+    ]);
+    expect(countBelow(b, "rows")).toBe(1);
   });
 
   it("or the wait ends with the signal, the node, or a refused login", async () => {

@@ -7,6 +7,7 @@ import {
   type StoredGroup,
   type SupersededState,
   encodeGroupId,
+  encodeGroupPrefix,
 } from "@coppice/storage";
 import { whenAborted } from "@coppice/storage/basics";
 import type { Issued } from "../core/group/incarnation.ts";
@@ -159,8 +160,13 @@ export class HolderCalls {
     await whenAborted(signal).then(selectBelow(this.#role, id));
   }
 
-  knowBelow(signal: AbortSignal, id: GroupId): Promise<void> {
-    return knowBelow(this.#role, id, signal);
+  async knowBelow(signal: AbortSignal, id: GroupId, from?: number): Promise<void> {
+    await knowBelow(this.#role, id, signal, from);
+    // Tabs hear of a group when its content arrives, and that of a large one is still on its way.
+    const prefix = encodeGroupPrefix(id);
+    const { groups } = this.#driver.core;
+    for (const key of groups.keys())
+      if (key.startsWith(prefix) && groups.view(key)?.isEmpty) this.#environment.list(key);
   }
 
   node(signal: AbortSignal, method: Forwarded, argument: unknown, options: object): unknown {

@@ -102,10 +102,10 @@ export class TabRole extends LocalRole implements TabCalls {
     return () => selected.abort();
   }
 
-  override async knowBelow(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+  override async knowBelow(id: GroupId, signal: AbortSignal | undefined, from?: number): Promise<void> {
     const { driver } = this;
     try {
-      await driver.link.call("knowBelow", [id], signal);
+      await driver.link.call("knowBelow", [id, from], signal);
     } catch (error) {
       // A holder that runs a released version lacks the call, and only reports the groups that it is fetching.
       if (!(error instanceof TypeError)) throw error;

@@ -1,8 +1,9 @@
 import { abortable } from "@coppice/storage/basics";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
+import { defineTable, openTable, unchecked } from "../collections/index.ts";
 import { createNode, lwwMap } from "../index.ts";
 import { sharedTabs } from "../tabs/index.ts";
-import { createKeyRing, reseal, sealed, sharedKeys } from "./index.ts";
+import { type KeyRing, createKeyRing, reseal, sealStatus, sealed, sharedKeys } from "./index.ts";
 import { ID, Keeper, until } from "./keeper.test-support.ts";
 
 const SENT = { ack: { replicas: 1 }, timeoutMs: 120_000 } as const;
@@ -105,4 +106,37 @@ it("a rotation does not wait for a frozen tab, and fails for one that does not a
   post.mockRestore();
   document.dispatchEvent(new Event("resume"));
   await until(() => second.ring.keys()).toHaveLength(2);
+});
+
+it.for([
+  ["a large partition", "x".repeat(5000), 1],
+  ["the partition of a second, slow peer", "", 2],
+] as const)("a follower tab reseals %s", { tags: "deep" }, async ([, text, replicas]) => {
+  const calm = { heartbeatMs: 5000 };
+  await using keeper = await Keeper.start(calm);
+  const users = (keys: KeyRing) =>
+    defineTable({
+      name: "users",
+      key: ["team", "id"],
+      partitionBy: "team",
+      schema: unchecked<{ team: string; id: number; text: string }>(),
+      wrap: (type) => sealed(type, keys),
+    });
+  const [old, ring, newest] = [createKeyRing(), createKeyRing(), createKeyRing()];
+  await ring.add(await old.rotate());
+  await newest.add(await ring.rotate());
+  await keeper.unlink(await keeper.member("b", calm));
+  await (await openTable(keeper.node, users(old))).put({ team: "red", id: 1, text });
+  browser(keeper, false);
+  const tab = () => {
+    const tabs = sharedTabs({ transport: () => keeper.transport("a") });
+    return createNode({ ...calm, ...keeper.disk("a"), tabs, types: [users(ring).type], peerExchange: false });
+  };
+  await using leader = await tab();
+  await using follower = await tab();
+  if (replicas === 2) await leader.connect("memory:/b");
+  keeper.network.setFaults({ delayMs: [800, 800] }, "keeper-members", "a");
+  await leader.connect("memory:/keeper-members");
+  await reseal(await openTable(follower, users(ring)), { ...SENT, ack: { replicas } });
+  expect(sealStatus(await openTable(keeper.node, users(newest), { allowLocked: true })).locked).toBe(0);
 });

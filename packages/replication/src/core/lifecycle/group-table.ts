@@ -146,7 +146,7 @@ export class GroupTable {
     if (group === undefined) return this.#add(id, { key, type: type.name, epoch: 1 });
     if (group.phase === "deleted") {
       if (!recreate) throw groupDeleted(id);
-      if (this.#roomFor(0) > 0) this.#checkRoom(1);
+      if (this.#roomFor(0) > 0) this.checkRoom(1);
       this.#restart(group, nextEpoch(group), type.name);
     } else if (group.typeName !== type.name) {
       const message = `group ${formatGroupId(id)} is of type ${group.typeName}, not ${type.name}; open it with its own type, or delete it`;
@@ -156,11 +156,12 @@ export class GroupTable {
   }
 
   #add(id: GroupId, { key, type, epoch }: GroupRef): Group {
-    this.#checkRoom(epoch);
+    this.checkRoom(epoch);
     return this.groups.add(id, key, type, epoch);
   }
 
-  #checkRoom(epoch: number): void {
+  /** Throws `LIMIT_EXCEEDED` if no group of this epoch can be added. */
+  checkRoom(epoch: number): void {
     if (this.#roomFor(epoch) <= 0) throw new ReplicationError("LIMIT_EXCEEDED", this.#fullness());
   }
 

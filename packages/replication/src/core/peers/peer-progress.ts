@@ -9,6 +9,8 @@ export interface SectionProgress {
   lead: number;
   /** Whether this node has found out which groups differ. */
   isCompared: boolean;
+  /** Whether the peer has ever sent its list. */
+  isListed?: true;
 }
 
 /** Read by `backlog.ts` and `listing.ts`; the protocol does not depend on it. */
@@ -34,6 +36,17 @@ export class PeerProgress {
     const section = this.#section(name);
     section.isCompared = true;
     section.lead = 0;
+  }
+
+  /** The peer's list of a section has arrived. */
+  listed(name: string): void {
+    this.#section(name).isListed = true;
+    this.compared(name);
+  }
+
+  /** A released member has passed over a request for its list, as it does while it has no group of the domain. */
+  passedOver(name: string): void {
+    if (!this.#section(name).isListed) this.compared(name);
   }
 
   /** The peer's list of a section was requested. */

@@ -31,6 +31,8 @@ export class PeerRequests {
   readonly nextListed: () => readonly [hash: number, covers: Section["covers"]] | undefined = roundRobin(this.listed);
   /** Whether some listed groups were skipped: then the domain is compared again once the others have arrived. */
   hasSkipped = false;
+  /** Whether listed groups were left out, because this node had no room for them. */
+  declare hasOverflowed?: true;
 
   /** How many requests have no complete response yet. */
   get open(): number {

@@ -149,7 +149,7 @@ export class AntiEntropy {
   onList(peer: Peer, list: List): void {
     const section = this.sections.get(peer, list.domain);
     if (section === undefined) return;
-    if (list.to === HASH_MAX) peer.progress.compared(section.name);
+    if (list.to === HASH_MAX) peer.progress.listed(section.name);
     if (section.index === undefined) {
       return this.missing.listed(
         peer,

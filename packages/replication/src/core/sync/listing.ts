@@ -1,12 +1,15 @@
 // Finds out which groups the peers have in a domain, or of what this node has selected.
 import { encodeGroupId } from "@coppice/storage";
 import { backoffMs } from "@coppice/storage/basics";
+import { ReplicationError } from "../../error.ts";
 import type { Peer } from "../peers/peer.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import { NO_POINT } from "./member-reads.ts";
 import { SELECTION } from "./sections.ts";
 
 const RETRY_MS = [2000, 30_000] as const;
+/** After so many repeated lists, the peer is taken to be unable to read the groups that are still missing. */
+const RETRIES_MAX = 3;
 
 /**
  * Requests each peer's list of groups. A comparison would not do: only one side learns its result, and no message marks
@@ -27,14 +30,23 @@ export class Listing {
     this.#prefix = prefix;
   }
 
-  /** Whether a peer's list has arrived. Otherwise queues the request, if it is due. */
-  advance(peer: Peer, now: number): boolean {
+  /**
+   * Whether a peer's list has arrived, and the groups in it are known here. Otherwise queues the request, if it is due. Groups
+   * that the peer does not send are left out, or with `needsAll` throw `NOT_REPLICATED`.
+   */
+  advance(peer: Peer, now: number, needsAll: boolean): boolean {
     if (this.#listed.has(peer)) return true;
     if (peer.hello === undefined || peer.unanswered.has(this.#prefix)) return false;
     const request = this.#requests.get(peer);
     const { progress } = peer;
     const isFenced = request !== undefined && !progress.fences.has(request.fence);
+    if (isFenced && this.#section !== SELECTION && !peer.features.has("vouching")) progress.passedOver(this.#section);
     if (isFenced && !progress.open.some(([name]) => name === this.#section)) {
+      if (isFetchingFrom(peer)) {
+        // A request for a listed group may still time out, and then the list is needed again.
+        if (request.retries < RETRIES_MAX) return false;
+        if (needsAll) throw new ReplicationError("NOT_REPLICATED", `${peer.id} does not send a group that it lists`);
+      }
       this.#listed.add(peer);
       return true;
     }
@@ -50,4 +62,9 @@ export class Listing {
     peer.post(encodeMessage({ ...NO_POINT, key: fence }));
     return false;
   }
+}
+
+/** Whether groups that a peer has listed, and that are not known here, are still on their way. */
+export function isFetchingFrom({ requests }: Peer): boolean {
+  return requests.listed.size + requests.wanted.size > 0;
 }

@@ -90,7 +90,10 @@ export class MissingGroups {
   #next(requests: PeerRequests): number[] {
     const hashes: number[] = [];
     const room = this.#core.room();
-    if (room === 0) requests.listed.clear();
+    if (room === 0) {
+      requests.listed.clear();
+      requests.hasOverflowed = true;
+    }
     const places = Math.min(requestsMax(this.#core.peers.members.size) - requests.open, room - this.#wantedOfAll());
     if (places < REQUESTS_MIN && requests.wanted.size > 0) return hashes;
     for (let looks = requests.listed.size; looks > 0 && hashes.length < places; looks--) {

@@ -1,0 +1,91 @@
+// `reseal` resolves only once it has covered every partition that the peers have.
+import { setTimeout as delay } from "node:timers/promises";
+import { describe, expect, it } from "vitest";
+import { defineTable, openTable, unchecked } from "../collections/index.ts";
+import type { Node } from "../index.ts";
+import { type KeyRing, createKeyRing, reseal, sealStatus, sealed } from "./index.ts";
+import { Keeper, until } from "./keeper.test-support.ts";
+
+const CALM = { heartbeatMs: 1000, syncIntervalMs: 5000 };
+const sentTo = (replicas: number) => ({ ack: { replicas }, timeoutMs: 120_000 });
+
+const users = (keys: KeyRing) =>
+  defineTable({
+    name: "users",
+    key: ["team", "id"],
+    partitionBy: "team",
+    schema: unchecked<{ team: string; id: number; text: string }>(),
+    wrap: (type) => sealed(type, keys),
+  });
+
+async function rotation() {
+  const [old, ring, newest] = [createKeyRing(), createKeyRing(), createKeyRing()];
+  await ring.add(await old.rotate());
+  await newest.add(await ring.rotate());
+  return {
+    table: users(ring),
+    async write(node: Node, team: string, text = "") {
+      using table = await openTable(node, users(old));
+      await table.put({ team, id: 1, text });
+    },
+    async locked(node: Node) {
+      using table = await openTable(node, users(newest), { allowLocked: true });
+      return sealStatus(table).locked;
+    },
+  };
+}
+
+describe("reseal", () => {
+  it.for(["client", "member"] as const)("of a %s outlasts a request for a partition that times out", async (role) => {
+    await using keeper = await Keeper.start(CALM);
+    const { table, write, locked } = await rotation();
+    await write(keeper.node, "red");
+    keeper.network.setFaults({ delayMs: [1300, 1300] });
+    await reseal(await openTable(await keeper[role]("a", CALM), table), sentTo(1));
+    expect(await locked(keeper.node)).toBe(0);
+  });
+
+  it("waits for a slow peer that has not answered a selection yet", async () => {
+    await using keeper = await Keeper.start(CALM);
+    const { table, write, locked } = await rotation();
+    await write(keeper.node, "red");
+    const node = await keeper.member("a", { ...CALM, replicate: "opened" });
+    keeper.network.setFaults({ delayMs: [1300, 1300] });
+    await reseal(await openTable(node, table), sentTo(1));
+    expect(await locked(keeper.node)).toBe(0);
+  });
+
+  it("asks again a peer whose link has broken and returned meanwhile", async () => {
+    await using keeper = await Keeper.start(CALM);
+    const { network } = keeper;
+    const { table, write, locked } = await rotation();
+    const other = await keeper.member("b", CALM);
+    await keeper.unlink(other);
+    await write(keeper.node, "red");
+    await write(other, "blue", "x".repeat(5000));
+    const node = await keeper.member("a", { ...CALM, replicate: "opened" });
+    await node.connect("memory:/b");
+    await until(() => node.peers().length).toBe(2);
+    network.setFaults({ delayMs: [500, 500] }, "b", "a");
+    network.setFaults({ bytesPerSecond: 0 }, "keeper-members", "a");
+    const resealed = reseal(await openTable(node, table), sentTo(2));
+    // The large partition is listed, and its content is on its way.
+    await until(() => node.group(["users", "blue"])).toBeDefined();
+    await node.disconnect(keeper.node.id);
+    await delay(50);
+    network.setFaults({ bytesPerSecond: Infinity, delayMs: [50, 50] }, "keeper-members", "a");
+    await node.connect("memory:/keeper-members");
+    network.setFaults({ delayMs: [800, 800] }, "keeper-members", "a");
+    await resealed;
+    expect(await locked(keeper.node)).toBe(0);
+  });
+
+  it("rejects on a node that has no room for a partition", async () => {
+    await using keeper = await Keeper.start(CALM);
+    const { table, write } = await rotation();
+    for (const team of ["red", "blue"]) await write(keeper.node, team);
+    const opened = await openTable(await keeper.member("a", { ...CALM, limits: { groupsMax: 1 } }), table);
+    await expect(reseal(opened, sentTo(1))).rejects.toMatchObject({ code: "LIMIT_EXCEEDED" });
+    await opened.synced();
+  });
+});
