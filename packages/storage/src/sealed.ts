@@ -3,7 +3,7 @@
  * that an engine hands out under another key is as wrong as one with a flipped bit.
  */
 import { Writer } from "@coppice/crdt";
-import { crc32 } from "#platform";
+import { IS_PAGE, crc32 } from "#platform";
 import { crcOf, crcOfText } from "./platform/crc.ts";
 import { StorageError } from "./error.ts";
 import { putUint32 } from "./little-endian.ts";
@@ -17,15 +17,15 @@ const RESIDUE = 0x2144df1c;
 
 /** Bytes of the blocks that short records share. */
 const BLOCK_BYTES = 64 * 1024;
-let block = new Writer(BLOCK_BYTES);
+let block: Writer | undefined;
 
 /**
  * Where to write a record of about so many bytes: from the writer's length on, at once, to be cut off by `peek`. Memory
- * of its own for each of many short records costs more than writing them, so they share blocks.
+ * of its own for each of many short records costs more than writing them, so they share blocks. IndexedDB needs a copy of each anyway.
  */
 export function recordWriter(bytes: number): Writer {
-  if (bytes > BLOCK_BYTES / 16) return new Writer(bytes);
-  if (block.length + bytes > BLOCK_BYTES) block = new Writer(BLOCK_BYTES);
+  if (IS_PAGE || bytes > BLOCK_BYTES / 16) return new Writer(bytes);
+  if (block === undefined || block.length + bytes > BLOCK_BYTES) block = new Writer(BLOCK_BYTES);
   return block;
 }
 

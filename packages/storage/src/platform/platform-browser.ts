@@ -103,8 +103,6 @@ export function secretFiles(_location: string): SecretFiles | undefined {
   return undefined;
 }
 
-export const HAS_SIDE_TEXTS: boolean = false;
-
 export function sideText(_location: string, _name: string): undefined {
   return undefined;
 }
@@ -114,4 +112,4 @@ export function mayExist(_location: string): boolean {
   return true;
 }
 
-export const PACKS_TABLES: boolean = false;
+export const IS_PAGE: boolean = true;

@@ -178,9 +178,6 @@ export function secretFiles(location: string): SecretFiles | undefined {
   };
 }
 
-/** A constant, so that bundlers leave the code for such texts out of pages. */
-export const HAS_SIDE_TEXTS: boolean = true;
-
 /** A text in a file of mode 0600 in a backend's directory, or undefined where there are no files. */
 export function sideText(location: string, name: string): SideText | undefined {
   const path = join(location, name);
@@ -219,5 +216,8 @@ export function mayExist(location: string): boolean {
   return existsSync(location);
 }
 
-/** Whether tables with a row for each group are packed into typed arrays. That pays with millions of groups, which no page has. */
-export const PACKS_TABLES: boolean = true;
+/**
+ * Whether this is a browser's bundle. A page has few groups and no inventory, and rarely closes its store, so a condition on
+ * this constant lets bundlers drop the code for those.
+ */
+export const IS_PAGE: boolean = false;

@@ -1,4 +1,5 @@
 // Keeps groups in one backend: loads, lists and commits them.
+import { IS_PAGE } from "#platform";
 import "../dispose-symbols.ts";
 import { checkCommitNames, checkOptions } from "../check-options.ts";
 import { isKey, type StorageBackend } from "../backend.ts";
@@ -38,6 +39,7 @@ import { recordHasJournalTail, storedGroup } from "./load-group.ts";
 import { decodeNote, noteKey } from "./formats/group-note.ts";
 import { decodeSuperseded, supersededKey } from "./formats/superseded.ts";
 import { readJournalEnd } from "./journals/journal-end.ts";
+import { removeMark } from "./journals/journal-tails.ts";
 import { sweepGroup } from "./sweep.ts";
 import type { Inventory } from "./inventory.ts";
 
@@ -60,7 +62,8 @@ interface QueuedCommit {
 export class BaseGroupStore implements BaseGroupStorage, Claimant {
   declare protected readonly backend: StorageBackend;
   declare protected readonly engine: StoreEngine;
-  readonly #loader: GroupLoader;
+  /** Undefined in a page, where IndexedDB costs far more than the promises of a load. The engine still joins the reads. */
+  readonly #loader: GroupLoader | undefined;
   declare protected readonly codec: ReturnType<typeof codecOf>;
   declare protected readonly now: () => number;
   declare protected readonly onDamage: (damage: Damage) => void;
@@ -77,12 +80,14 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     this.states = new WriteStateCache(this.engine, async (slots, id) => {
       return (await this.readAndRepair(slots.key, id, false, slots))?.state;
     });
-    this.#loader = new GroupLoader({
-      engine: this.engine,
-      reads: this.reads,
-      loadAlone: (load) => this.#loadAlone(load),
-      remember: (key, state) => this.#remember(key, state),
-    });
+    if (!IS_PAGE) {
+      this.#loader = new GroupLoader({
+        engine: this.engine,
+        reads: this.reads,
+        loadAlone: (load) => this.#loadAlone(load),
+        remember: (key, state) => this.#remember(key, state),
+      });
+    }
     this.codec = codecOf(options.compression ?? "auto");
     this.now = options.now ?? Date.now;
     this.onDamage = options.onDamage ?? (() => undefined);
@@ -115,8 +120,11 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 
   async #start(): Promise<void> {
     await this.#forgetAll();
-    await this.engine.tails.open();
-    await this.engine.inventory?.open();
+    if (IS_PAGE) await removeMark(this.backend);
+    else {
+      await this.engine.tails?.open();
+      await this.engine.inventory?.open();
+    }
     await tellRotten(this.backend, this.#tellEngine);
     // Deletions that a crash kept from being swept.
     for await (const page of this.backend.scan({ prefix: SWEEP_SPACE, values: false })) {
@@ -127,9 +135,10 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     await this.#removeLooseParts();
     if (!(await hasRecords(this.backend))) {
       this.states.filter.complete();
-      this.engine.tails.counted(0);
-      this.engine.inventory?.begin();
       this.engine.journals.begin();
+      if (IS_PAGE) return;
+      this.engine.tails?.counted(0);
+      this.engine.inventory?.begin();
     }
   }
 
@@ -150,7 +159,12 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     checkOptions("load", options, ["signal"]);
     this.checkOpen();
     throwIfAborted(options.signal);
-    return await this.#loader.load(id, encodeGroupId(id), options.signal);
+    const key = encodeGroupId(id);
+    if (!IS_PAGE) return await this.#loader?.load(id, key, options.signal);
+    const reading = this.reads.begin(key);
+    return await this.#loadAlone({ id, key, signal: options.signal, reading }).finally(() =>
+      this.reads.end(key, reading),
+    );
   }
 
   /** Whether nothing was written since `quiet` was read. */
@@ -183,39 +197,41 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     checkOptions("listGroups", options, ["prefix", "deleted", "journalled", "signal"]);
     const { deleted = false, journalled = false } = options;
     this.checkOpen();
-    const { journals, tails } = this.engine;
+    const { journals } = this.engine;
     const before = this.queue.quiet;
-    const areNone = (): boolean => tails.areNone && this.isQuietSince(before);
+    const areNone = (): boolean => this.engine.tails?.areNone === true && this.isQuietSince(before);
     let tailed = 0;
     let groups = 0;
     let sum = 0;
     const known = this.states.filter;
     const filter = options.prefix === undefined && !known.isComplete ? known : undefined;
     for await (const page of this.scan(options)) {
-      if (journalled && !areNone()) await journals.ready();
+      if (journalled && (IS_PAGE || !areNone())) await journals.ready();
       const rows: CatalogueRow[] = [];
       const large: GroupRecord[] = [];
-      groups += page.length;
+      if (!IS_PAGE) groups += page.length;
       for (const slots of page) {
         const whole = wholeRecords(slots);
         filter?.add(whole?.seed ?? recordSeed(slots.key));
-        if (whole !== undefined) sum = (sum + epochHash(whole.seed, whole.newest.epoch)) | 0;
+        if (!IS_PAGE && whole !== undefined) sum = (sum + epochHash(whole.seed, whole.newest.epoch)) | 0;
         const row = whole?.newest ?? (await this.recordOf(slots));
-        if (journalled && whole === undefined) await journals.ready();
+        if (!IS_PAGE && journalled && whole === undefined) await journals.ready();
         if (row === undefined || (!deleted && row.epoch % 2 === 0)) continue;
-        if (journalled) row.isJournalled = !areNone() && recordHasJournalTail(this.engine, row);
+        if (journalled) row.isJournalled = (IS_PAGE || !areNone()) && recordHasJournalTail(this.engine, row);
         rows.push(row);
         if (row.isJournalled !== true) continue;
-        tailed++;
+        if (!IS_PAGE) tailed++;
         if (row.isApart) large.push(row);
-        else if (whole !== undefined && this.isQuietSince(before)) this.reads.keepListed(slots.key, whole);
+        else if (!IS_PAGE && whole !== undefined && this.isQuietSince(before))
+          this.#loader?.keepListed(slots.key, whole);
       }
       await Promise.all(large.map(async (row) => (row.journalEnd = await readJournalEnd(this.engine, row, true))));
       if (rows.length > 0) yield rows;
     }
     filter?.complete();
-    if (options.prefix === undefined && this.isQuietSince(before)) this.listed(groups, sum);
-    if (journalled && options.prefix === undefined && this.isQuietSince(before)) tails.counted(tailed);
+    if (IS_PAGE || options.prefix !== undefined || !this.isQuietSince(before)) return;
+    this.listed(groups, sum);
+    if (journalled) this.engine.tails?.counted(tailed);
   }
 
   /** All groups were listed while nothing was written. */
@@ -282,8 +298,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   async sync(): Promise<void> {
     this.checkOpen();
     // The commits before this call are written first.
-    await this.queue.alone(async () => {});
+    const end = await this.queue.alone(async () => (IS_PAGE ? undefined : this.engine.inventory?.end));
     await this.backend.sync();
+    if (!IS_PAGE) await this.engine.inventory?.synced(end);
   }
 
   async close(): Promise<void> {
@@ -296,9 +313,10 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   async #stop(): Promise<void> {
     await this.#forgetAll();
     if (!hasClaim(this.backend, this)) return;
+    if (IS_PAGE) return await this.#release();
     // Without the mark the next start only takes longer.
     const isOpen = this.backend.status === "open";
-    if (isOpen) await this.engine.tails.mark().catch(() => undefined);
+    if (isOpen) await this.engine.tails?.mark().catch(() => undefined);
     await this.#release();
     if (isOpen) await this.engine.inventory?.close();
   }
@@ -382,9 +400,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       this.#forget(commits);
       throw error;
     }
-    this.engine.tails.add(planner.tails);
+    if (!IS_PAGE) this.engine.tails?.add(planner.tails);
     this.states.trim();
-    await this.engine.inventory?.committed(planner.begun, sync, this.backend);
+    if (!IS_PAGE) await this.engine.inventory?.committed(planner.begun, sync, this.backend);
     for (const key of planner.sweeps) await sweepGroup(this.engine, key);
     if (planner.dropsParts) await this.#removeLooseParts();
   }
@@ -396,7 +414,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 
   async #forgetAll(): Promise<void> {
     this.states.clear();
-    this.reads.forgetListed();
+    if (!IS_PAGE) this.reads.listed.clear();
     await this.engine.journals.clear();
   }
 
@@ -417,7 +435,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     if (reading === undefined) return undefined;
     if (reading.repairs.length > 0) {
       // It may have gone back to an older record, behind which the journal goes on.
-      this.engine.tails.doubt();
+      if (!IS_PAGE) this.engine.tails?.doubt();
       this.reads.writes(key);
       await this.engine.write(reading.repairs, { sync: true });
       for (const damage of reading.damage) this.onDamage(damage);
@@ -430,7 +448,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   /** Keeps the state of a group that was read while nothing was written: what is loaded is mostly written to next. */
   #remember(key: string, state: WriteState): void {
     this.states.set(key, state);
-    if (hasJournalTail(state)) this.engine.tails.found();
+    if (!IS_PAGE && hasJournalTail(state)) this.engine.tails?.found();
     // A commit under way trims them when it is done.
     if (this.queue.quiet !== undefined) this.states.trim();
   }

@@ -1,3 +1,4 @@
+import { IS_PAGE } from "#platform";
 import type { Op } from "../backend.ts";
 import { formatGroupId } from "../group-id.ts";
 import { apartSeed, emptyRecord, finishRecord, type Mark, slotOf, withDegraded } from "./formats/group-record.ts";
@@ -84,12 +85,12 @@ export class CommitPlanner {
   #begin(group: PackedEpoch): void {
     const { key, seed, state, epoch, record } = group;
     if (state.epoch >= epoch) return;
-    this.begun.push({ group, isNew: state.epoch === 0 });
+    if (!IS_PAGE) this.begun.push({ group, isNew: state.epoch === 0 });
     finishRecord(record, { generation: 0, seq: 0, takenAt: 0, isDegraded: false }, seed);
     for (const slot of SLOTS) this.#put(recordKey(key, slot), record);
     // Removals come last, everywhere: should an engine tear a batch after all, it tears off what is least missed.
     this.#drop(key, state);
-    if (hasJournalTail(state)) this.tails--;
+    if (!IS_PAGE && hasJournalTail(state)) this.tails--;
     beginEpoch(state, epoch);
   }
 
@@ -135,7 +136,7 @@ export class CommitPlanner {
     if (state.epoch === 0) return;
     for (const slot of SLOTS) this.ops.push({ op: "del", key: recordKey(key, slot) });
     this.#dropContents(key, state);
-    if (hasJournalTail(state)) this.tails--;
+    if (!IS_PAGE && hasJournalTail(state)) this.tails--;
     beginEpoch(state, 0);
   }
 
@@ -151,7 +152,7 @@ export class CommitPlanner {
     }
     const log = journalLog(key, epoch);
     this.ops.push({ op: "append", log, seq: state.nextSeq, value: encodeEntry(record, log, state.nextSeq) });
-    if (!hasJournalTail(state)) this.tails++;
+    if (!IS_PAGE && !hasJournalTail(state)) this.tails++;
     appendTo(state, position, count);
   }
 
@@ -162,9 +163,9 @@ export class CommitPlanner {
       this.#next(snapshot, state);
       return;
     }
-    this.begun.push({ group: snapshot, isNew: state.epoch === 0 });
+    if (!IS_PAGE) this.begun.push({ group: snapshot, isNew: state.epoch === 0 });
     const before = state.epoch === 0 ? undefined : { ...state };
-    if (hasJournalTail(state)) this.tails--;
+    if (!IS_PAGE && hasJournalTail(state)) this.tails--;
     beginEpoch(state, epoch);
     this.#next(snapshot, state);
     // The other slot says what there is, should the snapshot rot.
@@ -203,7 +204,7 @@ export class CommitPlanner {
     }
     if (state.tail.length > 0) {
       state.tail = state.tail.slice(mark.seq - newest.seq);
-      if (!hasJournalTail(state)) this.tails--;
+      if (!IS_PAGE && !hasJournalTail(state)) this.tails--;
     }
     state.newest = mark;
     state.previous = newest;

@@ -1,6 +1,7 @@
 // Loads the groups that are asked for in one turn together: promises and engine calls cost more than a small group does.
 import type { LogEntry, LogRange } from "../backend.ts";
 import type { GroupId } from "../group-id.ts";
+import { blockCopy } from "../sealed.ts";
 import { journalLog } from "./formats/store-keys.ts";
 import type { GroupReads, Reading } from "./group-reads.ts";
 import { smallGroup } from "./load-group.ts";
@@ -9,15 +10,21 @@ import type { StoredGroup } from "./storage-types.ts";
 import { SHORT_LOG_MAX, type StoreEngine } from "./store-engine.ts";
 import { stateOf, type WriteState } from "./write-state.ts";
 
+/** Most groups whose records are kept from a listing, about 700 bytes each. */
+const LISTED_MAX = 20_000;
+
 /** A load under way. */
 export interface Load {
   readonly id: GroupId;
   readonly key: string;
   readonly signal: AbortSignal | undefined;
   readonly reading: Reading;
+  slots?: SlotValues | undefined;
+}
+
+interface JointLoad extends Load {
   readonly resolve: (group: StoredGroup | Promise<StoredGroup | undefined>) => void;
   readonly reject: (error: unknown) => void;
-  slots: SlotValues | undefined;
   records: WholeRecords | undefined;
   /** Of the journal behind the newest record; undefined when that is long, or its end is not known. */
   tail: LogRange | undefined;
@@ -34,23 +41,33 @@ interface LoaderEnvironment {
 
 export class GroupLoader {
   readonly #environment: LoaderEnvironment;
-  readonly #waiting: Load[] = [];
+  readonly #waiting: JointLoad[] = [];
 
   constructor(environment: LoaderEnvironment) {
     this.#environment = environment;
+  }
+
+  /** Keeps the present records of a group that is about to be loaded. */
+  keepListed(key: string, { newest, other, seed }: WholeRecords): void {
+    const { listed } = this.#environment.reads;
+    if (listed.size >= LISTED_MAX) return;
+    // Each value of an engine has native memory of its own, which the process keeps once it was in use at the same time.
+    newest.bytes = blockCopy(newest.bytes);
+    listed.set(key, { newest, other: other && blockCopy(other), seed });
   }
 
   load(id: GroupId, key: string, signal: AbortSignal | undefined): Promise<StoredGroup | undefined> {
     const { reads } = this.#environment;
     return new Promise((resolve, reject) => {
       const reading = reads.begin(key);
-      const records = reads.takeListed(key);
+      const records = reads.listed.get(key);
+      if (records !== undefined) reads.listed.delete(key);
       this.#waiting.push({ id, key, signal, reading, resolve, reject, slots: undefined, records, tail: undefined });
       if (this.#waiting.length === 1) queueMicrotask(() => void this.#loadAll(this.#waiting.splice(0)));
     });
   }
 
-  async #loadAll(loads: readonly Load[]): Promise<void> {
+  async #loadAll(loads: readonly JointLoad[]): Promise<void> {
     const { engine, reads } = this.#environment;
     let tails: LogEntry[][];
     try {
@@ -77,7 +94,7 @@ export class GroupLoader {
     }
   }
 
-  #findTail(load: Load): LogRange | undefined {
+  #findTail(load: JointLoad): LogRange | undefined {
     const { journals } = this.#environment.engine;
     if (!journals.isReady) return undefined;
     load.records ??= unlessFailing(() => load.slots && wholeRecords(load.slots));
@@ -88,7 +105,10 @@ export class GroupLoader {
     return last - newest.seq < SHORT_LOG_MAX ? (load.tail = { log, first: newest.seq, last }) : undefined;
   }
 
-  #assemble({ id, key, records, tail, reading }: Load, entries: readonly LogEntry[] = []): StoredGroup | undefined {
+  #assemble(
+    { id, key, records, tail, reading }: JointLoad,
+    entries: readonly LogEntry[] = [],
+  ): StoredGroup | undefined {
     if (records === undefined || tail === undefined || reading.isOverlapped) return undefined;
     return unlessFailing(() => {
       const state = stateOf(records.newest, records.other);

@@ -1,4 +1,5 @@
 import { CODEC_NONE } from "#platform";
+import { IS_PAGE } from "#platform";
 import { isKey, type Op } from "../backend.ts";
 import { StorageError, throwIfAborted } from "../error.ts";
 import type { GroupId } from "../group-id.ts";
@@ -87,8 +88,8 @@ export async function readGroup(
   const [top] = records;
   if (top === undefined) {
     repairs.push(...(await moveRest(engine, key)));
-    const record = await engine.inventory?.find(key);
-    if (record !== undefined) {
+    const record = IS_PAGE ? undefined : await engine.inventory?.find(key);
+    if (!IS_PAGE && record !== undefined) {
       repairs.push(...putRecords(key, record, undefined));
       return { record, state: stateOf(record, undefined), body: undefined, entries: [], damage, repairs };
     }

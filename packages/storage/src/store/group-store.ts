@@ -1,5 +1,5 @@
 // Adds to the base store what members and tools need: scans of all contents, history, receipts and the inventory.
-import { HAS_SIDE_TEXTS, PACKS_TABLES } from "#platform";
+import { IS_PAGE } from "#platform";
 import { checkOptions } from "../check-options.ts";
 import { isStorageBackend, PAGE_BYTES, type StorageBackend } from "../backend.ts";
 import { StorageError } from "../error.ts";
@@ -67,8 +67,8 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
   #expiredAt = Number.NEGATIVE_INFINITY;
 
   constructor(backend: StorageBackend, options: GroupStoreOptions) {
-    super(backend, options, HAS_SIDE_TEXTS ? new Inventory(backend.inventory) : undefined);
-    if (HAS_SIDE_TEXTS) this.#lost = new LostGroups(this.engine, this.reads, this.onDamage);
+    super(backend, options, IS_PAGE ? undefined : new Inventory(backend.inventory));
+    if (!IS_PAGE) this.#lost = new LostGroups(this.engine, this.reads, this.onDamage);
   }
 
   protected override pack(commit: GroupCommit): MaybeLater<PackedCommit> {
@@ -95,13 +95,6 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
       snapshot && readEarlier(this.engine, snapshot),
     ]);
     return earlier === undefined ? group : { ...group, earlier };
-  }
-
-  override async sync(): Promise<void> {
-    this.checkOpen();
-    const end = await this.queue.alone(async () => this.engine.inventory?.end);
-    await this.backend.sync();
-    await this.engine.inventory?.synced(end);
   }
 
   /** A node writes its record at each start and stop, so this also covers a store without commits. */
@@ -161,7 +154,7 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
       for (const slots of page) {
         // What was written since the scan began may be in the journal, of which the scan shows nothing. A page has few groups, and loads each.
         const record = this.isQuietSince(before) ? wholeRecords(slots)?.newest : undefined;
-        const group = PACKS_TABLES && record !== undefined ? wholeGroup(this.engine, record) : undefined;
+        const group = !IS_PAGE && record !== undefined ? wholeGroup(this.engine, record) : undefined;
         const isThere = group !== undefined && !(group instanceof Promise);
         found.push(isThere ? group : this.#loadSlots(slots, group, options));
         bytes += record?.snapshotBytes ?? 0;

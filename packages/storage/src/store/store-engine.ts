@@ -1,3 +1,4 @@
+import { IS_PAGE } from "#platform";
 import type { LogEntry, LogRange, Op, StorageBackend, WriteOptions } from "../backend.ts";
 import { CoalescedReader } from "./coalesced-reader.ts";
 import type { Inventory } from "./inventory.ts";
@@ -11,7 +12,8 @@ export const SHORT_LOG_MAX = 32;
 export class StoreEngine {
   declare readonly backend: StorageBackend;
   declare readonly journals: JournalIndex;
-  declare readonly tails: JournalTails;
+  /** Undefined in a page. */
+  declare readonly tails: JournalTails | undefined;
   declare readonly inventory: Inventory | undefined;
   readonly #reader: CoalescedReader<string, Uint8Array | undefined>;
   readonly #logs: CoalescedReader<LogRange, LogEntry[]>;
@@ -19,8 +21,10 @@ export class StoreEngine {
   constructor(backend: StorageBackend, inventory?: Inventory) {
     this.backend = backend;
     this.journals = new JournalIndex(backend);
-    this.tails = new JournalTails(backend);
-    this.inventory = inventory;
+    if (!IS_PAGE) {
+      this.tails = new JournalTails(backend);
+      this.inventory = inventory;
+    }
     this.#reader = new CoalescedReader((keys) => backend.getMany(keys));
     this.#logs = new CoalescedReader((ranges) => backend.readLogs(ranges));
   }
@@ -42,15 +46,16 @@ export class StoreEngine {
   }
 
   async write(ops: readonly Op[], options?: WriteOptions): Promise<void> {
-    const guarded = this.tails.guard(ops);
+    const guarded = IS_PAGE ? undefined : this.tails?.guard(ops);
     try {
-      await this.backend.write(guarded.ops, guarded.removes ? { ...options, sync: true } : options);
+      if (IS_PAGE || guarded === undefined) await this.backend.write(ops, options);
+      else await this.backend.write(guarded.ops, guarded.removes ? { ...options, sync: true } : options);
     } catch (error) {
       this.journals.attempted(ops);
-      this.tails.doubt();
+      if (!IS_PAGE) this.tails?.doubt();
       throw error;
     }
-    if (guarded.removes) this.tails.removed();
+    if (!IS_PAGE && guarded?.removes === true) this.tails?.removed();
     this.journals.written(ops);
   }
 }

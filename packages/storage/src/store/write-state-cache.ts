@@ -1,5 +1,5 @@
 import { GroupFilter } from "./group-filter.ts";
-import { PACKS_TABLES } from "#platform";
+import { IS_PAGE } from "#platform";
 import type { GroupId } from "../group-id.ts";
 import { readSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
 import { emptyState, type WriteState, stateOf } from "./write-state.ts";
@@ -51,7 +51,7 @@ export class WriteStateCache {
   /** Gives each group its state. */
   async assign(lists: readonly (readonly PackedGroup[])[]): Promise<void> {
     const missing = new Map<string, PackedGroup[]>();
-    const passing = PACKS_TABLES ? new PassingStates() : undefined;
+    const passing = IS_PAGE ? undefined : new PassingStates();
     for (const groups of lists) {
       for (const group of groups) {
         if (this.#isNew(group)) {
@@ -88,12 +88,15 @@ export class WriteStateCache {
 
   async #read(missing: ReadonlyMap<string, readonly PackedGroup[]>): Promise<void> {
     await this.#engine.journals.ready();
-    const behind: SlotValues[] = [];
-    for (const slots of await readSlots(this.#engine, [...missing.keys()])) {
-      const state = this.#wholeState(slots, missing.get(slots.key) ?? []);
-      if (state === undefined) behind.push(slots);
-      else this.#assign(slots.key, state, missing);
-    }
+    const all = await readSlots(this.#engine, [...missing.keys()]);
+    // A page has loaded nearly all that it writes to, and reads the rest with care.
+    const behind = IS_PAGE
+      ? all
+      : all.filter((slots) => {
+          const state = wholeState(this.#engine, slots, missing.get(slots.key) ?? []);
+          if (state !== undefined) this.#assign(slots.key, state, missing);
+          return state === undefined;
+        });
     // One after the other, each would wait for the backend.
     for (let from = 0; from < behind.length; from += JOURNALS_AT_ONCE) {
       const read = behind.slice(from, from + JOURNALS_AT_ONCE).map(async (slots) => {
@@ -112,26 +115,29 @@ export class WriteStateCache {
       this.#filter.add(group.seed);
     }
   }
+}
 
-  /** The state of a group of which whole records tell all that a commit must know; undefined when its journal must be read. */
-  #wholeState(slots: SlotValues, groups: readonly PackedGroup[]): WriteState | undefined {
-    if (slots.values[0] === undefined && slots.values[1] === undefined) return emptyState();
-    const records = wholeRecords(slots);
-    if (records === undefined) return undefined;
-    const { newest, other } = records;
-    const { journals } = this.#engine;
-    const log = journalLog(newest.key, newest.epoch);
-    const last = journals.last(log);
-    const state = stateOf(newest, other);
-    if (last < newest.seq) return state;
-    const end = journals.end(log);
-    if (groups.length !== 1 || !groups.every((group) => isSnapshotAt(group, newest.epoch, end))) return undefined;
-    // The snapshot takes the place of the journal's tail, so the positions in that do not matter.
-    state.nextSeq = last + 1;
-    state.nextPosition = end;
-    state.tail = Array.from({ length: state.nextSeq - newest.seq }, () => newest.journalPosition);
-    return state;
-  }
+/** The state of a group of which whole records tell all that a commit must know; undefined when its journal must be read. */
+function wholeState(
+  { journals }: StoreEngine,
+  slots: SlotValues,
+  groups: readonly PackedGroup[],
+): WriteState | undefined {
+  if (slots.values[0] === undefined && slots.values[1] === undefined) return emptyState();
+  const records = wholeRecords(slots);
+  if (records === undefined) return undefined;
+  const { newest, other } = records;
+  const log = journalLog(newest.key, newest.epoch);
+  const last = journals.last(log);
+  const state = stateOf(newest, other);
+  if (last < newest.seq) return state;
+  const end = journals.end(log);
+  if (groups.length !== 1 || !groups.every((group) => isSnapshotAt(group, newest.epoch, end))) return undefined;
+  // The snapshot takes the place of the journal's tail, so the positions in that do not matter.
+  state.nextSeq = last + 1;
+  state.nextPosition = end;
+  state.tail = Array.from({ length: state.nextSeq - newest.seq }, () => newest.journalPosition);
+  return state;
 }
 
 function isSnapshotAt(group: PackedGroup & Partial<PackedSnapshot>, epoch: number, position: number): boolean {

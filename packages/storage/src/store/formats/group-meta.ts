@@ -15,6 +15,7 @@
  * | frontier | uint count, then that many actors |
  */
 import { ACTOR_BYTES, type Actor, type Reader, VersionVector, type Writer } from "@coppice/crdt";
+import { IS_PAGE } from "#platform";
 import type { GroupMeta } from "../storage-types.ts";
 
 /** {@link GroupMeta} without the id, which is in the key, and the epoch. */
@@ -42,7 +43,11 @@ export function writeHistory(writer: Writer, { vector, frontier }: History): voi
 
 /** Throws `MALFORMED` as {@link VersionVector.decode} does. */
 export function readFacts(reader: Reader): Facts {
-  return { type: readType(reader), time: reader.uint(), digest: [reader.uint32(), reader.uint32()] };
+  return {
+    type: IS_PAGE ? reader.string() : readType(reader),
+    time: reader.uint(),
+    digest: [reader.uint32(), reader.uint32()],
+  };
 }
 
 /** Throws `MALFORMED` as {@link VersionVector.decode} does. */

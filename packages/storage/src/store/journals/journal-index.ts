@@ -1,3 +1,4 @@
+import { IS_PAGE } from "#platform";
 import type { Op, StorageBackend } from "../../backend.ts";
 import { endOfEntry } from "../formats/journal-entry.ts";
 import { createLogEnds, type LogEnds } from "./log-ends.ts";
@@ -48,7 +49,7 @@ export class JournalIndex {
     return this.#last?.get(log) ?? -1;
   }
 
-  /** The position behind a log's last entry; 0 when it was not written by this store. */
+  /** The position behind a log's last entry; 0 when it was not written by this store, and in a page. */
   end(log: string): number {
     return this.#last?.position(log) ?? 0;
   }
@@ -90,7 +91,7 @@ export class JournalIndex {
     for (const op of ops) {
       if (op.op === "append") {
         const former = last.get(op.log);
-        if (op.seq > former) last.set(op.log, op.seq, endOfEntry(op.value));
+        if (op.seq > former) last.set(op.log, op.seq, IS_PAGE ? 0 : endOfEntry(op.value));
         else last.set(op.log, former);
       } else if (op.op === "truncate") {
         const end = last.get(op.log);

@@ -89,6 +89,11 @@ export class JournalTails {
   }
 }
 
+/** For a page, which rarely closes its store and so counts no tails. A release may have left the mark, and would trust it. */
+export async function removeMark(backend: StorageBackend): Promise<void> {
+  if ((await backend.get(TAILS_KEY)) !== undefined) await backend.write([REMOVAL], { sync: true });
+}
+
 function encodeMark(): Uint8Array {
   const writer = new Writer(8);
   writer.byte(VERSION);

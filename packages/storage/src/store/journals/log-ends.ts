@@ -1,4 +1,4 @@
-import { PACKS_TABLES } from "#platform";
+import { IS_PAGE } from "#platform";
 import { hashText } from "../../hash-text.ts";
 import type { Digest } from "../storage-types.ts";
 
@@ -16,7 +16,7 @@ export interface LogEnds {
 }
 
 export function createLogEnds(): LogEnds {
-  return PACKS_TABLES ? new PackedLogEnds() : plainLogEnds();
+  return IS_PAGE ? plainLogEnds() : new PackedLogEnds();
 }
 
 export function plainLogEnds(): LogEnds {
