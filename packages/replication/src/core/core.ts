@@ -1,6 +1,7 @@
 // A node without I/O: puts the rooms of this folder together.
 import { type Actor, type AnyCrdtType, actorNode } from "@coppice/crdt";
 import type { CatalogueRow, GroupId, StoredGroup } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import type { Link, PeerId } from "../transport.ts";
 import type { AckHandle, PeerAckLevel } from "./sync/acknowledgements.ts";
 import { OwnLevels } from "./client/own-levels.ts";
@@ -157,7 +158,7 @@ export class Core {
       now: () => options.now(),
       steps: this.#steps,
       awaited: () => {
-        if (this.#isResting) this.#wake();
+        if (!IS_PAGE && this.#isResting) this.#wake();
       },
       durabilityOf: (group) => this.durabilityOf(group),
       smallStateBytes: options.smallStateBytes,
@@ -587,10 +588,10 @@ export class Core {
   /** A receiver or proxy on this machine is mostly woken on this core, and would wait until the commit is under way. */
   #publishAndCommit(): void {
     if (this.pipeline.publishAtOnce()) this.#sendQueues();
-    const rests = !this.#isResting && this.#effects.rest !== undefined && this.pipeline.canWait;
-    if (!rests) return this.pipeline.flush();
+    if (IS_PAGE || this.#isResting || this.#effects.rest === undefined || !this.pipeline.canWait)
+      return this.pipeline.flush();
     this.#isResting = true;
-    this.#effects.rest?.(() => {
+    this.#effects.rest(() => {
       this.#isResting = false;
       if (this.pipeline.hasEnded) return;
       this.pipeline.flush();

@@ -11,6 +11,7 @@ import {
   formatGroupId,
 } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
+import { IS_PAGE } from "#page";
 import { randomBytes } from "../bytes.ts";
 import { callBack } from "../callbacks.ts";
 import type { CoreEffects, CoreOptions } from "../core/core-options.ts";
@@ -165,7 +166,7 @@ export class Driver {
         else void Promise.resolve().then(() => this.#endTick());
       },
       // Not in a page: the timers of a hidden one wait for a second or more.
-      ...(typeof setImmediate === "function" && { rest: (then) => void setTimeout(then, 1) }),
+      ...(!IS_PAGE && typeof setImmediate === "function" && { rest: (then) => void setTimeout(then, 1) }),
       load: (group) =>
         void this.#read(
           group,

@@ -1,4 +1,5 @@
 import { type GroupId, encodeDomainPrefixes, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import type { GroupView } from "../core/directory/group.ts";
 import type { Groups } from "../core/directory/group-directory.ts";
 import { selectionOf } from "../core/directory/selections.ts";
@@ -52,7 +53,7 @@ function rangesOf(domains: readonly string[], prefix: string): readonly string[]
 }
 
 function* sorted(groups: Groups, prefix: string, ranges: readonly string[], after: string): Generator<GroupView> {
-  const keys = keysInOrder(groups, prefix);
+  const keys = IS_PAGE ? sortedKeys(groups, prefix) : keysInOrder(groups, prefix);
   for (const range of ranges.toSorted()) {
     const from = after > range ? after : range;
     for (let at = lowerBound(keys, (key) => key <= from); keys[at]?.startsWith(range) === true; at++) {
@@ -90,10 +91,14 @@ const lastInOrder = new WeakMap<Groups, WeakRef<KeysInOrder>>();
 function keysInOrder(groups: Groups, prefix: string): readonly string[] {
   const last = lastInOrder.get(groups)?.deref();
   if (last !== undefined && prefix.startsWith(last.prefix) && last.version === groups.version) return last.keys;
-  const { version } = groups;
+  const keys = sortedKeys(groups, prefix);
+  lastInOrder.set(groups, new WeakRef({ prefix, version: groups.version, keys }));
+  return keys;
+}
+
+function sortedKeys(groups: Groups, prefix: string): readonly string[] {
   const keys: string[] = [];
   for (const key of groups.keys()) if (key.startsWith(prefix)) keys.push(key);
   keys.sort();
-  lastInOrder.set(groups, new WeakRef({ prefix, version, keys }));
   return keys;
 }

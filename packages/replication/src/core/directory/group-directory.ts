@@ -1,4 +1,5 @@
 import { type CatalogueRow, type Digest, type GroupId, decodeGroupKey, domainOf } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import type { Selections } from "./selections.ts";
 import { equalDigest } from "../group/digest.ts";
 import { DomainIndex } from "./domain-index.ts";
@@ -303,7 +304,8 @@ export class GroupDirectory implements Groups {
 
   /** Lets the groups that nobody uses rest. */
   rest(): void {
-    this.#forgetCollected();
+    if (!IS_PAGE) this.#forgetCollected();
+    else for (const [key, weak] of this.#dozing) if (weak.deref() === undefined) this.#dozing.delete(key);
     const rows = this.#rows.size;
     for (const row of this.#vacant) {
       if (this.#dozing.has(this.#records.key(row))) continue;

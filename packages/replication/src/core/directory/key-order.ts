@@ -1,16 +1,16 @@
+import { IS_PAGE } from "#page";
 import { lowerBound } from "../../lower-bound.ts";
 import type { RowNumber } from "./group-rows.ts";
 
 /** Rows in the order of their keys, so that those below an id are found without looking at all: 4 bytes each. */
 export class KeyOrder {
   readonly #keyOf: (row: RowNumber) => string;
-  #rows: Uint32Array;
+  #rows = new Uint32Array(0);
   /** Rows that are still to be put in their places, all at once. */
-  #added: RowNumber[] = [];
+  #added: RowNumber[];
 
   constructor(rows: Iterable<RowNumber>, keyOf: (row: RowNumber) => string) {
     this.#keyOf = keyOf;
-    this.#rows = new Uint32Array(0);
     this.#added = [...rows];
   }
 
@@ -37,6 +37,12 @@ export class KeyOrder {
 
   #settle(): void {
     if (this.#added.length === 0) return;
+    if (IS_PAGE) {
+      // Its keys need no decoding, and a sort is quick where most are in order.
+      const all = [...this.#rows, ...this.#added.splice(0)];
+      this.#rows = Uint32Array.from(all.sort((a, b) => (this.#keyOf(a) < this.#keyOf(b) ? -1 : 1)));
+      return;
+    }
     const added = this.#added.map((row) => ({ row, key: this.#keyOf(row) })).sort((a, b) => (a.key < b.key ? -1 : 1));
     const rows = new Uint32Array(this.#rows.length + added.length);
     let [read, written] = [0, 0];

@@ -1,5 +1,6 @@
 // Collects what groups have to store into commits, and lets it leave the node afterwards.
 import { type GroupCommit, type GroupMeta, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import { ReplicationError, closed } from "../../error.ts";
 import type { NoticeSubject } from "../notice.ts";
 import type { Group } from "../directory/group.ts";
@@ -157,7 +158,7 @@ export class CommitPipeline {
     const waiters = this.#waiters.get(ticket);
     if (waiters === undefined) this.#waiters.set(ticket, [{ resolve, reject }]);
     else waiters.push({ resolve, reject });
-    this.#environment.awaited();
+    if (!IS_PAGE) this.#environment.awaited();
   }
 
   /**
@@ -168,7 +169,7 @@ export class CommitPipeline {
     if (this.isIdle) return callback();
     // The next commit takes everything but the snapshots that are too many for one.
     this.#barriers.push({ ticket: this.#lastTicket + 1, due: new Set(this.#due), callback });
-    this.#environment.awaited();
+    if (!IS_PAGE) this.#environment.awaited();
     this.retry();
   }
 
@@ -195,7 +196,7 @@ export class CommitPipeline {
       engine.isSynced = false;
     }
     this.#dirty.add(group);
-    this.#published.delete(group);
+    if (!IS_PAGE) this.#published.delete(group);
     if (this.failure !== undefined) this.#unstored?.failed.add(group);
     if (!this.#keepsJournal(group)) this.#unjournalled.add(group);
     else if (this.#environment.publishesAtOnce(group)) this.#unpublished.add(group);
@@ -203,6 +204,7 @@ export class CommitPipeline {
 
   /** Whether all that has changed is published, and nobody here waits for its commit. */
   get canWait(): boolean {
+    if (IS_PAGE) return false;
     const isAwaited = this.#wantsSync || this.#waiters.size + this.#barriers.length > 0;
     return !isAwaited && this.#published.size > 0 && this.#published.size === this.#dirty.size;
   }
@@ -222,7 +224,7 @@ export class CommitPipeline {
       const fresh = group.engine?.takeUnpublished(mustWait) ?? [];
       this.#unpublished.delete(group);
       if (fresh.length === 0) continue;
-      this.#published.add(group);
+      if (!IS_PAGE) this.#published.add(group);
       this.#unstored?.ahead.add(group);
       this.#environment.publish(group, fresh);
     }
@@ -280,7 +282,7 @@ export class CommitPipeline {
   forget(group: Group): void {
     this.#dirty.delete(group);
     this.#unjournalled.delete(group);
-    this.#published.delete(group);
+    if (!IS_PAGE) this.#published.delete(group);
     this.#unstored?.forget(group);
     this.#notDue(group);
     this.#next.repaired.delete(group);

@@ -6,6 +6,7 @@
  * number, and a checksum of both.
  */
 import { type Actor, SEQ_MAX, type VersionVector } from "@coppice/crdt";
+import { IS_PAGE } from "#page";
 import { ZERO_DIGEST, entryHash } from "../group/digest.ts";
 
 export const VECTOR_CELL_WORDS = 6;
@@ -47,8 +48,9 @@ function toggle(table: Uint32Array, actor: Actor, seq: number, touched?: number[
 
 function toggleAll(table: Uint32Array, vector: VersionVector): Uint32Array {
   const cells = table.length / VECTOR_CELL_WORDS;
-  const long = CACHED_CELLS % cells === 0 ? vector.shared() : undefined;
-  if (long === undefined) {
+  // The cache pays on a server, which sketches one vector for many clients.
+  const long = !IS_PAGE && CACHED_CELLS % cells === 0 ? vector.shared() : undefined;
+  if (IS_PAGE || long === undefined) {
     for (const [actor, seq] of vector) if (seq > 0) toggle(table, actor, seq);
     return table;
   }
