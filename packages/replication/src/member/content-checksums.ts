@@ -56,9 +56,10 @@ export class ContentChecksums {
     try {
       // Not in the middle of the frame that brought the question.
       await nextTurn();
-      const sums = new Sums(new Uint8Array(buckets * CHECKSUM_BYTES));
+      const bytes = new Uint8Array(buckets * CHECKSUM_BYTES);
       // The scan of a page is empty.
       if (!IS_PAGE) {
+        const sums = new Sums(bytes);
         let toldAt = performance.now();
         for await (const _ of this.scan((group, hash) => peer.replicates(group) && sums.add(group, hash))) {
           if (!this.isLinked(peer)) return;
@@ -67,7 +68,7 @@ export class ContentChecksums {
           this.send(peer, { id, isReply: true, buckets, sums: NO_SUMS });
         }
       }
-      this.send(peer, { id, isReply: true, buckets, sums: sums.bytes });
+      this.send(peer, { id, isReply: true, buckets, sums: bytes });
     } finally {
       this.#scans--;
     }

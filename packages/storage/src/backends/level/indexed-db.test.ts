@@ -2,7 +2,7 @@ import "fake-indexeddb/auto";
 import type { Level } from "level";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { StorageBackend } from "../../backend.ts";
-import { meta, openStore, record } from "../../store/group-store.test-support.ts";
+import { meta, openStore, record, snapshot } from "../../store/group-store.test-support.ts";
 import { levelStorage } from "./index.ts";
 
 // As a bundler does for a page.
@@ -166,4 +166,24 @@ it("a page that returns from the back/forward cache continues, unless another pa
   await backend.close();
   await backend.open();
   expect(await backend.get("k")).toEqual(Uint8Array.of(1));
+});
+
+it("removes the mark of a clean stop, which a release would trust, and leaves none", async () => {
+  const backend = await opened();
+  await backend.write([{ op: "put", key: "j", value: Uint8Array.of(1) }]);
+  await backend.close();
+  const { store } = await openStore(backend);
+  expect(await backend.get("j")).toBeUndefined();
+  await store.close();
+  await using again = await opened();
+  expect(await again.get("j")).toBeUndefined();
+});
+
+it("loads the snapshots of many groups in one transaction", async () => {
+  const ids = Array.from({ length: 100 }, (_, index) => `g${index}`);
+  await using store = (await openStore(levelStorage(place))).store;
+  await store.commit({ snapshots: ids.map((id) => snapshot(id, 1, 0)) });
+  const transaction = vi.spyOn(IDBDatabase.prototype, "transaction");
+  expect(await Promise.all(ids.map((id) => store.load(id)))).toMatchObject(ids.map((id) => ({ snapshot: { id } })));
+  expect(transaction).toHaveBeenCalledTimes(1);
 });
