@@ -1,3 +1,8 @@
+// Bundlers order modules by their first import. Beginning with these keeps related ones together, which compresses better.
+import {} from "./kernel/open-delta.ts";
+import {} from "./value.ts";
+import {} from "./kernel/removal.ts";
+import {} from "./stepwise/state-copy.ts";
 export {
   ACTOR_BYTES,
   type Actor,

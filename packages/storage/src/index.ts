@@ -1,3 +1,10 @@
+// Bundlers order modules by their first import. Beginning with these keeps related ones together, which compresses better.
+import {} from "./backends/flat-keys.ts";
+import {} from "./store/journals/journal-end.ts";
+import {} from "./store/formats/superseded.ts";
+import {} from "./waiting.ts";
+import {} from "./store/commit-planner.ts";
+import {} from "./store/pack-commit.ts";
 export {
   type BackendStatus,
   type Capabilities,
