@@ -38,6 +38,8 @@ export interface CoreRole extends PeerRole, TableRole {
   moved?(group: Group): void;
   /** A group was loaded, or has changed in this tick. */
   changed?(group: Group): void;
+  /** This node is about to delete a group. */
+  deleting?(group: Group): void;
   /** This node's deletion of a group is stored. */
   deleted?(group: Group): void;
   /** Whether a client of this node hears of a group. */

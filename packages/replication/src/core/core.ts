@@ -410,8 +410,7 @@ export class Core {
 
   /** Deletes a group for good: its next epoch is a tombstone. Calls back once that is on stable storage. */
   delete(group: Group, then: () => void): void {
-    for (const [number, { parts, omit }] of this.notes.in(group))
-      if (parts !== undefined && omit === undefined) this.notes.add(group, number, { isNeedless: true });
+    if (group.phase !== "deleted") this.role.deleting?.(group);
     this.table.delete(group, () => {
       this.role.deleted?.(group);
       then();

@@ -173,6 +173,10 @@ export class ServerLink implements CoreRole {
     this.writes.authors.loaded(group);
   }
 
+  deleting(group: Group): void {
+    this.writes.uploads.bundles.deleting(group);
+  }
+
   deleted(group: Group): void {
     if (group.phase === "deleted") this.retention.retain(group);
   }

@@ -27,6 +27,8 @@ export interface WriteNote {
   readonly carries?: true | undefined;
   /** Of a part: the others count without it. It is void by itself; or it has no `omit`, and this client has deleted its group. */
   readonly isNeedless?: boolean;
+  /** Of a part that removes rows: it was unconfirmed when this client deleted its group. The deletion takes its place. */
+  readonly isTied?: boolean;
   /** Of a part: it was sent without the others. */
   readonly wentAlone?: boolean;
   /** Of a part: a server has confirmed writes of its group and lost them. */

@@ -48,28 +48,32 @@ export class ClientBundles {
     this.#environment = environment;
   }
 
-  /** Every part has passed the gate, so its group is loaded, deleted or unknown. Throws for a malformed bundle. */
-  onBundle(client: Client, bundle: Bundle): void {
+  /** Every part has passed the gate, so its group is loaded, deleted or unknown. Returns whether it was applied. Throws for a malformed bundle. */
+  onBundle(client: Client, bundle: Bundle): boolean {
     const { groups, storage } = this.#core;
     const shares = this.#sharesOf(bundle);
     // Other clients would read what may never be stored.
-    if (storage.failure !== undefined) return;
-    if (!all(shares, (share) => this.#fits(client, share))) return;
+    if (storage.failure !== undefined) return false;
+    if (!all(shares, (share) => this.#fits(client, share))) return false;
     // The client sends it again, and sets all of it aside if the restore reaches another of its groups.
-    if (this.#environment.restores.splits(shares.map(({ ref }) => ref.key))) return;
-    if (!this.#isWithinRates(client, shares)) return;
+    if (this.#environment.restores.splits(shares.map(({ ref }) => ref.key))) return false;
+    if (!this.#isWithinRates(client, shares)) return false;
     const created = this.#create(client, shares);
     const isAccepted =
       shares.every(({ ref }) => groups.get(ref.key)?.engine !== undefined) &&
       (IS_PAGE || this.#fitsMemory(client, shares)) &&
       all(shares, (share) => this.#passesChecks(client, share));
-    if (!isAccepted) return created.forEach((group) => this.#environment.table.released(group));
+    if (!isAccepted) {
+      for (const group of created) this.#environment.table.released(group);
+      return false;
+    }
     this.#setCredit(client, (this.#credits.get(client.id) ?? 0) - created.length);
     for (const { ref, parts } of shares) {
       const group = groups.get(ref.key) as Group;
       for (const { message, run } of parts)
         this.#environment.writes.apply(client, userOf(client, ref.key), group, message, run);
     }
+    return true;
   }
 
   #sharesOf({ parts }: Bundle): Share[] {

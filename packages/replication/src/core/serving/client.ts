@@ -9,7 +9,7 @@ import { Bucket, PeerMeter } from "../peers/peer-meter.ts";
 import { Peer } from "../peers/peer.ts";
 import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
-import type { Access, CredentialReply, Level, Levels, Message, Sums } from "../wire/messages.ts";
+import type { Access, Bundle, CredentialReply, Events, Level, Levels, Message, Sums, Vector } from "../wire/messages.ts";
 import { Login } from "./login.ts";
 import type { Identity, RightsEnvironment } from "../permissions/rights.ts";
 
@@ -43,6 +43,10 @@ const MESSAGES_PER_SECOND = 10_000;
 export interface WaitingMessage {
   readonly message: Message;
   readonly bytes: number;
+}
+
+export function contentsOf({ parts, deletions = [] }: Bundle): (Events | Vector)[] {
+  return [...parts, ...deletions];
 }
 
 /** A vector can carry a deletion. */
@@ -189,7 +193,7 @@ export class Client extends Peer {
     if (this.lastUser === undefined && this.#waitingBytes + bytes > UNIDENTIFIED_BYTES_MAX) return void this.dropped++;
     this.#waiting.push({ message, bytes });
     this.#waitingBytes += bytes;
-    if (message.kind === "bundle") for (const { group } of message.parts) this.bundled.add(group.key);
+    if (message.kind === "bundle") for (const { group } of contentsOf(message)) this.bundled.add(group.key);
   }
 
   dropWaitingWrites(): void {

@@ -42,7 +42,7 @@ import type {
 import { type ClientBundles, all } from "./bundles.ts";
 import type { ClientPresence } from "./presence.ts";
 import { type ClientWrites, commonPart } from "./writes.ts";
-import type { Client } from "./client.ts";
+import { type Client, contentsOf } from "./client.ts";
 import { allows } from "../permissions/rules.ts";
 
 type GroupMessage = Events | Vector | Check | PointMessage | Ack | Presence | Broadcast;
@@ -143,12 +143,16 @@ export class ClientGate {
   }
 
   #admitBundle(client: Client, bundle: Bundle, bytes: number): void {
-    client.work.charge(bundle.parts.length - 1);
-    const verdicts = bundle.parts.map((part) => this.#judge(client, part.group.key, part, "write"));
+    const contents = contentsOf(bundle);
+    client.work.charge(contents.length - 1);
+    const verdicts = contents.map((part) => this.#judge(client, part.group.key, part, "write"));
     if (verdicts.includes("drop")) return;
     if (verdicts.includes("wait")) return client.wait(bundle, bytes);
     // A deletion that precedes a part is no part of the transaction, so it counts by itself.
-    if (all(bundle.parts, (part) => this.#isInEpoch(client, part))) this.#environment.bundles.onBundle(client, bundle);
+    if (!all(bundle.parts, (part) => this.#isInEpoch(client, part))) return;
+    const { deletions = [] } = bundle;
+    if (all(deletions, (each) => this.#isInEpoch(client, each, "mayEnter")) && this.#environment.bundles.onBundle(client, bundle))
+      for (const deletion of deletions) this.#isInEpoch(client, deletion);
   }
 
   /** Checks the level, and loads the group. The client is told why a message is dropped. */
@@ -173,11 +177,11 @@ export class ClientGate {
   }
 
   /** Whether the group is in the epoch of the message or a later one, or could be taken there. */
-  #isInEpoch(client: Client, message: Events | Vector): boolean {
+  #isInEpoch(client: Client, message: Events | Vector, step: "mayEnter" | "enterEpoch" = "enterEpoch"): boolean {
     const { key, epoch } = message.group;
     const group = this.#core.groups.get(key);
     if (epoch <= (group?.epoch ?? 1)) return true;
-    if (client.levels.get(key) === "delete") return this.#environment.writes.enterEpoch(client, group, message);
+    if (client.levels.get(key) === "delete") return this.#environment.writes[step](client, group, message);
     client.tell({ kind: "access", level: "refused", selection: key });
     return false;
   }

@@ -3,7 +3,7 @@ import { IS_PAGE } from "#page";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { allows } from "../permissions/rules.ts";
 import type { GroupRef, Message } from "../wire/messages.ts";
-import { type Client, type WaitingMessage, mayWrite } from "./client.ts";
+import { type Client, type WaitingMessage, contentsOf, mayWrite } from "./client.ts";
 import type { ClientLookups } from "./levels.ts";
 import type { UserRate } from "./user-rates.ts";
 import type { WriteGuard } from "./write-guard.ts";
@@ -117,7 +117,7 @@ export class Pacing {
   #written(client: Client, message: Message): string[] {
     let refs: readonly GroupRef[] = [];
     if (message.kind === "events") refs = [message.group];
-    else if (message.kind === "bundle") refs = message.parts.map(({ group }) => group);
+    else if (message.kind === "bundle") refs = contentsOf(message).map(({ group }) => group);
     else if (message.kind === "vector" || message.kind === "short")
       refs = [message.group].filter(({ key, epoch }) => epoch > (this.#core.groups.get(key)?.epoch ?? 1));
     return refs.map(({ key }) => key).filter((key) => allows(client.levels.get(key) ?? "none", "write"));

@@ -72,8 +72,8 @@ export class ClientWrites {
     this.#takeActor = userRate(core, create, (meter, now, actor) => meter.judge(0, actor, now) === "take");
   }
 
-  /** Follows a client into a later epoch of a group that is loaded, deleted or unknown; returns whether it did. */
-  enterEpoch(client: Client, group: Group | undefined, message: Events | Vector): boolean {
+  /** Judges a later epoch of a group that is loaded, deleted or unknown. The client is told of a refusal. */
+  mayEnter(client: Client, group: Group | undefined, message: Events | Vector): boolean {
     if (this.#core.storage.failure !== undefined) return false;
     const ref = message.group;
     const isAlive = ref.epoch % 2 === 1;
@@ -88,10 +88,17 @@ export class ClientWrites {
     const objection =
       (isAlive ? guard.judgeType(ref.key, ref.type, undefined) : undefined) ??
       (ended && guard.judgeDeletion(user, ended));
-    if (objection !== undefined) {
-      this.refuseEvent(client, ref, NO_EVENT, { cause: "invalid", reason: objection.reason });
-      return false;
-    }
+    if (objection !== undefined) this.refuseEvent(client, ref, NO_EVENT, { cause: "invalid", reason: objection.reason });
+    return objection === undefined;
+  }
+
+  /** Follows a client into such an epoch; returns whether it did. */
+  enterEpoch(client: Client, group: Group | undefined, message: Events | Vector): boolean {
+    if (!this.mayEnter(client, group, message)) return false;
+    const ref = message.group;
+    const isAlive = ref.epoch % 2 === 1;
+    const user = userOf(client, ref.key, "delete");
+    const ended = group?.isEmpty === false ? group.engine : undefined;
     const isDeletion = !isAlive && group?.epoch === ref.epoch - 1;
     if (!isDeletion && !this.mayCreate(client)) return false;
     // An epoch without events is not stored, so the deletion before it must be: the answer confirms that deletion.
@@ -99,7 +106,7 @@ export class ClientWrites {
     if (skipsDeletion && !this.#enter(group, { ...ref, epoch: ref.epoch - 1 })) return false;
     const claimed = message.kind === "vector" ? message.vector : undefined;
     const hasEntered = this.#enter(this.#core.groups.get(ref.key), ref, claimed);
-    if (group !== undefined && ended !== undefined && group.epoch > ended.epoch) guard.recordDeletion(user, group);
+    if (group !== undefined && ended !== undefined && group.epoch > ended.epoch) this.#environment.guard.recordDeletion(user, group);
     return hasEntered;
   }
 

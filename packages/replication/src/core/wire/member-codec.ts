@@ -12,6 +12,7 @@ import {
   readMany,
   readMessage,
   readStrings,
+  readVector,
   writeBody,
   writeDigest,
   writeGroup,
@@ -19,6 +20,7 @@ import {
 } from "./message-codec.ts";
 import {
   CHECKSUM_BUCKETS_MAX,
+  type Bundle,
   type Check,
   type Checksums,
   type Heartbeat,
@@ -88,12 +90,17 @@ function writeAny(writer: Writer, message: Message): void {
   }
 }
 
+function readBundle(reader: Reader): Bundle {
+  const parts = readMany(reader, 5, readEvents);
+  return { kind: "bundle", parts, ...(reader.left > 0 && { deletions: readMany(reader, 5, readVector) }) };
+}
+
 function readAny(reader: Reader, kind: string | undefined): Message | undefined {
   switch (kind) {
     case "limit":
       return { kind, messageBytesMax: reader.uint() };
     case "bundle":
-      return { kind, parts: readMany(reader, 5, readEvents) };
+      return readBundle(reader);
     case "want":
       return { kind, hashes: readMany(reader, 1, readHash) };
     case "more":

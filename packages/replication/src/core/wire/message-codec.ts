@@ -4,6 +4,7 @@ import { type Digest, GROUP_KEY_BYTES_MAX } from "@coppice/storage";
 import {
   type VectorIntent,
   type Ack,
+  type Bundle,
   type DomainSum,
   type Events,
   type Fragment,
@@ -116,8 +117,7 @@ export function writeBody(writer: Writer, message: CommonMessage): void {
     case "events":
       return writeEvents(writer, message);
     case "bundle":
-      writer.uint(message.parts.length);
-      return message.parts.forEach((part) => writeEvents(writer, part));
+      return writeBundle(writer, message);
     case "sums":
       return writeSums(writer, message);
     case "want":
@@ -159,6 +159,13 @@ function writeEvents(writer: Writer, message: Events): void {
   writeGroup(writer, message.group);
   writer.bytes(message.run);
   writeVia(writer, message);
+}
+
+function writeBundle(writer: Writer, { parts, deletions }: Bundle): void {
+  writer.uint(parts.length);
+  for (const part of parts) writeEvents(writer, part);
+  if (deletions !== undefined) writer.uint(deletions.length);
+  for (const deletion of deletions ?? []) writeVector(writer, deletion);
 }
 
 function writeHello(writer: Writer, { protocol, heard, domains }: Hello): void {
@@ -445,7 +452,7 @@ function readGroup(reader: Reader): GroupRef {
   return (lastGroup = { key, type, epoch });
 }
 
-function readVector(reader: Reader): Vector {
+export function readVector(reader: Reader): Vector {
   const actors = readMany(reader, ACTOR_BYTES, () => reader.actor());
   const group = readGroup(reader);
   const vector = new VersionVector();

@@ -42,6 +42,7 @@
  * | 34   | links     | strings added, strings removed: a change of whom this node hears; both empty: send me the names |
  * | 35   | known     | byte reply, uint n, n * string peer: every member that the sender has linked with; none in a question; after the feature `vouching`, such a list of the processes that it vouches for |
  * | 36   | bundle    | uint n, n * the body of `events`: a client's server applies all of them, or none            |
+ * |      |           | optionally uint m, m * the body of `vector`: deletions that count with them                 |
  *
  * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  *
@@ -132,6 +133,8 @@ export interface Events extends Relayed {
 export interface Bundle {
   readonly kind: "bundle";
   readonly parts: readonly Events[];
+  /** The client has deleted the groups of further parts. These deletions take their place. */
+  readonly deletions?: readonly Vector[];
 }
 
 export interface DomainSum {

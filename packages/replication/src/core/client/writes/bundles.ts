@@ -1,5 +1,5 @@
 // Finds what must travel with a part of a transaction. See "Transactions" in `docs/internals/client-protocol.md`.
-import type { Dot, VersionVector } from "@coppice/crdt";
+import type { Actor, Dot, VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
 import { RunCollector, eventsOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
@@ -27,6 +27,8 @@ export interface BundlesEnvironment {
   served(key: string): VersionVector | undefined;
   /** See `OwnEpochs.owes`. */
   owesEpoch(group: Group): boolean;
+  /** Whether the server has answered that the user may delete a group, and takes bundles. */
+  mayDelete(group: Group): boolean;
   resume(group: Group): void;
   blocked(server: Peer, group: Group): void;
 }
@@ -42,7 +44,9 @@ export class Bundles {
   readonly #unselected = new Set<string>();
   /** Parts that do not fit into one message. */
   readonly #divided = new WeakSet<Run>();
-  readonly #waitingSince = new WeakMap<Run, number>();
+  readonly #waitingSince = new WeakMap<object, number>();
+  /** The same for the waits of and for a deletion, which start again with each link. */
+  #deletingSince = new WeakMap<object, number>();
 
   constructor(core: CoreEnvironment, environment: BundlesEnvironment) {
     this.#core = core;
@@ -52,6 +56,7 @@ export class Bundles {
   linkUp(): void {
     this.#obstacles.clear();
     this.#unselected.clear();
+    this.#deletingSince = new WeakMap();
   }
 
   onAccess(key: string, answer: AccessAnswer): void {
@@ -62,6 +67,55 @@ export class Bundles {
 
   obstruct(key: string, reason: string): void {
     this.#obstacles.set(key, reason);
+  }
+
+  /** Call before this client deletes a group, and with it the parts that it holds. */
+  deleting(group: Group): void {
+    const { notes } = this.#core;
+    const owesFormer = this.#environment.owesEpoch(group);
+    for (const [number, { parts, omit, removes, isTied }] of notes.in(group)) {
+      const isMove = removes === true && omit !== "void";
+      const ties = (isMove && isOwed(group, number)) || (isTied === true && owesFormer);
+      if (parts && (!omit || ties || isTied)) notes.add(group, number, { isNeedless: true, isTied: ties });
+    }
+  }
+
+  /**
+   * The user has deleted a group without the rows that were moved out of it. So the deletion `waits` for these moves, and `fails`
+   * with any of them.
+   */
+  fateOf(group: Group, seen: Set<Group> = new Set()): "waits" | "fails" | undefined {
+    if (!this.#environment.owesEpoch(group) || seen.has(group)) return undefined;
+    seen.add(group);
+    const { notes, groups } = this.#core;
+    const ties = this.#tiesOf(group);
+    const fates = ties.flatMap((tie) =>
+      notes.partsOf(tie).map(([key, , number]) => {
+        const [other, note] = [groups.get(key), notes.in({ key }).get(number)];
+        if (note?.omit === "aside") return "fails";
+        if (note?.isNeedless === true) return other && this.fateOf(other, seen);
+        if (other && isOwed(other, number)) return "waits";
+        return holds(other?.vector ?? [], number) ? undefined : "fails";
+      }),
+    );
+    if (fates.includes("fails")) return "fails";
+    if (!fates.includes("waits")) return undefined;
+    // A move may stand behind a write to the group's next epoch, which waits for the deletion.
+    const ms = 2 * OBSTACLE_INTERVALS * this.#environment.syncIntervalMs;
+    return this.#environment.mayDelete(group) && this.#hasWaited(ties[0] as WriteNote, ms, this.#deletingSince) ? "fails" : "waits";
+  }
+
+  #tiesOf(group: Group): WriteNote[] {
+    return [...this.#core.notes.in(group).values()].filter(({ isTied, omit }) => isTied && omit !== "void");
+  }
+
+  /** Whether a group's deletion must not travel alone. */
+  withholds(group: Group): boolean {
+    return this.fateOf(group) === "fails" || this.#takesAlong(group);
+  }
+
+  #takesAlong(group: Group): boolean {
+    return this.fateOf(group) === "waits" && this.#environment.mayDelete(group);
   }
 
   /** The note of a run's first event. */
@@ -90,9 +144,10 @@ export class Bundles {
 
   /**
    * The message for a part that is next in its group; undefined while it must wait. Tabs can put two transactions into two groups
-   * in opposite orders. Then every group waits at a part, and the message takes all of them.
+   * in opposite orders. Then every group waits at a part, and the message takes all of them. `deleted` receives the groups
+   * whose deletions go with it.
    */
-  gather(server: Peer, group: Group, run: Run): Bundle | undefined {
+  gather(server: Peer, group: Group, run: Run, deleted: Set<Group>): Bundle | undefined {
     const bundle: Bundle = new Map([[run, group]]);
     if (!server.features.has("bundle") || this.#divided.has(run)) {
       if (!this.#mayGoAlone(server, group, run)) return undefined;
@@ -106,7 +161,7 @@ export class Bundles {
       const parts = this.#partsOf(owner, each);
       if (seen.has(parts)) continue;
       seen.add(parts);
-      const open = this.#unconfirmed(server, owner, each);
+      const open = this.#unconfirmed(server, owner, each, deleted);
       if (open === undefined) return undefined;
       for (const [part, other] of open) {
         const runs = bundle.has(part) ? [part] : this.#environment.through(other, part);
@@ -120,13 +175,14 @@ export class Bundles {
       this.#divided.add(each);
       if (owner !== group) this.#environment.resume(owner);
     }
-    return this.gather(server, group, run);
+    deleted.clear();
+    return this.gather(server, group, run, deleted);
   }
 
   /** A part that removes rows waits for the confirmation of those that remove none, so that a refused move keeps its row. */
   #mayGoAlone(server: Peer, group: Group, run: Run): boolean {
     if (this.noteOf(group, run)?.removes !== true) return true;
-    const open = this.#unconfirmed(server, group, run);
+    const open = this.#unconfirmed(server, group, run, new Set());
     if (open === undefined) return false;
     if ([...open].every(([part, other]) => this.noteOf(other, part)?.removes)) return true;
     this.held.add(group);
@@ -139,7 +195,7 @@ export class Bundles {
   }
 
   /** The parts of a run's transaction that the server lacks. Undefined if that is not known yet, or if the run is now omitted. */
-  #unconfirmed(server: Peer, owner: Group, run: Run): Bundle | undefined {
+  #unconfirmed(server: Peer, owner: Group, run: Run, deleted: Set<Group>): Bundle | undefined {
     const { notes, groups } = this.#core;
     const { heartbeatMs, syncIntervalMs } = this.#environment;
     const omit = (note: WriteNote): undefined => {
@@ -148,11 +204,18 @@ export class Bundles {
     };
     const open: Bundle = new Map();
     const wasLost = this.noteOf(owner, run)?.wasLost === true;
-    for (const [key, , number] of this.#partsOf(owner, run)) {
+    const parts = [...this.#partsOf(owner, run)];
+    for (const [key, , number] of parts) {
       const [group, note] = [groups.get(key), notes.in({ key }).get(number)];
       // The server may refuse the deletion of the part's group.
       const isDeleting = note?.isNeedless === true && !note.omit && group && this.#environment.owesEpoch(group);
-      if (isDeleting && !this.#hasWaited(run, OBSTACLE_INTERVALS * syncIntervalMs)) return undefined;
+      if (isDeleting && !deleted.has(group)) {
+        // If the deletion is rolled back, no move out of the group can count. So they all travel together.
+        if (this.#takesAlong(group)) {
+          deleted.add(group);
+          parts.push(...this.#tiesOf(group).flatMap((tie) => notes.partsOf(tie)));
+        } else if (!this.#hasWaited(run, OBSTACLE_INTERVALS * syncIntervalMs, this.#deletingSince)) return undefined;
+      }
       if (note?.isNeedless === true || this.#unselected.has(key)) continue;
       if (note?.omit !== undefined) return omit({ omit: note.omit, reason: note.reason });
       if (group?.hasJournalTail === true && group.phase !== "failed") {
@@ -160,9 +223,8 @@ export class Bundles {
         return undefined;
       }
       // The epoch does not matter: a new device's first writes pass into the server's epoch, and a restored state may have the part.
-      const seqUnder = ({ actor }: Pick<Dot, "actor">): number => (number - actorNumber(actor) + NUMBERS) % NUMBERS;
       const runs = group?.engine?.ownRuns() ?? [];
-      const part = runs.find((each) => each.firstSeq <= seqUnder(each) && seqUnder(each) <= each.lastSeq);
+      const part = runs.find((each) => has(each, number));
       if (group !== undefined && part !== undefined) {
         const reason = this.#obstacles.get(key);
         if (reason !== undefined && this.#hasWaited(runs[0] ?? part, OBSTACLE_INTERVALS * syncIntervalMs))
@@ -173,7 +235,7 @@ export class Bundles {
       // A server that has lost one part may have lost the others, although it has confirmed them.
       const held = wasLost ? this.#environment.served(key) : (group?.vector ?? []);
       if (held === undefined) return undefined;
-      if ([...held].some(([actor, seq]) => seqUnder({ actor }) > 0 && seqUnder({ actor }) <= seq)) continue;
+      if (holds(held, number)) continue;
       // A new leader takes the groups of a tab one by one.
       if (!this.#hasWaited(run, heartbeatMs)) return undefined;
       return omit({ omit: "aside", reason: "a group of its transaction was deleted or restored" });
@@ -181,12 +243,26 @@ export class Bundles {
     return open;
   }
 
-  #hasWaited(run: Run, ms: number): boolean {
+  #hasWaited(waiter: object, ms: number, starts = this.#waitingSince): boolean {
     const now = this.#core.now();
-    const since = this.#waitingSince.get(run) ?? now;
-    this.#waitingSince.set(run, since);
+    const since = starts.get(waiter) ?? now;
+    starts.set(waiter, since);
     return now - since >= ms;
   }
+}
+
+function has({ actor, firstSeq, lastSeq }: Pick<Run, "actor" | "firstSeq" | "lastSeq">, number: number): boolean {
+  const seq = (number - actorNumber(actor) + NUMBERS) % NUMBERS;
+  return firstSeq <= seq && seq <= lastSeq;
+}
+
+function holds(vector: Iterable<readonly [Actor, number]>, number: number): boolean {
+  return [...vector].some(([actor, lastSeq]) => has({ actor, firstSeq: 1, lastSeq }, number));
+}
+
+/** In doubt a write counts as unconfirmed. */
+function isOwed({ engine, hasJournalTail }: Group, number: number): boolean {
+  return engine?.ownRuns().some((run) => has(run, number)) ?? hasJournalTail;
 }
 
 function firstOf({ actor, firstSeq }: Run): Dot {

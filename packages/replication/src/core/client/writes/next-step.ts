@@ -12,7 +12,8 @@ export interface Facts {
   /** Whether writes are owed to a server that confirms them also at the level `none`. */
   readonly mayConfirm: boolean;
   readonly hasOnlyForeignWrites: boolean;
-  readonly isForeignDeletion: boolean;
+  /** An owed deletion is foreign, or a move out of its group does not count. */
+  readonly isBarredDeletion: boolean;
   readonly isLacking: boolean;
   readonly isAltered: boolean;
   readonly isKeyless: boolean;
@@ -41,10 +42,10 @@ export type Step =
   | "set-aside";
 
 export function nextStep(facts: Facts): Step {
-  const { mayRead, mayWrite, owes, isForeignDeletion, isReplaceable, plan, answer, trial } = facts;
+  const { mayRead, mayWrite, owes, isBarredDeletion, isReplaceable, plan, answer, trial } = facts;
   const isForbidden = owes && !mayWrite;
   if (!mayRead && facts.isLacking && plan === "none" && answer === undefined) return "plan"; // 15
-  if (!(isForeignDeletion && isReplaceable)) {
+  if (!(isBarredDeletion && isReplaceable)) {
     if (facts.hasOnlyForeignWrites) return "wait-for-author"; // 16
     if (!isReplaceable) return "send"; // 17
     if (plan !== "none" && mayWrite && facts.isKeyless) return "wait-for-key"; // 18
@@ -57,7 +58,7 @@ export function nextStep(facts: Facts): Step {
   }
   if (answer === undefined) return plan === "unfenced" ? "request-fence" : "request-state"; // 21
   if (answer === "partial") return "wait-for-state"; // 22
-  if (isForbidden || isForeignDeletion) return "set-aside"; // 23
+  if (isForbidden || isBarredDeletion) return "set-aside"; // 23
   if (answer === "stale") return "wait-for-state"; // 24
   if (plan === "none") return "replace"; // 25
   if (trial === undefined) return "try-rebase"; // 26

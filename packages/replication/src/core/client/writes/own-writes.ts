@@ -117,6 +117,8 @@ export class OwnWrites {
       clock: link.clock,
       served: (key) => link.retention.served(key),
       owesEpoch: (group) => this.epochs.owes(group),
+      mayDelete: ({ key }) =>
+        link.answering(key)?.features.has("bundle") === true && environment.levels.get(key) === "delete",
       recipient: (group) => {
         const { plan, replacement } = this.records.of(group);
         const isHeld = plan !== undefined || replacement?.isStored === false || !this.#mayWrite(group);
@@ -168,9 +170,10 @@ export class OwnWrites {
     );
   }
 
-  /** Whether a vector of the group must stay here: the server would take its epoch for a deletion by the present user. */
+  /** Whether a vector of the group must stay here: the server would take its epoch for a deletion by the present user, or for one that counts alone. */
   hidesEpoch(group: Group): boolean {
-    return this.epochs.owes(group) && (this.#link.answering(group.key) === undefined || this.authors.isForeign(group));
+    if (!this.epochs.owes(group)) return false;
+    return this.#link.answering(group.key) === undefined || this.authors.isForeign(group) || this.uploads.bundles.withholds(group);
   }
 
   #factsOf(group: Group): Facts {
@@ -187,7 +190,7 @@ export class OwnWrites {
       owes: this.owes(group),
       mayConfirm: runs.length > 0 && server?.features.has("bundle") === true,
       hasOnlyForeignWrites: runs.length > 0 && runs.every((run) => this.authors.isForeignRun(group, run)),
-      isForeignDeletion: this.epochs.owes(group) && this.authors.isForeign(group),
+      isBarredDeletion: this.epochs.owes(group) && (this.authors.isForeign(group) || this.uploads.bundles.fateOf(group) === "fails"),
       isLacking: this.isLacking(group),
       isAltered: known?.isAltered === true,
       isKeyless: engine?.isKeyless === true && !group.isEmpty,

@@ -58,14 +58,16 @@ export class Replacements {
     const hasMore = isLacking || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
     const movesAside = rebase === undefined ? dropped.length > 0 || hasMore : !rebase.isComplete;
     const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
-    const obstacle = isConflict ? `the group is of type ${ref.type} there` : `the level is "${level}"`;
+    let obstacle = isConflict ? `the group is of type ${ref.type} there` : `the level is "${level}"`;
     const reasonOf = ({ event, note }: Omitted): string =>
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
     for (const { event, note } of omitted) this.#note(group, event, note, rebase !== undefined);
     // The deletion is refused, so the other parts of a transaction need the part in this group again.
-    for (const [number, { isNeedless, omit }] of owes && rebase === undefined ? this.#core.notes.in(group) : [])
-      if (isNeedless === true && !omit) this.#core.notes.add(group, number, { isNeedless: false });
+    for (const [number, { isNeedless, omit, isTied }] of owes && rebase === undefined ? this.#core.notes.in(group) : []) {
+      if (isTied === true && level === "delete") obstacle = "a move out of it does not count";
+      if (isNeedless === true && omit !== "void") this.#core.notes.add(group, number, { isNeedless: false, isTied: false });
+    }
     // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
     const parts = rebase?.difference ?? [];
     for (const [index, part] of parts.slice(1).entries())

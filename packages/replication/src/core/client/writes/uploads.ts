@@ -8,7 +8,7 @@ import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { SyncParts } from "../../sync/sync-parts.ts";
 import { encodeMessage } from "../../wire/message-codec.ts";
-import type { Events } from "../../wire/messages.ts";
+import type { Events, Vector } from "../../wire/messages.ts";
 import type { Authors } from "./authors.ts";
 import { type Bundle, Bundles } from "./bundles.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
@@ -34,6 +34,8 @@ export interface UploadsEnvironment extends Pick<SyncParts, "acknowledgements" |
   served(key: string): VersionVector | undefined;
   /** See `OwnEpochs.owes`. */
   owesEpoch(group: Group): boolean;
+  /** See `BundlesEnvironment`. */
+  mayDelete(group: Group): boolean;
   /** The server, if writes to the group may go to it now. */
   recipient(group: Group): Peer | undefined;
   /** The next run can never be sent as it is. */
@@ -209,9 +211,10 @@ export class Uploads {
       if (upload.known.covers(run.actor, run.lastSeq)) continue;
       if (isPart(run) && released.length < runs.length) return false;
       if (isPart(run)) upload.waiting = released.slice(index);
-      const bundle = isPart(run) ? this.bundles.gather(server, group, run) : new Map([[run, group]]);
+      const deleted = new Set<Group>();
+      const bundle = isPart(run) ? this.bundles.gather(server, group, run, deleted) : new Map([[run, group]]);
       if (bundle === undefined) return true;
-      this.#post(server, group, bundle);
+      this.#post(server, group, bundle, deleted);
     }
     return released.length === next.length;
   }
@@ -223,7 +226,7 @@ export class Uploads {
     return upload?.waiting?.slice(0, upload.waiting.indexOf(run) + 1 || undefined);
   }
 
-  #post(server: Peer, sender: Group, bundle: Bundle): void {
+  #post(server: Peer, sender: Group, bundle: Bundle, deleted: Set<Group>): void {
     const parts = Array.from(bundle, ([run, group]): Events => {
       const upload = this.#of(group) as Upload;
       if (upload.known.covers(run.actor, run.lastSeq)) rewind(upload, group.engine?.unacknowledged.runs ?? [], run);
@@ -237,7 +240,14 @@ export class Uploads {
       const wants = this.#environment.acknowledgements.awaited(group, run) ?? "applied";
       return { kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes };
     });
-    const message = encodeMessage(parts.length === 1 ? (parts[0] as Events) : { kind: "bundle", parts });
+    const deletions = Array.from(deleted, (group): Vector => ({
+      kind: "vector",
+      intent: "tell",
+      group: refOf(group),
+      vector: this.#core.unseen.deleted(group) ?? new VersionVector(),
+    }));
+    const isAlone = parts.length + deleted.size === 1;
+    const message = encodeMessage(isAlone ? (parts[0] as Events) : { kind: "bundle", parts, deletions });
     server.answer(this.resumable.messageOf(server, [...bundle.keys()], message), sender.key);
     this.#core.watch.sent(sender, message.length);
   }

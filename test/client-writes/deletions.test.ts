@@ -1,0 +1,100 @@
+// A user moves rows out of a partition and deletes it, while offline. No row may get lost or doubled.
+import { transact } from "coppice/collections";
+import { expect, it } from "vitest";
+import { sleep } from "../simulation/fleet/virtual-time.ts";
+import { CARDS, type Device, SERVER, type Site, onSite, rowsOf } from "./site.ts";
+
+/** `p>q x bad` moves the row `x` and gives it a title, `-p` deletes a partition, `*p` creates it again, and `+p z` inserts a row. */
+async function perform({ node, cards }: Device, step: string): Promise<void> {
+  const [what = "", id = "", title = "good"] = step.split(" ");
+  const [from = "", board = ""] = what.split(">");
+  if (what.startsWith("-")) await node.delete(["cards", what.slice(1)]);
+  else if (what.startsWith("+")) void cards.put({ board: what.slice(1), id, title });
+  else if (what.startsWith("*")) await node.open(["cards", what.slice(1)], CARDS.type, { recreate: true });
+  else void transact(() => void [cards.delete([from, id]), cards.put({ board, id, title })]);
+  await sleep(10);
+}
+
+/** The server has `p.x`, `p.y` and `r.w`. */
+async function offline(site: Site, steps: string, titleOfY = "good"): Promise<Device> {
+  await site.serve();
+  await site.server.cards.putAll([
+    { board: "p", id: "x" },
+    { board: "p", id: "y", title: titleOfY },
+    { board: "r", id: "w" },
+  ]);
+  const ann = await site.open("ann");
+  await site.rest();
+  await ann.node.disconnect("server");
+  for (const step of steps.split(", ")) await perform(ann, step);
+  return ann;
+}
+
+async function expectRows(site: Site, ann: Device, rows: string): Promise<void> {
+  expect(await site.rest()).toBe(true);
+  expect([rowsOf(site.server).join(" "), rowsOf(ann).join(" ")]).toEqual([rows, rows]);
+}
+
+const UNCHANGED = "p.x p.y r.w";
+const CASES = [
+  ["p>q x, -p", "q.x r.w"],
+  ["p>q x bad, -p", UNCHANGED],
+  ["p>q x, p>s y, -p", "q.x r.w s.y"],
+  ["p>q x, p>s y bad, -p", UNCHANGED],
+  ["+q z bad, p>q x, -p", "q.x r.w"],
+  ["p>q x, -p, q>s x, -q", "r.w s.x"],
+  ["p>q x, -p, q>s x bad, -q", UNCHANGED],
+  ["p>q x, -p, -q", "r.w"],
+  ["r>p w, p>r w, -p", "r.w"],
+  ["r>p w, p>r w bad, -p", UNCHANGED],
+  ["p>q x, -p, *p, +p z", "p.z q.x r.w"],
+  ["p>q x bad, -p, *p, +p z", UNCHANGED],
+  ["p>q x, -p, *p, q>p x", "p.x r.w"],
+] as const;
+
+it.for(CASES.flatMap(([steps, rows]) => [false, true].map((restarts) => ({ steps, rows, restarts }))))(
+  "$steps leaves $rows; restart: $restarts",
+  ({ steps, rows, restarts }) =>
+    onSite(async (site) => {
+      const ann = await offline(site, steps);
+      if (!restarts) await ann.node.connect(SERVER);
+      await expectRows(site, restarts ? await site.open("ann") : ann, rows);
+    }),
+);
+
+it.for(["a check", "the level"])("takes a move back if %s forbids the deletion of its origin", (obstacle) =>
+  onSite(async (site) => {
+    const ann = await offline(site, "p>q x, -p", obstacle === "a check" ? "kept" : "good");
+    if (obstacle === "the level") site.access = { identify: (id) => ({ id, rules: { write: [["cards"]] } }) };
+    await site.serve();
+    await ann.node.connect(SERVER);
+    await expectRows(site, ann, UNCHANGED);
+  }),
+);
+
+it("keeps the origin of a move whose target another user has deleted", () =>
+  onSite(async (site) => {
+    const ann = await offline(site, "p>r x, -p");
+    await site.server.node.delete(["cards", "r"]);
+    await ann.node.connect(SERVER);
+    await expectRows(site, ann, "p.x p.y");
+  }));
+
+it("says why a deletion is rolled back, and lets the user repeat it", () =>
+  onSite(async (site) => {
+    const ann = await offline(site, "p>q x bad, -p");
+    await ann.node.connect(SERVER);
+    await expectRows(site, ann, UNCHANGED);
+    expect(site.notices.join()).toContain("its deletion (a move out of it does not count)");
+    await perform(ann, "-p");
+    await expectRows(site, ann, "r.w");
+  }));
+
+it("loses no row if moves and deletions wait for each other", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "r", id: "v" });
+    const ann = await offline(site, "r>q v, p>q x, -p, *p, r>p w, -r");
+    await ann.node.connect(SERVER);
+    await expectRows(site, ann, "p.x p.y r.v r.w");
+  }));
