@@ -72,12 +72,54 @@ it.for(["a check", "the level"])("takes a move back if %s forbids the deletion o
   }),
 );
 
+it.for([
+  { title: "good", rows: "q.x r.w" },
+  { title: "bad", rows: UNCHANGED },
+])("waits for a $title move that is under way", ({ title, rows }) =>
+  onSite(async (site) => {
+    const ann = await offline(site, "+q x");
+    await ann.node.connect(SERVER);
+    void ann.cards.delete(["q", "x"]);
+    await site.rest();
+    for (const step of [`p>q x ${title}`, "-p"]) await perform(ann, step);
+    await expectRows(site, ann, rows);
+  }),
+);
+
 it("keeps the origin of a move whose target another user has deleted", () =>
   onSite(async (site) => {
     const ann = await offline(site, "p>r x, -p");
     await site.server.node.delete(["cards", "r"]);
     await ann.node.connect(SERVER);
     await expectRows(site, ann, "p.x p.y");
+  }));
+
+it.for([
+  { refused: "bad", rows: "q.x r.w" },
+  { refused: "good", rows: UNCHANGED },
+])("repeats a move and a deletion together for a restored server that refuses $refused rows", ({ refused, rows }) =>
+  onSite(async (site) => {
+    const ann = await offline(site, "p>q x");
+    const backup = await site.backup("server");
+    await ann.node.connect(SERVER);
+    await site.rest();
+    await perform(ann, "-p");
+    await site.rest();
+    await site.close("ann");
+    site.refused = refused;
+    await site.serve(backup);
+    await expectRows(site, await site.open("ann"), rows);
+  }),
+);
+
+it("takes back more moves than an upload's window has", () =>
+  onSite(async (site) => {
+    const ids = Array.from({ length: 220 }, (_, index) => `x${index}`);
+    await site.serve();
+    await site.server.cards.putAll(ids.map((id) => ({ board: "p", id })));
+    const ann = await offline(site, `${ids.map((id) => `p>q ${id}`).join(", ")} bad, -p`);
+    await ann.node.connect(SERVER);
+    await expectRows(site, ann, ["p.x", ...ids.map((id) => `p.${id}`).sort(), "p.y r.w"].join(" "));
   }));
 
 it("says why a deletion is rolled back, and lets the user repeat it", () =>

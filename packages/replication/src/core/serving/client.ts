@@ -9,7 +9,17 @@ import { Bucket, PeerMeter } from "../peers/peer-meter.ts";
 import { Peer } from "../peers/peer.ts";
 import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
-import type { Access, Bundle, CredentialReply, Events, Level, Levels, Message, Sums, Vector } from "../wire/messages.ts";
+import type {
+  Access,
+  Bundle,
+  CredentialReply,
+  Events,
+  Level,
+  Levels,
+  Message,
+  Sums,
+  Vector,
+} from "../wire/messages.ts";
 import { Login } from "./login.ts";
 import type { Identity, RightsEnvironment } from "../permissions/rights.ts";
 

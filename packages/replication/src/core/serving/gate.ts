@@ -151,7 +151,10 @@ export class ClientGate {
     // A deletion that precedes a part is no part of the transaction, so it counts by itself.
     if (!all(bundle.parts, (part) => this.#isInEpoch(client, part))) return;
     const { deletions = [] } = bundle;
-    if (all(deletions, (each) => this.#isInEpoch(client, each, "mayEnter")) && this.#environment.bundles.onBundle(client, bundle))
+    if (
+      all(deletions, (each) => this.#isInEpoch(client, each, "mayEnter")) &&
+      this.#environment.bundles.onBundle(client, bundle)
+    )
       for (const deletion of deletions) this.#isInEpoch(client, deletion);
   }
 

@@ -88,7 +88,8 @@ export class ClientWrites {
     const objection =
       (isAlive ? guard.judgeType(ref.key, ref.type, undefined) : undefined) ??
       (ended && guard.judgeDeletion(user, ended));
-    if (objection !== undefined) this.refuseEvent(client, ref, NO_EVENT, { cause: "invalid", reason: objection.reason });
+    if (objection !== undefined)
+      this.refuseEvent(client, ref, NO_EVENT, { cause: "invalid", reason: objection.reason });
     return objection === undefined;
   }
 
@@ -106,7 +107,8 @@ export class ClientWrites {
     if (skipsDeletion && !this.#enter(group, { ...ref, epoch: ref.epoch - 1 })) return false;
     const claimed = message.kind === "vector" ? message.vector : undefined;
     const hasEntered = this.#enter(this.#core.groups.get(ref.key), ref, claimed);
-    if (group !== undefined && ended !== undefined && group.epoch > ended.epoch) this.#environment.guard.recordDeletion(user, group);
+    if (group !== undefined && ended !== undefined && group.epoch > ended.epoch)
+      this.#environment.guard.recordDeletion(user, group);
     return hasEntered;
   }
 

@@ -25,6 +25,8 @@ export interface BundlesEnvironment {
   through(group: Group, run: Run): readonly Run[] | undefined;
   /** See `Retention.served`. */
   served(key: string): VersionVector | undefined;
+  /** See `Retention.due`. */
+  readonly due: ReadonlySet<string>;
   /** See `OwnEpochs.owes`. */
   owesEpoch(group: Group): boolean;
   /** Whether the server has answered that the user may delete a group, and takes bundles. */
@@ -94,7 +96,7 @@ export class Bundles {
         const [other, note] = [groups.get(key), notes.in({ key }).get(number)];
         if (note?.omit === "aside") return "fails";
         if (note?.isNeedless === true) return other && this.fateOf(other, seen);
-        if (other && isOwed(other, number)) return "waits";
+        if (this.#environment.due.has(key) || (other && isOwed(other, number))) return "waits";
         return holds(other?.vector ?? [], number) ? undefined : "fails";
       }),
     );
@@ -102,11 +104,27 @@ export class Bundles {
     if (!fates.includes("waits")) return undefined;
     // A move may stand behind a write to the group's next epoch, which waits for the deletion.
     const ms = 2 * OBSTACLE_INTERVALS * this.#environment.syncIntervalMs;
-    return this.#environment.mayDelete(group) && this.#hasWaited(ties[0] as WriteNote, ms, this.#deletingSince) ? "fails" : "waits";
+    return this.#environment.mayDelete(group) && this.#hasWaited(ties[0] as WriteNote, ms, this.#deletingSince)
+      ? "fails"
+      : "waits";
   }
 
+  /** The moves out of a deleted group that were unconfirmed, or that a restored server may have lost. */
   #tiesOf(group: Group): WriteNote[] {
-    return [...this.#core.notes.in(group).values()].filter(({ isTied, omit }) => isTied && omit !== "void");
+    const { notes } = this.#core;
+    const mayBeLost = (note: WriteNote): boolean =>
+      notes
+        .partsOf(note)
+        .some(([key, , number]) => this.#environment.due.has(key) || notes.in({ key }).get(number)?.wasLost);
+    return [...notes.in(group).values()].filter(
+      (note) => note.removes && note.isNeedless && note.omit !== "void" && (note.isTied || mayBeLost(note)),
+    );
+  }
+
+  /** Whether a run may have to travel with all moves out of a deleted group. */
+  isTied(group: Group, run: Run): boolean {
+    const { notes } = this.#core;
+    return this.noteOf(group, run)?.parts?.some(([key, , number]) => notes.in({ key }).get(number)?.isTied) === true;
   }
 
   /** Whether a group's deletion must not travel alone. */

@@ -116,6 +116,7 @@ export class OwnWrites {
       authors: this.authors,
       clock: link.clock,
       served: (key) => link.retention.served(key),
+      due: link.retention.due,
       owesEpoch: (group) => this.epochs.owes(group),
       mayDelete: ({ key }) =>
         link.answering(key)?.features.has("bundle") === true && environment.levels.get(key) === "delete",
@@ -173,7 +174,11 @@ export class OwnWrites {
   /** Whether a vector of the group must stay here: the server would take its epoch for a deletion by the present user, or for one that counts alone. */
   hidesEpoch(group: Group): boolean {
     if (!this.epochs.owes(group)) return false;
-    return this.#link.answering(group.key) === undefined || this.authors.isForeign(group) || this.uploads.bundles.withholds(group);
+    return (
+      this.#link.answering(group.key) === undefined ||
+      this.authors.isForeign(group) ||
+      this.uploads.bundles.withholds(group)
+    );
   }
 
   #factsOf(group: Group): Facts {
@@ -190,7 +195,8 @@ export class OwnWrites {
       owes: this.owes(group),
       mayConfirm: runs.length > 0 && server?.features.has("bundle") === true,
       hasOnlyForeignWrites: runs.length > 0 && runs.every((run) => this.authors.isForeignRun(group, run)),
-      isBarredDeletion: this.epochs.owes(group) && (this.authors.isForeign(group) || this.uploads.bundles.fateOf(group) === "fails"),
+      isBarredDeletion:
+        this.epochs.owes(group) && (this.authors.isForeign(group) || this.uploads.bundles.fateOf(group) === "fails"),
       isLacking: this.isLacking(group),
       isAltered: known?.isAltered === true,
       isKeyless: engine?.isKeyless === true && !group.isEmpty,
@@ -525,6 +531,7 @@ export class OwnWrites {
       // Nothing is rolled back if a guest has deleted a group that the server never had.
       owes: this.owes(group) && !(ref.epoch === 0 && group.phase === "deleted" && this.authors.isGuest(group)),
       isLacking: this.isLacking(group),
+      cause: this.uploads.bundles.fateOf(group) === "fails" ? "a move out of it does not count" : undefined,
     };
     // Documents and encrypted groups have no checks, so their backlogs meet no series of refusals.
     const isPlain = group.engine?.type.settle === undefined;

@@ -33,6 +33,8 @@ export interface Replacing {
   readonly plan: Plan | undefined;
   readonly owes: boolean;
   readonly isLacking: boolean;
+  /** Why a deletion is rolled back, if the server has not refused it. */
+  readonly cause: string | undefined;
 }
 
 export class Replacements {
@@ -45,7 +47,7 @@ export class Replacements {
   }
 
   /** Calls back once the new state is on stable storage. */
-  replace(group: Group, { ref, state, rebase, plan, owes, isLacking }: Replacing, then: () => void): void {
+  replace(group: Group, { ref, state, rebase, plan, owes, isLacking, cause }: Replacing, then: () => void): void {
     const { table, levels, acknowledgements } = this.#environment;
     const { key, id, engine } = group;
     const theirs = state?.group.epoch === group.epoch ? state.vector : new VersionVector();
@@ -58,16 +60,12 @@ export class Replacements {
     const hasMore = isLacking || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
     const movesAside = rebase === undefined ? dropped.length > 0 || hasMore : !rebase.isComplete;
     const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
-    let obstacle = isConflict ? `the group is of type ${ref.type} there` : `the level is "${level}"`;
+    const obstacle = cause ?? (isConflict ? `the group is of type ${ref.type} there` : `the level is "${level}"`);
     const reasonOf = ({ event, note }: Omitted): string =>
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
     for (const { event, note } of omitted) this.#note(group, event, note, rebase !== undefined);
-    // The deletion is refused, so the other parts of a transaction need the part in this group again.
-    for (const [number, { isNeedless, omit, isTied }] of owes && rebase === undefined ? this.#core.notes.in(group) : []) {
-      if (isTied === true && level === "delete") obstacle = "a move out of it does not count";
-      if (isNeedless === true && omit !== "void") this.#core.notes.add(group, number, { isNeedless: false, isTied: false });
-    }
+    if (owes && rebase === undefined) this.#rollBack(group);
     // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
     const parts = rebase?.difference ?? [];
     for (const [index, part] of parts.slice(1).entries())
@@ -94,6 +92,16 @@ export class Replacements {
     this.#core.notice("WRITE_REFUSED", message, { group: id, reason, reasons });
   }
 
+  /** A deletion is refused, so the other parts of a transaction need the part in this group again. */
+  #rollBack(group: Group): void {
+    const { notes } = this.#core;
+    for (const [number, note] of notes.in(group)) {
+      if (note.isNeedless !== true || note.omit === "void") continue;
+      notes.add(group, number, { isNeedless: false, isTied: false });
+      if (note.isTied === true) this.#omitOthers(group, number, notes.partsOf(note), { reason: note.reason });
+    }
+  }
+
   #causeOf(group: Group, event: Omitted["event"]): string {
     if (this.#environment.isForeign(group, event)) return "another user has written it";
     const isTooLarge = group.engine?.fits(event, this.#core.peers.of(group)[0]?.sentBytesMax ?? Infinity) === false;
@@ -104,13 +112,18 @@ export class Replacements {
 
   /** The other parts of the write's transaction are omitted with it. */
   #note(group: Group, event: Dot, note: WriteNote, isRebased: boolean): void {
-    const { notes, groups } = this.#core;
+    const { notes } = this.#core;
     const parts = note.isNeedless === true ? [] : (notes.of(group, event)?.parts ?? []);
     // Without a rebase no later write is left that the note could inform.
     if (isRebased) notes.add(group, event, note);
+    this.#omitOthers(group, writeNumber(event), parts, note);
+  }
+
+  #omitOthers(group: Group, own: number, parts: NonNullable<WriteNote["parts"]>, note: WriteNote): void {
+    const { notes, groups } = this.#core;
     for (const [key, , number] of parts) {
       const other = groups.get(key);
-      if (other === undefined || (other === group && number === writeNumber(event))) continue;
+      if (other === undefined || (other === group && number === own)) continue;
       if (notes.in(other).get(number)?.omit !== undefined) continue;
       notes.add(other, number, { omit: note.omit ?? "aside", reason: note.reason });
       this.#environment.omits(other);

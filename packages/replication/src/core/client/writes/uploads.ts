@@ -32,6 +32,8 @@ export interface UploadsEnvironment extends Pick<SyncParts, "acknowledgements" |
   wake(): void;
   /** See `Retention.served`. */
   served(key: string): VersionVector | undefined;
+  /** See `Retention.due`. */
+  readonly due: ReadonlySet<string>;
   /** See `OwnEpochs.owes`. */
   owesEpoch(group: Group): boolean;
   /** See `BundlesEnvironment`. */
@@ -252,7 +254,7 @@ export class Uploads {
     this.#core.watch.sent(sender, message.length);
   }
 
-  /** The runs that fill the window. */
+  /** The runs that fill the window, or a message if they must count together with a deletion. */
   #next(server: Peer, group: Group, engine: GroupEngine, upload: Upload): Run[] {
     const { unacknowledged } = engine;
     const newest = unacknowledged.runs.at(-1) as Run;
@@ -267,7 +269,12 @@ export class Uploads {
     const known = upload.isComplete ? upload.known : upload.known.clone();
     const bytesMax = server.sentBytesMax - engine.messageHeadBytes;
     const next: Run[] = [];
-    for (let [index, bytes] = [0, 0]; index < WINDOW_RUNS && bytes < WINDOW_BYTES; index++) {
+    let isWide = false;
+    for (
+      let [index, bytes] = [0, 0];
+      isWide ? bytes < bytesMax : index < WINDOW_RUNS && bytes < WINDOW_BYTES;
+      index++
+    ) {
       let run = unacknowledged.runs[index];
       if (run === undefined || this.#uncommitted.has(run)) break;
       if (!known.covers(run.actor, run.lastSeq)) {
@@ -283,6 +290,7 @@ export class Uploads {
             : next;
         if (!upload.isComplete) known.set(run.actor, run.lastSeq);
         next.push(run);
+        isWide ||= this.bundles.isTied(group, run);
       }
       bytes += run.bytes.length;
     }
@@ -298,7 +306,7 @@ export class Uploads {
 /** A part is sent again, because its transaction is. The server has dropped what followed it, so that is sent again, too. */
 function rewind(upload: Upload, runs: readonly Run[], part: Run): void {
   const { known } = upload;
-  for (const { actor, firstSeq } of runs.slice(runs.indexOf(part) + 1, WINDOW_RUNS))
+  for (const { actor, firstSeq } of runs.slice(runs.indexOf(part) + 1))
     known.set(actor, Math.min(known.get(actor), firstSeq - 1));
   // Otherwise the answer for each group would repeat the whole bundle.
   if (upload.stalled === part) upload.stalled = undefined;
