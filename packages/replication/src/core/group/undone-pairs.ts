@@ -17,7 +17,8 @@ export interface PairFacts<Event> {
  * An undo restores what its writer saw, which may include a refused write. Omitting the undo with its step is exact. Both stay if
  * a write that counts lies between them and shares a key with one of them, because that one may build on the step.
  *
- * Returns the events to omit. A redo comes with the write that it repeats, whose outcome it shares.
+ * Returns the events to omit. If the step is itself an undo or redo, the pair comes with the write before it, whose outcome it
+ * shares.
  */
 export function undonePairs<Event extends Dot>(
   events: readonly Event[],
@@ -45,7 +46,7 @@ export function undonePairs<Event extends Dot>(
       last.step.push(event);
       if (last.left.size > 0) continue;
       open.pop();
-      for (const undone of last.step) omitted.set(undone, undefined);
+      for (const undone of last.step) omitted.set(undone, facts.undoes(undone)?.at(-1));
       omitted.set(last.undo, undoes?.at(-1));
       continue;
     } else if (undoes === undefined || redone.has(writeNumber(event)) || !facts.mayPair(event)) pass(event);
