@@ -3,6 +3,7 @@ import { Reader } from "../codec.ts";
 import { applyDelta } from "../kernel/apply.ts";
 import { Cursor } from "../kernel/cursor.ts";
 import { DeltaReader, Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
+import { OP_DELETE } from "../kernel/delta.ts";
 import { KIND_MVREGISTER, KIND_PNCOUNTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
 import { kernelRules } from "../kernel/rules.ts";
@@ -17,7 +18,7 @@ import type {
   RewriteOperations,
   RewriteOptions,
 } from "../kernel/rebased-operation.ts";
-import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { isRevived, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import {
   type RebaseContext,
   type Rebaser,
@@ -27,7 +28,7 @@ import {
   type WrittenEvent,
   documentRebasers,
 } from "./rebaser.ts";
-import { remainsOf } from "./remains.ts";
+import { ROOT, remainsOf } from "./remains.ts";
 
 const kernelRebasers = new WeakMap<AnyCrdtType, Rebaser<unknown>>();
 
@@ -97,6 +98,19 @@ class KernelRebaser implements Rebaser<KernelState> {
     return (
       (context.omissions as KernelOmissions | undefined)?.rewrite(decoded, rewrite, context.intent) ?? rewrite(decoded)
     );
+  }
+
+  removeAgain(
+    state: KernelState,
+    keys: Set<string>,
+    transaction: Transaction,
+    context: RebaseContext<KernelState>,
+  ): boolean {
+    const operations = new Operations();
+    for (const key of keys)
+      if (isRevived(state, key, context)) operations.add(ROOT, key, -1, undefined, { ...PLAIN, code: OP_DELETE });
+    const at = { actor: transaction.actor, seq: 0, time: Infinity };
+    return operations.length > 0 && this.#rewrite(state, { ...at, operations, actors: [] }, transaction, context);
   }
 
   remains(former: KernelState, node: string, now: number): RecoveredEvent<KernelState>[] | undefined {

@@ -78,6 +78,9 @@ export class NestedOmissions implements KernelOmissions {
       this.#changed.add(key);
       this.#insertions.delete(key);
     }
+    // The update has not found its row, so no later one may insert it.
+    for (const key of isRefused || parts ? [] : keysWith(rows, "update"))
+      if (this.#returning.has(key)) this.#absent.set(key, false);
     if (undoes) for (const { key } of rows) this.#absent.delete(key);
     for (const key of undoes ? [] : keysWith(rows, "insert")) {
       this.#changed.delete(key);

@@ -5,9 +5,19 @@ import { OP_DELETE } from "../kernel/delta.ts";
 import { SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "../kernel/kinds.ts";
 import { keepForRollback, liveDots, setDots, writeGiven } from "../kernel/register.ts";
 import { type Cancels, applyRemoval, reattach, writeCancels, writeRemoval } from "../kernel/removal.ts";
-import { type MapStore, type RegisterDot, type RegisterStore, type Store, inChain, prune } from "../kernel/store.ts";
+import {
+  type MapStore,
+  type RegisterDot,
+  type RegisterStore,
+  type Store,
+  inChain,
+  isChainAlive,
+  prune,
+} from "../kernel/store.ts";
 import { copyChain } from "../kernel/store-copy.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
+import type { KernelState } from "../kernel/state.ts";
+import type { RebaseContext } from "./rebaser.ts";
 
 export function dotsOf(store: Store | undefined): readonly RegisterDot[] {
   if (store?.shape === SHAPE_REGISTER) return liveDots(store);
@@ -39,6 +49,18 @@ function seenDots(
     alive ??= new Set(dotsOf(former).map((other) => context.former.actors.name(other.actor) + other.seq));
     return !alive.has(actor + seq);
   });
+}
+
+/** Whether a top-level key has a value that the former state had seen and removed. */
+export function isRevived({ root, actors }: KernelState, key: string, context: RebaseContext<KernelState>): boolean {
+  const former = (context.former.root as MapStore).children.get(key);
+  if (former !== undefined && isChainAlive(former)) return false;
+  for (let store = (root as MapStore).children.get(key); store !== undefined; store = store.sibling)
+    for (const dot of dotsOf(store)) {
+      const { actor, seq } = context.originOf({ actor: actors.name(dot.actor), seq: dot.seq });
+      if (context.formerVector.covers(actor, seq)) return true;
+    }
+  return false;
 }
 
 /** The live writes that a register write replaces in the new state. */

@@ -66,7 +66,10 @@ export interface Intent {
 export interface OmissionFacts {
   isUnsent(event: Dot): boolean;
   isForeign?(event: Dot): boolean;
-  /** Undefined if the new state has all that precedes the rebased events. */
+  /**
+   * Undefined if the new state has all that precedes the rebased events. An event of which it has a copy counts as lost, because
+   * that copy may not have replaced all that the original had.
+   */
   readonly isLost: ((event: Dot) => boolean) | undefined;
 }
 
@@ -113,6 +116,8 @@ export interface Rebaser<State> {
   rewrite(state: State, delta: Uint8Array, at: Stamp, transaction: Transaction, context: RebaseContext<State>): boolean;
   /** The top-level keys that an event names. */
   keysOf?(delta: Uint8Array, at: Stamp): string[];
+  /** Removes the values under these keys that `former` had removed, and returns whether there were any. */
+  removeAgain?(state: State, keys: Set<string>, transaction: Transaction, context: RebaseContext<State>): boolean;
   /** For types with parts. `open` decrypts an event. */
   omissions?(facts: OmissionFacts, open?: (event: WrittenEvent) => WrittenEvent): Omissions | undefined;
   /** What `former` still shows of a node's events, the oldest first; undefined if they cannot be rewritten. */

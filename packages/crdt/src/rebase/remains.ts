@@ -12,7 +12,7 @@ import { CAPPED } from "../types/capped-format.ts";
 import { rowOf } from "../types/row-version.ts";
 import { dotsOf } from "./overwrites.ts";
 
-const ROOT: Path = { keys: [], kinds: [] };
+export const ROOT: Path = { keys: [], kinds: [] };
 
 /** The remains of the events of one node, the oldest first; undefined if they cannot be rewritten. */
 export function remainsOf(

@@ -1,4 +1,5 @@
 // Rebases the operations of a map of rows.
+import { type Actor, actorNode } from "../actor.ts";
 import { KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
 import type { KernelRules } from "../kernel/rules.ts";
@@ -17,9 +18,20 @@ export const ROW_RULES: KernelRules = {
   omissions: (facts, read) => new NestedOmissions(facts, read, true),
 };
 
+/** An update must not insert a row whose insertion by another node may be lost: after a lost move, the row is still at its origin. */
+function followsLost({ details: { actors, seqs }, actors: names, at, context }: Operation): boolean {
+  return actors.some((index, place) => {
+    const actor = names[index] as Actor;
+    return actorNode(actor) !== actorNode(at.actor) && context.isLost({ actor, seq: seqs[place] as number });
+  });
+}
+
 function rowRewriter(): (operation: Operation) => boolean {
-  const rewrite = nestedRewriter(({ key, value: stored, cursor, at, context }) => {
+  const rewrite = nestedRewriter((operation) => {
+    const { key, value: stored, cursor, at, context } = operation;
     const [value, register] = [reveal(stored), cursor.find() as RegisterStore | undefined];
+    if (register === undefined && Array.isArray(value) && value[1] < at.time && followsLost(operation))
+      return undefined;
     if (register === undefined && Array.isArray(value) && value[3] === true && context.carries?.(key)) return value[0];
     const written = withoutRefusedFields(value, register, at, context);
     // The update has become an insertion of the row that its writer saw.

@@ -138,6 +138,8 @@ export class Rebase {
       earlier: isCopied ? "copied" : this.lacksEarlier ? "lost" : undefined,
     });
     const isWhole = this.dropped === 0 && !this.lacksEarlier;
+    // A tab, which gives no `mirrors`, does not know whether its leader has omitted a removal.
+    if (isCopied && !this.lacksEarlier && this.omitted.length === 0 && request.mirrors) this.#removeAgain();
     this.isComplete = isWhole || (request.mayWrite && !hasExcluded && this.#addDifference());
     this.runs = this.#collector.take();
     this.isNeedless = this.#past.vector.includes(vector);
@@ -217,7 +219,7 @@ export class Rebase {
     for (const event of events) this.#open.add(writeNumber(event));
     const everywhere = new Set<number>();
     const voided = this.#pairs(all, everywhere);
-    const isLost = this.lacksEarlier ? (event: Dot) => !this.#find(event) : undefined;
+    const isLost = this.lacksEarlier ? ({ actor, seq }: Dot) => this.#past.known(actor) < seq : undefined;
     const omissions = this.#rebaser?.omissions?.({ ...request, isLost });
     let hasExcluded = false;
     this.#source.type.foresee?.(
@@ -359,6 +361,23 @@ export class Rebase {
     else if (!transaction.hasWritten) transaction.commit();
     else this.#copies.set(writeNumber(event), this.#end());
     return isRewritten;
+  }
+
+  /**
+   * Another client has rebased a removal while the server lacked our writes, so its copy does not cover them. The base has all
+   * that the former state had, so what that had removed must not return with these writes.
+   */
+  #removeAgain(): void {
+    const rebaser = this.#rebaser;
+    const events = this.#request.runs.flatMap((run) => [...eventsOf(run)]);
+    const keys = new Set(
+      events.flatMap((event) => (this.#inBase.find(event) ? [] : (rebaser?.keysOf?.(event.delta, event) ?? []))),
+    );
+    if (keys.size === 0) return;
+    const transaction = this.#begin(undefined, this.#source.now);
+    this.#current = undefined;
+    if (rebaser?.removeAgain?.(this.#state, keys, transaction, this.#context())) this.#end();
+    else transaction.rollback();
   }
 
   /** A document can bring back all that was lost: its changes apply once, whichever node sends them. Returns whether it has. */

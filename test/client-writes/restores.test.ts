@@ -1,0 +1,112 @@
+// Restores of the server with authors who return late or share a storage, and restores of a device.
+import { transact } from "coppice/collections";
+import { expect, it } from "vitest";
+import { sleep } from "../simulation/fleet/virtual-time.ts";
+import { type Cards, LOG, SERVER, type Site, onSite, rowsOf } from "./site.ts";
+
+type Write = (cards: Cards, board: string, title: string) => unknown;
+const WRITES: Record<string, Write> = {
+  inserts: (cards, _, title) => cards.put({ board: "p", id: "y", title }),
+  updates: (cards, board, title) => cards.update([board, "x"], { title }),
+  deletes: (cards, board) => cards.delete([board, "x"]),
+  clears: (cards) => cards.deleteAll({}),
+  moves: (cards, board) => transact(() => [cards.delete([board, "x"]), cards.put({ board: "q", id: "x" })]),
+};
+
+it.for([
+  { steps: "ann updates, bob deletes", order: "bob ann", rows: [] },
+  { steps: "ann inserts, bob clears", order: "bob ann", rows: [] },
+  { steps: "ann moves, bob deletes", order: "bob ann", rows: [] },
+  { steps: "ann updates, bob deletes, ann inserts", order: "bob ann", rows: ["p.y"] },
+  { steps: "ann updates, bob moves", order: "bob ann", rows: ["p.x"] },
+  { steps: "ann updates, cid updates, bob moves", order: "cid bob ann", rows: ["p.x"] },
+  { steps: "ann moves, bob updates", order: "bob", rows: ["p.x"] },
+  { steps: "ann moves, bob updates, bob updates", order: "bob", rows: ["p.x"] },
+  { steps: "ann updates, bob moves, cid updates", order: "bob cid ann", rows: ["p.x"] },
+])("$steps: the restored server has $rows after $order have returned one by one", ({ steps, order, rows }) =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "x" });
+    const backup = await site.backup("server");
+    for (const [index, step] of steps.split(", ").entries()) {
+      const [user = "", write = ""] = step.split(" ");
+      const { cards } = await site.open(user);
+      await sleep(600);
+      void WRITES[write]?.(cards, cards.has(["q", "x"]) ? "q" : "p", `${index}`);
+      await sleep(600);
+    }
+    await site.close("ann", "bob", "cid");
+    await site.serve(backup);
+    for (const user of order.split(" ")) {
+      await site.open(user);
+      expect(await site.rest()).toBe(true);
+    }
+    expect(rowsOf(site.server)).toEqual(rows);
+  }),
+);
+
+/** Both users have written to groups of their own, and Ann has deleted one. Returns who has sent what after the restore. */
+async function shareStorage(site: Site, logins: readonly string[], restarts: boolean): Promise<string[]> {
+  const sent = new Set<string>();
+  site.access = {
+    // Any user with the level `delete` repeats a lost deletion of which the client knows.
+    identify: (id) => ({ id, rules: { [id === "ann" ? "delete" : "write"]: [["cards"], ["values"]] } }),
+    onWrite: ({ user, group }) => void sent.add(`${user.id} ${String(group[1])}`),
+  };
+  await site.serve();
+  await site.server.cards.put({ board: "old", id: "x" });
+  const backup = await site.backup("server");
+  let user = "ann";
+  let { node } = await site.open("device", { credential: () => user });
+  const logIn = async (name: string): Promise<void> => {
+    user = name;
+    if (restarts) ({ node } = await site.open("device", { credential: () => name }));
+    else node.renewCredential();
+    await node.connect(SERVER);
+    await sleep(3000);
+  };
+  for (const name of ["ann", "bob"]) {
+    await logIn(name);
+    if (name === "ann") await node.delete(["cards", "old"]);
+    const log = await node.open(["values", name], LOG);
+    await log.mutate((entries) => entries.append(name));
+    await log.close();
+    await sleep(3000);
+  }
+  sent.clear();
+  await site.serve(backup);
+  for (const name of logins) await logIn(name);
+  return [...sent].sort();
+}
+
+it.for(["ann bob", "bob ann"].flatMap((logins) => [false, true].map((restarts) => ({ logins, restarts }))))(
+  "each user of a shared storage sends their own retained writes: $logins, restart: $restarts",
+  ({ logins, restarts }) =>
+    onSite(async (site) =>
+      expect(await shareStorage(site, logins.split(" "), restarts)).toEqual(["ann ann", "ann old", "bob bob"]),
+    ),
+);
+
+it.for([
+  { isAccepted: true, rows: ["p.x"], listed: 0 },
+  { isAccepted: false, rows: [], listed: 1 },
+])("a restored device has a refused write judged again, and shows the outcome: $isAccepted", (expected) =>
+  onSite(async (site) => {
+    await site.serve();
+    const first = await site.open("ann");
+    await first.node.disconnect("server");
+    void first.cards.put({ board: "p", id: "x", title: "bad", n: 1 });
+    const backup = await site.backup("ann");
+    await first.node.connect(SERVER);
+    await site.rest();
+    if (expected.isAccepted) site.refused = "worse";
+    for (let round = 0; round < 2; round++) {
+      site.disks.set("ann", backup.clone());
+      const ann = await site.open("ann");
+      expect(await site.rest()).toBe(true);
+      expect([rowsOf(site.server), rowsOf(ann)]).toEqual([expected.rows, expected.rows]);
+      expect((await ann.node.superseded()).length).toBe(expected.listed);
+      expect(site.server.cards.get(["p", "x"])?.n ?? 1).toBe(1);
+    }
+  }),
+);
