@@ -1,4 +1,5 @@
 // Restores of the server with authors who return late or share a storage, and restores of a device.
+import { checkValue } from "coppice";
 import { transact } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
@@ -110,3 +111,42 @@ it.for([
     }
   }),
 );
+
+it("sends no confirmed write under the next user, although a restart has made it owed again", () =>
+  onSite(async (site) => {
+    const senders: string[] = [];
+    await site.serve();
+    const backup = await site.backup("server");
+    let user = "ann";
+    const options = { credential: () => user, idleGraceMs: 10, limits: { idleBytesMax: 1 } };
+    const { node } = await site.open("device", options);
+    for (user of ["ann", "bob", "ann"]) {
+      node.renewCredential();
+      await sleep(3000);
+      const log = await node.open(["values", "shared"], LOG);
+      if (log.value().length === 1) await node.disconnect("server");
+      await log.mutate((entries) => entries.append(user));
+      const isFirst = log.value().length === 1;
+      await log.close();
+      await sleep(3000);
+      if (!isFirst) continue;
+      // Taking the write back puts it into the journal after a snapshot.
+      await site.serve(backup);
+      await sleep(3000);
+      await node.connect(SERVER);
+      await sleep(3000);
+    }
+    await site.close("device");
+    const check = checkValue(["values", "shared"], LOG, ({ user: { id }, after }) => {
+      senders.push(`${id} ${after?.at(-1)}`);
+      return undefined;
+    });
+    site.access = { checks: [check] };
+    await site.serve(backup);
+    for (user of ["bob", "ann"]) {
+      await site.open("device", options);
+      await sleep(9000);
+    }
+    expect(senders).toContain("bob bob");
+    expect(senders.filter((sender) => sender === "bob ann" || sender === "ann bob")).toEqual([]);
+  }));

@@ -102,7 +102,10 @@ export class Retention {
     const isOwed = ({ user }: Batch): boolean => (present === undefined || user === present ? mayWrite : user !== "");
     const isRetained = this.runs.groups.get(key)?.batches.some(isOwed) === true;
     const confirmed = isRetained && engine !== undefined ? confirmedVector(engine) : group.vector;
-    const lacks = isRetained && confirmed.aheadOf(theirs).some((actor) => engine?.incarnation.isOwn(actor) ?? true);
+    // After a restart the journal makes confirmed runs owed again, and only their batches still know their users.
+    const isShared = this.runs.groups.get(key)?.batches.some(({ user }) => user !== present) === true;
+    const ours = isShared ? group.vector : confirmed;
+    const lacks = isRetained && ours.aheadOf(theirs).some((actor) => engine?.incarnation.isOwn(actor) ?? true);
     const mustLoad = lacks && group.isLoading;
     const batches = mustLoad ? undefined : lacks && engine !== undefined ? this.runs.read(group, again) : [];
     if (batches === undefined) {
@@ -114,15 +117,18 @@ export class Retention {
     if (!this.runs.deletionOf(key) && this.due.delete(key)) this.#served.set(key, theirs.clone());
     const named = batches.filter(isOwed);
     const lost = lostRuns(named, confirmed, theirs);
-    if (engine === undefined || lost.length === 0) return [];
+    const missing = named.flatMap(({ runs = [], user }) =>
+      runs.filter(({ actor, lastSeq }) => !theirs.covers(actor, lastSeq)).map((run) => ({ run, user })),
+    );
     // A label also covers the earlier events of its actor, so the newest run is labelled first.
-    for (const { run, user } of lost) {
+    for (const { run, user } of missing.toReversed()) {
       if (this.#userOf(group, run) === user) continue;
       const labels = (outbox.edit(group).authors ??= []);
-      labels.push([run.actor, run.lastSeq, user]);
+      labels.unshift([run.actor, run.lastSeq, user]);
       labels.sort((a, b) => a[1] - b[1]);
       outbox.changedVitally();
     }
+    if (engine === undefined || lost.length === 0) return [];
     const { notes } = this.#core;
     for (const [number, { parts }] of notes.in(group)) if (parts) notes.add(group, number, { wasLost: true });
     const runs = lost.map(({ run }) => run).toReversed();
