@@ -1,4 +1,4 @@
-import type { Actor, AnyCrdtType } from "@coppice/crdt";
+import type { Actor, AnyCrdtType, VersionVector } from "@coppice/crdt";
 import type { GroupCommit, GroupId } from "@coppice/storage";
 import type { Link, PeerId } from "../transport.ts";
 import type { Run } from "./events/run.ts";
@@ -51,8 +51,8 @@ export interface CoreEffects {
   moved(group: Group): void;
   /** What this node may do with a group may have changed. */
   levelChanged?(group: Group): void;
-  /** A document has made events of the edits that it held. */
-  resent?(group: Group): void;
+  /** See `EngineEnvironment.resent`. */
+  resent?(group: Group, held: VersionVector): void;
   /** This node or another member has said that rights may have changed; see `Recheck`. */
   rechecked?(user: string, prefix: string): void;
   /** A peer that this node should dial may be reached at these addresses. */

@@ -211,7 +211,7 @@ export class Core {
         checkMembership: (group) => options.checkMembership(group),
         builders: new RunBuilders(),
         dirty: (key) => this.#dirty(key),
-        resent: (key) => this.#effects.resent?.(this.groups.get(key) as Group),
+        resent: (key, held) => this.#effects.resent?.(this.groups.get(key) as Group, held),
         tellWritten: (key) => this.tellWritten(this.groups.get(key) as Group),
         notice: this.#notice,
       },

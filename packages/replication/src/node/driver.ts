@@ -181,7 +181,7 @@ export class Driver {
       commit: (commit, sync) => void this.#commit(commit, sync),
       superseded: (state) => this.setAside.addNew(state),
       // After a failure the states stay, which loses nothing.
-      resent: (group) => void removeResent(this, group).catch(() => {}),
+      resent: (group, held) => void removeResent(this, group, held).catch(() => {}),
       discovered: () => {},
       notice: (code, message, about) => this.notice(code, message, about),
       ...this.#hooks.effects,

@@ -1,20 +1,19 @@
 // A document keeps showing edits that were set aside for lack of write access, and sends them when that returns.
-import { rebaserOf } from "@coppice/crdt";
+import { type VersionVector, rebaserOf } from "@coppice/crdt";
 import type { Group } from "../core/directory/group.ts";
 import { describe, keptStates } from "../replica/superseded.ts";
 import type { Driver } from "./driver.ts";
 import { removeSuperseded } from "./remove-superseded.ts";
 
 /** Removes the states whose edits are all in stored events again. An application that restored one would double its text. */
-export async function removeResent(driver: Driver, group: Group): Promise<void> {
+export async function removeResent(driver: Driver, group: Group, held: VersionVector): Promise<void> {
   const storage = await driver.committed();
   driver.core.pipeline.check();
   for await (const state of keptStates(storage, { id: group.id })) {
     const { engine } = group;
-    const { id, epoch, serial, writes = [] } = describe(state);
-    // A value that was too large is deleted from the document, so the document seems to include it.
-    const isHeld = writes.every(({ reason }) => reason === 'the level is "read"');
-    if (isHeld && engine && rebaserOf(engine.type)?.includes?.(engine, state))
+    const { id, epoch, serial } = describe(state);
+    // The content alone does not tell: a value that was too large is deleted from the document, which so seems to include it.
+    if (held.includes(state.vector) && engine && rebaserOf(engine.type)?.includes?.(engine, state))
       await removeSuperseded(driver, id, epoch, serial);
   }
   driver.tellTick();

@@ -39,8 +39,8 @@ export interface EngineEnvironment extends StateEnvironment, WriterEnvironment {
   dirty(key: string): void;
   /** Calls the `atOnce` subscribers of a group whose document was edited directly. */
   tellWritten?(key: string): void;
-  /** A document has made events of the edits that it held. */
-  resent?(key: string): void;
+  /** A document has made events of the edits that it held, which include the set-aside events of `held`. */
+  resent?(key: string, held: VersionVector): void;
 }
 
 /** Nothing; never added to. */
@@ -92,6 +92,8 @@ export class GroupEngine extends GroupState {
   shift: TimeShift | undefined;
   /** Of the replacement that has made this state; see `Replacement.keepsEdits`. */
   declare keepsEdits: boolean | undefined;
+  /** The events of the former states whose edits the live document has gone on to hold. */
+  #held: VersionVector | undefined;
 
   /** In a tab: {@link unconfirmedFrom} of the leader tab, lowered by this tab's later writes. */
   unconfirmedInTab: HybridTime | undefined;
@@ -211,7 +213,7 @@ export class GroupEngine extends GroupState {
     const wasHolding = this.#isHolding;
     const fits = own.settle(this.type, this.state, this.#touchedIfWatched("local"), this.#deltaBytesMax());
     this.#wrote(own, before);
-    if (wasHolding && !this.#isHolding) this.#environment.resent?.(this.key);
+    if (this.#held && wasHolding && !this.#isHolding) this.#environment.resent?.(this.key, this.#held);
     return fits;
   }
 
@@ -242,7 +244,10 @@ export class GroupEngine extends GroupState {
     const [type, document] = [this.type, former.state];
     const rebaser = type.watch !== undefined && former.type === type ? rebaserOf(type) : undefined;
     if (rebaser?.difference === undefined) return;
-    if (rebaser.difference(this.state, document) && !(this.keepsEdits && rebaser.hold?.(document, this.state))) return;
+    if (rebaser.difference(this.state, document)) {
+      if (!(this.keepsEdits && rebaser.hold?.(document, this.state))) return;
+      (this.#held = former.#held ?? this.vector.clone()).merge(former.vector);
+    }
     this.settleType();
     this.#seal();
     const [state, touched] = [this.state, this.#touchedIfWatched("remote")];
