@@ -1,5 +1,5 @@
 // A YjsProvider across a restore.
-import { type Node, importGroups, memoryStorage } from "coppice";
+import { type Node, createGroupStore, exportGroups, importGroups, memoryStorage, restoreAt } from "coppice";
 import { YjsProvider, yjsDoc } from "coppice/yjs";
 import { expect, onTestFinished, test } from "vitest";
 import * as Y from "yjs";
@@ -81,4 +81,28 @@ test("a subdocument that was empty at the time of the backup can be written afte
   await importGroups(storage, backup, { ...renewal(), prefix: ["notes"], emptyNewer: true });
   await storage.close();
   await write(await open(), "new");
+});
+
+test("a restore to a time empties the subdocuments that were written later", async () => {
+  const stage = new Stage();
+  const storage = createGroupStore(stage.near.storage());
+  const [page, unrelated] = [NOTE, ["notes", "b"]].map((root) => [...root, "~subdocument", "one"]) as [
+    string[],
+    string[],
+  ];
+  const first = await stage.start({ types, storage });
+  const write = async (id: string[]) =>
+    await (await first.open(id, note)).mutate(({ doc }) => doc.getText("body").insert(0, "x"));
+  await write(NOTE);
+  await first.sync();
+  const at = Date.now();
+  await expect.poll(Date.now, SOON).toBeGreaterThan(at + 1);
+  for (const id of [page, unrelated]) await write(id);
+  await first.close();
+  await storage.open();
+  await importGroups(storage, restoreAt(exportGroups(storage, { history: true }), { at }), renewal());
+  await storage.close();
+  const second = await stage.start({ types, storage });
+  const replicas = await Promise.all([NOTE, page, unrelated].map((id) => second.open(id, note)));
+  expect(replicas.map((replica) => replica.value().body)).toEqual(["x", "", "x"]);
 });

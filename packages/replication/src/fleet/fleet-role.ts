@@ -74,6 +74,16 @@ export class FleetRole extends MemberRole {
     throw followed.failure?.error ?? new ReplicationError("STORAGE_FAILED", "the deletion was rolled back; try again");
   }
 
+  /** This server follows only some groups, and the database may still refuse the deletion of the root. */
+  override async deleteSubdocuments(root: GroupId, signal?: AbortSignal): Promise<void> {
+    const prefix = this.orphanPrefix(root);
+    if (prefix === undefined) return;
+    await abortable(this.driver.committed(), signal);
+    await this.fleet.lookUp(prefix, true, signal);
+    if (this.fleet.follower.follow(encodeGroupId(root)).epoch % 2 === 0)
+      await Promise.all(this.orphansOf(root).map((id) => this.delete(id, signal)));
+  }
+
   override async pin(id: GroupId): Promise<void> {
     const selection = selectionOf(id);
     if (!this.#pins.has(selection)) this.#pins.set(selection, this.fleet.hold(selection));

@@ -45,11 +45,12 @@ async function identify(
   return user ?? "refused";
 }
 
-/** Lets a node take clients; returns what the events of their transport lead to. */
+/** Lets a node take clients; returns what the events of their transport lead to. `deleted`: see `ClientEffects`. */
 export async function serveClients(
   driver: Driver,
   services: NodeServices,
   transport: Transport,
+  deleted: (id: GroupId) => void,
 ): Promise<TransportEvents> {
   const { core, traffic } = driver;
   const { access, members, fleet, guard, accounts } = services;
@@ -78,6 +79,7 @@ export async function serveClients(
       new ClientProtocol(environment, {
         recheckIntervalMs: access.recheckIntervalMs,
         guard,
+        deleted,
         isSole: () => mayBeSole && members.collection.known.ids.size === 0,
         ...(!IS_PAGE && { lookups: fleet?.clients }),
         identify: (peer, credential, done) =>

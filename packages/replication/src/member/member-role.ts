@@ -1,8 +1,9 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
-import { type NodeRecord } from "@coppice/storage";
+import { type GroupId, type NodeRecord, decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
 import { IS_PAGE } from "#page";
+import { subdocumentPrefix } from "../access/subdocument-ids.ts";
 import { ARRIVAL_NOTE } from "../core/sync/awaited-restores.ts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
@@ -49,7 +50,12 @@ export class MemberRole extends LocalRole {
     await super.start(former, signal);
     const { options, subscriptions } = this.driver;
     if (options.clients !== undefined) {
-      const events = await serveClients(this.driver, this.#services, options.clients);
+      const events = await serveClients(this.driver, this.#services, options.clients, (id) => {
+        this.deleteSubdocuments(id).catch((error: unknown) => {
+          const message = `the subdocuments of ${formatGroupId(id)} were not deleted; delete it again: ${String(error)}`;
+          if (!this.isStopped) this.driver.notice("STORAGE_FAILED", message, { group: id });
+        });
+      });
       this.#clientEvents.attach({ ...events, damaged: () => {} });
     }
     if (options.redialKnownPeers ?? true) options.transport?.discovered(toDial(former?.peers ?? []), "record");
@@ -118,6 +124,34 @@ export class MemberRole extends LocalRole {
     // The requests of a busy server come in separate ticks. In the next turn they share a frame to each peer.
     this.#nextTurn ??= nextTurn().then(() => (this.#nextTurn = undefined));
     return this.#nextTurn.then(() => this.#probes.ask(key, typeName, signal));
+  }
+
+  override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+    // In one tick, so that one commit stores all deletions.
+    await Promise.all([super.delete(id, signal), this.deleteSubdocuments(id, signal)]);
+  }
+
+  /**
+   * Deletes the subdocuments of a deleted group. Only the node that decides a deletion may: one that hears of it late could
+   * delete those of the document that was created again.
+   */
+  async deleteSubdocuments(root: GroupId, signal?: AbortSignal): Promise<void> {
+    await Promise.all(this.orphansOf(root).map((id) => super.delete(id, signal)));
+  }
+
+  /** The known subdocuments of a group, if that is deleted. */
+  protected orphansOf(root: GroupId): GroupId[] {
+    const { groups } = this.driver.core;
+    const prefix = this.orphanPrefix(root);
+    const ids: GroupId[] = [];
+    for (let key = prefix; prefix !== undefined && (key = groups.nextKey(prefix, key ?? "")) !== undefined;)
+      if (groups.view(key)?.phase !== "deleted") ids.push(decodeGroupKey(key));
+    return ids;
+  }
+
+  protected orphanPrefix(root: GroupId): string | undefined {
+    const group = this.driver.core.groups.get(encodeGroupId(root));
+    return group?.phase === "deleted" ? subdocumentPrefix(root, group.typeName) : undefined;
   }
 
   override async disconnect(peer: PeerId): Promise<void> {

@@ -162,7 +162,7 @@ export class BaseNode implements AsyncDisposable {
 
   /**
    * Permanently deletes a group on every node, including those that are offline, and resolves once the deletion is on
-   * this node's stable storage. Deleting an unknown or deleted group succeeds. Rejects with `NO_MEMBERSHIP`,
+   * this node's stable storage. The subdocuments of a Yjs document go with it. Deleting an unknown or deleted group succeeds. Rejects with `NO_MEMBERSHIP`,
    * `STORAGE_FAILED` or `CLOSED`, and on abort with the signal's reason, which does not undo the deletion.
    *
    * A client needs the access level `delete` (`FORBIDDEN`), and a connection for a group that it does not have

@@ -18,6 +18,7 @@ import {
   readBackup,
   writeExport,
 } from "@coppice/storage";
+import { permissionsFrom, subdocumentPrefix } from "../access/subdocument-ids.ts";
 import { AHEAD_MS_MAX } from "../core/group/arrival.ts";
 import { groupSeed, vectorDigest } from "../core/group/digest.ts";
 import { restoredAt } from "../core/group/restored-epoch.ts";
@@ -73,11 +74,12 @@ export async function* planRestore(
 ): AsyncGenerator<RestoreStep> {
   checkNames("planRestore", options, OPTIONS);
   const { at, prefix } = options;
+  const find = finder(at);
   for await (const group of matching(chunks, prefix)) {
     if (group.kind === "deleted") yield { id: group.meta.id, kind: "deleted", sinceMs: 0 };
     else {
       const { history } = group;
-      const found = groupAt(history, at);
+      const found = find(history);
       const sinceMs = found.kind === "unreachable" ? found.sinceMs : reachOf(history);
       yield { id: history.meta.id, kind: found.kind, sinceMs };
     }
@@ -107,10 +109,11 @@ async function* restored(
   skipUnreachable: boolean,
   emptyNewer: boolean,
 ): AsyncGenerator<ExportedGroup> {
+  const find = finder(atMs);
   for await (const group of groups) {
     if (group.kind === "deleted") continue;
     const { history } = group;
-    const found = groupAt(history, atMs);
+    const found = find(history);
     if (found.kind === "unreachable" && !skipUnreachable) throw outOfReach(history.meta, atMs, found.sinceMs);
     if (found.kind === "unreachable" || (found.kind === "absent" && !emptyNewer)) continue;
     const { snapshot, repeated, records } =
@@ -120,6 +123,17 @@ async function* restored(
     const meta = { id, type, epoch, vector, frontier, time };
     yield { meta: { ...meta, digest: digestOf(meta) }, degraded: history.degraded, snapshot, repeated, records };
   }
+}
+
+/** `groupAt` for the groups of a backup in their order. A subdocument is part of its root, so one that did not exist yet is emptied. */
+function finder(atMs: number): (history: GroupHistory) => PointInTime {
+  const roots = new Set<string>();
+  return (history) => {
+    const [found, { id, type }] = [groupAt(history, atMs), history.meta];
+    if (found.kind === "state" && subdocumentPrefix(id, type) !== undefined) roots.add(encodeGroupId(id));
+    const isNewer = found.kind === "absent" && roots.has(encodeGroupId(permissionsFrom(id)));
+    return isNewer ? { kind: "state", snapshot: undefined, repeated: 0, records: [] } : found;
+  };
 }
 
 function outOfReach({ id, epoch }: GroupMeta, atMs: number, sinceMs: number): ReplicationError {

@@ -1,5 +1,5 @@
 // A member's side of the links to its clients: their life, their frames, and what is due for them.
-import { decodeGroupKey, domainOf } from "@coppice/storage";
+import { type GroupId, decodeGroupKey, domainOf } from "@coppice/storage";
 import { IS_PAGE } from "#page";
 import { ReplicationError } from "../../error.ts";
 import type { Link, PeerId } from "../../transport.ts";
@@ -35,6 +35,8 @@ export interface ClientEffects extends Pick<ClientEnvironment, "identify" | "dec
   readonly recheckIntervalMs: number;
   readonly lookups?: ClientLookups | undefined;
   readonly guard: WriteGuard;
+  /** A client's deletion has ended a group. */
+  readonly deleted?: ((id: GroupId) => void) | undefined;
   /** Whether no other member exists; see the feature `sole`. */
   isSole?(): boolean;
   send(link: Link, frame: Uint8Array): boolean;
@@ -147,6 +149,7 @@ export class ClientProtocol {
     const writes = new ClientWrites(core, {
       ...environment,
       guard: effects.guard,
+      deleted: effects.deleted,
       takeNewGroup: this.takeNewGroup,
       notice: (...what) => this.#notice(...what),
     });

@@ -9,7 +9,7 @@ import {
   hybridTime,
   parseActor,
 } from "@coppice/crdt";
-import { decodeGroupKey, formatGroupId } from "@coppice/storage";
+import { type GroupId, decodeGroupKey, formatGroupId } from "@coppice/storage";
 import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import { divideRun, prefixOf } from "../events/run-parts.ts";
@@ -47,6 +47,7 @@ export interface ClientWritesEnvironment extends SyncParts {
   readonly confirmations: Confirmations;
   readonly guard: WriteGuard;
   readonly takeNewGroup: UserRate<number>;
+  readonly deleted: ((id: GroupId) => void) | undefined;
   mayWrite(): boolean;
   isKnownType(name: string): boolean;
   /** Raises a notice about a client, unless there were many just now. */
@@ -100,6 +101,7 @@ export class ClientWrites {
     const claimed = message.kind === "vector" ? message.vector : undefined;
     const hasEntered = this.#enter(this.#core.groups.get(ref.key), ref, claimed);
     if (group !== undefined && ended !== undefined && group.epoch > ended.epoch) guard.recordDeletion(user, group);
+    if (hasEntered && !isAlive) this.#environment.deleted?.(decodeGroupKey(ref.key));
     return hasEntered;
   }
 
