@@ -1,5 +1,5 @@
 // An editor stays bound to its Y.Doc, and loses no text, whatever the server refuses.
-import { eraseClient } from "coppice";
+import { type BaseNode, eraseClient } from "coppice";
 import { createKey, sealed } from "coppice/sealed";
 import { YjsProvider, yjsDoc } from "coppice/yjs";
 import { describe, expect, it } from "vitest";
@@ -43,6 +43,22 @@ describe.for(SETTINGS)("a value above the limit, in $name, with tabs: $hasTabs",
     expect(page.contentHash()).toBe(stored.contentHash());
     expect(await client.superseded()).toMatchObject([{ writes: [{ reason: "it is larger than the server accepts" }] }]);
     expect(codes()).toEqual(["WRITE_REFUSED"]);
+  });
+
+  it("may be the key of a map, also a second time", depthOf(setting), async () => {
+    const { body, page, stored, state, connect, disconnect, client } = await startEditing({ ...setting, limits });
+    const map = (body.doc as Y.Doc).getMap("images");
+    for (const round of [1, 2]) {
+      await disconnect();
+      for (const value of [1, new Y.Text("second")]) map.set(IMAGE.image, value);
+      body.insert(body.length, "!");
+      await client.sync();
+      await connect(client);
+      await until(state).toMatchObject({ ...SAVED, setAside: round });
+      await until(() => [map.size, stored.value().body]).toEqual([0, `start${"!".repeat(round)}`]);
+      expect(page.read(({ doc }) => doc)).toBe(body.doc);
+      expect(page.contentHash()).toBe(stored.contentHash());
+    }
   });
 
   it("costs nothing if the user has deleted it again", depthOf(setting), async () => {
@@ -292,4 +308,42 @@ it("the version that a document requires arrives before its content, also if the
   grant("write");
   await until(() => [older.mode, shown.length]).toEqual(["outdated", 200_005]);
   expect(stored.value().body[0]).toBe("?");
+});
+
+describe.for(SETTINGS)("an editor that is bound to a replica's document, in $name, with tabs: $hasTabs", (setting) => {
+  const bind = (body: Y.Text): void =>
+    body.observe(() => {
+      // As y-prosemirror does with a node that its schema lacks.
+      if (body.toJSON().startsWith("?")) body.doc?.transact(() => body.delete(0, 1), "binding");
+    });
+  const newerOn = async (node: BaseNode): Promise<Y.Text> => {
+    const { doc } = new YjsProvider(node, ID, new Y.Doc(), { type: setting.type, version: 2, writableFrom: 2 });
+    await doc.whenSynced;
+    return doc.getText("body");
+  };
+
+  it.for(["write", "read"] as const)("has version 1, with the level %s", depthOf(setting), async (level) => {
+    const { body, page, server, stored, client, state, codes, grant } = await startEditing({ ...setting, level });
+    bind(body);
+    const newer = await newerOn(server);
+    newer.insert(0, "?");
+    await until(codes).toEqual(["EDITS_NOT_SAVED"]);
+    grant("write");
+    await until(() => page.access).toBe("write");
+    body.insert(5, " typed");
+    expect(() => page.mutate(() => body.insert(0, "+"))).toThrow("requires version 2");
+    newer.insert(3, "!");
+    await until(() => body.toJSON()).toBe("+st!art typed");
+    await client.sync();
+    await until(state).toMatchObject(SAVED);
+    expect([stored.value().body, page.contentHash()]).toEqual(["?st!art", stored.contentHash()]);
+  });
+
+  it("has the version of a provider on its node", depthOf(setting), async () => {
+    const { body, stored, client, codes } = await startEditing(setting);
+    (await newerOn(client)).insert(0, "a");
+    body.doc?.transact(() => body.insert(0, "b"), "binding");
+    await until(() => stored.value().body).toBe("bastart");
+    expect(codes()).toEqual([]);
+  });
 });

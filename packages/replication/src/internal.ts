@@ -1,6 +1,7 @@
 // What the other packages of this project need of a node beyond its public API. Any version may change it.
-import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
+import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
+import { isActorOf } from "./core/node-name.ts";
 import { ReplicationError } from "./error.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import { knowBelow, selectBelow } from "./node/groups-below.ts";
@@ -41,6 +42,11 @@ export function lastUserOf(node: BaseNode): string | undefined {
 /** Whether a replica's node is a client whose server has not said yet what the group holds. */
 export function awaitsServer(replica: Replica<unknown, unknown>): boolean {
   return (Replica.host(replica).environment as Role).driver.isClient && !replica.status.isCompared;
+}
+
+/** Whether a replica's node writes under an actor. */
+export function isOwnActor(replica: Replica<unknown, unknown>, actor: string): boolean {
+  return isActorOf(actor as Actor, (Replica.host(replica).environment as Role).driver.id);
 }
 
 /** Raises a notice about a replica's group. */

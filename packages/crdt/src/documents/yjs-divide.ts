@@ -23,14 +23,24 @@ export function divideUpdate(update: Uint8Array, bytesMax: number, lost?: ValueI
     if (first !== undefined) updates.push(updateOf(first.id, count, body.peek()));
     [first, count, body] = [undefined, 0, new Writer()];
   };
+  const keyless: Y.ID[] = [];
   for (const whole of inCausalOrder(structs.filter((struct): struct is Struct => !(struct instanceof Y.Skip)))) {
     for (const [struct, encoded] of partsOf(whole, bytesMax - HEAD_BYTES)) {
       let bytes = encoded;
-      if (lost !== undefined && bytes.length > bytesMax - HEAD_BYTES && struct instanceof Y.Item) {
-        if (!Y.isDeleted(ds, struct.id)) lost.push([struct.id.client, struct.id.clock]);
-        struct.content = new Y.ContentDeleted(struct.length);
-        bytes = bytesOf(struct);
-        deletions.push(deletionOf(struct));
+      if (lost !== undefined && struct instanceof Y.Item) {
+        // A later value of a key names only its predecessor.
+        const lacksKey = keyless.some((id) => Y.compareIDs(id, struct.origin));
+        if (lacksKey || bytes.length > bytesMax - HEAD_BYTES) {
+          if (!Y.isDeleted(ds, struct.id)) lost.push([struct.id.client, struct.id.clock]);
+          struct.content = new Y.ContentDeleted(struct.length);
+          bytes = bytesOf(struct);
+          deletions.push(deletionOf(struct));
+        }
+        // A deleted entry of a map still has its key. A collected one has none.
+        if (lacksKey || (bytes.length > bytesMax - HEAD_BYTES && struct.parentSub !== null)) {
+          keyless.push(struct.lastId);
+          bytes = bytesOf(new Y.GC(struct.id, struct.length));
+        }
       }
       if (struct.id.client !== first?.id.client || body.length + bytes.length > bytesMax - HEAD_BYTES) flush();
       first ??= struct;
@@ -40,6 +50,23 @@ export function divideUpdate(update: Uint8Array, bytesMax: number, lost?: ValueI
   }
   flush();
   return [...updates, Y.mergeUpdates([Y.diffUpdate(update, Y.encodeStateVector(covered)), ...deletions])];
+}
+
+/**
+ * Call after `doc` has taken a whole state. Collects the entries of its maps whose keys {@link divideUpdate} has left out of that state.
+ * The next value of such a key would follow its predecessor, and so be dropped by all other replicas.
+ */
+export function forgetLostKeys({ store }: Y.Doc, state: Uint8Array): void {
+  for (const { id, length } of Y.decodeUpdate(state).structs.filter((struct) => struct instanceof Y.GC)) {
+    const own = store.clients.get(id.client) ?? [];
+    for (let index = Y.findIndexSS(own, id.clock); (own[index]?.id.clock ?? Infinity) < id.clock + length; index++) {
+      const item = own[index];
+      if (!(item instanceof Y.Item) || item.parentSub === null || !(item.parent instanceof Y.AbstractType)) continue;
+      if (item.parent._item?.deleted === true) continue;
+      item.parent._map.delete(item.parentSub);
+      item.gc(store, true);
+    }
+  }
 }
 
 /** A replica that has the value from elsewhere skips its struct, and needs this to delete it. */

@@ -25,7 +25,7 @@ export const yjsRebaser: Rebaser<YjsState> = {
     return true;
   },
   difference({ replicated: doc }, former) {
-    const update = encodeYjsState(former.doc, Y.encodeStateVector(doc));
+    const update = encodeYjsState(former.isOutdated ? former.replicated : former.doc, Y.encodeStateVector(doc));
     const { structs, ds } = Y.decodeUpdate(update);
     const deleted = Y.createDeleteSetFromStructStore(doc.store).clients;
     const isKnown =

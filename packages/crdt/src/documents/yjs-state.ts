@@ -1,7 +1,9 @@
 /** The live document of a group: what is written to it outside `mutate`, and what its listeners may do. */
 import * as Y from "yjs";
 import { malformed } from "../codec.ts";
+import { CrdtError } from "../error.ts";
 import type { DocumentWatcher, Transaction } from "../type.ts";
+import { requiredVersion, tooOld } from "./versions.ts";
 import { keepAsSent } from "./yjs-content.ts";
 import { refuseForeignRoots, refuseForeignTransaction } from "./yjs-copies.ts";
 import { ReplicatedCopy } from "./yjs-replicated-copy.ts";
@@ -40,12 +42,14 @@ const FORMER =
   "a Y.Doc was edited that is no longer the group's, so its edits are not saved; the group was closed, deleted or " +
   "restored, or its user or read access has changed. Bind the editor to the present document";
 
+const USE_PROVIDER = "and bind its editor through a YjsProvider with the option version";
+
 const states = new WeakMap<Y.Doc, YjsState>();
 
 /**
  * The document of a group, with its changes that are not yet events. A change inside `mutate` goes into that event. A
  * change from outside, by an editor or by Yjs itself, is kept here until the engine settles it. While the user may only
- * read, such changes are held: they are in `doc`, and not in `replicated`.
+ * read, such changes are held: they are in `doc`, and not in `replicated`. So are those of an editor that is too old for the document.
  */
 export class YjsState {
   readonly doc: Y.Doc;
@@ -63,6 +67,9 @@ export class YjsState {
   formerWatcher: DocumentWatcher | undefined;
   /** Whether the program may have kept the document, for an editor. */
   isBound = false;
+  /** Of the program's editors: 1, or the highest that a provider has declared. */
+  version = 1;
+  #hasOutdatedEdits = false;
   /** From a reader's first local transaction on. */
   #copy: ReplicatedCopy | undefined;
   /** Whether the outbox has more than what Yjs has tidied up. */
@@ -113,10 +120,32 @@ export class YjsState {
     return this.#copy?.isAltered === true ? this.#copy.doc : this.doc;
   }
 
-  #beforeChange({ origin }: Y.Transaction): void {
-    if (origin === REMOTE || this.#copy !== undefined || this.watcher?.isReadOnly?.() !== true) return;
+  /** Whether it holds edits of an editor that is too old. Later edits build on them, so these are held too. */
+  get isOutdated(): boolean {
+    return this.#hasOutdatedEdits && requiredVersion(this.doc.share.keys()) > this.version;
+  }
+
+  /** Bindings of editors give their transactions an origin. Yjs gives none to those in which it tidies up. */
+  #isOfOldEditor({ origin, local }: Y.Transaction): boolean {
+    if (!local || origin === null || origin === REMOTE || requiredVersion(this.doc.share.keys()) <= this.version)
+      return false;
+    return this.transaction === undefined || !isOpen(this.transaction);
+  }
+
+  get #maySend(): boolean {
+    return this.watcher?.isReadOnly?.() === false && !this.isOutdated;
+  }
+
+  get #tooOld(): string {
+    return tooOld(requiredVersion(this.doc.share.keys()), this.version);
+  }
+
+  #beforeChange(change: Y.Transaction): void {
+    if (change.origin === REMOTE || this.#copy !== undefined) return;
+    const isReadOnly = this.watcher?.isReadOnly?.() === true;
+    if (!isReadOnly && !this.#isOfOldEditor(change)) return;
     // An encrypted group keeps what Yjs has tidied up when it was opened, to send it with the next edit.
-    if (!this.#hasEdits && this.#applying === undefined) this.outbox.length = 0;
+    if (isReadOnly && !this.#hasEdits && this.#applying === undefined) this.outbox.length = 0;
     this.#copy = new ReplicatedCopy(encodeYjsState(this.doc), this.doc.gc);
   }
 
@@ -129,7 +158,7 @@ export class YjsState {
   /** Takes the changes that are to become an event. */
   takeOutbox(): Uint8Array[] {
     const copy = this.#copy;
-    if (copy !== undefined && this.watcher?.isReadOnly?.() === false) {
+    if (copy !== undefined && this.#maySend) {
       if (copy.isAltered) this.outbox.push(encodeYjsState(this.doc, Y.encodeStateVector(copy.doc)));
       this.#copy = undefined;
     }
@@ -142,12 +171,20 @@ export class YjsState {
   #onLocal(update: Uint8Array, change: Y.Transaction): void {
     const { transaction } = this;
     if (transaction === undefined || !isOpen(transaction)) {
+      if (this.#copy !== undefined && !this.isOutdated && this.#isOfOldEditor(change)) {
+        this.#hasOutdatedEdits = this.#copy.isReported = true;
+        this.watcher?.notice?.("EDITS_NOT_SAVED", `edits are not saved, because ${this.#tooOld}, ${USE_PROVIDER}`);
+      }
+      if (this.#copy?.isAltered === false && this.#maySend) this.#copy = undefined;
       if (this.#copy === undefined) this.outbox.push(update);
       else this.#copy.isAltered = true;
       this.#touch(change, this.unsettled);
       if (this.#applying === undefined) this.#onEdit();
       return;
     }
+    if (this.isOutdated) throw new CrdtError("UNSUPPORTED_VERSION", this.#tooOld);
+    // A copy that was made for a transaction without changes would miss this one.
+    if (this.#copy?.isAltered === false) this.#copy = undefined;
     transaction.delta.bytes(update);
     this.#touch(change, transaction.touched);
     // Yjs cannot take a change back: it is published after all, in an event of its own. The last change comes first.
@@ -328,4 +365,14 @@ export function applyYjsUpdate(doc: Y.Doc, update: Uint8Array, origin?: unknown)
  */
 export function droppedHistoryOf(doc: Y.Doc): string | undefined {
   return states.get(doc)?.droppedHistory;
+}
+
+/**
+ * Says that the program has an editor of this version for the document of a group.
+ *
+ * @internal For the provider.
+ */
+export function declareVersion(doc: Y.Doc, version: number): void {
+  const state = states.get(doc);
+  if (state !== undefined) state.version = Math.max(state.version, version);
 }

@@ -20,8 +20,9 @@ import { CrdtError } from "../error.ts";
 import { registerRebaser } from "../rebase/documents.ts";
 import type { CrdtType, DocumentWatcher, Stamp } from "../type.ts";
 import { explainYjsError } from "./yjs-copies.ts";
+import { forgetLostKeys } from "./yjs-divide.ts";
 import { yjsRebaser } from "./yjs-rebaser.ts";
-import { REMOTE, YjsState, applyUpdates, applyYjsUpdate, droppedHistoryOf } from "./yjs-state.ts";
+import { REMOTE, YjsState, applyUpdates, applyYjsUpdate, declareVersion, droppedHistoryOf } from "./yjs-state.ts";
 import {
   checkYjsUpdate,
   dropWaiting,
@@ -33,7 +34,7 @@ import {
 } from "./yjs-update.ts";
 import { plainValue, readUndeclared } from "./yjs-value.ts";
 
-export { type YjsState, applyYjsUpdate, checkYjsUpdate, droppedHistoryOf, encodeYjsState };
+export { type YjsState, applyYjsUpdate, checkYjsUpdate, declareVersion, droppedHistoryOf, encodeYjsState };
 
 const VERSION = 1;
 const DIFFERENCE = 2;
@@ -103,7 +104,9 @@ function joinState(state: YjsState, body: Uint8Array, touched: Set<string> | und
   const update = readBody(body);
   // Release `fcc2c98` also encoded the updates that wait for others.
   const isWhole = findGap(update, new Map()) === undefined;
+  const hadContent = state.doc.store.clients.size > 0;
   state.applyRemote([isWhole ? update : dropWaiting(update)], touched);
+  if (isWhole && hadContent) forgetLostKeys(state.doc, update);
 }
 
 /** An update does not show a gap that none of its parts refers to, so the result is compared with the sender's state vector. */

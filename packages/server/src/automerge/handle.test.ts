@@ -56,29 +56,79 @@ it("a client without its server's answer stores initial content only with an edi
   await expect.poll(() => essay.value()).toEqual({ text: "An essay!" });
 });
 
-it("edited initial content gives way to an existing text, and its editor follows with a notice", async () => {
+it.for([true, false])(
+  "edited initial content gives way to an existing text with a notice; open: %s",
+  async (isOpen) => {
+    const network = createMemoryNetwork();
+    const access = { identify: (id: string) => ({ id, rules: { write: ["essay"] } }) };
+    await using server = await createNode({ types: [type], clients: network.transport("server"), access });
+    const essay = await server.open("essay", type);
+    await essay.mutate((document) => void document.change((draft) => (draft.text = "An essay")));
+    const codes: string[] = [];
+    await using client = await createClient({
+      types: [type],
+      storage: memoryStorage(),
+      transport: network.transport("ann"),
+      credential: "ann",
+      onNotice: ({ code }) => codes.push(code),
+    });
+    const replica = await client.open("essay", type);
+    const handle = new AutomergeHandle(replica, { initialContent });
+    const shown = isOpen ? follow(handle) : () => replica.value().text;
+    handle.change((draft) => A.splice(draft, ["text"], 5, 0, "!"));
+    await client.connect("memory:/server");
+    await expect.poll(() => [shown(), essay.value()]).toEqual(["An essay", { text: "An essay", tags: ["new"] }]);
+    expect(Object.values(A.getConflicts(handle.doc(), "text") ?? {})).toContain("Title!");
+    const next = isOpen ? handle : new AutomergeHandle(replica, { initialContent });
+    expect(codes).toEqual(["EDITS_NOT_SAVED"]);
+    next.change((draft) => A.splice(draft, ["text"], 0, 0, "> "));
+    expect(new AutomergeHandle(replica, { initialContent }).doc().text).toBe("> An essay");
+    expect(codes).toHaveLength(1);
+  },
+);
+
+it("two versions with different initial content keep each other's edits", async () => {
+  type Nested = { text: string; part: { text: string; tags: string[] } };
   const network = createMemoryNetwork();
-  const access = { identify: (id: string) => ({ id, rules: { write: ["essay"] } }) };
-  await using server = await createNode({ types: [type], clients: network.transport("server"), access });
-  const essay = await server.open("essay", type);
-  await essay.mutate((document) => void document.change((draft) => (draft.text = "An essay")));
-  const codes: string[] = [];
-  await using client = await createClient({
-    types: [type],
-    storage: memoryStorage(),
-    transport: network.transport("ann"),
-    credential: "ann",
-    onNotice: ({ code }) => codes.push(code),
-  });
-  const handle = new AutomergeHandle(await client.open("essay", type), {
-    initialContent: (draft) => void Object.assign(draft, { tags: ["new"], text: "Title" }),
-  });
-  const shown = follow(handle);
-  handle.change((draft) => A.splice(draft, ["text"], 5, 0, "!"));
-  await client.connect("memory:/server");
-  await expect.poll(() => [shown(), essay.value()]).toEqual(["An essay", { text: "An essay", tags: ["new"] }]);
-  expect(Object.values(A.getConflicts(handle.doc(), "text") ?? {})).toContain("Title!");
-  expect(codes).toEqual(["EDITS_NOT_SAVED"]);
+  await using a = await createNode({ transport: network.transport("a") });
+  await using b = await createNode({ transport: network.transport("b") });
+  const edit = async (node: typeof a, text: string, typed: string): Promise<AutomergeHandle<Nested>> => {
+    const handle = new AutomergeHandle(await node.open("page", automergeDoc<Nested>()), {
+      initialContent: (draft) => void Object.assign(draft, { text, part: { text, tags: [] } }),
+    });
+    handle.change((draft) => {
+      for (const path of [["text"], ["part", "text"]]) A.splice(draft, path, text.length, 0, typed);
+      draft.part.tags.push(typed);
+    });
+    return handle;
+  };
+  const handles = [await edit(a, "Title", "1"), await edit(b, "Titel", "2")];
+  await a.connect("memory:/b");
+  const text = expect.stringMatching(/^(Title1Titel2|Titel2Title1)$/) as string;
+  const tags = expect.arrayContaining(["1", "2"]) as string[];
+  for (const handle of handles) await expect.poll(() => handle.doc()).toEqual({ text, part: { text, tags } });
+});
+
+it("initial content may have any value, and is the same on every device", async () => {
+  type Any = Record<string, unknown>;
+  const bytes = Uint8Array.of(1, 2);
+  const fill = (draft: Any): void => {
+    Object.assign(draft, { text: "replaced", gone: { a: 1 }, count: new A.Counter(1), bytes, when: new Date(5) });
+    Object.assign(draft, { text: "Title", map: { bytes, none: null }, list: [bytes, 1.5, bytes, { bytes }, [bytes]] });
+    delete draft["gone"];
+    (draft["count"] as A.Counter).increment(2);
+    (draft["list"] as unknown[]).splice(0, 1);
+    (draft["list"] as unknown[])[0] = bytes;
+    A.splitBlock(draft, ["text"], 0, { type: "paragraph", attrs: { bytes } });
+    A.mark(draft, ["text"], { start: 1, end: 3, expand: "both" }, "strong", true);
+  };
+  const create = async (): Promise<A.Doc<Any>> => {
+    await using node = await createNode({});
+    return A.load(A.save(new AutomergeHandle(await node.open("page", automergeDoc()), { initialContent: fill }).doc()));
+  };
+  const [first, second, expected] = [await create(), await create(), A.change(A.init<Any>(), fill)];
+  expect([A.toJS(first), A.spans(first, ["text"])]).toEqual([A.toJS(expected), A.spans(expected, ["text"])]);
+  expect(A.getHeads(second)).toEqual(A.getHeads(first));
 });
 
 /** Returns the text as the binding of ProseMirror shows it, which ignores `put`. */

@@ -1,12 +1,12 @@
 // A replica as the document handle that Automerge's editor bindings take.
 import * as A from "@automerge/automerge";
-import { CrdtError } from "@coppice/crdt";
+import { CrdtError, requiredVersion, stampName, tooOld } from "@coppice/crdt";
 import type { AutomergeMutator, AutomergeView } from "@coppice/crdt/automerge";
 import type { Replica } from "@coppice/replication";
-import { awaitsServer, checkFunction, noticeAbout } from "@coppice/replication/internal";
+import { awaitsServer, checkFunction, isOwnActor, noticeAbout } from "@coppice/replication/internal";
 import { type OptionNames, checkNames } from "@coppice/storage/basics";
-import { type DocumentVersionOptions, checkVersions, requiredVersion, stampName, tooOld } from "../schema-version.ts";
-import { hiddenKeys, initialChanges } from "./initial-changes.ts";
+import { type DocumentVersionOptions, checkVersions } from "../schema-version.ts";
+import { conflictingKeys, hiddenKeys, initialChanges } from "./initial-changes.ts";
 
 /** Options of {@link AutomergeHandle}. */
 export interface AutomergeHandleOptions<T> extends DocumentVersionOptions {
@@ -59,6 +59,7 @@ export class AutomergeHandle<T> {
     const { initialContent } = options;
     if (initialContent === undefined) return;
     checkFunction(initialContent, "initialContent");
+    this.#reportEarlierEdits();
     if (replica.access === "read" || Object.keys(this.doc()).length > 0) return;
     const changes = initialChanges(initialContent);
     if (awaitsServer(replica)) [this.#provisional] = A.applyChanges(A.init<T>(), changes);
@@ -128,11 +129,26 @@ export class AutomergeHandle<T> {
 
   #steps(former: A.Heads, doc: A.Doc<T>): Step<T>[] {
     const [before, patches] = [A.view(doc, former), A.diff(doc, former, A.getHeads(doc))];
-    const hidden = hiddenKeys(former, doc, patches);
+    const replaced = patches.flatMap(({ action, path }) => (action === "put" && path.length === 1 ? path : []));
+    const hidden = hiddenKeys(former, doc, replaced as string[]);
     if (hidden.length === 0) return [{ before, after: doc, patches }];
+    this.#reportHidden(hidden);
+    return replacement(before, doc);
+  }
+
+  /** The existing document may have arrived while no editor was open. This is reported until the device has edited that document. */
+  #reportEarlierEdits(): void {
+    const doc = this.doc();
+    const keys = conflictingKeys(doc);
+    if (keys.length === 0) return;
+    const last = A.getChangesMetaSince(doc, []).findLast(({ actor }) => isOwnActor(this.#replica, actor));
+    const hidden = last === undefined ? [] : hiddenKeys([last.hash], doc, keys);
+    if (hidden.length > 0) this.#reportHidden(hidden);
+  }
+
+  #reportHidden(hidden: readonly string[]): void {
     const message = `the document exists with other content, so edits of its initial content are hidden; read them with getConflicts for the keys ${hidden.join(", ")}`;
     noticeAbout(this.#replica, "EDITS_NOT_SAVED", message);
-    return replacement(before, doc);
   }
 
   #begin(document: AutomergeMutator<T>, changes: readonly Uint8Array[]): void {

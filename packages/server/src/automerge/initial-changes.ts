@@ -6,47 +6,112 @@ import { bytesToHex, sha256 } from "@coppice/replication/internal";
 const LOWEST = "0".repeat(16);
 const UNNAMED = "0".repeat(32);
 
+type Operation = A.DecodedChange["ops"][number] & { readonly id: string; readonly elemId?: string };
+
+/** A change, and those that it builds on, the oldest first. */
+type Chain = readonly Uint8Array[];
+
 /**
- * Returns one change for each top-level key. Of conflicting values, Automerge shows the one with the higher counter, and then
- * the higher actor, so each key is set by a first operation of a low actor.
+ * Returns one change for each key of a map, and one for the content of each text and list below those keys. So a text is the same
+ * object whatever it begins with, and two versions of an application cannot hide each other's edits. Of conflicting values, Automerge
+ * shows the one with the higher counter, and then the higher actor, so each key is set by an early operation of a low actor.
  */
 export function initialChanges<T>(fill: (draft: T) => void): Uint8Array[] {
   // `fill` is called once: a second call might write something else.
   const change = A.getLastLocalChange(A.change(A.init<T>({ actor: UNNAMED }), { time: 0 }, fill));
   if (change === undefined) return [];
-  const decoded = A.decodeChange(change);
-  const byKey = new Map<unknown, Map<string, A.DecodedChange["ops"][number]>>();
-  const keys = new Map<string, unknown>();
-  for (const [index, op] of decoded.ops.entries()) {
-    const [id, key] = [`${decoded.startOp + index}@${UNNAMED}`, keys.get(op.obj) ?? op.key];
-    keys.set(id, key);
-    byKey.set(key, (byKey.get(key) ?? new Map<string, typeof op>()).set(id, op));
-  }
-  return [...byKey.values()].map((ops) => {
-    const counters = new Map([...ops.keys()].map((id, index) => [id, index + 1]));
-    const encode = (actor: string): Uint8Array => {
-      const rename = (id: string): string => (counters.has(id) ? `${counters.get(id)}@${actor}` : id);
-      const renamed = [...ops.values()].map((op) => ({
-        ...op,
-        obj: rename(op.obj),
-        pred: op.pred.map(rename),
-        ...("elemId" in op && { elemId: rename(op.elemId as string) }),
-      }));
-      return A.encodeChange({ ...decoded, actor, ops: renamed });
-    };
-    // Equal content is the same change on every device.
-    return encode(LOWEST + bytesToHex(sha256(encode(UNNAMED))).slice(0, 32));
-  });
+  const byObject = lastingOperations(A.decodeChange(change));
+  const below = (id: string): Operation[] => (byObject.get(id) ?? []).flatMap((op) => [op, ...below(op.id)]);
+  const changes = new Set<Uint8Array>();
+  const addMap = (object: string, past: Chain): void => {
+    const entries = byObject.get(object) ?? [];
+    const increments = entries.filter(({ action }) => action === "inc");
+    for (const op of entries.filter(({ action }) => action !== "inc")) {
+      const created = extend(past, object, [op, ...increments.filter(({ key }) => key === op.key)]);
+      const content = op.action === "makeMap" ? [] : below(op.id).sort((a, b) => parseInt(a.id) - parseInt(b.id));
+      for (const each of extend(created, op.id, content)) changes.add(each);
+      if (op.action === "makeMap") addMap(op.id, created);
+    }
+  };
+  addMap("_root", []);
+  return [...changes];
 }
 
-/** The top-level keys whose initial content was shown at the heads `before`, and which the patches since then have hidden. */
-export function hiddenKeys<T>(before: A.Heads, doc: A.Doc<T>, patches: readonly A.Patch[]): string[] {
-  return patches.flatMap(({ action, path }) => {
-    if (action !== "put" || path.length !== 1) return [];
-    const key = path[0] as string;
+/** By object, without the values of maps that were overwritten or deleted. */
+function lastingOperations({ ops, startOp }: A.DecodedChange): Map<string, Operation[]> {
+  const all = ops.map((op, index): Operation => ({ ...op, id: `${startOp + index}@${UNNAMED}` }));
+  const replaces = ({ elemId, action }: Operation): boolean => elemId === undefined && action !== "inc";
+  const gone = new Set(all.filter(replaces).flatMap(({ pred }) => pred));
+  const byObject = new Map<string, Operation[]>();
+  for (const op of all) {
+    if (gone.has(op.id) || (replaces(op) ? op.action === "del" : op.pred.some((id) => gone.has(id)))) continue;
+    const lasting = replaces(op) ? { ...op, pred: [] } : op;
+    if (byObject.get(op.obj)?.push(lasting) === undefined) byObject.set(op.obj, [lasting]);
+  }
+  return byObject;
+}
+
+/** Appends operations within `object`, which the last change of `past` has created. Automerge cannot encode those with bytes, so it makes these itself. */
+function extend(past: Chain, object: string, operations: readonly Operation[]): Chain {
+  const hasBytes = ({ action, value }: Operation): boolean => action === "set" && Array.isArray(value);
+  // An element of a list needs a placeholder.
+  const ops = operations.filter((op) => !hasBytes(op) || op.elemId !== undefined);
+  const parent = past.map((change) => A.decodeChange(change)).at(-1);
+  const startOp = past.length + 1;
+  const counters = new Map(ops.map(({ id }, index) => [id, startOp + index]));
+  const rename = (id: string, actor: string): string => {
+    if (counters.has(id)) return `${counters.get(id)}@${actor}`;
+    return id === object && parent !== undefined ? `${parent.startOp}@${parent.actor}` : id;
+  };
+  const encode = (actor: string): Uint8Array => {
+    const renamed = ops.map((each) => {
+      const { id: _, elemId, ...op } = each;
+      return {
+        ...op,
+        obj: rename(op.obj, actor),
+        pred: op.pred.map((id) => rename(id, actor)),
+        ...(elemId !== undefined && { elemId: rename(elemId, actor) }),
+        ...(hasBytes(each) && { value: null }),
+      };
+    });
+    const deps = parent === undefined ? [] : [parent.hash];
+    return A.encodeChange({ actor, seq: 1, startOp, time: 0, message: null, deps, ops: renamed } as A.DecodedChange);
+  };
+  const owner = actorOf(encode);
+  const chain = ops.length === 0 ? past : [...past, encode(owner)];
+  if (!operations.some(hasBytes)) return chain;
+  const putBytes = (actor: string): Uint8Array => {
+    const backend = A.getBackend(A.applyChanges(A.init({ actor }), [...chain])[0]);
+    for (const { id, obj, key, elemId, value } of operations.filter(hasBytes)) {
+      const [target, placeholder] = [rename(obj, owner), rename(id, owner)];
+      const holds = (index: number): boolean =>
+        backend.getAll(target, index).some((each) => each.at(-1) === placeholder);
+      const place = elemId === undefined ? key : [...Array(backend.length(target)).keys()].find(holds);
+      if (place !== undefined) backend.put(target, place, Uint8Array.from(value as unknown as number[]), "bytes");
+    }
+    backend.commit(undefined, 0);
+    return backend.getLastLocalChange() ?? (chain.at(-1) as Uint8Array);
+  };
+  return [...chain, putBytes(actorOf(putBytes))];
+}
+
+/** Equal content is the same change on every device. */
+function actorOf(encode: (actor: string) => Uint8Array): string {
+  return LOWEST + bytesToHex(sha256(encode(UNNAMED))).slice(0, 32);
+}
+
+/** The top-level keys with several values. */
+export function conflictingKeys<T>(doc: A.Doc<T>): string[] {
+  return Object.keys(doc).filter((key) => A.getBackend(doc).getAll("_root", key).length > 1);
+}
+
+/** Those of the top-level keys whose initial content was shown at the heads `before`, and is now hidden by another value. */
+export function hiddenKeys<T>(before: A.Heads, doc: A.Doc<T>, keys: readonly string[]): string[] {
+  const backend = A.getBackend(doc);
+  return keys.filter((key) => {
     // `getObjectId` ignores the heads of a view.
-    const [, former] = A.getBackend(doc).getWithType("_root", key, before) ?? [];
+    const [, former] = backend.getWithType("_root", key, before) ?? [];
     const isInitial = typeof former === "string" && former.includes(`@${LOWEST}`);
-    return isInitial && former in (A.getConflicts(doc, key) ?? {}) ? [key] : [];
+    return isInitial && former !== backend.getWithType("_root", key)?.[1] && former in (A.getConflicts(doc, key) ?? {});
   });
 }

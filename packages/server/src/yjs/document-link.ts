@@ -1,11 +1,10 @@
 // Keeps one document of an application and one group in step, from a provider's `connect` to its `disconnect`.
-import type { AnyCrdtType } from "@coppice/crdt";
+import { type AnyCrdtType, tooOld } from "@coppice/crdt";
 import { type BaseNode, ReplicationError } from "@coppice/replication";
 import { internalsOf, lastUserOf } from "@coppice/replication/internal";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { backoffMs, onAbort } from "@coppice/storage/basics";
 import * as Y from "yjs";
-import { tooOld } from "../schema-version.ts";
 import type { YjsReplica } from "./awareness.ts";
 import { Mirror, type MirrorEnvironment } from "./mirror.ts";
 import { difference, initialUpdate, isEmpty, wouldChange } from "./updates.ts";
@@ -163,7 +162,9 @@ export class DocumentLink {
     if (early !== undefined) return early as YjsReplica;
     const stop = onAbort(life, () => this.#patience.abort());
     try {
-      return (await node.open(id, type, { signal: edited.aborted ? life : edited })) as YjsReplica;
+      // A root that was created again may use the guid of a subdocument that was deleted with it.
+      const options = { signal: edited.aborted ? life : edited, recreate: isWritable() };
+      return (await node.open(id, type, options)) as YjsReplica;
     } catch (error) {
       if (life.aborted || !edited.aborted || error !== edited.reason) throw error;
       return await this.#openGroup(life);

@@ -1,6 +1,8 @@
 // Copies updates in both directions between an application's document and the document of a replica.
+import { requiredVersion, stampName } from "@coppice/crdt";
+import { declareVersion } from "@coppice/crdt/yjs";
 import * as Y from "yjs";
-import { type DocumentVersionOptions, requiredVersion, stampName } from "../schema-version.ts";
+import type { DocumentVersionOptions } from "../schema-version.ts";
 import { difference, wouldChange } from "./updates.ts";
 
 export interface MirrorEnvironment extends Required<DocumentVersionOptions> {
@@ -24,6 +26,7 @@ export class Mirror {
   constructor(live: Y.Doc, environment: MirrorEnvironment) {
     this.live = live;
     this.#environment = environment;
+    declareVersion(live, environment.version);
   }
 
   start(): void {

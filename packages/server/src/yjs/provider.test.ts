@@ -301,6 +301,19 @@ describe("subdocuments", () => {
     await bodyOf(ours).toBe("outer!");
   });
 
+  it("make an older provider outdated once a newer one has written to them", async () => {
+    await using office = await Office.start();
+    const [older, newer] = [await office.edit("ann"), await office.edit("bob", { version: 2, writableFrom: 2 })];
+    const ours = addPage(older.doc, "a");
+    const modes: string[] = [];
+    const theirs = await load(newer.doc);
+    older.provider.on("mode", (mode) => modes.push(mode));
+    theirs.getText("body").insert(0, "?");
+    await expect.poll(() => modes).toEqual(["outdated"]);
+    ours.destroy();
+    expect(modes).toEqual(["outdated", "write"]);
+  });
+
   it("keep both texts when one is unloaded, and its successor is edited before it has loaded", async () => {
     await using office = await Office.start();
     const ann = await office.edit("ann");

@@ -79,6 +79,8 @@ export class YjsProvider implements Disposable {
   readonly #onDestroy = (): void => this.destroy();
   readonly #stopGuarding: () => void;
   #link: DocumentLink | undefined;
+  /** The links of subdocuments that a newer version has locked this one out of. */
+  readonly #outdated = new Set<DocumentLink>();
   #stopSubdocuments: (() => void) | undefined;
   #joined: YjsReplica | undefined;
   readonly #told: { mode: ProviderMode; status: ProviderStatus; synced: boolean } = {
@@ -116,7 +118,8 @@ export class YjsProvider implements Disposable {
 
   /** Make the editor read-only unless this is `write`. */
   get mode(): ProviderMode {
-    return this.#link?.mode ?? "closed";
+    const mode = this.#link?.mode ?? "closed";
+    return mode === "write" && this.#outdated.size > 0 ? "outdated" : mode;
   }
 
   /** Whether the node has a server. Edits are stored also while it has none. */
@@ -192,7 +195,7 @@ export class YjsProvider implements Disposable {
 
   #newLink(doc: Doc, id: GroupId): DocumentLink {
     const isRoot = doc === this.doc;
-    const isWritable = (): boolean => !isRoot && this.mode === "write";
+    const isWritable = (): boolean => !isRoot && this.#link?.mode === "write";
     const link: DocumentLink = new DocumentLink({
       ...this.#options,
       initialContent: isRoot ? this.#options.initialContent : undefined,
@@ -204,7 +207,7 @@ export class YjsProvider implements Disposable {
       past: pastOf(doc, id),
       origin: this,
       listenerFailed: (error) => this.#listenerFailed(error),
-      changed: () => (isRoot ? this.#report() : this.#tellDocument(doc, link)),
+      changed: () => (isRoot ? this.#report() : this.#reportSubdocument(doc, link)),
       replaced: () => {
         pastOf(this.doc, this.#id).isReplaced = true;
         this.#end("replaced", "its content was replaced; continue with a new Y.Doc");
@@ -220,7 +223,7 @@ export class YjsProvider implements Disposable {
       const link = this.#newLink(doc, subdocumentId(this.#id, doc.guid));
       return () => {
         link.stop();
-        this.#tellDocument(doc, link);
+        this.#reportSubdocument(doc, link);
       };
     } catch (error) {
       this.#notSaved(this.#id, `the subdocument ${doc.guid} cannot be stored: ${String(error)}`);
@@ -254,6 +257,14 @@ export class YjsProvider implements Disposable {
     if (told.synced === this.synced) return;
     told.synced = this.synced;
     for (const name of ["synced", "sync"] as const) this.#emit(name, told.synced);
+  }
+
+  #reportSubdocument(doc: Doc, link: DocumentLink): void {
+    const { size } = this.#outdated;
+    if (link.mode === "outdated") this.#outdated.add(link);
+    else this.#outdated.delete(link);
+    if (size !== this.#outdated.size) this.#report();
+    this.#tellDocument(doc, link);
   }
 
   /** Yjs derives `whenLoaded` and `whenSynced` from these events. */
