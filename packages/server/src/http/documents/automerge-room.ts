@@ -5,7 +5,8 @@ import { ServerError } from "../../error.ts";
 import type { AnyReplica } from "../groups/context.ts";
 import { type EphemeralMessage, readRepoMessage, relayedMessage } from "./automerge-wire.ts";
 import { oncePerTurn } from "../server/once-per-turn.ts";
-import { automergeMark, followMark } from "./epoch-marks.ts";
+import { automergeMark, followMark, outdatedCopy } from "./epoch-marks.ts";
+import { versionRefusal } from "./refusals.ts";
 import { tellOtherRooms } from "./room-broadcast.ts";
 import { followEnd } from "./rooms.ts";
 
@@ -13,6 +14,8 @@ type Content = Record<string, unknown>;
 
 /** One client that has the document. */
 export interface AutomergeClient {
+  /** Of its schema. */
+  readonly version: number;
   /** Whether it takes more now; when it does again, `pump` goes on. */
   isReady(): boolean;
   /** A sync message of Automerge. */
@@ -21,8 +24,8 @@ export interface AutomergeClient {
   relay(message: EphemeralMessage): void;
   /** The document is gone. */
   gone(): void;
-  /** Its copy has changes from before a restore. The room ignores it until it has discarded that copy. */
-  outdated(): void;
+  /** Its copy has changes from before a restore, or of too old a version. The room ignores it until it has discarded that copy. */
+  outdated(refusal: { readonly code: string; readonly message: string }): void;
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
   /** Calls `write`, which applies changes of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
@@ -99,12 +102,18 @@ export class AutomergeRoom {
     const state = this.#clients.get(client);
     if (state === undefined) return;
     if (this.isGone) return client.gone();
+    const tooOld = this.#replica.read(({ doc }) => versionRefusal(Object.keys(doc), client.version));
     const { changes, next } = this.#take(client.mayWrite() ? message : this.#withoutChanges(message), state);
-    if (this.#isOutdated(client, message, changes)) {
+    const refusal = this.#isOutdated(client, message, changes)
+      ? outdatedCopy()
+      : changes.length > 0
+        ? tooOld
+        : undefined;
+    if (refusal !== undefined) {
       this.#copy = this.#copied();
       this.leave(client);
       this.#outdated.add(client);
-      return client.outdated();
+      return client.outdated(refusal);
     }
     this.#clients.set(client, next);
     const bytes = changes.reduce((sum, { length }) => sum + length, 0);

@@ -7,7 +7,7 @@ import { ServerError } from "../../error.ts";
 import type { RouteContext } from "../groups/context.ts";
 import type { AutomergeClient, AutomergeRoom } from "./automerge-room.ts";
 import { PROTOCOL_VERSION, type RepoMessage, readRepoMessage, relayedMessage, repoMessage } from "./automerge-wire.ts";
-import { outdatedCopy, restoredEpoch } from "./epoch-marks.ts";
+import { restoredEpoch } from "./epoch-marks.ts";
 import type { Rooms } from "./rooms.ts";
 import { toProblem } from "../server/problem.ts";
 import { type GuardedSocket, POLICY_VIOLATION, RECONNECT } from "../server/sockets.ts";
@@ -77,6 +77,7 @@ export class AutomergeSession {
   readonly #socket: GuardedSocket;
   readonly #grant: Grant;
   readonly #environment: AutomergeEnvironment;
+  readonly #version: number;
   readonly #selfId: string;
   readonly #desks = new Map<string, Desk>();
   readonly #looking: NodeJS.Timeout;
@@ -86,7 +87,8 @@ export class AutomergeSession {
   /** The client's, from its `join`. */
   #peerId: string | undefined;
 
-  constructor(socket: GuardedSocket, grant: Grant, environment: AutomergeEnvironment) {
+  constructor(socket: GuardedSocket, grant: Grant, environment: AutomergeEnvironment, version: number = 1) {
+    this.#version = version;
     this.#socket = socket;
     this.#grant = grant;
     this.#environment = environment;
@@ -201,6 +203,7 @@ export class AutomergeSession {
     // Once a desk is removed, no recheck covers the messages that still wait.
     const isWithdrawn = (): boolean => this.#desks.get(documentId) !== desk || this.#grant.levelOf(group) === "none";
     const client: AutomergeClient = {
+      version: this.#version,
       isReady: () => !this.#socket.isFull,
       sync: (data) => this.#send({ type: "sync", documentId, data }, isWithdrawn),
       relay: (message) => {
@@ -217,8 +220,7 @@ export class AutomergeSession {
         this.#remove(documentId, desk);
         this.#send({ type: "doc-unavailable", documentId });
       },
-      outdated: () => {
-        const { code, message } = outdatedCopy();
+      outdated: ({ code, message }) => {
         internalsOf(node).notice("WRITE_REFUSED", `group ${formatGroupId(group)}: ${message}`, group);
         this.#send({ type: "doc-unavailable", documentId, reason: code });
       },

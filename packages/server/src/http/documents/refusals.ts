@@ -1,4 +1,5 @@
 /** How clients of Yjs and Automerge are told that they cannot have a document. */
+import { CrdtError, requiredVersion, tooOld } from "@coppice/crdt";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { toProblem } from "../server/problem.ts";
 import { type CloseCodeOf, POLICY_VIOLATION } from "../server/sockets.ts";
@@ -34,4 +35,19 @@ export function refuseWithClose(
       socket.close(closeCodeOf(status) ?? POLICY_VIOLATION, code);
     });
   };
+}
+
+/** The parameter with which an editor declares the version of its schema. */
+export const VERSION_PARAMETER: object = {
+  version: { description: "The version of the editor's schema, for documents that require one. Default 1" },
+};
+
+export function versionOf({ query }: FastifyRequest): number {
+  return Number((query as { readonly version?: unknown }).version) || 1;
+}
+
+/** The refusal of an editor's changes, if a document with these root entries requires a later version. */
+export function versionRefusal(names: Iterable<string>, version: number = 1): CrdtError | undefined {
+  const required = requiredVersion(names);
+  return required > version ? new CrdtError("UNSUPPORTED_VERSION", tooOld(required, version)) : undefined;
 }

@@ -9,6 +9,7 @@ import { AwarenessTable } from "./yjs-awareness.ts";
 import type { YjsLibrary } from "./document-formats.ts";
 import { yjsMark } from "./epoch-marks.ts";
 import { YjsCopyCheck } from "./yjs-copy-check.ts";
+import { versionRefusal } from "./refusals.ts";
 import { followEnd } from "./rooms.ts";
 import {
   type AwarenessEntry,
@@ -26,6 +27,8 @@ import {
 
 /** One editor. */
 export interface YjsClient {
+  /** Of its schema; 1 by default. */
+  readonly version?: number;
   /** False when its queue is full: it is then sent nothing until it has caught up. */
   send(message: Uint8Array): boolean;
   /** Whether its token allows changes, now. */
@@ -203,6 +206,8 @@ export class YjsRoom {
   }
 
   #apply(client: YjsClient, update: Uint8Array): void {
+    const refusal = versionRefusal(this.#doc.share.keys(), client.version);
+    if (refusal !== undefined) throw refusal;
     const news: Uint8Array[] = [];
     this.#news = news;
     // An update without new content only deletes. Each editor sends one when it connects, also to a full document.

@@ -376,3 +376,17 @@ test("a change that came before the one it builds on reaches the node once that 
   await replica.mutate((note) => void note.applyChanges([first]));
   await expect.poll(() => replica.value().title).toBe("second");
 });
+
+test("the changes of a client that is too old for a document are refused", async () => {
+  const notices: string[] = [];
+  const { gateway, node } = await start({}, { onNotice: ({ message }) => notices.push(message) });
+  const newer = client(gateway.url, "newer", `${TOKEN}&version=2`).create<Note>({ title: "a" });
+  newer.change((note) => Object.assign(note, { "coppice.writableFrom.2": 2 }));
+  const replica = await node.open(["automerge", newer.documentId], automergeDoc());
+  await expect.poll(() => replica.value()).toHaveProperty(["coppice.writableFrom.2"]);
+  const older = await client(gateway.url, "older").find<Note>(newer.url);
+  older.change((note) => delete note.title);
+  await expect.poll(() => notices.join()).toContain("requires version 2");
+  newer.change((note) => (note.from = "newer"));
+  await expect.poll(() => replica.value()).toMatchObject({ title: "a", from: "newer" });
+});

@@ -8,7 +8,7 @@ import { AutomergeRoom } from "../documents/automerge-room.ts";
 import { type AutomergeEnvironment, AutomergeSession, peerMetadata } from "../documents/automerge-session.ts";
 import { openForRoom } from "../documents/epoch-marks.ts";
 import type { RouteContext } from "../groups/context.ts";
-import { refuseWithClose } from "../documents/refusals.ts";
+import { VERSION_PARAMETER, refuseWithClose, versionOf } from "../documents/refusals.ts";
 import { Rooms } from "../documents/rooms.ts";
 import { partialObject } from "../server/schemas.ts";
 import { GuardedSocket } from "../server/sockets.ts";
@@ -48,13 +48,15 @@ export function automergeRoutes(
         tags: ["documents"],
         querystring: partialObject({
           token: { type: "string", description: "The token, for clients that can send no header" },
+          ...VERSION_PARAMETER,
         }),
         response: { 101: { type: "null", description: "Switches to the WebSocket protocol" } },
       },
       errorHandler: refuseWithClose(app),
     },
     (socket, request) => {
-      void new AutomergeSession(new GuardedSocket(socket, request, context), request.grant, environment).run();
+      const guarded = new GuardedSocket(socket, request, context);
+      void new AutomergeSession(guarded, request.grant, environment, versionOf(request)).run();
     },
   );
 }

@@ -19,12 +19,13 @@ interface Editor {
 }
 
 /** A client as applications use it. */
-function edit(served: Served, id: string, token = TOKEN, room = encodeURIComponent(id)): Editor {
+function edit(served: Served, id: string, token = TOKEN, room = encodeURIComponent(id), params = {}): Editor {
   const doc = new Y.Doc();
   const provider = new WebsocketProvider(`${served.gateway.url.replace("http", "ws")}/v1/yjs`, room, doc, {
     WebSocketPolyfill: WebSocket as unknown as typeof globalThis.WebSocket,
     protocols: ["coppice", `bearer.${token}`],
     disableBc: true,
+    params,
   });
   onTestFinished(() => {
     provider.destroy();
@@ -365,4 +366,21 @@ test("an editor above its rate loses no edit when it closes", async () => {
   for (let count = 0; count < 300; count++) fast.text.insert(count, "x");
   fast.provider.destroy();
   await expect.poll(other.read).toBe("x".repeat(300));
+});
+
+test("an editor that is too old for a document is refused when it writes", async () => {
+  const served = await serve({ types }, { types });
+  const [older, newer] = [
+    edit(served, "notes/a"),
+    edit(served, "notes/a", TOKEN, "notes/a", { version: "2", own: "x" }),
+  ];
+  older.text.insert(0, "a");
+  await expect.poll(newer.read).toBe("a");
+  const closed = new Promise((resolve) => older.provider.once("connection-close", resolve));
+  older.text.observe(() => older.read().endsWith("?") && older.text.delete(1, 1));
+  newer.doc.getMap("coppice.writableFrom.2").set("version", 2);
+  newer.text.insert(1, "?");
+  expect(await closed).toMatchObject({ code: 4422, reason: "UNSUPPORTED_VERSION" });
+  newer.text.insert(2, "b");
+  await expect.poll(edit(served, "notes/a", READ_TOKEN).read).toBe("a?b");
 });

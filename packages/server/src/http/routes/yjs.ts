@@ -4,7 +4,7 @@ import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
 import { type RouteContext, unknownGroup } from "../groups/context.ts";
 import type { Grant } from "../../auth/grant.ts";
-import { refuseWithClose, yjsCloseCode } from "../documents/refusals.ts";
+import { VERSION_PARAMETER, refuseWithClose, versionOf, yjsCloseCode } from "../documents/refusals.ts";
 import { openForRoom, restoredEpoch } from "../documents/epoch-marks.ts";
 import { Rooms } from "../documents/rooms.ts";
 import { groupIdParams } from "../server/schemas.ts";
@@ -31,6 +31,8 @@ export function yjsRoutes(app: FastifyInstance, context: RouteContext, yjs: YjsL
         summary: "A Yjs document over the WebSocket protocol of y-websocket",
         tags: ["documents"],
         params: groupIdParams,
+        // Providers send parameters of their own.
+        querystring: { type: "object", properties: VERSION_PARAMETER },
         response: { 101: { type: "null", description: "Switches to the WebSocket protocol" } },
       },
       preValidation: async ({ params, grant }) => {
@@ -46,7 +48,7 @@ export function yjsRoutes(app: FastifyInstance, context: RouteContext, yjs: YjsL
     (socket, request) => {
       const closeCodeOf = request.grant.user === undefined ? yjsCloseCode : userCloseCode;
       const guarded = new GuardedSocket(socket, request, context, closeCodeOf);
-      void serveEditor(context, guarded, rooms, request.grant, parseGroupId(request.params.id));
+      void serveEditor(context, guarded, rooms, request.grant, parseGroupId(request.params.id), versionOf(request));
     },
   );
 }
@@ -57,6 +59,7 @@ async function serveEditor(
   rooms: Rooms<YjsRoom>,
   grant: Grant,
   id: GroupId,
+  version: number,
 ): Promise<void> {
   // The protocol has no message for it, and only a new connection makes an editor send what was ignored.
   grant.follow(id, () => {
@@ -66,6 +69,7 @@ async function serveEditor(
   // A fleet has rolled the document back, and nobody has deleted it.
   const isReloaded = (): boolean => fleet !== undefined && node.group(id)?.epoch === epoch;
   const client: YjsClient = {
+    version,
     send: (message) => socket.send(message),
     mayWrite: () => allows(grant.levelOf(id), "write"),
     edit: (...edit) => userWrites.edit(grant.user, ...edit),
