@@ -124,7 +124,9 @@ it("initial content may have any value, and is the same on every device", async 
   };
   const create = async (): Promise<A.Doc<Any>> => {
     await using node = await createNode({});
-    return A.load(A.save(new AutomergeHandle(await node.open("page", automergeDoc()), { initialContent: fill }).doc()));
+    return A.load(
+      A.save(new AutomergeHandle(await node.open("page", automergeDoc<Any>()), { initialContent: fill }).doc()),
+    );
   };
   const [first, second, expected] = [await create(), await create(), A.change(A.init<Any>(), fill)];
   expect([A.toJS(first), A.spans(first, ["text"])]).toEqual([A.toJS(expected), A.spans(expected, ["text"])]);
