@@ -3,7 +3,7 @@ import { type GroupId, type NodeRecord, decodeGroupKey, encodeGroupId, formatGro
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
 import { IS_PAGE } from "#page";
-import { subdocumentPrefix } from "../access/subdocument-ids.ts";
+import { subdocumentPrefix } from "../core/permissions/subdocument-ids.ts";
 import { ARRIVAL_NOTE } from "../core/sync/awaited-restores.ts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";

@@ -1,13 +1,27 @@
-import { type GroupId, encodeGroupId } from "@coppice/storage";
+import { type BaseGroupStorage, type GroupId, encodeGroupId } from "@coppice/storage";
+import type { Core } from "../core/core.ts";
 import { roundPrefix } from "../core/group/set-aside-writes.ts";
 import { findSuperseded } from "../replica/superseded.ts";
-import type { Driver } from "./driver.ts";
+import type { SetAside } from "./set-aside.ts";
+
+/** The part of `Driver` that a removal needs. The driver removes states itself, so it cannot be imported here. */
+export interface RemovalEnvironment {
+  readonly core: Core;
+  readonly setAside: SetAside;
+  committed(): Promise<BaseGroupStorage>;
+  tellTick(): void;
+}
 
 /**
  * Removes a state, and resolves to whether it existed. If rounds were added after that of `serial`, the caller has not seen their
  * writes: only the earlier rounds are removed then.
  */
-export async function removeSuperseded(driver: Driver, id: GroupId, epoch: number, serial?: number): Promise<boolean> {
+export async function removeSuperseded(
+  driver: RemovalEnvironment,
+  id: GroupId,
+  epoch: number,
+  serial?: number,
+): Promise<boolean> {
   driver.core.table.setAside.shared.delete(encodeGroupId(id));
   const storage = await driver.committed();
   const state = await findSuperseded(storage, id, epoch, serial);

@@ -2,11 +2,10 @@
 import { type VersionVector, rebaserOf } from "@coppice/crdt";
 import type { Group } from "../core/directory/group.ts";
 import { describe, keptStates } from "../replica/superseded.ts";
-import type { Driver } from "./driver.ts";
-import { removeSuperseded } from "./remove-superseded.ts";
+import { type RemovalEnvironment, removeSuperseded } from "./remove-superseded.ts";
 
 /** Removes the states whose edits are all in stored events again. An application that restored one would double its text. */
-export async function removeResent(driver: Driver, group: Group, held: VersionVector): Promise<void> {
+export async function removeResent(driver: RemovalEnvironment, group: Group, held: VersionVector): Promise<void> {
   const storage = await driver.committed();
   driver.core.pipeline.check();
   for await (const state of keptStates(storage, { id: group.id })) {
