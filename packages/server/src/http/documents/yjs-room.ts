@@ -100,10 +100,8 @@ export class YjsRoom {
     this.#doc.on("update", this.#onUpdate);
     this.#channel = new CursorChannel(replica, {
       own: () => this.#awareness.own(),
-      heard: (entries, isListed) => {
-        if (isListed) this.#awareness.find(entries);
-        this.#take(entries, undefined);
-      },
+      // y-websocket ignores an editor that returns with its former clock, so the table asks for a new one.
+      heard: (entries) => void this.#take(entries, undefined),
       lost: (clients) => this.#tellAwareness(this.#awareness.lose(clients, performance.now())),
       asked: (entries) => this.#channel.tell(entries),
     });
