@@ -1,3 +1,8 @@
+// Bundlers order modules by their first import. Beginning with these keeps related ones together, which compresses better.
+import {} from "./kernel/open-delta.ts";
+import {} from "./value.ts";
+import {} from "./kernel/removal.ts";
+import {} from "./stepwise/state-copy.ts";
 export {
   ACTOR_BYTES,
   type Actor,
@@ -38,6 +43,7 @@ export { recount } from "./kernel/rules.ts";
 export { noteLoad } from "./loads/load-note.ts";
 export { hasRepeatedLoads, removeRepeatedLoads } from "./loads/repeated-loads.ts";
 export { revertLoads } from "./loads/revert-loads.ts";
+export { requiredVersion, stampName, tooOld } from "./documents/versions.ts";
 export { writeNoOp } from "./no-op.ts";
 export { rebaserOf } from "./rebase/kernel-rebaser.ts";
 export { retime } from "./rebase/times.ts";

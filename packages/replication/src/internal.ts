@@ -1,16 +1,16 @@
 // What the other packages of this project need of a node beyond its public API. Any version may change it.
-import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
+import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
+import { isActorOf } from "./core/node-name.ts";
 import { ReplicationError } from "./error.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import { knowBelow, selectBelow } from "./node/groups-below.ts";
-import { awaitLateGroups } from "./node/late-groups.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 import type { TabDriver } from "./tabs/tab-driver.ts";
 
-export { subdocumentId } from "./access/subdocument-ids.ts";
+export { subdocumentId } from "./core/permissions/subdocument-ids.ts";
 export { bytesToHex, concatBytes, hexToBytes, sha256, utf8ToBytes } from "./bytes.ts";
 export { isRestoredEpoch } from "./core/group/restored-epoch.ts";
 export { type Identity, Rights } from "./core/permissions/rights.ts";
@@ -41,6 +41,11 @@ export function lastUserOf(node: BaseNode): string | undefined {
 /** Whether a replica's node is a client whose server has not said yet what the group holds. */
 export function awaitsServer(replica: Replica<unknown, unknown>): boolean {
   return (Replica.host(replica).environment as Role).driver.isClient && !replica.status.isCompared;
+}
+
+/** Whether a replica's node writes under an actor. */
+export function isOwnActor(replica: Replica<unknown, unknown>, actor: string): boolean {
+  return isActorOf(actor as Actor, (Replica.host(replica).environment as Role).driver.id);
 }
 
 /** Raises a notice about a replica's group. */
@@ -128,10 +133,9 @@ class Internals {
     return this.#open.findBelow?.(id, signal);
   }
 
-  /** See {@link knowBelow} and {@link awaitLateGroups}. */
-  async knowBelow(id: GroupId, signal: AbortSignal | undefined, from: number = 1): Promise<void> {
-    await knowBelow(this.#open, id, signal);
-    await awaitLateGroups(this.#open, id, signal, from);
+  /** See {@link knowBelow}. */
+  async knowBelow(id: GroupId, signal: AbortSignal | undefined, from?: number): Promise<void> {
+    await knowBelow(this.#open, id, signal, from);
   }
 
   /** The ids of the known groups at or below an id, deleted ones included. Cheaper than `Node.groups`, which decodes every row. */

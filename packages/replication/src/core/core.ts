@@ -1,6 +1,7 @@
 // A node without I/O: puts the rooms of this folder together.
 import { type Actor, type AnyCrdtType, actorNode } from "@coppice/crdt";
 import type { CatalogueRow, GroupId, StoredGroup } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import type { Link, PeerId } from "../transport.ts";
 import type { AckHandle, PeerAckLevel } from "./sync/acknowledgements.ts";
 import { OwnLevels } from "./client/own-levels.ts";
@@ -157,7 +158,7 @@ export class Core {
       now: () => options.now(),
       steps: this.#steps,
       awaited: () => {
-        if (this.#isResting) this.#wake();
+        if (!IS_PAGE && this.#isResting) this.#wake();
       },
       durabilityOf: (group) => this.durabilityOf(group),
       smallStateBytes: options.smallStateBytes,
@@ -211,7 +212,7 @@ export class Core {
         checkMembership: (group) => options.checkMembership(group),
         builders: new RunBuilders(),
         dirty: (key) => this.#dirty(key),
-        resent: (key) => this.#effects.resent?.(this.groups.get(key) as Group),
+        resent: (key, held) => this.#effects.resent?.(this.groups.get(key) as Group, held),
         tellWritten: (key) => this.tellWritten(this.groups.get(key) as Group),
         notice: this.#notice,
       },
@@ -410,8 +411,7 @@ export class Core {
 
   /** Deletes a group for good: its next epoch is a tombstone. Calls back once that is on stable storage. */
   delete(group: Group, then: () => void): void {
-    for (const [number, { parts, omit }] of this.notes.in(group))
-      if (parts !== undefined && omit === undefined) this.notes.add(group, number, { isNeedless: true });
+    if (group.phase !== "deleted") this.role.deleting?.(group);
     this.table.delete(group, () => {
       this.role.deleted?.(group);
       then();
@@ -587,10 +587,10 @@ export class Core {
   /** A receiver or proxy on this machine is mostly woken on this core, and would wait until the commit is under way. */
   #publishAndCommit(): void {
     if (this.pipeline.publishAtOnce()) this.#sendQueues();
-    const rests = !this.#isResting && this.#effects.rest !== undefined && this.pipeline.canWait;
-    if (!rests) return this.pipeline.flush();
+    if (IS_PAGE || this.#isResting || this.#effects.rest === undefined || !this.pipeline.canWait)
+      return this.pipeline.flush();
     this.#isResting = true;
-    this.#effects.rest?.(() => {
+    this.#effects.rest(() => {
       this.#isResting = false;
       if (this.pipeline.hasEnded) return;
       this.pipeline.flush();

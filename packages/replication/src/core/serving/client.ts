@@ -1,4 +1,5 @@
 // A linked client, as the member that serves it sees it.
+import { IS_PAGE } from "#page";
 import { bytesToHex } from "../../bytes.ts";
 import type { Link, PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
@@ -9,7 +10,17 @@ import { Bucket, PeerMeter } from "../peers/peer-meter.ts";
 import { Peer } from "../peers/peer.ts";
 import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
-import type { Access, CredentialReply, Level, Levels, Message, Sums } from "../wire/messages.ts";
+import type {
+  Access,
+  Bundle,
+  CredentialReply,
+  Events,
+  Level,
+  Levels,
+  Message,
+  Sums,
+  Vector,
+} from "../wire/messages.ts";
 import { Login } from "./login.ts";
 import type { Identity, RightsEnvironment } from "../permissions/rights.ts";
 
@@ -45,6 +56,21 @@ export interface WaitingMessage {
   readonly bytes: number;
 }
 
+/** Takes acknowledgements past a queue that is held; see `ClientLookups.holdsOutput`. */
+export interface AckBypass {
+  /** If it returns false, the reply is queued. */
+  takes(reply: Uint8Array, key: string): boolean;
+  /** A part of a response is queued. */
+  answered(key: string): void;
+  takeFrames(): readonly Uint8Array[];
+  /** The whole queue has left. */
+  flushed(): void;
+}
+
+export function contentsOf({ parts, deletions = [] }: Bundle): (Events | Vector)[] {
+  return [...parts, ...deletions];
+}
+
 /** A vector can carry a deletion. */
 export function mayWrite({ kind }: Message): boolean {
   return kind === "events" || kind === "bundle" || kind === "vector" || kind === "short";
@@ -67,6 +93,7 @@ export class Client extends Peer {
   declare readonly presentations: Bucket;
   /** Messages of any kind; an expensive one counts as many. */
   declare readonly work: Bucket;
+  declare bypass: AckBypass | undefined;
   /** Messages dropped since the last heartbeat interval. */
   dropped = 0;
   /** How many messages about its rights were queued. Heartbeats carry the number, so it notices a lost one. */
@@ -161,10 +188,13 @@ export class Client extends Peer {
   override answer(message: Uint8Array, key: string): void {
     if (!this.replicates({ key })) return;
     super.answer(message, key);
+    if (!IS_PAGE) this.bypass?.answered(key);
     this.#environment.queued(this);
   }
 
   override reply(message: Uint8Array, key: string): void {
+    if (!IS_PAGE && this.replicates({ key }) && this.bypass?.takes(message, key) === true)
+      return this.#environment.queued(this);
     if (this.replicates({ key })) this.post(message);
   }
 
@@ -189,7 +219,7 @@ export class Client extends Peer {
     if (this.lastUser === undefined && this.#waitingBytes + bytes > UNIDENTIFIED_BYTES_MAX) return void this.dropped++;
     this.#waiting.push({ message, bytes });
     this.#waitingBytes += bytes;
-    if (message.kind === "bundle") for (const { group } of message.parts) this.bundled.add(group.key);
+    if (message.kind === "bundle") for (const { group } of contentsOf(message)) this.bundled.add(group.key);
   }
 
   dropWaitingWrites(): void {

@@ -28,12 +28,13 @@ interface Editor {
 }
 
 /** A client as applications use it. */
-function edit(served: Served, id: string, token = TOKEN, room = encodeURIComponent(id)): Editor {
+function edit(served: Served, id: string, token = TOKEN, room = encodeURIComponent(id), params = {}): Editor {
   const doc = new Y.Doc();
   const provider = new WebsocketProvider(`${served.gateway.url.replace("http", "ws")}/v1/yjs`, room, doc, {
     WebSocketPolyfill: WebSocket as unknown as typeof globalThis.WebSocket,
     protocols: ["coppice", `bearer.${token}`],
     disableBc: true,
+    params,
   });
   onTestFinished(() => {
     provider.destroy();
@@ -387,4 +388,21 @@ test("cursors that exceed an editor's queue are sent once, and the editor is rea
   socket.send(wire(MESSAGE_SYNC, SYNC_STEP_1, wire(0)));
   await expect.poll(() => heard.some(([kind, step]) => kind === MESSAGE_SYNC && step === SYNC_STEP_2)).toBe(true);
   expect(heard.filter(({ length }) => length > 5000)).toHaveLength(1);
+});
+
+test("an editor that is too old for a document is refused when it writes", async () => {
+  const served = await serve({ types }, { types });
+  const [older, newer] = [
+    edit(served, "notes/a"),
+    edit(served, "notes/a", TOKEN, "notes/a", { version: "2", own: "x" }),
+  ];
+  older.text.insert(0, "a");
+  await expect.poll(newer.read).toBe("a");
+  const closed = new Promise((resolve) => older.provider.once("connection-close", resolve));
+  older.text.observe(() => older.read().endsWith("?") && older.text.delete(1, 1));
+  newer.doc.getMap("coppice.writableFrom.2").set("version", 2);
+  newer.text.insert(1, "?");
+  expect(await closed).toMatchObject({ code: 4422, reason: "UNSUPPORTED_VERSION" });
+  newer.text.insert(2, "b");
+  await expect.poll(edit(served, "notes/a", READ_TOKEN).read).toBe("a?b");
 });

@@ -8,7 +8,7 @@ import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { SyncParts } from "../../sync/sync-parts.ts";
 import { encodeMessage } from "../../wire/message-codec.ts";
-import type { Events } from "../../wire/messages.ts";
+import type { Events, Vector } from "../../wire/messages.ts";
 import type { Authors } from "./authors.ts";
 import { type Bundle, Bundles } from "./bundles.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
@@ -32,8 +32,12 @@ export interface UploadsEnvironment extends Pick<SyncParts, "acknowledgements" |
   wake(): void;
   /** See `Retention.served`. */
   served(key: string): VersionVector | undefined;
+  /** See `Retention.due`. */
+  readonly due: ReadonlySet<string>;
   /** See `OwnEpochs.owes`. */
   owesEpoch(group: Group): boolean;
+  /** See `BundlesEnvironment`. */
+  mayDelete(group: Group): boolean;
   /** The server, if writes to the group may go to it now. */
   recipient(group: Group): Peer | undefined;
   /** The next run can never be sent as it is. */
@@ -209,9 +213,10 @@ export class Uploads {
       if (upload.known.covers(run.actor, run.lastSeq)) continue;
       if (isPart(run) && released.length < runs.length) return false;
       if (isPart(run)) upload.waiting = released.slice(index);
-      const bundle = isPart(run) ? this.bundles.gather(server, group, run) : new Map([[run, group]]);
+      const deleted = new Set<Group>();
+      const bundle = isPart(run) ? this.bundles.gather(server, group, run, deleted) : new Map([[run, group]]);
       if (bundle === undefined) return true;
-      this.#post(server, group, bundle);
+      this.#post(server, group, bundle, deleted);
     }
     return released.length === next.length;
   }
@@ -223,7 +228,7 @@ export class Uploads {
     return upload?.waiting?.slice(0, upload.waiting.indexOf(run) + 1 || undefined);
   }
 
-  #post(server: Peer, sender: Group, bundle: Bundle): void {
+  #post(server: Peer, sender: Group, bundle: Bundle, deleted: Set<Group>): void {
     const parts = Array.from(bundle, ([run, group]): Events => {
       const upload = this.#of(group) as Upload;
       if (upload.known.covers(run.actor, run.lastSeq)) rewind(upload, group.engine?.unacknowledged.runs ?? [], run);
@@ -237,12 +242,19 @@ export class Uploads {
       const wants = this.#environment.acknowledgements.awaited(group, run) ?? "applied";
       return { kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes };
     });
-    const message = encodeMessage(parts.length === 1 ? (parts[0] as Events) : { kind: "bundle", parts });
+    const deletions = Array.from(deleted, (group): Vector => ({
+      kind: "vector",
+      intent: "tell",
+      group: refOf(group),
+      vector: this.#core.unseen.deleted(group) ?? new VersionVector(),
+    }));
+    const isAlone = parts.length + deleted.size === 1;
+    const message = encodeMessage(isAlone ? (parts[0] as Events) : { kind: "bundle", parts, deletions });
     server.answer(this.resumable.messageOf(server, [...bundle.keys()], message), sender.key);
     this.#core.watch.sent(sender, message.length);
   }
 
-  /** The runs that fill the window. */
+  /** The runs that fill the window, or a message if they must count together with a deletion. */
   #next(server: Peer, group: Group, engine: GroupEngine, upload: Upload): Run[] {
     const { unacknowledged } = engine;
     const newest = unacknowledged.runs.at(-1) as Run;
@@ -257,7 +269,12 @@ export class Uploads {
     const known = upload.isComplete ? upload.known : upload.known.clone();
     const bytesMax = server.sentBytesMax - engine.messageHeadBytes;
     const next: Run[] = [];
-    for (let [index, bytes] = [0, 0]; index < WINDOW_RUNS && bytes < WINDOW_BYTES; index++) {
+    let isWide = false;
+    for (
+      let [index, bytes] = [0, 0];
+      isWide ? bytes < bytesMax : index < WINDOW_RUNS && bytes < WINDOW_BYTES;
+      index++
+    ) {
       let run = unacknowledged.runs[index];
       if (run === undefined || this.#uncommitted.has(run)) break;
       if (!known.covers(run.actor, run.lastSeq)) {
@@ -273,6 +290,7 @@ export class Uploads {
             : next;
         if (!upload.isComplete) known.set(run.actor, run.lastSeq);
         next.push(run);
+        isWide ||= this.bundles.isTied(group, run);
       }
       bytes += run.bytes.length;
     }
@@ -288,7 +306,7 @@ export class Uploads {
 /** A part is sent again, because its transaction is. The server has dropped what followed it, so that is sent again, too. */
 function rewind(upload: Upload, runs: readonly Run[], part: Run): void {
   const { known } = upload;
-  for (const { actor, firstSeq } of runs.slice(runs.indexOf(part) + 1, WINDOW_RUNS))
+  for (const { actor, firstSeq } of runs.slice(runs.indexOf(part) + 1))
     known.set(actor, Math.min(known.get(actor), firstSeq - 1));
   // Otherwise the answer for each group would repeat the whole bundle.
   if (upload.stalled === part) upload.stalled = undefined;
