@@ -35,6 +35,12 @@ export interface YjsClient {
   mayWrite(): boolean;
   /** Calls `write`, which applies an update of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
   edit<Result>(replica: AnyReplica, bytes: number, write: () => Result, update: Uint8Array): Result;
+  /** Throws `WRITE_REFUSED` for bytes that would take too much memory when they are decoded. */
+  checkDecoding?(format: "yjs" | "yjs-vector", bytes: Uint8Array): void;
+  /** See `UserWrites.holdWaiting`. */
+  holdWaiting?(replica: AnyReplica, update: Uint8Array, holds: (() => void)[]): boolean;
+  /** Whether its account has memory for a state. */
+  readonly mayBePresent?: (entry: AwarenessEntry) => boolean;
   /** Its current message only repeats what it was sent, and so does not count against its rate. */
   excuse(): void;
   /** The group was deleted or restored. */
@@ -48,6 +54,8 @@ const ECHOES_MAX = 50_000;
 interface Seat {
   /** The state vector of the last that fitted its queue; undefined while it gets everything. */
   behindSince: Uint8Array | undefined;
+  /** When it fell behind. The earlier cursors may fill its queue by themselves, so they are not sent again. */
+  behindAt: number;
   /** Its own updates that were stored while it was behind. */
   readonly stored: Uint8Array[];
   /** The state vector for which it was asked last, since parts of what it wrote wait for others. */
@@ -73,6 +81,8 @@ export class YjsRoom {
   /** The last answer, good until the document changes: those who come back after a cut mostly ask the same. */
   #answer: { readonly since: Uint8Array; readonly message: Uint8Array } | undefined;
   #met: ReadonlySet<PeerId>;
+  /** Each ends the count of a user's update that waits in the document for others. */
+  readonly #holds: (() => void)[] = [];
   /** While an update of a client is applied: what it has changed. */
   #news: Uint8Array[] | undefined;
 
@@ -128,6 +138,11 @@ export class YjsRoom {
         : new YjsCopyCheck({ yjs, doc, epoch, mayBeEmptied, join, pass, send: (message) => void client.send(message) });
     if (check === undefined) join();
     return (message) => {
+      const reader = new WireReader(message);
+      const step = reader.uint() === MESSAGE_SYNC ? reader.uint() : undefined;
+      // Other updates are judged as writes, or ignored.
+      if (step === SYNC_STEP_1 || (step !== undefined && check !== undefined))
+        client.checkDecoding?.(step === SYNC_STEP_1 ? "yjs-vector" : "yjs", reader.bytes());
       if (this.isGone) client.gone();
       else if (check === undefined) pass(message);
       else check.receive(message);
@@ -135,7 +150,7 @@ export class YjsRoom {
   }
 
   #seat(client: YjsClient): void {
-    this.#clients.set(client, { behindSince: undefined, stored: [], askedAt: undefined, echoes: 0 });
+    this.#clients.set(client, { behindSince: undefined, behindAt: 0, stored: [], askedAt: undefined, echoes: 0 });
     client.send(this.#question());
     const present = this.#awareness.present();
     if (present.length > 0) client.send(awarenessMessage(present));
@@ -149,8 +164,8 @@ export class YjsRoom {
     seat.behindSince = undefined;
     const missed = [this.#yjs.encodeYjsState(this.#doc, since), ...seat.stored.splice(0)];
     const messages = missed.map((update) => wire(MESSAGE_SYNC, SYNC_UPDATE, update));
-    const sent = [...messages, awarenessMessage(this.#awareness.all())].map((message) => client.send(message));
-    if (sent.includes(false)) seat.behindSince = this.#yjs.encodeStateVector(this.#doc);
+    messages.push(awarenessMessage(this.#awareness.all(seat.behindAt)));
+    for (const message of messages) this.#send(client, seat, message);
   }
 
   leave(client: YjsClient): void {
@@ -172,7 +187,19 @@ export class YjsRoom {
     clearInterval(this.#sweeping);
     this.#channel.close();
     this.#doc.off("update", this.#onUpdate);
+    if (this.#holds.length > 0) this.#dropWaiting();
     this.#replica.close();
+  }
+
+  /** Nothing is lost: these updates were not confirmed, and an editor sends all that it has applied when it is asked. */
+  #dropWaiting(): void {
+    this.#doc.store.pendingStructs = this.#doc.store.pendingDs = null;
+    this.#releaseWaiting();
+  }
+
+  #releaseWaiting(): void {
+    const { pendingStructs, pendingDs } = this.#doc.store;
+    if (pendingStructs === null && pendingDs === null) for (const release of this.#holds.splice(0)) release();
   }
 
   #sync(client: YjsClient, reader: WireReader): void {
@@ -218,6 +245,8 @@ export class YjsRoom {
       this.#news = undefined;
     }
     const isWhole = write.result;
+    if (!isWhole && client.holdWaiting?.(this.#replica, update, this.#holds) === false) this.#dropWaiting();
+    this.#releaseWaiting();
     if (!isWhole) this.#askAgain(client);
     // As the server of y-websocket does, but only once it is stored: newer providers show by it what is saved. What the
     // document had already counts, too, and what had waited for this.
@@ -262,7 +291,7 @@ export class YjsRoom {
 
   /** Tells the editors here what is news, and returns it. */
   #take(entries: readonly AwarenessEntry[], from: YjsClient | undefined): readonly AwarenessEntry[] {
-    const { news, replies } = this.#awareness.take(entries, from, performance.now());
+    const { news, replies } = this.#awareness.take(entries, from, performance.now(), from?.mayBePresent);
     this.#tellAwareness(news);
     for (const { to, entry } of replies) {
       if (to === undefined) this.#channel.tell([entry]);
@@ -273,6 +302,7 @@ export class YjsRoom {
 
   #sweep(): void {
     if (this.isGone) for (const client of this.#clients.keys()) client.gone();
+    this.#releaseWaiting();
     const members = this.#members();
     const isJoined = members.some((member) => !this.#met.has(member));
     this.#met = new Set(members);
@@ -302,6 +332,8 @@ export class YjsRoom {
   }
 
   #send(client: YjsClient, seat: Seat, message: Uint8Array): void {
-    if (!client.send(message)) seat.behindSince = this.#yjs.encodeStateVector(this.#doc);
+    if (client.send(message)) return;
+    seat.behindSince = this.#yjs.encodeStateVector(this.#doc);
+    seat.behindAt = performance.now();
   }
 }
