@@ -87,17 +87,18 @@ export function dashboardRoutes(app: FastifyInstance, context: RouteContext, not
         response: { 200: groupsSchema },
       },
     },
-    async ({ query }) => {
+    async ({ query, grant }) => {
       const { total, groups } = listGroups(await counts.take(), readQuery(query));
       const present = groups.map(({ id }) => context.node.group(id)).filter((status) => status !== undefined);
-      return {
-        total,
-        groups: present.map((status) => ({
-          ...groupBody(status),
-          lagEvents: status.lagEvents,
-          stuck: status.isStuck,
-        })),
-      };
+      const page = present.map((status) => ({
+        ...groupBody(status),
+        lagEvents: status.lagEvents,
+        stuck: status.isStuck,
+      }));
+      // A failed poll is ignored, because operators need the dashboard while the database is away.
+      await context.fleet?.applyRevocations();
+      grant.checkValid();
+      return { total, groups: page };
     },
   );
   app.get<{ Params: { readonly id: string } }>(

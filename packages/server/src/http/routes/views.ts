@@ -2,6 +2,7 @@ import { ReplicationError } from "@coppice/replication";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
+import { RequestFailure } from "../server/problem.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { Sessions } from "../groups/sessions.ts";
 import type { CheckedView, Views } from "../groups/views.ts";
@@ -90,7 +91,11 @@ export function viewRoutes(app: FastifyInstance, context: RouteContext, views: V
         throw new ServerError("INVALID_REQUEST", `the view ${view.name} needs a session: POST /v1/sessions`);
       }
       const ends = [context.closing, leaving(reply)];
-      return { result: await views.call(view, fromJson(body.params), session, ends) };
+      const result = await views.call(view, fromJson(body.params), session, ends);
+      await context.fleet?.checkAgain(grant).catch((error: unknown) => {
+        throw view.permission === "read" ? error : new RequestFailure(error, { applied: true });
+      });
+      return { result };
     },
   );
   sessionRoutes(app, sessions);

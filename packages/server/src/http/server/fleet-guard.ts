@@ -19,19 +19,23 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
   ["/v1/sessions", "a session of views would exist at one server only"],
   ["/v1/reloads", "it would reach one server only; restart the servers in turn"],
 ]);
+/** A handler chooses its errors, so any of them can quote a group. */
 const VIEW = "/v1/views/:name";
 /** The routes whose content no digest of one group covers. Streams, the list of groups and the export check their own. */
 const UNDIGESTED: ReadonlySet<string> = new Set([
   VIEW,
+  "/v1/domains",
   "/v1/groups/:id/presence",
   "/v1/superseded",
   "/v1/superseded/state",
 ]);
-const REFUSALS: ReadonlySet<number> = new Set([400, 409, 412, 422]);
+const REFUSALS: ReadonlySet<number> = new Set([400, 403, 404, 409, 410, 412, 422]);
+/** The status of a check's refusal, whose reason can quote any group. */
+const REFUSED_WRITE = 422;
 
 /** Add it after the guard. Its hook runs once the body has arrived, since a group stays current only for a moment. */
 export function addFleetGuard(app: FastifyInstance, fleet: FleetServer, node: Node): void {
-  const hasChanged = new WeakMap<FastifyRequest, () => boolean>();
+  const hasChanged = new WeakMap<FastifyRequest, (status: number) => boolean>();
   // A balancer leaves open connections alone, also those of a server that is not ready.
   fleet.onInterrupted(() => app.websocketServer.clients.forEach((socket) => socket.close(RECONNECT, "STORAGE_FAILED")));
   app.addHook("preValidation", async (request) => {
@@ -43,7 +47,7 @@ export function addFleetGuard(app: FastifyInstance, fleet: FleetServer, node: No
     if (UNDIGESTED.has(url)) hasChanged.set(request, () => true);
     else if (group !== undefined) {
       const digest = node.group(group)?.digest;
-      hasChanged.set(request, () => node.group(group)?.digest !== digest);
+      hasChanged.set(request, (status) => status === REFUSED_WRITE || node.group(group)?.digest !== digest);
     }
     await (group === undefined ? fleet.tryToCatchUp() : fleet.find(group));
     request.grant.checkValid();
@@ -55,7 +59,7 @@ export function addFleetGuard(app: FastifyInstance, fleet: FleetServer, node: No
   });
   app.addHook("onSend", (request, reply, payload, done) => {
     // A write that has arrived during the request may follow a revocation that the request's poll was too early for.
-    if (hasChanged.get(request)?.() !== true || !showsContent(request, reply)) return done();
+    if (hasChanged.get(request)?.(reply.statusCode) !== true || !showsContent(request, reply)) return done();
     hasChanged.delete(request);
     callbackify(checked)(fleet, reply, payload, done);
   });
@@ -63,8 +67,8 @@ export function addFleetGuard(app: FastifyInstance, fleet: FleetServer, node: No
 
 /** The reason of a refusal can quote a group. A route that writes checks its own result, since it must report that it has written. */
 function showsContent({ method, routeOptions }: FastifyRequest, { statusCode }: FastifyReply): boolean {
-  if (statusCode !== 200) return REFUSALS.has(statusCode);
-  return method !== "POST" || routeOptions.url === VIEW;
+  if (statusCode === 200) return method !== "POST";
+  return REFUSALS.has(statusCode) || routeOptions.url === VIEW;
 }
 
 /** Returns a problem instead of throwing, because Fastify calls the error handler only once for a request. */
