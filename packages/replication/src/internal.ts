@@ -2,6 +2,7 @@
 import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "./error.ts";
+import { type ListDemand, knowBelowInTime } from "./keys/timed-listing.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import { knowBelow, selectBelow } from "./node/groups-below.ts";
 import type { Role } from "./node/role.ts";
@@ -24,6 +25,7 @@ export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";
 export { TabKeys, type TabKeysEnvironment } from "./keys/tab-keys.ts";
 export { KeyStore } from "./keys/key-store.ts";
 export { resealGroups } from "./keys/reseal.ts";
+export type { ListDemand } from "./keys/timed-listing.ts";
 export { hasUnconfirmed, sharedPresence, unchangedWrite } from "./replica/open-write.ts";
 
 /** Throws `TypeError` for what is no node. The methods throw `CLOSED` unless they say otherwise. */
@@ -127,9 +129,9 @@ class Internals {
     return this.#open.findBelow?.(id, signal);
   }
 
-  /** See {@link knowBelow}. */
-  async knowBelow(id: GroupId, signal: AbortSignal | undefined, from?: number): Promise<void> {
-    await knowBelow(this.#open, id, signal, from);
+  /** See {@link knowBelow} and {@link knowBelowInTime}. */
+  async knowBelow(id: GroupId, signal: AbortSignal | undefined, demand?: ListDemand): Promise<void> {
+    await (demand ? knowBelowInTime(this.#open, id, signal, demand) : knowBelow(this.#open, id, signal));
   }
 
   /** The ids of the known groups at or below an id, deleted ones included. Cheaper than `Node.groups`, which decodes every row. */

@@ -3,7 +3,7 @@ import "@coppice/storage/dispose-symbols";
 import { type UndoOptions, isEqualValue } from "@coppice/crdt";
 import { isPromise } from "@coppice/crdt/realm";
 import type { Layered, Level, Presence, SignalOptions } from "@coppice/replication";
-import { sharedPresence } from "@coppice/replication/internal";
+import { type ListDemand, sharedPresence } from "@coppice/replication/internal";
 import { checkAborted, nextTurn, warnOfNames } from "@coppice/storage/basics";
 import { appendKey, dayAhead } from "../order/append-key.ts";
 import { type RowPart, type RowWrite, mergedOf, planPart, planPut, planUpdate } from "./checked-row.ts";
@@ -415,10 +415,10 @@ export class OpenTable {
     return undefined;
   }
 
-  /** @param from for `reseal`: how many of the linked peers must have listed their partitions */
-  async synced(options: SignalOptions = {}, from?: number): Promise<void> {
+  /** @param demand for `reseal`: how many peers must have listed their partitions, and how soon */
+  async synced(options: SignalOptions = {}, demand?: ListDemand): Promise<void> {
     warnOfNames("synced", options, ["signal"]);
-    await this.#store.synced(options.signal, from);
+    await this.#store.synced(options.signal, demand);
     if (!this.#allowsLocked) this.#store.checkKeys();
   }
 

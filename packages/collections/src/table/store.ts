@@ -8,7 +8,7 @@ import {
   ReplicationError,
   type ReplicationErrorCode,
 } from "@coppice/replication";
-import { internalsOf, stateOf } from "@coppice/replication/internal";
+import { type ListDemand, internalsOf, stateOf } from "@coppice/replication/internal";
 import { type GroupId, domainOf, formatGroupId } from "@coppice/storage";
 import { abortable, checkAborted, nextTurn, onAbort } from "@coppice/storage/basics";
 import type { FindStored } from "./checked-row.ts";
@@ -373,12 +373,12 @@ export class TableStore implements Loading {
   }
 
   /** Resolves once all groups were compared with a peer, or there is none. Rejects with `CLOSED`, and on abort. */
-  async synced(signal: AbortSignal | undefined, from?: number): Promise<void> {
+  async synced(signal: AbortSignal | undefined, demand?: ListDemand): Promise<void> {
     checkAborted(signal);
     const options = signal === undefined ? {} : { signal };
     if (this.isWhole && this.definition.isPartitionedByKey) {
       const [internals, below] = [internalsOf(this.node), [this.definition.name]];
-      await internals.knowBelow(below, signal, from);
+      await internals.knowBelow(below, signal, demand);
       // The node reports a group only when its content arrives, and that of a large one is still on its way.
       for (const id of internals.idsBelow(below)) if (this.#isMissing(id)) this.follow(id);
     }

@@ -11,9 +11,12 @@ import { Replica } from "../replica/replica.ts";
 import type { MutateOptions } from "../replica/write.ts";
 import { checkTimeout, waitFor } from "../waiting.ts";
 import { DeviceKeys } from "./device-keys.ts";
+import type { ListDemand } from "./timed-listing.ts";
 
 type AnyReplica = Replica<unknown, unknown>;
-type Table = Required<Layered> & { synced(options: { signal: AbortSignal | undefined }, from: number): Promise<void> };
+type Table = Required<Layered> & {
+  synced(options: { signal: AbortSignal | undefined }, demand: ListDemand): Promise<void>;
+};
 
 /** `replicas` returns those that `source` has open. */
 export async function resealGroups(
@@ -38,10 +41,10 @@ function isInFleet(role: Role): boolean {
   return role.findBelow !== undefined;
 }
 
-/** Each peer may have partitions of its own. `synced` also resolves offline, so it counts only if enough links lasted through it. */
+/** Each peer may have partitions of its own. */
 async function findPartitions(table: Table, { ack, timeoutMs, signal }: MutateOptions): Promise<void> {
   const role = openRole(table["~layer"].node as BaseNode);
-  if (!IS_PAGE && isInFleet(role)) return await table.synced({ signal }, 1);
+  if (!IS_PAGE && isInFleet(role)) return await table.synced({ signal }, { from: 1, timeoutMs });
   const { driver } = role;
   const domain = domainOf(table["~layer"].id);
   const size = driver.options.rosters.get(domain)?.length ?? 2;
@@ -50,18 +53,16 @@ async function findPartitions(table: Table, { ack, timeoutMs, signal }: MutateOp
   const isLinked = (): boolean =>
     role.peers().filter(({ domains }) => domains?.includes(domain) ?? true).length >= (from || 1);
   if (!from && !isLinked()) return;
-  for (let wasCut = true; wasCut || !isLinked();) {
-    wasCut = false;
-    if (!isLinked())
-      await waitFor({
-        environment: driver,
-        timeoutMs: checkTimeout(timeoutMs),
-        signal,
-        begin: (done) => driver.subscriptions.ticks.add(() => isLinked() && done()),
-        late: () => new ReplicationError("TIMEOUT", "the table was not resealed: too few peers are linked"),
-      });
-    await table.synced({ signal }, from).finally(driver.subscriptions.ticks.add(() => (wasCut ||= !isLinked())));
-  }
+  // A leader tab of release 0.2.0 does not wait for links.
+  if (!isLinked())
+    await waitFor({
+      environment: driver,
+      timeoutMs: checkTimeout(timeoutMs),
+      signal,
+      begin: (done) => driver.subscriptions.ticks.add(() => isLinked() && done()),
+      late: () => new ReplicationError("TIMEOUT", "the table was not resealed: too few peers are linked"),
+    });
+  await table.synced({ signal }, { from, timeoutMs });
 }
 
 async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLocked?: boolean): Promise<void> {

@@ -29,8 +29,8 @@ export function selectBelow(role: Role, id: GroupId): () => void {
 }
 
 /**
- * Resolves once the groups that peers have below an id are known here, or there is no peer. `from` of the linked peers are
- * awaited however slow they are. Rejects as `synced` does, and with `from` also if a listed group cannot be fetched.
+ * Resolves once the groups that peers have below an id are known here, or there is no peer. `from` peers are awaited however
+ * slow they are, linked or not. Rejects as `synced` does, and with `from` also if a listed group cannot be fetched.
  */
 export function knowBelow(role: Role, id: GroupId, signal: AbortSignal | undefined, from?: number): Promise<void> {
   if (role.knowBelow !== undefined) return role.knowBelow(id, signal, from);
@@ -61,10 +61,10 @@ async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefin
     const listed = peers.filter((peer) => listing.advance(peer, now, from > 0)).length;
     if (from > 0 && peers.some(({ requests }) => requests.hasOverflowed)) core.table.checkRoom(1);
     // A client that is leaving its server may have an incomplete list from it.
-    const isEnough =
-      !role.expectsLink() && (listed === peers.length || (listed >= (from || 1) && now - startedAt >= OTHERS_MS));
-    if (peers.length === 0 ? !waits.expectsLink() : isEnough && !isFetchingGroups(driver) && !peers.some(mayRecreate))
-      return;
+    const isEnough = !role.expectsLink() && (listed === peers.length || (listed > 0 && now - startedAt >= OTHERS_MS));
+    const isDone =
+      peers.length === 0 ? !waits.expectsLink() : isEnough && !isFetchingGroups(driver) && !peers.some(mayRecreate);
+    if (isDone && listed >= from) return;
     core.flush();
     await waits.wait(signal, (wake) => [driver.subscriptions.ticks.add(wake)]);
   }

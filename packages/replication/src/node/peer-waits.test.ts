@@ -7,6 +7,7 @@ import { internalsOf } from "../internal.ts";
 import type { Node } from "../member/node.ts";
 import { roleOf } from "./base-node.ts";
 import { Ghost, Grove, gate } from "./nodes.test-support.ts";
+import { ALONE_AFTER_MS } from "./peer-waits.ts";
 import { afterDelivery } from "./stopped-clock.test-support.ts";
 
 /** Nothing is compared or repeated by itself within a test. */
@@ -121,6 +122,28 @@ describe("the groups below an id are known", () => {
     await expect(internalsOf(b).knowBelow(["rows"], undefined)).resolves.toBeUndefined();
   });
 
+  it("not from a peer that never answers a selection, if one is needed", { tags: "deep" }, async () => {
+    await using grove = new Grove();
+    const a = await grove.start("a", [], SLOW);
+    const b = await grove.start("b", ["a"], { ...SLOW, replicate: "opened" });
+    await fill(a, "rows", 0, 1);
+    const [peer] = roleOf(b).driver.core.peers.values();
+    await expect.poll(() => peer?.features.size).toBeGreaterThan(0);
+    // As one of the first release.
+    Object.defineProperties(peer, { features: { value: new Set() }, knowsSelections: { get: () => false, set() {} } });
+    const known = internalsOf(b).knowBelow(["rows"], undefined, { from: 1, timeoutMs: 2 * ALONE_AFTER_MS });
+    await expect(known).rejects.toMatchObject({ code: "TIMEOUT" });
+  });
+
+  it("with a timeout that each fetched group starts again", async () => {
+    await using grove = new Grove();
+    await fill(await grove.start("a", [], SLOW), "rows", 0, 1000);
+    const b = await grove.start("b", ["a"], { ...SLOW, replicate: "opened" });
+    const timers = vi.spyOn(roleOf(b).driver, "startTimer");
+    await internalsOf(b).knowBelow(["rows"], undefined, { from: 1, timeoutMs: 123_456 });
+    expect(timers.mock.calls.filter(([ms]) => ms === 123_456).length).toBeGreaterThan(1);
+  });
+
   it("except one that the peer cannot read, unless all are needed", { tags: "deep" }, async () => {
     await using grove = new Grove();
     const a = await grove.start("a", [], SLOW);
@@ -130,7 +153,9 @@ describe("the groups below an id are known", () => {
       ?.fail();
     const b = await grove.start("b", ["a"]);
     await Promise.all([
-      expect(internalsOf(b).knowBelow(["rows"], undefined, 1)).rejects.toMatchObject({ code: "NOT_REPLICATED" }),
+      expect(internalsOf(b).knowBelow(["rows"], undefined, { from: 1, timeoutMs: 120_000 })).rejects.toMatchObject({
+        code: "NOT_REPLICATED",
+      }),
       internalsOf(b).knowBelow(["rows"], undefined),
     ]);
     expect(countBelow(b, "rows")).toBe(1);

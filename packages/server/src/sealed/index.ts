@@ -141,7 +141,8 @@ export function sealStatus<Value, Mutator extends View, View>(
  *
  * With `ack: { replicas }`, it first fetches what that many peers have, and resolves once the newest key alone reads all of it
  * there. Otherwise it fetches from one peer if any is linked, and resolves as an awaited `mutate` does. A server of a fleet
- * fetches from its database. `timeoutMs` applies to each step, except the download of a table.
+ * fetches from its database. `timeoutMs` applies to each step, except the download of a table. The wait for a table's list of
+ * partitions starts again whenever a listed group arrives.
  *
  * Rejects as `open`, `readBarrier` and `mutate` do; with `NO_KEY` if writes cannot be decrypted, or a partition has no key; with
  * `WRITE_REFUSED` if the server has not kept the result; and with `LIMIT_EXCEEDED` if a group's state is over 4 MiB, or over

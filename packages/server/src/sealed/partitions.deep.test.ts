@@ -80,6 +80,23 @@ describe("reseal", () => {
     expect(await locked(keeper.node)).toBe(0);
   });
 
+  it.for(["client", "member"] as const)("of a %s rejects if the list of partitions is late", async (role) => {
+    const patient = { heartbeatMs: 60_000 };
+    await using keeper = await Keeper.start(patient);
+    const { table, write, locked } = await rotation();
+    await write(keeper.node, "red");
+    const opened = await openTable(await keeper[role]("a", patient), table);
+    await opened.synced();
+    keeper.network.setFaults({ loss: 1 });
+    await expect(reseal(opened, { ...sentTo(1), timeoutMs: 50 })).rejects.toMatchObject({
+      code: "TIMEOUT",
+      message: expect.stringContaining("not listed within 50 ms"),
+    });
+    keeper.network.clearFaults();
+    await reseal(opened, sentTo(1));
+    expect(await locked(keeper.node)).toBe(0);
+  });
+
   it("rejects on a node that has no room for a partition", async () => {
     await using keeper = await Keeper.start(CALM);
     const { table, write } = await rotation();
