@@ -208,6 +208,35 @@ describe("in a fleet", DEEP, () => {
     await removeFeed(await start({ fleet: fleet.journal() }), "copy");
     expect(await stored("")).toBe(0);
   });
+
+  test("the notes that a hanging call has taken are folded, and its end removes only those", DEEP, async () => {
+    const [sink, fleet] = [new Sink(), memoryFleet()];
+    const ends: (() => void)[] = [];
+    sink.before = () => new Promise<void>((resolve) => ends.push(resolve));
+    // While nobody delivers, the notes pile up unfolded.
+    const journal = fleet.journal();
+    await journal.open();
+    const claim = { kind: "consumer", name: "copy", owner: "test" };
+    await journal.claim({ ...claim, lifetimeMs: 600_000 });
+    const [server, connect] = await serve({ fleet: fleet.journal(), feeds: [sink.feed({ timeoutMs: 600_000 })] });
+    const write = async (user: string): Promise<void> => {
+      const table = await openTable(await connect(user), cards);
+      for (let step = 0; step < 10; step++) await transact(() => table.put(card("a", 1, `${user}${step}`)), ACK);
+    };
+    const stored = async (): Promise<number> =>
+      (await journal.listKept("feed", { prefix: "copy/u", limit: 1000 })).length;
+    await write("ann");
+    expect(await stored()).toBe(10);
+    await journal.release(claim);
+    await expect.poll(() => ends.length, WAIT).toBe(1);
+    await write("bob");
+    await expect.poll(stored, WAIT).toBe(2);
+    sink.before = () => {};
+    ends[0]?.();
+    await expectStatus(server);
+    expect(sink.changes.map(({ users }) => users.map(({ id }) => id))).toEqual([["ann"], ["bob"]]);
+    await expect.poll(stored, WAIT).toBe(0);
+  });
 });
 
 test("onWrite is repeated, and keyOfText decodes its keys", DEEP, async () => {

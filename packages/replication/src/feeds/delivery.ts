@@ -103,9 +103,12 @@ export class Delivery {
     const groups = Array.from(read.keys(), ({ key }) => key);
     await this.#committed(groups);
     await source.sync();
-    const notes = await this.#notes.take(groups);
+    const notes = await this.#notes.take([...read.keys()], (pending, all) => {
+      const captured = read.get(pending);
+      return captured?.holds() === true ? this.#dueNotes(pending, captured, all) : [];
+    });
     const sent = new Map<Captured, unknown>();
-    const records: FeedRecord[] = [];
+    const [records, noted] = [[] as FeedRecord[], [] as string[]];
     for (const [pending, captured] of read) {
       const { key, head, isNews, change } = captured;
       if (!captured.holds()) {
@@ -114,7 +117,8 @@ export class Delivery {
         this.backlog.add(key);
         continue;
       }
-      const due = this.#dueNotes(pending, captured, notes.get(key) ?? []);
+      const due = notes.get(key) ?? [];
+      if (due.length > 0) noted.push(key);
       const users = foldNotes(due.flatMap(({ body }) => body)).map(({ id, keys, isDeletion }) => ({
         id,
         keys,
@@ -124,7 +128,7 @@ export class Delivery {
       const body = change.version === ABSENT ? undefined : { version: change.version, head };
       if (isNews || body?.head !== ledger.delivered.get(key)?.head)
         records.push({ feed, kind: DELIVERED, key, tag: "", body });
-      for (const record of [...due, ...captured.doubts]) records.push(removal(record));
+      for (const record of captured.doubts) records.push(removal(record));
     }
     const overtaken = new Set<string>();
     const reclaim = (): void => {
@@ -143,7 +147,10 @@ export class Delivery {
         !holds() || (overtaken.has(key) && !(isAnswered && versionOf(driver.core.groups.get(key)) === change.version));
       await this.#doubt([...sent.keys()].filter(isSpoilt).map(({ key }) => key));
     }
-    await ledger.acknowledge(records.filter(({ key }) => !overtaken.has(key)));
+    await this.#notes.acknowledge(
+      records.filter(({ key }) => !overtaken.has(key)),
+      noted.filter((key) => !overtaken.has(key)),
+    );
     this.#environment.succeeded(sent.size);
   }
 

@@ -1,4 +1,4 @@
-// Hands the stored notes of users to deliveries, and folds those that wait. No note is used by both at once.
+// Hands the stored notes of users to deliveries, and folds those that wait, also those of a call that hangs.
 import type { Ledger } from "./ledger.ts";
 import { type FeedRecord, USERS, foldNotes, newTag, removal } from "./records.ts";
 import type { UserRecord } from "./source.ts";
@@ -22,13 +22,24 @@ export class UserNotes {
     this.#ledger = ledger;
   }
 
-  /** The notes by group. They are not folded until {@link release}. */
-  take(keys: readonly string[]): Promise<Map<string, UserRecord[]>> {
+  /** The notes that `choose` picks for a call, by group. Until {@link release}, they are folded apart from the others. */
+  take<Group extends { readonly key: string }>(
+    groups: readonly Group[],
+    choose: (group: Group, notes: readonly UserRecord[]) => readonly UserRecord[],
+  ): Promise<Map<string, readonly UserRecord[]>> {
     return this.#inTurn(async () => {
-      const notes = await this.#read(keys);
-      for (const [key, records] of notes) this.#taken.set(key, records);
-      return notes;
+      const all = await this.#read(groups.map(({ key }) => key));
+      const chosen = new Map(groups.map((group) => [group.key, choose(group, all.get(group.key) ?? [])]));
+      for (const [key, records] of chosen) this.#taken.set(key, records);
+      return chosen;
     });
+  }
+
+  /** Acknowledges `records`, and removes the notes that were taken of some groups. */
+  acknowledge(records: readonly FeedRecord[], keys: readonly string[]): Promise<void> {
+    return this.#inTurn(() =>
+      this.#ledger.acknowledge([...records, ...keys.flatMap((key) => this.#taken.get(key) ?? []).map(removal)]),
+    );
   }
 
   release(keys: readonly string[]): void {
@@ -37,14 +48,24 @@ export class UserNotes {
 
   fold(keys: readonly string[]): Promise<void> {
     return this.#inTurn(async () => {
-      const changes = [...(await this.#read(keys))].flatMap(([key, all]): FeedRecord[] => {
-        const taken = new Set(this.#taken.get(key)?.map(({ tag }) => tag));
-        const records = all.filter(({ tag }) => !taken.has(tag));
-        if (records.length < 2) return [];
+      const changes: FeedRecord[] = [];
+      const folded = (key: string, records: readonly UserRecord[]): readonly UserRecord[] => {
+        if (records.length < 2) return records;
         const body = foldNotes(records.flatMap((record) => record.body));
-        return [{ feed: this.#feed, kind: USERS, key, tag: FOLDED + newTag(), body }, ...records.map(removal)];
-      });
+        const one = { feed: this.#feed, kind: USERS, key, tag: FOLDED + newTag(), body };
+        changes.push(one);
+        for (const record of records) changes.push(removal(record));
+        return [one];
+      };
+      const taken = new Map<string, readonly UserRecord[]>();
+      for (const [key, all] of await this.#read(keys)) {
+        const tags = new Set(this.#taken.get(key)?.map(({ tag }) => tag));
+        const [inCall, others] = [all.filter(({ tag }) => tags.has(tag)), all.filter(({ tag }) => !tags.has(tag))];
+        if (inCall.length > 0) taken.set(key, folded(key, inCall));
+        folded(key, others);
+      }
       await this.#ledger.write(changes);
+      for (const [key, records] of taken) this.#taken.set(key, records);
     });
   }
 
