@@ -65,6 +65,9 @@ async function delayOf({ server, table }: Side, measures: Figure["measures"]): P
 
 async function backlogOf({ server, table }: Side, measures: Figure["measures"]): Promise<Figure> {
   await server.ask("stall");
+  // A call keeps its keys apart from later ones. If calls began during the writes, chance would decide how many are stored twice.
+  await writer(table, STORED)({ together: 100, writes: 100 });
+  await server.ask("stalled");
   const after = async (writes: number): Promise<number> => {
     await writer(table, STORED)({ together: 100, writes });
     return Math.round((await server.ask<number>("backlogBytes")) / 100) / 10;

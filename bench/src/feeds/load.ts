@@ -7,10 +7,11 @@ import { z } from "zod";
 type Card = { id: string; title: string };
 
 export const ROWS = 2000;
+export const GROUPS = 16;
 export const TABLE: TableDefinition<Card, Card, string, Record<never, never>, never, "id"> = defineTable({
   name: "cards",
   key: "id",
-  partitions: 16,
+  partitions: GROUPS,
   schema: z.object({ id: z.string(), title: z.string() }),
 });
 

@@ -8,24 +8,38 @@ import { levelStorage } from "coppice/level";
 import { postgresFleet } from "coppice/postgres";
 import { answerCommands } from "../replication/commands.ts";
 import { cpuNs } from "../replication/figure.ts";
-import { type Load, ROWS, TABLE, clockMs, writer } from "./load.ts";
+import { GROUPS, type Load, ROWS, TABLE, clockMs, writer } from "./load.ts";
 
 let node: Node;
 let place: { storage: StorageBackend } | { fleet: ReturnType<typeof postgresFleet> };
 let write: ReturnType<typeof writer>;
 let isStalled = false;
+let highest = 0;
+let hangingCalls = 0;
 const handledAt = new Map<string, number>();
 
 const feed = changeFeed({
   name: "bench",
   table: TABLE,
   timeoutMs: 600_000,
+  reserve: (position) => (highest = Math.max(highest, position)),
   async handle(changes) {
-    if (isStalled) await new Promise(() => {});
+    if (isStalled) {
+      hangingCalls++;
+      await new Promise(() => {});
+    }
     for (const { rows } of changes)
       for (const { id, title } of rows) if (title === "timed" && !handledAt.has(id)) handledAt.set(id, clockMs());
   },
 });
+
+async function noteSizes(): Promise<number[]> {
+  if ("fleet" in place)
+    return (await place.fleet.listKept("feed", { prefix: "bench/u", limit: 1e6 })).map(({ body }) => body.length);
+  const sizes: number[] = [];
+  for await (const page of place.storage.scan({ prefix: "mu" })) for (const { value } of page) sizes.push(value.length);
+  return sizes;
+}
 
 answerCommands({
   async serve({ address, hasFeed }: { address: string; hasFeed: boolean }): Promise<string> {
@@ -53,16 +67,19 @@ answerCommands({
   },
   handledAt: () => Object.fromEntries(handledAt),
   stall: () => (isStalled = true),
-  /** The stored notes of users, once they are folded. The other records are one for each group. */
+  /** Waits until the feed begins no further calls beside those that hang. */
+  async stalled(): Promise<void> {
+    for (let former = 0; hangingCalls === 0 || hangingCalls !== former; await delay(3000)) former = hangingCalls;
+  },
+  /** The stored notes of users, once they have stopped changing. The other records are one for each group. */
   async backlogBytes(): Promise<number> {
-    await delay(3000);
-    let bytes = 0;
-    if ("fleet" in place)
-      for (const { body } of await place.fleet.listKept("feed", { prefix: "bench/u", limit: 1e6 }))
-        bytes += body.length;
-    else
-      for await (const page of place.storage.scan({ prefix: "mu" }))
-        for (const { value } of page) bytes += value.length;
-    return bytes;
+    for (let [tries, former] = [0, ""]; tries < 30; tries++) {
+      const sizes = await noteSizes();
+      // A group has one note for a call that hangs, and one for the later writes.
+      if (sizes.length <= 2 * GROUPS && sizes.join() === former) return sizes.reduce((sum, size) => sum + size, 0);
+      former = sizes.join();
+      await delay(2000);
+    }
+    throw new Error("the notes of users were not folded");
   },
 });
