@@ -356,3 +356,15 @@ test("positions rise after a restore of the sink", async () => {
   await deliverOne(fleet, restored, "b");
   expect(restored.changes[0]?.position).toBeGreaterThan(sink.changes[0]?.position ?? Infinity);
 });
+
+test("a feed that gets reserve back sends again what the sink has ignored without it", async () => {
+  const [sink, fleet] = [new Sink(), memoryFleet()];
+  await deliverOne(fleet, sink, "a");
+  const ignoring = changeFeed({ name: "copy", table: cards, handle() {} });
+  const node = await start({ fleet: fleet.journal(), feeds: [ignoring] });
+  await (await openTable(node, cards)).put(card("b", 1));
+  await expectStatus(node, { delivered: 1, pending: 0 });
+  await node.close();
+  await start({ fleet: fleet.journal(), feeds: [sink.feed()] });
+  await sink.expectRows(card("a", 1), card("b", 1));
+});

@@ -86,9 +86,18 @@ export class Ledger {
     // A storage that was restored from an export has groups, but no records of feeds. An empty one may be the wrong one, or a
     // member that has yet to join. It must not prune, because the right one would not know that the sink was emptied.
     const isNew = state === undefined ? !wasEmpty : state.selection !== selection;
-    const startsOver = isRestored || isNew || this.restarts.size > 0;
+    const isUnordered = this.#reserve === undefined;
+    // A sink that has had positions before has acknowledged the changes without one, but ignored them.
+    const gainsOrder = state?.isUnordered === true && !isUnordered;
+    const startsOver = isRestored || isNew || gainsOrder || this.restarts.size > 0;
     if (startsOver) await this.doubt([...this.delivered.keys()]);
-    this.#state = { ...(startsOver ? { staleBelow: this.nextPosition() } : state), ceiling: 0, selection, era };
+    this.#state = {
+      ...(startsOver ? { staleBelow: this.nextPosition() } : state),
+      ceiling: 0,
+      selection,
+      era,
+      isUnordered,
+    };
     await this.#raiseCeiling();
     await this.write([...this.restarts.values(), ...states.filter(({ key }) => key !== home)].map(removal));
     this.isComplete = true;

@@ -43,6 +43,8 @@ export interface FeedState {
   readonly ceiling: number;
   /** How the keys of the groups begin that the feed covered. */
   readonly selection: string;
+  /** Whether changes were last sent with position 0, for lack of the option `reserve`. */
+  readonly isUnordered?: boolean;
   /** The era of the storage in which the sink was last known not to be ahead. */
   readonly era: string | undefined;
   /** Every group is being sent, or was, with a higher position. What the sink then has with a lower one does not exist. */
