@@ -18,8 +18,12 @@ export const ROW_RULES: KernelRules = {
   omissions: (facts, read) => new NestedOmissions(facts, read, true),
 };
 
-/** An update must not insert a row whose insertion by another node may be lost: after a lost move, the row is still at its origin. */
-function followsLost({ details: { actors, seqs }, actors: names, at, context }: Operation): boolean {
+/** Separates the fields of a table's key. A row moves to another partition by a change of the first. */
+const KEY_SEPARATOR = "\0";
+
+/** After a lost move of another node, the row is still at its origin, so an update must not insert it. */
+function mayFollowLostMove({ key, details: { actors, seqs }, actors: names, at, context }: Operation): boolean {
+  if (!key.includes(KEY_SEPARATOR)) return false;
   return actors.some((index, place) => {
     const actor = names[index] as Actor;
     return actorNode(actor) !== actorNode(at.actor) && context.isLost({ actor, seq: seqs[place] as number });
@@ -30,7 +34,7 @@ function rowRewriter(): (operation: Operation) => boolean {
   const rewrite = nestedRewriter((operation) => {
     const { key, value: stored, cursor, at, context } = operation;
     const [value, register] = [reveal(stored), cursor.find() as RegisterStore | undefined];
-    if (register === undefined && Array.isArray(value) && value[1] < at.time && followsLost(operation))
+    if (register === undefined && Array.isArray(value) && value[1] < at.time && mayFollowLostMove(operation))
       return undefined;
     if (register === undefined && Array.isArray(value) && value[3] === true && context.carries?.(key)) return value[0];
     const written = withoutRefusedFields(value, register, at, context);

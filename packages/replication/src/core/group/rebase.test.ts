@@ -443,9 +443,7 @@ test.each(["insertion", "increment"])("a move is set aside while a lost %s may b
     write((rows) => [rows.delete(key), rows.set(`moved ${key}`, {})]);
     client.noted(client.issued as Dot, { removes: true });
   }
-  // The lost insertion may be half of a move, so the update must not repeat it.
-  const aside = lost === "insertion" ? [1, 2] : [2];
-  expect(rebase(client, engine, { notes: copies.notes }).aside.map(({ event }) => event.seq)).toEqual(aside);
+  expect(rebase(client, engine, { notes: copies.notes }).aside.map(({ event }) => event.seq)).toEqual([2]);
 });
 
 test("a backup between a write and its undo does not bring the write back", () => {
