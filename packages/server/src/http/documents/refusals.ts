@@ -42,8 +42,9 @@ export const VERSION_PARAMETER: object = {
   version: { description: "The version of the editor's schema, for documents that require one. Default 1" },
 };
 
+/** An application may send a parameter of this name for its own purposes, such as "0.9". */
 export function versionOf({ query }: FastifyRequest): number {
-  return Number((query as { readonly version?: unknown }).version) || 1;
+  return Math.max(1, Number((query as { readonly version?: unknown }).version) || 1);
 }
 
 /** The refusal of an editor's changes, if a document with these root entries requires a later version. */

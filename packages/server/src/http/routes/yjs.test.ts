@@ -384,3 +384,9 @@ test("an editor that is too old for a document is refused when it writes", async
   newer.text.insert(2, "b");
   await expect.poll(edit(served, "notes/a", READ_TOKEN).read).toBe("a?b");
 });
+
+test.for(["0.9", "-1", "beta"])("an application's own parameter version=%s does not lock it out", async (version) => {
+  const served = await serve({ types }, { types });
+  edit(served, "notes/a", TOKEN, "notes/a", { version }).text.insert(0, "a");
+  await expect.poll(edit(served, "notes/a", READ_TOKEN).read).toBe("a");
+});
