@@ -1,14 +1,15 @@
 // Subdocuments end with their root.
-import { type Node, type NodeOptions, memoryStorage } from "coppice";
+import { type Node, type NodeOptions, gCounter, memoryStorage } from "coppice";
 import { YjsProvider, yjsDoc } from "coppice/yjs";
 import { expect, test } from "vitest";
 import * as Y from "yjs";
-import { Stage } from "../acknowledgements/roles.ts";
+import { Stage, Valve } from "../acknowledgements/roles.ts";
 import { ID, until } from "./editing.ts";
 
 const note = yjsDoc({ body: "text" });
-const types = [note];
+const types = [note, gCounter];
 const pageId = (root: readonly string[]) => [...root, "~subdocument", "home"];
+const access = { identify: (id: string) => ({ id, rules: { delete: [["pages"]] } }) };
 const OTHER = [...ID, "comments"];
 
 async function write(node: Node, id: readonly string[], text: string): Promise<void> {
@@ -33,7 +34,6 @@ test.for([
   ["client", true],
 ] as const)("a %s deletes them with it, and their guids can be used again; in a fleet: %s", async ([who, isFleet]) => {
   const stage = new Stage();
-  const access = { identify: (id: string) => ({ id, rules: { delete: [["pages"]] } }) };
   const start = async (name: string, own: NodeOptions) =>
     await stage.start({ types, access, clients: stage.network.transport(name), ...own });
   const connect = async (credential: string, server: string) => {
@@ -58,4 +58,71 @@ test.for([
   (await bob.open(ID, note, { recreate: true })).close();
   await write(bob, ID, "new");
   await until(() => read(first, pageId(ID)).catch(String)).toBe("new");
+});
+
+async function fill(node: Node, id: readonly string[], text: string): Promise<void> {
+  using replica = await node.open(id, note, { recreate: true });
+  await replica.mutate(({ doc }) => doc.getText("body").insert(0, text));
+}
+
+test("other groups below the root stay", async () => {
+  const node = await new Stage().start({ types });
+  const others = [
+    [...ID, "~subdocument"],
+    [...pageId(ID), "comments"],
+  ];
+  for (const id of [ID, ...others]) await fill(node, id, "kept");
+  using views = await node.open(pageId(ID), gCounter);
+  await views.mutate((counter) => counter.increment(1));
+  await node.delete(ID);
+  for (const id of others) expect(await read(node, id)).toBe("kept");
+  expect(views.value()).toBe(1);
+});
+
+test.for(["ann", "bob"])("%s's device uses a guid again before it has heard of the deletion", async (user) => {
+  const stage = new Stage();
+  const server = await stage.start({ types, access, clients: stage.network.transport("server") });
+  const connect = async (credential: string) => {
+    const transport = stage.network.transport(credential);
+    const client = await stage.start({ types, credential, transport, storage: memoryStorage() });
+    await client.connect("memory:/server");
+    return client;
+  };
+  const ann = await connect("ann");
+  await write(ann, ID, "old");
+  await until(() => read(server, pageId(ID))).toBe("old");
+  await ann.delete(ID);
+
+  const client = user === "ann" ? ann : await connect(user);
+  await until(() => server.group(ID)?.phase).toBe("deleted");
+  using _root = await client.open(ID, note, { recreate: true });
+  using provider = new YjsProvider(client, ID, new Y.Doc());
+  await provider.doc.whenSynced;
+  const page = provider.doc.getMap<Y.Doc>("pages").set("home", new Y.Doc({ guid: "home" }));
+  page.getText("body").insert(0, "new");
+  await until(() => read(server, pageId(ID)).catch(String)).toBe("new");
+  expect(page.getText("body").toJSON()).toBe("new");
+});
+
+test("a slow server of a fleet keeps those of a root that another has created again", async () => {
+  const stage = new Stage();
+  const [journal, listing, asked] = [stage.fleet.journal(), new Valve(), { isWaiting: false }];
+  const list = journal.list.bind(journal);
+  journal.list = async (range) => {
+    asked.isWaiting = true;
+    await listing.pass();
+    return await list(range);
+  };
+  const slow = await stage.start({ types, fleet: journal });
+  const other = await stage.start({ types, fleet: stage.fleet.journal() });
+  await fill(other, ID, "old");
+  await read(slow, ID);
+  listing.close();
+  asked.isWaiting = false;
+  const deleted = slow.delete(ID);
+  await until(() => asked.isWaiting).toBe(true);
+  for (const id of [ID, pageId(ID)]) await fill(other, id, "new");
+  listing.open();
+  await deleted;
+  expect(await read(other, pageId(ID))).toBe("new");
 });

@@ -63,8 +63,12 @@ export class FleetRole extends MemberRole {
   }
 
   override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+    await this.fleet.find(id, signal);
+    await this.#deleteFound(id, signal);
+  }
+
+  async #deleteFound(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
     const key = encodeGroupId(id);
-    await this.fleet.lookUp(key, false, signal);
     const [group, followed] = [this.driver.core.groups.get(key), this.fleet.follower.follow(key)];
     if (group === undefined) return await super.delete(id, signal);
     const deleted = group.epoch + (group.epoch % 2);
@@ -80,8 +84,15 @@ export class FleetRole extends MemberRole {
     if (prefix === undefined) return;
     await abortable(this.driver.committed(), signal);
     await this.fleet.lookUp(prefix, true, signal);
-    if (this.fleet.follower.follow(encodeGroupId(root)).epoch % 2 === 0)
-      await Promise.all(this.orphansOf(root).map((id) => this.delete(id, signal)));
+    const epochOf = (id: GroupId): number | undefined => this.driver.core.groups.get(encodeGroupId(id))?.epoch;
+    const listed = this.orphansOf(root).map((id) => ({ id, epoch: epochOf(id) }));
+    if (listed.length === 0) return;
+    // The list is newer than what is known of the root, which another server may have created again meanwhile.
+    await this.fleet.find(root, signal);
+    if (this.orphanPrefix(root) === undefined || this.fleet.follower.follow(encodeGroupId(root)).epoch % 2 === 1)
+      return;
+    const orphans = listed.filter(({ id, epoch }) => epochOf(id) === epoch);
+    await Promise.all(orphans.map(({ id }) => this.#deleteFound(id, signal)));
   }
 
   override async pin(id: GroupId): Promise<void> {

@@ -1,9 +1,9 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
-import { type GroupId, type NodeRecord, decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
+import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
 import { IS_PAGE } from "#page";
-import { subdocumentPrefix } from "../core/permissions/subdocument-ids.ts";
+import { isSubdocument, subdocumentPrefix } from "../core/permissions/subdocument-ids.ts";
 import { ARRIVAL_NOTE } from "../core/sync/awaited-restores.ts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
@@ -144,8 +144,10 @@ export class MemberRole extends LocalRole {
     const { groups } = this.driver.core;
     const prefix = this.orphanPrefix(root);
     const ids: GroupId[] = [];
-    for (let key = prefix; prefix !== undefined && (key = groups.nextKey(prefix, key ?? "")) !== undefined;)
-      if (groups.view(key)?.phase !== "deleted") ids.push(decodeGroupKey(key));
+    for (let key = prefix; prefix !== undefined && (key = groups.nextKey(prefix, key ?? "")) !== undefined;) {
+      const group = groups.view(key);
+      if (group && group.phase !== "deleted" && isSubdocument(group.id, group.typeName, root)) ids.push(group.id);
+    }
     return ids;
   }
 

@@ -39,6 +39,8 @@ export interface DocumentLinkEnvironment extends MirrorEnvironment {
   readonly isNew: boolean;
   /** Whether the user is known to have write access before the group is open, as for the subdocuments of a writable root. */
   isWritable(): boolean;
+  /** The epoch of a subdocument's root; otherwise 0. */
+  rootEpoch(): number;
   /** `mode`, `isSynced` or `replica` may have changed. */
   changed(): void;
   /** The link stops, because the document has content that the group has dropped. */
@@ -74,6 +76,10 @@ export class DocumentLink {
   /** Access may have returned for another user, so what was typed meanwhile must not be sent. */
   #hasLostAccess = false;
   #warnedIn: ProviderMode | undefined;
+  /** The epoch in which the group was opened, until the server has answered for it. */
+  #assumedEpoch: number | undefined;
+  /** Whether the document was given content that the node had stored. */
+  #showsStored = false;
 
   constructor(environment: DocumentLinkEnvironment) {
     this.#environment = environment;
@@ -115,8 +121,28 @@ export class DocumentLink {
     return this.mode !== "closed";
   }
 
+  /** Whether this may be a subdocument that was deleted with a former root, whose guid the present root uses again. */
+  get #mayBeDeleted(): boolean {
+    return this.#assumedEpoch !== undefined && this.#assumedEpoch < this.#environment.rootEpoch();
+  }
+
+  /** Creates the group again, with the edits that were made before the server's answer. */
+  #reopen(): void {
+    this.#comparison?.abort();
+    this.#mirror?.stop();
+    this.#opened?.close();
+    this.#mirror = this.#opened = this.replica = this.#assumedEpoch = undefined;
+    delete this.#environment.past.epoch;
+    this.mode = "loading";
+    this.isSynced = false;
+    this.#isAhead = true;
+    this.#open().catch((error: unknown) => this.#end(error));
+  }
+
   #end(error: unknown): void {
     if (!this.#isRunning) return;
+    if (this.#mayBeDeleted && hasCode(error, "GROUP_DELETED"))
+      return this.#showsStored ? this.#replace() : this.#reopen();
     this.#life.abort();
     this.#environment.failed(error);
     this.stop();
@@ -129,7 +155,9 @@ export class DocumentLink {
     const replica = await this.#whenPermitted();
     if (!this.#isRunning) return this.#storeLast(replica);
     this.#opened = replica;
-    const [review, compare] = [(): void => this.#review(), (): void => this.#compare(replica)];
+    this.#assumedEpoch = replica.status.epoch;
+    const review = (): void => this.#review();
+    const compare = (): void => void (this.#opened === replica && this.#compare(replica));
     replica.subscribe(review);
     replica.onDelete(review);
     replica.onAccess(review);
@@ -243,11 +271,14 @@ export class DocumentLink {
   #bind(replica: YjsReplica): Mirror | undefined {
     const { node, doc, past } = this.#environment;
     const live = documentOf(replica);
+    if (this.isSynced) this.#assumedEpoch = undefined;
     if (this.#mirror?.live === live && !this.#hasLostAccess) {
       past.user = lastUserOf(node);
       return this.#mirror;
     }
     if (this.#mirror === undefined && !this.isSynced && this.#isForgotten(replica)) return undefined;
+    if (this.#mirror === undefined && this.#mayBeDeleted && node.login === "accepted" && !isEmpty(live))
+      return undefined;
     // A replica drops its document for a reason, such as a restore or another user. What it has dropped must not return.
     if ((this.#mirror !== undefined || !this.#continues(replica)) && wouldChange(difference(doc, live), live)) {
       if (this.#forwards) {
@@ -259,6 +290,7 @@ export class DocumentLink {
     past.epoch = replica.status.epoch;
     past.user = lastUserOf(node);
     this.#hasLostAccess = false;
+    this.#showsStored ||= !isEmpty(live);
     this.#mirror?.stop();
     const mirror = (this.#mirror = new Mirror(live, this.#environment));
     mirror.start();

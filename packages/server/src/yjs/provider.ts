@@ -201,6 +201,7 @@ export class YjsProvider implements Disposable {
       initialContent: isRoot ? this.#options.initialContent : undefined,
       isNew: isWritable() && isCreatedHere(doc),
       isWritable,
+      rootEpoch: () => (isRoot ? 0 : (pastOf(this.doc, this.#id).epoch ?? 0)),
       node: this.#node,
       id,
       doc,

@@ -2,6 +2,9 @@
 import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { SUBDOCUMENT_MARK as MARK } from "@coppice/storage/basics";
 
+/** The type within an encrypted group is unknown. */
+const YJS_TYPES = ["yjs", "yjs-history", "sealed"];
+
 /** The group of a subdocument at any depth. Throws `TypeError` for a string, which has no groups below it, and `INVALID_GROUP_ID`. */
 export function subdocumentId(root: GroupId, guid: string): GroupId {
   if (typeof root === "string") throw new TypeError(`its parent needs a tuple as its id, such as ["${root}"]`);
@@ -15,8 +18,13 @@ export function permissionsFrom(id: GroupId): GroupId {
   return typeof id !== "string" && id.length > 2 && id.at(-2) === MARK ? permissionsFrom(id.slice(0, -2)) : id;
 }
 
-/** What the keys of a group's subdocuments begin with; undefined if it can have none. The type within an encrypted group is unknown. */
+/** Whether a group whose key has the {@link subdocumentPrefix} of `root` is a subdocument. Others there have permissions of their own. */
+export function isSubdocument(id: GroupId, type: string, root: GroupId): boolean {
+  return YJS_TYPES.includes(type) && permissionsFrom(id).length <= root.length;
+}
+
+/** What the keys of a group's subdocuments begin with; undefined if it can have none. */
 export function subdocumentPrefix(root: GroupId, type: string): string | undefined {
-  const mayHave = typeof root !== "string" && ["yjs", "yjs-history", "sealed"].includes(type);
+  const mayHave = typeof root !== "string" && YJS_TYPES.includes(type);
   return mayHave ? encodeGroupPrefix([...root, MARK]) : undefined;
 }
