@@ -2,7 +2,7 @@ import { ReplicationError } from "@coppice/replication";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
-import { RequestFailure } from "../server/problem.ts";
+import { RequestFailure, toProblem } from "../server/problem.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { Sessions } from "../groups/sessions.ts";
 import type { CheckedView, Views } from "../groups/views.ts";
@@ -91,7 +91,15 @@ export function viewRoutes(app: FastifyInstance, context: RouteContext, views: V
         throw new ServerError("INVALID_REQUEST", `the view ${view.name} needs a session: POST /v1/sessions`);
       }
       const ends = [context.closing, leaving(reply)];
-      const result = await views.call(view, fromJson(body.params), session, ends);
+      const result = await views.call(view, fromJson(body.params), session, ends).catch(async (error: unknown) => {
+        // A handler chooses its errors, so any of them can quote a group.
+        await context.fleet?.checkAgain(grant).catch((cause: unknown) => {
+          // The handler may have written, so the caller must not be invited to repeat the call.
+          const message = `the view ${view.name} failed, and its error cannot be shown: ${toProblem(cause).detail}`;
+          throw view.permission === "read" ? cause : new ServerError("VIEW_FAILED", message, { cause: error });
+        });
+        throw error;
+      });
       await context.fleet?.checkAgain(grant).catch((error: unknown) => {
         throw view.permission === "read" ? error : new RequestFailure(error, { applied: true });
       });

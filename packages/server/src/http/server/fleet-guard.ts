@@ -19,11 +19,8 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
   ["/v1/sessions", "a session of views would exist at one server only"],
   ["/v1/reloads", "it would reach one server only; restart the servers in turn"],
 ]);
-/** A handler chooses its errors, so any of them can quote a group. */
-const VIEW = "/v1/views/:name";
-/** The routes whose content no digest of one group covers. Streams, the list of groups and the export check their own. */
+/** The routes whose content no digest of one group covers. Streams, views, the list of groups and the export check their own. */
 const UNDIGESTED: ReadonlySet<string> = new Set([
-  VIEW,
   "/v1/domains",
   "/v1/groups/:id/presence",
   "/v1/superseded",
@@ -66,9 +63,8 @@ export function addFleetGuard(app: FastifyInstance, fleet: FleetServer, node: No
 }
 
 /** The reason of a refusal can quote a group. A route that writes checks its own result, since it must report that it has written. */
-function showsContent({ method, routeOptions }: FastifyRequest, { statusCode }: FastifyReply): boolean {
-  if (statusCode === 200) return method !== "POST";
-  return REFUSALS.has(statusCode) || routeOptions.url === VIEW;
+function showsContent({ method }: FastifyRequest, { statusCode }: FastifyReply): boolean {
+  return statusCode === 200 ? method !== "POST" : REFUSALS.has(statusCode);
 }
 
 /** Returns a problem instead of throwing, because Fastify calls the error handler only once for a request. */

@@ -42,6 +42,15 @@ async function start() {
     },
     { name: "forbid", kind: "scalar", handler: () => Promise.reject(new ReplicationError("FORBIDDEN", show())) },
     { name: "change", kind: "scalar", permission: "write", handler: () => doc.mutate((map) => map.set("own", 2)) },
+    {
+      name: "abandon",
+      kind: "scalar",
+      permission: "write",
+      handler: async () => {
+        await doc.mutate((map) => map.set("own", 3));
+        throw new ReplicationError("WRITE_REFUSED", show());
+      },
+    },
   ];
   const users = new Set(["ann"]);
   const access: Access = {
@@ -123,6 +132,8 @@ test("if the second poll fails, a view that may write reports that it has run, a
     ["STORAGE_FAILED", true],
     ["STORAGE_FAILED", undefined],
   ]);
+  const failed = await call("abandon");
+  expect([failed.status, failed.code, failed.detail.includes("early")]).toEqual([500, "VIEW_FAILED", false]);
   expect((await b.call("GET", "/v1/dashboard/groups", { token })).status).toBe(200);
 });
 
