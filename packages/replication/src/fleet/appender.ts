@@ -62,7 +62,10 @@ export class Appender {
     const work = this.#workOn(backlog);
     let confirmedIn: number | undefined;
     for (;;) {
-      for (const part of parts.values()) if (this.#rollback.hasLostClient(part)) this.#follower.doubt(part.followed);
+      for (const part of parts.values()) {
+        if (this.#rollback.hasFailedDeletion(part)) this.#follower.doubt(part.followed, true);
+        else if (this.#rollback.hasLostClient(part)) this.#follower.doubt(part.followed);
+      }
       const [era, accepted] = [eras.count, heads.size];
       if (this.#follower.suspects.size > 0) {
         await this.#rollback.settle(parts);

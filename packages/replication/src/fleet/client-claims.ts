@@ -73,7 +73,11 @@ export class ClientClaims {
 
   /** The claim on which the uncommitted events of an actor depend; undefined for this server's own. */
   of(actor: Actor): LinkClaim | undefined {
-    return this.#held.get(actorNode(actor));
+    return this.ofNode(actorNode(actor));
+  }
+
+  ofNode(node: string): LinkClaim | undefined {
+    return this.#held.get(node);
   }
 
   /** A client that is still there connects again, and sends again what is not confirmed. */

@@ -1,9 +1,10 @@
 // Makes a client's messages wait until the groups that it has selected were looked up.
+import { subdocumentPrefix } from "../core/permissions/subdocument-ids.ts";
 import { membersOf } from "../core/member-protocol.ts";
 import { isLastFence } from "../core/serving/gate.ts";
 import type { ClientLookups } from "../core/serving/levels.ts";
-import type { Client } from "../core/serving/client.ts";
-import type { Message } from "../core/wire/messages.ts";
+import { type Client, contentsOf } from "../core/serving/client.ts";
+import type { Bundle, Message, Vector } from "../core/wire/messages.ts";
 import { EarlyAcks } from "./early-acks.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import type { Follower } from "./follower.ts";
@@ -26,7 +27,7 @@ export class FleetClients implements ClientLookups {
   readonly #prefixes = new Map<Client, ReadonlySet<string>>();
   /** Clients whose prefixes may have changed. */
   readonly #changed = new Set<Client>();
-  /** Read barriers and requests for lists that have caused their round. */
+  /** Read barriers, requests for lists and deletions that have caused their round. */
   readonly #barriers = new WeakSet<Message>();
   /** The clients with a requested recheck, and how often each was identified since its output last left. */
   readonly #held = new WeakMap<Client, number>();
@@ -50,8 +51,15 @@ export class FleetClients implements ClientLookups {
     this.#find(client, { selection: key });
   }
 
-  isUnavailable(key: string): boolean {
-    return this.#follower.failureOf(key) !== undefined;
+  isUnavailable(key: string, isEnding = false): boolean {
+    const prefix = isEnding ? this.#subdocumentsOf(key) : undefined;
+    return (this.#follower.failureOf(key) ?? (prefix && this.#follower.failureOf(prefix, true))) !== undefined;
+  }
+
+  /** The prefix of the subdocuments that a deletion would end. */
+  #subdocumentsOf(key: string): string | undefined {
+    const group = this.#environment.core.groups.get(key);
+    return group === undefined || group.phase === "deleted" ? undefined : subdocumentPrefix(group.id, group.typeName);
   }
 
   prefixes(client: Client): void {
@@ -67,10 +75,30 @@ export class FleetClients implements ClientLookups {
       this.#barriers.add(message);
       this.#find(client, message.kind === "point" && isLastFence(client, message) ? { selection: message.key } : {});
     }
-    if (message?.kind === "bundle") this.#environment.ties.add(message.parts.map(({ group }) => group.key));
+    if (message?.kind === "vector") this.#findSubdocuments(client, message);
     const mustWait = this.#open.has(client) || this.#environment.ended.aborted;
+    if (!mustWait && message?.kind === "bundle") this.#tie(client, message);
     if (!mustWait && (message?.kind === "more" || message?.kind === "sums")) this.#tellGaps(client);
     return mustWait;
+  }
+
+  /** A deletion must not be stored without the moves out of its group, or their rows would be lost if they are refused later. */
+  #tie({ node, levels }: Client, bundle: Bundle): void {
+    const { ties } = this.#environment;
+    ties.add(contentsOf(bundle).map(({ group }) => group.key));
+    for (const { group } of bundle.deletions ?? [])
+      if (levels.get(group.key) === "delete") ties.require(group, { node });
+  }
+
+  /** Subdocuments are deleted in the same append as their root, so they must be known before. */
+  #findSubdocuments(client: Client, message: Vector): void {
+    const { key, epoch } = message.group;
+    const group = this.#environment.core.groups.get(key);
+    if (group === undefined || epoch <= group.epoch || client.levels.get(key) !== "delete") return;
+    const selection = this.#subdocumentsOf(key);
+    if (selection === undefined || this.#barriers.has(message)) return;
+    this.#barriers.add(message);
+    this.#find(client, { selection, isPrefix: true });
   }
 
   /** A group that could never be read is in no list or sum, so the client would take the others below its prefix for all. */

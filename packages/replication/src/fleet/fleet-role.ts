@@ -2,7 +2,8 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
-import type { Group } from "../core/directory/group.ts";
+import { subdocumentPrefix } from "../core/permissions/subdocument-ids.ts";
+import { type Group, refOf } from "../core/directory/group.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import { ReplicationError } from "../error.ts";
 import { MemberRole } from "../member/member-role.ts";
@@ -65,6 +66,8 @@ export class FleetRole extends MemberRole {
   override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
     const key = encodeGroupId(id);
     await this.fleet.lookUp(key, false, signal);
+    const prefix = subdocumentPrefix(id, this.driver.core.groups.get(key)?.typeName ?? "");
+    if (prefix !== undefined) await this.fleet.lookUp(prefix, true, signal);
     const [group, followed] = [this.driver.core.groups.get(key), this.fleet.follower.follow(key)];
     if (group === undefined) return await super.delete(id, signal);
     const deleted = group.epoch + (group.epoch % 2);
@@ -74,13 +77,20 @@ export class FleetRole extends MemberRole {
     throw followed.failure?.error ?? new ReplicationError("STORAGE_FAILED", "the deletion was rolled back; try again");
   }
 
-  /** This server follows only some groups, and the database may still refuse the deletion of the root. */
+  /** One append stores all deletions, so that no failure leaves a subdocument without its root. */
   override async deleteSubdocuments(root: GroupId, signal?: AbortSignal): Promise<void> {
     const prefix = this.orphanPrefix(root);
     if (prefix === undefined) return;
-    await abortable(this.driver.committed(), signal);
-    await this.fleet.lookUp(prefix, true, signal);
-    if (this.fleet.follower.follow(encodeGroupId(root)).epoch % 2 === 0)
+    const { driver, fleet } = this;
+    const followed = fleet.follower.follow(encodeGroupId(root));
+    const orphans = this.orphansOf(root).map((id) => known(driver, id));
+    const deleting = super.deleteSubdocuments(root, signal);
+    fleet.tieDeletions(refOf(known(driver, root)), orphans.map(refOf));
+    await Promise.all([deleting, abortable(driver.committed(), signal)]);
+    if (followed.epoch % 2 === 1) return;
+    // Another server may have created one since the look-up.
+    await fleet.lookUp(prefix, true, signal);
+    if (fleet.follower.follow(followed.key).epoch % 2 === 0)
       await Promise.all(this.orphansOf(root).map((id) => this.delete(id, signal)));
   }
 

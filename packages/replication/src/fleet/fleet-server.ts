@@ -5,6 +5,7 @@ import { CredentialRecords, type SharedJournal } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
 import type { ShareRows } from "../access/shares.ts";
 import type { Group } from "../core/directory/group.ts";
+import type { GroupRef } from "../core/wire/messages.ts";
 import { ReplicationError, closed } from "../error.ts";
 import type { Fleet, FleetStats } from "../member/fleet.ts";
 import type { Driver } from "../node/driver.ts";
@@ -239,6 +240,12 @@ export class FleetServer implements Fleet {
     if (engine !== undefined) this.#ties.writing(engine);
   }
 
+  /** Call in the tick of these deletions. Those of the subdocuments are stored with that of their root, or not at all. */
+  tieDeletions(root: GroupRef, subdocuments: readonly GroupRef[]): void {
+    this.#ties.add([root, ...subdocuments].map(({ key }) => key));
+    for (const each of subdocuments) this.#ties.require(each, { root });
+  }
+
   async claimClient(peer: PeerId): Promise<void> {
     if (this.isStalled) membersOf(this.#driver.core)?.clients?.drop(peer);
     await this.#clientClaims.take(peer);
@@ -277,7 +284,7 @@ export class FleetServer implements Fleet {
       if (this.#clientClaims.clientOf(client) !== undefined) membersOf(this.#driver.core)?.clients?.drop(client.id);
     };
     const epochs = (): string => keys.map((key) => this.#driver.core.groups.get(key)?.epoch ?? 1).join();
-    // A deletion depends on no claim of its client.
+    // A deletion by itself depends on no claim of its client.
     let hasDeleted = false;
     this.#turns.join(keys, {
       failed,

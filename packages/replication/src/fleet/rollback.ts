@@ -80,7 +80,12 @@ export class Rollback {
    */
   claimsOf(parts: readonly Part[]): LinkClaim[] {
     const claims = new Set<LinkClaim>();
-    for (const { followed, epoch, runs, engine } of parts) {
+    for (const part of parts) {
+      const { followed, epoch, runs, engine } = part;
+      for (const condition of this.#environment.ties.conditionsOf(part)) {
+        const held = "node" in condition ? this.#clients.ofNode(condition.node) : undefined;
+        if (held !== undefined) claims.add(held);
+      }
       if (engine?.isDocument === true) continue;
       for (const { actor } of followed.unstored(epoch, runs)) {
         const held = this.#clients.of(actor);
@@ -92,6 +97,16 @@ export class Rollback {
 
   hasLostClient(part: Part): boolean {
     return this.claimsOf([part]).some(({ isLost }) => isLost);
+  }
+
+  /** Whether a part has a deletion that must be rolled back, because what it is tied to does not count. */
+  hasFailedDeletion(part: Part): boolean {
+    const { core, ties } = this.#environment;
+    return ties.conditionsOf(part).some((condition) => {
+      if ("node" in condition) return this.#clients.ofNode(condition.node)?.isLost === true;
+      const { key, epoch } = condition.root;
+      return (core.groups.get(key)?.epoch ?? epoch) < epoch;
+    });
   }
 
   /** Compares suspect groups with the journal, and corrects them and their `parts`. Some may remain for the next call. */
@@ -106,8 +121,9 @@ export class Rollback {
       take: (followed, whole) => {
         if (whole?.damage !== undefined && followed.needsOlder) return this.discard(followed, parts, whole.damage, 0);
         if (whole?.damage !== undefined) return void (followed.needsOlder = true);
+        const { rejectsOwn } = followed;
         const part = this.#settle(followed, whole, parts.get(followed.key));
-        if (part === undefined) parts.delete(followed.key);
+        if (part === undefined || (rejectsOwn && this.hasFailedDeletion(part))) parts.delete(followed.key);
         else parts.set(followed.key, { ...part, isTooLate: whole !== undefined && refuses(whole.row, part) });
         follower.trust(followed);
       },

@@ -2,6 +2,8 @@
 import type { Dot, VersionVector } from "@coppice/crdt";
 import type { GroupEngine } from "../core/group/engine.ts";
 import type { CommitPipeline } from "../core/lifecycle/commit-pipeline.ts";
+import type { GroupRef } from "../core/wire/messages.ts";
+import type { Part } from "./parts.ts";
 
 interface Tie {
   readonly ticket: number;
@@ -10,10 +12,15 @@ interface Tie {
   readonly events?: readonly Dot[] | undefined;
 }
 
+/** What a deletion counts only with: the moves that a client has sent with it, or the deletion of a root. */
+export type Condition = { readonly node: string } | { readonly root: GroupRef };
+
 export class Ties {
   readonly #pipeline: CommitPipeline;
   #ties: Tie[] = [];
   #open: GroupEngine[] = [];
+  /** By the key of the deleted group. */
+  readonly #conditions = new Map<string, { ticket: number; epoch: number; condition: Condition }[]>();
 
   constructor(pipeline: CommitPipeline) {
     this.#pipeline = pipeline;
@@ -21,6 +28,18 @@ export class Ties {
 
   add(keys: readonly string[], events?: readonly Dot[]): void {
     this.#ties.push({ ticket: this.#pipeline.ticket(true), keys, events });
+  }
+
+  /** Call for a deletion that is made now, and {@link add} its key. */
+  require({ key, epoch }: GroupRef, condition: Condition): void {
+    const added = { ticket: this.#pipeline.ticket(true), epoch: epoch - (epoch % 2), condition };
+    this.#conditions.set(key, [...(this.#conditions.get(key) ?? []), added]);
+  }
+
+  /** Those of a deletion in a part that the journal does not have yet. */
+  conditionsOf({ key, epoch, followed }: Part): Condition[] {
+    const all = this.#conditions.get(key) ?? [];
+    return all.filter((each) => followed.epoch < each.epoch && each.epoch <= epoch).map(({ condition }) => condition);
   }
 
   /** This server begins a write. The events of one transaction are open at the same time. */
@@ -62,6 +81,11 @@ export class Ties {
     const next = this.#pipeline.ticket(false);
     this.#ties = this.#ties.filter(({ ticket }) => ticket >= next);
     this.#open = [];
+    for (const [key, all] of this.#conditions) {
+      const open = all.filter(({ ticket }) => ticket >= next);
+      if (open.length === 0) this.#conditions.delete(key);
+      else this.#conditions.set(key, open);
+    }
   }
 }
 

@@ -17,6 +17,7 @@
  */
 import { ACTOR_BYTES, VersionVector, actorNode } from "@coppice/crdt";
 import { decodeGroupKey } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import { type Group, refOf } from "../directory/group.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
@@ -54,7 +55,7 @@ export interface ClientGateEnvironment extends SyncParts {
   readonly bundles: ClientBundles;
   readonly clientPresence: ClientPresence;
   /** Whether this node replicates the group of a key. */
-  holds(key: string): boolean;
+  holds(key: string, isEnding?: boolean): boolean;
   /** Messages of the client that wait may go on. */
   ready(client: Client): void;
 }
@@ -184,6 +185,10 @@ export class ClientGate {
     const { key, epoch } = message.group;
     const group = this.#core.groups.get(key);
     if (epoch <= (group?.epoch ?? 1)) return true;
+    if (!IS_PAGE && client.levels.get(key) === "delete" && !this.#environment.holds(key, true)) {
+      client.tell({ kind: "access", level: "unavailable", selection: key });
+      return false;
+    }
     if (client.levels.get(key) === "delete") return this.#environment.writes[step](client, group, message);
     client.tell({ kind: "access", level: "refused", selection: key });
     return false;

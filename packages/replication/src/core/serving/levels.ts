@@ -18,8 +18,8 @@ import { allows } from "../permissions/rules.ts";
 export interface ClientLookups {
   /** The client has come to replicate a group. */
   group(client: Client, key: string): void;
-  /** Whether the group cannot be read or written for now. */
-  isUnavailable(key: string): boolean;
+  /** Whether the group cannot be read or written for now. `isEnding` includes its subdocuments. */
+  isUnavailable(key: string, isEnding?: boolean): boolean;
   /** The prefixes that the client replicates may have changed. */
   prefixes(client: Client): void;
   /** Whether messages about groups must wait until `ClientProtocol.proceed` is called. */

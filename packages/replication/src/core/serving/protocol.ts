@@ -135,8 +135,8 @@ export class ClientProtocol {
       defers: (client, key, isResponse) => this.#defers(client, key, isResponse),
     };
     const clientPresence = (this.#presence = new ClientPresence(core, environment, effects.guard));
-    const holds = (key: string): boolean =>
-      (IS_PAGE || effects.lookups?.isUnavailable(key) !== true) &&
+    const holds = (key: string, isEnding?: boolean): boolean =>
+      (IS_PAGE || effects.lookups?.isUnavailable(key, isEnding) !== true) &&
       core.selection.replicates(key) &&
       (domains?.includes(domainOf(decodeGroupKey(key))) ?? true);
     const tellFeatures = (client: Client): void => this.#tellFeatures(client);
