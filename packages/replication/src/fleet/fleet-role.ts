@@ -2,7 +2,8 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
-import type { Group } from "../core/directory/group.ts";
+import { subdocumentPrefix } from "../core/permissions/subdocument-ids.ts";
+import { type Group, refOf } from "../core/directory/group.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import { ReplicationError } from "../error.ts";
 import { MemberRole } from "../member/member-role.ts";
@@ -64,6 +65,8 @@ export class FleetRole extends MemberRole {
 
   override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
     await this.fleet.find(id, signal);
+    const prefix = subdocumentPrefix(id, this.driver.core.groups.get(encodeGroupId(id))?.typeName ?? "");
+    if (prefix !== undefined) await this.fleet.lookUp(prefix, true, signal);
     await this.#deleteFound(id, signal);
   }
 
@@ -78,11 +81,20 @@ export class FleetRole extends MemberRole {
     throw followed.failure?.error ?? new ReplicationError("STORAGE_FAILED", "the deletion was rolled back; try again");
   }
 
-  /** This server follows only some groups, and the database may still refuse the deletion of the root. */
+  /** One append stores all deletions, so that no failure leaves a subdocument without its root. */
   override async deleteSubdocuments(root: GroupId, signal?: AbortSignal): Promise<void> {
     const prefix = this.orphanPrefix(root);
     if (prefix === undefined) return;
-    await abortable(this.driver.committed(), signal);
+    const { driver, fleet } = this;
+    const orphans = this.orphansOf(root).map((id) => known(driver, id));
+    const deleting = super.deleteSubdocuments(root, signal);
+    fleet.tieDeletions(refOf(known(driver, root)), orphans.map(refOf));
+    await Promise.all([deleting, abortable(driver.committed(), signal)]);
+    await this.#deleteLateSubdocuments(root, prefix, signal);
+  }
+
+  /** Another server may have created a subdocument between the look-up and the deletion of its root. */
+  async #deleteLateSubdocuments(root: GroupId, prefix: string, signal: AbortSignal | undefined): Promise<void> {
     await this.fleet.lookUp(prefix, true, signal);
     const epochOf = (id: GroupId): number | undefined => this.driver.core.groups.get(encodeGroupId(id))?.epoch;
     const listed = this.orphansOf(root).map((id) => ({ id, epoch: epochOf(id) }));
