@@ -18,7 +18,7 @@ import type {
   RewriteOperations,
   RewriteOptions,
 } from "../kernel/rebased-operation.ts";
-import { isRevived, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import {
   type RebaseContext,
   type Rebaser,
@@ -107,10 +107,9 @@ class KernelRebaser implements Rebaser<KernelState> {
     context: RebaseContext<KernelState>,
   ): boolean {
     const operations = new Operations();
-    for (const key of keys)
-      if (isRevived(state, key, context)) operations.add(ROOT, key, -1, undefined, { ...PLAIN, code: OP_DELETE });
+    for (const key of keys) operations.add(ROOT, key, -1, undefined, { ...PLAIN, code: OP_DELETE });
     const at = { actor: transaction.actor, seq: 0, time: Infinity };
-    return operations.length > 0 && this.#rewrite(state, { ...at, operations, actors: [] }, transaction, context);
+    return this.#rewrite(state, { ...at, operations, actors: [] }, transaction, context);
   }
 
   remains(former: KernelState, node: string, now: number): RecoveredEvent<KernelState>[] | undefined {

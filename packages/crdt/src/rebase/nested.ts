@@ -13,7 +13,7 @@ import { carryListStructure, lacksTarget } from "./dependencies.ts";
 import { incrementRewriter } from "./increments.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { NestedOmissions } from "./omissions.ts";
-import { type SeenCounters, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { type SeenCounters, isRepetition, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import { hasNoRights } from "./remains.ts";
 import { takeRights } from "./rights.ts";
 import { shiftTimesIn } from "./stored-times.ts";
@@ -75,11 +75,12 @@ const seenCounters: SeenCounters = (operation, first, former, original) => {
 
 /** The part of a counter's row that a removal had seen; false if that cannot be determined. */
 function seenRow(
-  { cursor, actors, context }: Operation,
+  operation: Operation,
   row: CounterRow,
   original: readonly CancelledRow[],
   former: CounterStore | undefined,
 ): CancelledRow | false | undefined {
+  const { cursor, actors, context } = operation;
   const actor = cursor.state.actors.name(row.actor);
   const last = context.originOf({ actor, seq: row.last });
   const start = context.originOf({ actor, seq: row.start }).seq;
@@ -87,10 +88,12 @@ function seenRow(
   // The original could not name what an omitted or lost removal had already cancelled.
   const twin = former?.rows.find((other) => context.former.actors.name(other.actor) === last.actor);
   const remover = twin && context.former.actors.names[twin.remover];
-  if (twin && (context.refusedTimes.size > 0 || (remover && context.isLost({ actor: remover, seq: twin.removerSeq }))))
+  const isUnnamed = isRepetition(operation) || context.refusedTimes.size > 0;
+  if (twin && (isUnnamed || (remover && context.isLost({ actor: remover, seq: twin.removerSeq }))))
     named ??= { ...twin, last: Math.max(twin.cancelled, twin.start - 1), total: twin.baseline };
   if (named === undefined || named.last < start) return undefined;
   if (last.seq <= named.last) return { ...row };
+  if (isRepetition(operation) && (last.actor !== actor || named.last <= row.cancelled)) return undefined;
   // A rebased row has other totals than the original names.
   return last.actor === actor && { ...named, actor: row.actor };
 }

@@ -16,8 +16,6 @@ import {
 } from "../kernel/store.ts";
 import { copyChain } from "../kernel/store-copy.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
-import type { KernelState } from "../kernel/state.ts";
-import type { RebaseContext } from "./rebaser.ts";
 
 export function dotsOf(store: Store | undefined): readonly RegisterDot[] {
   if (store?.shape === SHAPE_REGISTER) return liveDots(store);
@@ -51,16 +49,9 @@ function seenDots(
   });
 }
 
-/** Whether a top-level key has a value that the former state had seen and removed. */
-export function isRevived({ root, actors }: KernelState, key: string, context: RebaseContext<KernelState>): boolean {
-  const former = (context.former.root as MapStore).children.get(key);
-  if (former !== undefined && isChainAlive(former)) return false;
-  for (let store = (root as MapStore).children.get(key); store !== undefined; store = store.sibling)
-    for (const dot of dotsOf(store)) {
-      const { actor, seq } = context.originOf({ actor: actors.name(dot.actor), seq: dot.seq });
-      if (context.formerVector.covers(actor, seq)) return true;
-    }
-  return false;
+/** Whether a removal has no original, and stands for what the former state had removed; see `Rebaser.removeAgain`. */
+export function isRepetition({ at }: Operation): boolean {
+  return at.seq === 0;
 }
 
 /** The live writes that a register write replaces in the new state. */
@@ -124,7 +115,9 @@ export function rewriteRemoval(operation: Operation, seenCounters: SeenCounters 
     const [first, twin] = [map?.children.get(name), formerMap?.children.get(name)];
     const seen = seenCounters(operation, first, twin, cancels.get(name));
     if (seen === undefined) return false;
-    observe(first, twin);
+    // Under a key that the former state has, a missing value may have been merged into a later one.
+    if (!isRepetition(operation) || !twin || !isChainAlive(twin)) observe(first, twin);
+    if (isRepetition(operation) && vector.size + seen.length === 0) return true;
     found.push([name, seen]);
   }
   remove(cursor, details.code, found, vector);

@@ -116,7 +116,7 @@ export interface Rebaser<State> {
   rewrite(state: State, delta: Uint8Array, at: Stamp, transaction: Transaction, context: RebaseContext<State>): boolean;
   /** The top-level keys that an event names. */
   keysOf?(delta: Uint8Array, at: Stamp): string[];
-  /** Removes the values under these keys that `former` had removed, and returns whether there were any. */
+  /** Removes the values under these keys that `former` had removed. It writes nothing if there are none. */
   removeAgain?(state: State, keys: Set<string>, transaction: Transaction, context: RebaseContext<State>): boolean;
   /** For types with parts. `open` decrypts an event. */
   omissions?(facts: OmissionFacts, open?: (event: WrittenEvent) => WrittenEvent): Omissions | undefined;
