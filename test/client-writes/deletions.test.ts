@@ -1,17 +1,30 @@
 // A user moves rows out of a partition and deletes it, while offline. No row may get lost or doubled.
-import { transact } from "coppice/collections";
+import { createClient } from "coppice";
+import { openTable, transact } from "coppice/collections";
+import { sharedTabs } from "coppice/tabs";
+import { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
+import { browserGlobals, replaceGlobals } from "./browser.ts";
 import { CARDS, type Device, SERVER, type Site, onSite, rowsOf } from "./site.ts";
 
 /** `p>q x bad` moves the row `x` and gives it a title, `-p` deletes a partition, `*p` creates it again, and `+p z` inserts a row. */
-async function perform({ node, cards }: Device, step: string): Promise<void> {
+async function perform({ node, cards }: Device, step: string, outcomes?: Promise<string>[]): Promise<void> {
+  const options = outcomes && { ack: { replicas: 1 }, timeoutMs: 60_000 };
   const [what = "", id = "", title = "good"] = step.split(" ");
   const [from = "", board = ""] = what.split(">");
   if (what.startsWith("-")) await node.delete(["cards", what.slice(1)]);
   else if (what.startsWith("+")) void cards.put({ board: what.slice(1), id, title });
   else if (what.startsWith("*")) await node.open(["cards", what.slice(1)], CARDS.type, { recreate: true });
-  else void transact(() => void [cards.delete([from, id]), cards.put({ board, id, title })]);
+  else {
+    const moved = transact(() => void [cards.delete([from, id]), cards.put({ board, id, title })], options);
+    outcomes?.push(
+      Promise.resolve(moved).then(
+        () => "yes",
+        () => "no",
+      ),
+    );
+  }
   await sleep(10);
 }
 
@@ -140,3 +153,68 @@ it("loses no row if moves and deletions wait for each other", () =>
     await ann.node.connect(SERVER);
     await expectRows(site, ann, "p.x p.y r.v r.w");
   }));
+
+it.for([
+  { steps: "p>q x, -p", counted: "yes" },
+  { steps: "p>q x, p>s y bad, -p", counted: "no no" },
+  { steps: "p>q x, -p, q>s x, -q", counted: "yes yes" },
+  { steps: "p>q x, -p, q>s x bad, -q", counted: "no no" },
+])("the promises of $steps say $counted", ({ steps, counted }) =>
+  onSite(async (site) => {
+    const ann = await offline(site, "+r v");
+    const outcomes: Promise<string>[] = [];
+    for (const step of steps.split(", ")) await perform(ann, step, outcomes);
+    await ann.node.connect(SERVER);
+    expect((await Promise.all(outcomes)).join(" ")).toBe(counted);
+  }),
+);
+
+it.for([false, true].flatMap((hasTransport) => ["p", "r"].map((board) => ({ hasTransport, board }))))(
+  "a guest's move arrives, and its deletion spares the account's partition $board; transport: $hasTransport",
+  ({ hasTransport, board }) =>
+    onSite(async (site) => {
+      await site.serve();
+      await site.server.cards.put({ board, id: "old" });
+      const disk = new SimulatedDisk();
+      site.disks.set("ann", disk);
+      const node = await createClient({
+        types: [CARDS.type],
+        storage: disk.backend(),
+        ...(hasTransport && { transport: site.network.transport("guest"), credential: [] }),
+      });
+      const guest = { node, cards: await openTable(node, CARDS) };
+      for (const step of ["+p x", "p>q x", "-p"]) await perform(guest, step);
+      await node.close();
+      const ann = await site.open("ann", { transport: site.network.transport(node.id) });
+      await expectRows(site, ann, [`${board}.old`, "q.x"].sort().join(" "));
+    }),
+);
+
+it.for([
+  { title: "good", counted: "yes yes", rows: "r.w s.x" },
+  { title: "bad", counted: "no no", rows: UNCHANGED },
+])("a tab's promises of two moves say $counted after a change of leader", ({ title, counted, rows }) =>
+  onSite(async (site) => {
+    await offline(site, "+r w");
+    using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
+    const openTab = async (document: EventTarget): Promise<Device> => {
+      const tabs = sharedTabs({ transport: () => site.network.transport("ann") });
+      const storage = site.disks.get("ann")?.backend() ?? expect.unreachable();
+      const restore = replaceGlobals({ document });
+      const node = await createClient({ types: [CARDS.type], tabs, storage, credential: "ann" }).finally(restore);
+      return { node, cards: await openTable(node, CARDS) };
+    };
+    await site.close("ann");
+    const leader = new EventTarget();
+    await openTab(leader);
+    const tab = await openTab(new EventTarget());
+    const outcomes: Promise<string>[] = [];
+    for (const step of ["p>q x", "-p", `q>s x ${title}`, "-q"]) await perform(tab, step, outcomes);
+    leader.dispatchEvent(new Event("freeze"));
+    await sleep(300);
+    await tab.node.connect(SERVER);
+    const late = sleep(50_000).then(() => ["pending"]);
+    expect((await Promise.race([Promise.all(outcomes), late])).join(" ")).toBe(counted);
+    await expectRows(site, tab, rows);
+  }),
+);

@@ -412,6 +412,9 @@ export class Core {
   /** Deletes a group for good: its next epoch is a tombstone. Calls back once that is on stable storage. */
   delete(group: Group, then: () => void): void {
     if (group.phase !== "deleted") this.role.deleting?.(group);
+    // Also without a link, as in a guest's store.
+    for (const [number, { parts, omit, isNeedless }] of group.phase === "deleted" ? [] : this.notes.in(group))
+      if (parts && !omit && !isNeedless) this.notes.add(group, number, { isNeedless: true });
     this.table.delete(group, () => {
       this.role.deleted?.(group);
       then();

@@ -74,7 +74,8 @@ export class Acknowledgements {
   ): AckHandle & { readonly waiting: Waiting } {
     const waiting: Waiting = {
       ...write,
-      epoch: group.epoch,
+      // A tab asks a new leader again, also about a part whose group was deleted since.
+      epoch: group.epoch - Number(this.#isDeletedPart(group, write)),
       former: group.vector,
       answered: new Set(),
       undurable: new Set(),
@@ -136,6 +137,7 @@ export class Acknowledgements {
       const { epoch, actor, seq, isPast } = waiting;
       const isKept = former.kept.covers(actor, seq) && (seq > 0 || epoch === group.epoch);
       if (isKept) waiting.epoch = group.epoch;
+      else if (this.#isDeletedPart(group, waiting)) this.#end(group.key, waiting);
       else if (isPast !== true) {
         const isOnItsWay = epoch === former.epoch && had.find(waiting) === undefined;
         if (!isOnItsWay && !this.#follow(group, waiting, held)) this.#end(group.key, waiting, refusal(group));
@@ -160,6 +162,11 @@ export class Acknowledgements {
     const { isOfClient } = this.#core.selection;
     for (const waiting of this.#waiting.get(group.key) ?? []) {
       const isRestore = spansRestore(waiting.epoch, group.epoch);
+      // The deletion stands for the part. If it is rolled back, `replaced` ends the wait.
+      if (this.#isDeletedPart(group, waiting)) {
+        if (group.isCompared) this.#end(group.key, waiting);
+        continue;
+      }
       // Members may still confirm a write that was deleted since.
       if (isOfClient ? waiting.epoch >= group.epoch : !isRestore) continue;
       // The peer may itself be fetching the restored state. Only that state has actors of earlier epochs.
@@ -172,6 +179,12 @@ export class Acknowledgements {
         this.#end(group.key, waiting, new ReplicationError(isOfClient ? "FORBIDDEN" : "GROUP_DELETED", message));
       }
     }
+  }
+
+  /** Whether a write is a part of a transaction, and this client has deleted its group. */
+  #isDeletedPart(group: Group, write: Dot & Pick<Waiting, "isPast">): boolean {
+    const note = this.#core.notes.of(group, write);
+    return note?.isNeedless === true && !note.omit && !write.isPast && !group.vector.covers(write.actor, write.seq);
   }
 
   /** What the writes in this run wait for, if any does. */

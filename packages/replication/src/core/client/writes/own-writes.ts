@@ -105,6 +105,7 @@ export class OwnWrites {
     this.#replacements = new Replacements(core, {
       ...environment,
       isForeign: (group, event) => this.authors.isForeign(group, event),
+      isGuest: (group) => this.authors.isGuest(group),
       omits: (group) => {
         const server = link.answering(group.key);
         if (server !== undefined && this.owes(group)) this.plan(server, group);
@@ -117,7 +118,7 @@ export class OwnWrites {
       clock: link.clock,
       served: (key) => link.retention.served(key),
       due: link.retention.due,
-      owesEpoch: (group) => this.epochs.owes(group),
+      owesEpoch: (group) => this.epochs.owes(group) && !this.authors.isGuest(group),
       mayDelete: ({ key }) =>
         link.answering(key)?.features.has("bundle") === true && environment.levels.get(key) === "delete",
       recipient: (group) => {

@@ -21,6 +21,7 @@ export interface ReplacementsEnvironment {
   readonly levels: OwnLevels;
   readonly acknowledgements: Acknowledgements;
   isForeign(group: Group, event: Dot): boolean;
+  isGuest(group: Group): boolean;
   /** A part of a transaction in this group must be omitted. */
   omits(group: Group): void;
 }
@@ -65,7 +66,8 @@ export class Replacements {
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
     for (const { event, note } of omitted) this.#note(group, event, note, rebase !== undefined);
-    if (owes && rebase === undefined) this.#rollBack(group);
+    // A guest's rows do not return with the account's group, so its moves out of them must count.
+    if (owes && rebase === undefined && !this.#environment.isGuest(group)) this.#rollBack(group);
     // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
     const parts = rebase?.difference ?? [];
     for (const [index, part] of parts.slice(1).entries())

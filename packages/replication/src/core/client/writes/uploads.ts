@@ -34,7 +34,7 @@ export interface UploadsEnvironment extends Pick<SyncParts, "acknowledgements" |
   served(key: string): VersionVector | undefined;
   /** See `Retention.due`. */
   readonly due: ReadonlySet<string>;
-  /** See `OwnEpochs.owes`. */
+  /** See `BundlesEnvironment`. */
   owesEpoch(group: Group): boolean;
   /** See `BundlesEnvironment`. */
   mayDelete(group: Group): boolean;
