@@ -1,5 +1,5 @@
 // Restores of the server with authors who return late or share a storage, and restores of a device.
-import { checkValue } from "coppice";
+import { checkValue, createUndoManager } from "coppice";
 import { transact } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
@@ -150,3 +150,63 @@ it("sends no confirmed write under the next user, although a restart has made it
     expect(senders).toContain("bob bob");
     expect(senders.filter((sender) => sender === "bob ann" || sender === "ann bob")).toEqual([]);
   }));
+
+it.for(["updates", "deletes", "moves"].flatMap((write) => ["step", "undo"].map((last) => ({ write, last }))))(
+  "a device that $write a row and undoes that changes nothing, if it is restored to the time after the $last",
+  ({ write, last }) =>
+    onSite(async (site) => {
+      await site.serve();
+      await site.server.cards.put({ board: "p", id: "x", title: "first" });
+      const { node, cards } = await site.open("ann");
+      await site.rest();
+      await node.disconnect("server");
+      void cards.update(["p", "x"], { title: "bad" });
+      await sleep(2000);
+      void cards.update(["p", "x"], { title: "second" });
+      const history = createUndoManager(cards);
+      void WRITES[write]?.(cards, "p", "undone");
+      const afterStep = await site.backup("ann");
+      void history.undo();
+      const afterUndo = await site.backup("ann");
+      await node.connect(SERVER);
+      await site.rest();
+      await site.close("ann");
+      site.disks.set("ann", last === "step" ? afterStep : afterUndo);
+      const ann = await site.open("ann");
+      expect(await site.rest()).toBe(true);
+      for (const { cards } of [site.server, ann])
+        expect([...cards.rows()]).toMatchObject([{ board: "p", title: "second" }]);
+      expect(site.notices.filter((notice) => notice.includes("malformed"))).toEqual([]);
+    }),
+);
+
+it.for(["before the restore", "before her return", "after her return"])(
+  "a late author's increment stays deleted if the row is inserted again %s",
+  (when) =>
+    onSite(async (site) => {
+      const insert = async (moment: string): Promise<void> => {
+        if (moment === when) await (when.includes("restore") ? ann : site.server).cards.put({ ...row, n: 1 });
+        await site.rest();
+      };
+      const row = { board: "p", id: "x" };
+      await site.serve();
+      await site.server.cards.put({ ...row, n: 5 });
+      const backup = await site.backup("server");
+      const [ann, bob] = [await site.open("ann"), await site.open("bob")];
+      await site.rest();
+      await ann.cards.change(["p", "x"], ({ n }) => n.increment(10));
+      await site.rest();
+      await bob.cards.delete(["p", "x"]);
+      await site.rest();
+      await insert("before the restore");
+      await site.close("ann", "bob");
+      await site.serve(backup);
+      await site.open("bob");
+      await site.rest();
+      await insert("before her return");
+      await site.open("ann");
+      await site.rest();
+      await insert("after her return");
+      expect(site.server.cards.get(["p", "x"])?.n).toBe(1);
+    }),
+);

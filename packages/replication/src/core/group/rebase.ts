@@ -12,6 +12,7 @@ import {
   actorNode,
   rebaserOf,
   retime,
+  writeNoOp,
 } from "@coppice/crdt";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import { RunBuilder } from "../events/run-builder.ts";
@@ -141,6 +142,7 @@ export class Rebase {
     // A tab, which gives no `mirrors`, does not know whether its leader has omitted a removal.
     if (isCopied && !this.lacksEarlier && this.omitted.length === 0 && request.mirrors) this.#removeAgain();
     this.isComplete = isWhole || (request.mayWrite && !hasExcluded && this.#addDifference());
+    if (request.mirrors && request.mayWrite) this.#leaveTraces();
     this.runs = this.#collector.take();
     this.isNeedless = this.#past.vector.includes(vector);
   }
@@ -219,6 +221,14 @@ export class Rebase {
     for (const event of events) this.#open.add(writeNumber(event));
     const everywhere = new Set<number>();
     const voided = this.#pairs(all, everywhere);
+    // A device that was restored finds an undo without its step. That is the trace of a void pair.
+    for (const undo of all) {
+      const undoes = this.#noteOf(undo)?.undoes;
+      if (!undoes || !this.#find(undo) || undoes.some((step) => this.#find(step))) continue;
+      for (const event of events)
+        if (undoes.some((step) => writeNumber(step) === writeNumber(event)))
+          voided.set(event, this.#noteOf(event)?.undoes?.at(-1));
+    }
     const isLost = this.lacksEarlier ? ({ actor, seq }: Dot) => this.#past.known(actor) < seq : undefined;
     const omissions = this.#rebaser?.omissions?.({ ...request, isLost });
     let hasExcluded = false;
@@ -259,6 +269,27 @@ export class Rebase {
     return this.#inBase.findLater(actor, seq + 1, this.#source.vector) !== undefined;
   }
 
+  /**
+   * A backup of the device may have a step without its void undo. Unless a later write was copied, an event that changes nothing
+   * takes the id of the undo, so that `#wasOmitted` finds it.
+   */
+  #leaveTraces(): void {
+    const { type, now, vector } = this.#source;
+    const request = this.#request;
+    for (const event of request.runs.flatMap((run) => [...eventsOf(run)]).toReversed()) {
+      const note = this.#noteOf(event);
+      if (!note?.undoes || this.#find(event) || request.refusalOf?.(event) || request.isExcluded(event)) continue;
+      const known = this.omitted.find((each) => isSame(event, each.event));
+      const omitted = known ?? { event, note };
+      if (omitted.note.omit !== "void" || new HeldWrites(this.#past.vector).findLater(event.actor, event.seq, vector))
+        continue;
+      // For a map with keys, the event would name a child that a server's checks do not accept.
+      this.#write(event, this.#begin(event, now), (transaction) => (writeNoOp(type, type.create(), transaction), true));
+      omitted.note = { ...omitted.note, trace: this.#find(event)?.actor };
+      if (!known) this.omitted.push(omitted);
+    }
+  }
+
   /** An undo and its step are void in all their groups, which adds them to `everywhere`, or only here if one has no other group. */
   #pairs(all: readonly RunEvent[], everywhere: Set<number>): Map<RunEvent, Dot | undefined> {
     const [request, rebaser] = [this.#request, this.#rebaser];
@@ -279,7 +310,7 @@ export class Rebase {
       mayPair: (event) => {
         const note = this.#noteOf(event) as WriteNote;
         const { undoes = [] } = note;
-        // These undos are exact anyway. A void one leaves no trace, so a backup that has only the step would count that.
+        // These undos are exact anyway.
         const isRedo = undoes.some((undone) => this.#noteOf(undone)?.undoes);
         if (!isRedo && undoes.length === 1 && rebaser?.onlyAdds?.(event.delta, event)) return false;
         // A refusal between the two would give the undo another actor, which cannot hide an entry of a log.
@@ -304,7 +335,7 @@ export class Rebase {
    * that it takes back only the others. Returns them.
    */
   #refunded(event: RunEvent, { needs = [], undoes = [] }: WriteNote = {}): Omitted[] | undefined {
-    const missing = [...needs, ...undoes].filter((needed) => !this.#find(needed));
+    const missing = [...needs, ...undoes].filter((needed) => !this.#find(needed) || this.#noteOf(needed)?.trace);
     if (missing.length === 0) return [];
     const onlyAdds = (each: RunEvent): unknown => this.#rebaser?.onlyAdds?.(each.delta, each);
     const open = missing.filter((needed) => !this.#noteOf(needed)?.isRefunded).map(writeNumber);
@@ -376,7 +407,7 @@ export class Rebase {
     if (keys.size === 0) return;
     const transaction = this.#begin(undefined, this.#source.now);
     this.#current = undefined;
-    if (rebaser?.removeAgain?.(this.#state, keys, transaction, this.#context())) this.#end();
+    if (rebaser?.removeAgain?.(this.#state, keys, transaction, this.#context()) && transaction.hasWritten) this.#end();
     else transaction.rollback();
   }
 

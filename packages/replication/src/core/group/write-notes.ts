@@ -1,5 +1,5 @@
 // What a client knows about its writes beside their events. Each note is stored with the commit of its write.
-import type { Dot, HybridTime, VersionVector } from "@coppice/crdt";
+import type { Actor, Dot, HybridTime, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../../bytes.ts";
 import { HeldWrites, writeNumber } from "./write-ids.ts";
@@ -40,6 +40,8 @@ export interface WriteNote {
   readonly reason?: string | undefined;
   /** Of a void write: the event whose outcome is its own. */
   readonly shares?: Dot | undefined;
+  /** Of a void undo: the actor of the event that has its id and changes nothing. That event is sent like a write without a note. */
+  readonly trace?: Actor | undefined;
   /** Of a void write: so many writes right before it share that outcome, too, and have no note of it. */
   readonly spans?: number;
   /** A session token names this edit of a document, so it is not merged with others. */

@@ -27,7 +27,7 @@ export interface BundlesEnvironment {
   served(key: string): VersionVector | undefined;
   /** See `Retention.due`. */
   readonly due: ReadonlySet<string>;
-  /** See `OwnEpochs.owes`. */
+  /** See `OwnEpochs.owes`. False for a guest, whose deletion ends only its own group and is never sent. */
   owesEpoch(group: Group): boolean;
   /** Whether the server has answered that the user may delete a group, and takes bundles. */
   mayDelete(group: Group): boolean;
@@ -78,7 +78,7 @@ export class Bundles {
     for (const [number, { parts, omit, removes, isTied }] of notes.in(group)) {
       const isMove = removes === true && omit !== "void";
       const ties = (isMove && isOwed(group, number)) || (isTied === true && owesFormer);
-      if (parts && (!omit || ties || isTied)) notes.add(group, number, { isNeedless: true, isTied: ties });
+      if (parts && (ties || isTied)) notes.add(group, number, { isNeedless: true, isTied: ties });
     }
   }
 
@@ -138,7 +138,8 @@ export class Bundles {
 
   /** The note of a run's first event. */
   noteOf(group: Group, run: Run): WriteNote | undefined {
-    return this.#core.notes.of(group, firstOf(run));
+    const note = this.#core.notes.of(group, firstOf(run));
+    return note?.trace === run.actor ? undefined : note;
   }
 
   /** Divides a run so that each part of a transaction, and each omitted write, is a run of its own. */
