@@ -221,14 +221,7 @@ export class Rebase {
     for (const event of events) this.#open.add(writeNumber(event));
     const everywhere = new Set<number>();
     const voided = this.#pairs(all, everywhere);
-    // A device that was restored finds an undo without its step. That is the trace of a void pair.
-    for (const undo of all) {
-      const undoes = this.#noteOf(undo)?.undoes;
-      if (!undoes || !this.#find(undo) || undoes.some((step) => this.#find(step))) continue;
-      for (const event of events)
-        if (undoes.some((step) => writeNumber(step) === writeNumber(event)))
-          voided.set(event, this.#noteOf(event)?.undoes?.at(-1));
-    }
+    for (const undo of all) this.#followTrace(undo, events, voided, everywhere);
     const isLost = this.lacksEarlier ? ({ actor, seq }: Dot) => this.#past.known(actor) < seq : undefined;
     const omissions = this.#rebaser?.omissions?.({ ...request, isLost });
     let hasExcluded = false;
@@ -287,6 +280,25 @@ export class Rebase {
       this.#write(event, this.#begin(event, now), (transaction) => (writeNoOp(type, type.create(), transaction), true));
       omitted.note = { ...omitted.note, trace: this.#find(event)?.actor };
       if (!known) this.omitted.push(omitted);
+    }
+  }
+
+  /** A device that was restored may find an undo without its step. That is a trace, which their other groups may lack. */
+  #followTrace(
+    undo: RunEvent,
+    events: RunEvent[],
+    voided: Map<RunEvent, Dot | undefined>,
+    everywhere: Set<number>,
+  ): void {
+    const note = this.#noteOf(undo);
+    if (!note?.undoes || !this.#find(undo) || note.undoes.some((step) => this.#find(step))) return;
+    const numbers = note.undoes.map(writeNumber);
+    for (const event of events.filter((each) => numbers.includes(writeNumber(each)))) {
+      const step = this.#noteOf(event);
+      voided.set(event, step?.undoes?.at(-1));
+      if (!step?.parts || this.#request.mirrors?.(note, step) !== true) continue;
+      everywhere.add(writeNumber(event));
+      this.#omit(undo, { omit: "void" });
     }
   }
 
