@@ -199,7 +199,7 @@ it.for([
     using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
     const openTab = async (document: EventTarget): Promise<Device> => {
       const tabs = sharedTabs({ transport: () => site.network.transport("ann") });
-      const storage = site.disks.get("ann")?.backend() ?? expect.unreachable();
+      const storage = (site.disks.get("ann") as SimulatedDisk).backend();
       const restore = replaceGlobals({ document });
       const node = await createClient({ types: [CARDS.type], tabs, storage, credential: "ann" }).finally(restore);
       return { node, cards: await openTable(node, CARDS) };
