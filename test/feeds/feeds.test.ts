@@ -1,3 +1,4 @@
+import { setTimeout as delay } from "node:timers/promises";
 import { memoryFleet } from "@coppice/storage/fleet";
 import { type NodeOptions, createMemoryNetwork, createNode, gCounter, lwwMap } from "coppice";
 import { defineTable, keyOfText, openTable, transact } from "coppice/collections";
@@ -5,6 +6,7 @@ import { type FeedChange, changeFeed, feedStatus, removeFeed } from "coppice/fee
 import { levelStorage } from "coppice/level";
 import { postgresFleet } from "coppice/postgres";
 import { createKey, sealed } from "coppice/sealed";
+import { SimulatedDisk } from "coppice/testing";
 import { describe, expect, test } from "vitest";
 import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
 import { hasPostgres, postgresUrl } from "../support/postgres-server.ts";
@@ -118,6 +120,36 @@ test("a member gets the keys of its peers' writes, and a cleared map whole", asy
   expect(changes.map(({ keys }) => keys)).toEqual([undefined, ["$schema"], [""], undefined]);
   expect(changes.map(({ position }) => position)).toEqual([0, 0, 0, 0]);
 });
+
+test.for(["after-commit", "at-once"] as const)(
+  "a member names a user whose write has reached a peer before a power cut; publish %s",
+  DEEP,
+  async (publish) => {
+    const [network, sink, disk] = [createMemoryNetwork(), new Sink(), new SimulatedDisk()];
+    const peer = await start({ transport: network.transport("peer") });
+    const table = await openTable(peer, cards);
+    await table.put(card("a", 1));
+    // Neither a delivery nor a reservation syncs the disk.
+    const feeds = [sink.feed({ reserve: down })];
+    const backend = disk.backend();
+    const write = backend.write.bind(backend);
+    backend.write = (...parameters) => delay(100).then(() => write(...parameters));
+    const [member, connect] = await serve({ storage: backend, transport: network.transport("a"), publish, feeds });
+    await member.connect("memory:/peer");
+    const own = await openTable(await connect("ann"), cards);
+    await expect.poll(() => own.get(["a", 1]), WAIT).toBeDefined();
+    await member.sync();
+    void own.put(card("a", 2));
+    await expect.poll(() => table.get(["a", 2]), WAIT).toBeDefined();
+    const storage = disk.afterPowerCut().backend();
+    await member.close();
+
+    const next = await start({ storage, transport: network.transport("b"), feeds: [sink.feed()] });
+    await next.connect("memory:/peer");
+    await sink.expectRows(card("a", 1), card("a", 2));
+    expect(sink.trail()).toEqual(["ann a2"]);
+  },
+);
 
 test("a feed shows its backlog and delivers nothing until the sink has stored its reservation", DEEP, async () => {
   const [sink, fleet] = [new Sink(), memoryFleet()];

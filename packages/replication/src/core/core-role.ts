@@ -44,6 +44,8 @@ export interface CoreRole extends PeerRole, TableRole {
   deleted?(group: Group): void;
   /** Whether a client of this node hears of a group. */
   hasClients?(group: Group): boolean;
+  /** Whether the events of a group wait for their commit, whatever its policy says. */
+  storesFirst?(group: Group): boolean;
   /** Throws while own writes are refused. */
   checkWritable?(): void;
   /** A client has none: its server takes all parts of a transaction or none. */

@@ -165,7 +165,9 @@ export class Core {
       earlierRuns: (engine) => this.role.extras?.earlierRuns(engine, options.now()),
       arrivalOf: (engine) => this.role.arrivalOf?.(engine),
       unstoredRuns: options.unstoredRuns,
-      publishesAtOnce: (group) => options.publishesAtOnce?.(group.domain, group.key) === true,
+      publishesAtOnce: (group) =>
+        options.publishesAtOnce?.(group.domain, group.key) === true &&
+        (IS_PAGE || this.role.storesFirst?.(group) !== true),
       hasClients: (group) => this.role.hasClients?.(group) === true,
       committing: (commit) => this.role.committing?.(commit),
       commit: (commit, sync) => {

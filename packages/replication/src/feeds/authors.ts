@@ -1,4 +1,5 @@
 // Remembers who has written, until the commit of the write stores that.
+// After a crash, another member would return a write without its user. So in a cluster, it leaves only after a synced commit.
 import type { Dot } from "@coppice/crdt";
 import type { Core } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
@@ -17,21 +18,28 @@ interface Waiting {
 export class Authors {
   readonly #core: Core;
   readonly #feeds: readonly Feed[];
+  readonly #hasMembers: () => boolean;
   /** By the ticket of the commit. */
   readonly #waiting = new Map<number, Waiting>();
 
-  constructor(core: Core, feeds: readonly Feed[]) {
+  constructor(core: Core, feeds: readonly Feed[], hasMembers: () => boolean) {
     this.#core = core;
     this.#feeds = feeds;
+    this.#hasMembers = hasMembers;
+    core.role.storesFirst = ({ key }) => hasMembers() && this.#covers(key);
+  }
+
+  #covers(key: string): boolean {
+    return this.#feeds.some((feed) => key.startsWith(feed["~sink"].selection));
   }
 
   /** Call in the tick of the write. */
   wrote(group: Group, { user, keys, isDeletion }: UserWrite, event: Dot | undefined): void {
     const { key, engine } = group;
-    if (!this.#feeds.some((feed) => key.startsWith(feed["~sink"].selection))) return;
+    if (!this.#covers(key)) return;
     const { pipeline } = this.#core;
     // A storage in memory would otherwise get no commit.
-    const ticket = pipeline.ticket(this.#core.durabilityOf(group) === "snapshot");
+    const ticket = pipeline.ticket(this.#core.durabilityOf(group) === "snapshot" || this.#hasMembers());
     let waiting = this.#waiting.get(ticket);
     if (waiting === undefined) {
       this.#waiting.set(ticket, (waiting = { tag: newTag(), groups: new Map() }));

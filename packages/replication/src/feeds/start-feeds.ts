@@ -76,7 +76,7 @@ export async function startFeedNode(options: NodeOptions, signal: AbortSignal | 
 function connect(services: NodeServices<LocalRole>, feeds: readonly Feed[], consumers: readonly Consumer[]): Authors {
   const { role } = services;
   const { driver } = role;
-  const authors = new Authors(driver.core, feeds);
+  const authors = new Authors(driver.core, feeds, () => services.members.collection.known.ids.size > 0);
   services.feedStatus = () => consumers.map((consumer) => consumer.status());
   services.guard = createGuard(driver, (group, write, event) => {
     authors.wrote(group, write, event);
