@@ -151,6 +151,35 @@ test.for(["after-commit", "at-once"] as const)(
   },
 );
 
+test("a member forwards a user's write of a failed commit only after its storage has recovered", DEEP, async () => {
+  const [network, sink, backend] = [createMemoryNetwork(), new Sink(), new SimulatedDisk().backend()];
+  const peer = await start({ transport: network.transport("peer") });
+  const table = await openTable(peer, cards);
+  await table.put(card("a", 1));
+  const disk = { isFull: false, failures: 0 };
+  const write = backend.write.bind(backend);
+  backend.write = (ops, ...rest) => {
+    const failsNow = disk.isFull && (disk.failures > 0 || ops.some(({ op }) => op === "append"));
+    disk.failures += Number(failsNow);
+    return failsNow ? Promise.reject(new Error("the disk is full")) : write(ops, ...rest);
+  };
+  const [member, connect] = await serve({ storage: backend, transport: network.transport("a"), feeds: [sink.feed()] });
+  await member.connect("memory:/peer");
+  const own = await openTable(await connect("ann"), cards);
+  await expect.poll(() => own.get(["a", 1]), WAIT).toBeDefined();
+  await sink.expectRows(card("a", 1));
+  await member.sync();
+  disk.isFull = true;
+  void own.put(card("a", 2));
+  await expect.poll(() => disk.failures, WAIT).toBeGreaterThan(2);
+  expect(table.get(["a", 2])).toBeUndefined();
+
+  disk.isFull = false;
+  await expect.poll(() => table.get(["a", 2]), WAIT).toBeDefined();
+  await sink.expectRows(card("a", 1), card("a", 2));
+  await expect.poll(() => sink.trail(), WAIT).toContain("ann a2");
+});
+
 test("a feed shows its backlog and delivers nothing until the sink has stored its reservation", DEEP, async () => {
   const [sink, fleet] = [new Sink(), memoryFleet()];
   await (await openTable(await start({ fleet: fleet.journal() }), cards)).put(card("a", 1));

@@ -168,6 +168,7 @@ export class Core {
       publishesAtOnce: (group) =>
         options.publishesAtOnce?.(group.domain, group.key) === true &&
         (IS_PAGE || this.role.storesFirst?.(group) !== true),
+      ...(!IS_PAGE && { storesFirst: (group: Group) => this.role.storesFirst?.(group) === true }),
       hasClients: (group) => this.role.hasClients?.(group) === true,
       committing: (commit) => this.role.committing?.(commit),
       commit: (commit, sync) => {

@@ -40,6 +40,8 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   /** See `Core.durabilityOf`. */
   durabilityOf(group: Group): Durability;
   publishesAtOnce(group: Group): boolean;
+  /** See `CoreRole.storesFirst`. */
+  storesFirst?(group: Group): boolean;
   /** Whether a client hears of the group. */
   hasClients(group: Group): boolean;
   /** Somebody has begun to wait for a commit. */
@@ -97,6 +99,8 @@ export class CommitPipeline {
   readonly #checkpoints = new Set<Group>();
   /** Groups whose last commit failed, until it is known where their journal ends; whether that was asked. */
   readonly #unlocated = new Map<Group, { readonly part: Part; isAsked: boolean }>();
+  /** Parts of failed commits whose events leave only after a commit has succeeded. */
+  readonly #heldBack: Part[] = [];
   readonly #deferred = new Map<Group, (() => () => void)[]>();
   #next = new CatalogueChanges();
   readonly #contents: CommitContents;
@@ -485,7 +489,12 @@ export class CommitPipeline {
     this.#inFlight = undefined;
     if (failure === undefined) this.#succeeded(commit);
     else this.#failed(commit, failure);
-    for (const part of commit.parts.values()) this.#finish(part);
+    if (!IS_PAGE && failure === undefined) for (const part of this.#heldBack.splice(0)) this.#finish(part);
+    for (const part of commit.parts.values()) {
+      const waits = !IS_PAGE && failure !== undefined && part.fresh.length > 0;
+      if (waits && this.#environment.storesFirst?.(part.group) === true) this.#heldBack.push(part);
+      else this.#finish(part);
+    }
     const waiters = this.#takeWaiters(commit.ticket);
     if (failure !== undefined) {
       for (const { reject } of waiters) reject(failure);
