@@ -104,25 +104,31 @@ test.for(["ann", "bob"])("%s's device uses a guid again before it has heard of t
   expect(page.getText("body").toJSON()).toBe("new");
 });
 
-test("a slow server of a fleet keeps those of a root that another has created again", async () => {
-  const stage = new Stage();
-  const [journal, listing, asked] = [stage.fleet.journal(), new Valve(), { isWaiting: false }];
-  const list = journal.list.bind(journal);
-  journal.list = async (range) => {
-    asked.isWaiting = true;
-    await listing.pass();
-    return await list(range);
-  };
-  const slow = await stage.start({ types, fleet: journal });
-  const other = await stage.start({ types, fleet: stage.fleet.journal() });
-  await fill(other, ID, "old");
-  await read(slow, ID);
-  listing.close();
-  asked.isWaiting = false;
-  const deleted = slow.delete(ID);
-  await until(() => asked.isWaiting).toBe(true);
-  for (const id of [ID, pageId(ID)]) await fill(other, id, "new");
-  listing.open();
-  await deleted;
-  expect(await read(other, pageId(ID))).toBe("new");
-});
+test.for(["live", "deleted"])(
+  "a slow server of a fleet keeps those of a %s root that another has created again",
+  async (state) => {
+    const stage = new Stage();
+    const [journal, listing, asked] = [stage.fleet.journal(), new Valve(), { isWaiting: false }];
+    const list = journal.list.bind(journal);
+    journal.list = async (range) => {
+      asked.isWaiting = true;
+      await listing.pass();
+      return await list(range);
+    };
+    const slow = await stage.start({ types, fleet: journal });
+    const other = await stage.start({ types, fleet: stage.fleet.journal() });
+    await fill(other, ID, "old");
+    await read(slow, ID);
+    if (state === "deleted") await other.delete(ID);
+    listing.close();
+    asked.isWaiting = false;
+    const deleted = slow.delete(ID);
+    await until(() => asked.isWaiting).toBe(true);
+    await other.delete(ID);
+    for (const id of [ID, pageId(ID)]) await fill(other, id, "new");
+    listing.open();
+    await deleted;
+    for (const node of [other, slow])
+      expect([await read(node, ID), await read(node, pageId(ID))]).toEqual(["new", "new"]);
+  },
+);

@@ -154,7 +154,9 @@ export class Appender {
     const known = new Map(parts.map(({ key, followed }) => [key, followed.head]));
     for (const part of parts) part.sentIn ??= eras.count;
     const isContended = parts.some(({ followed }) => performance.now() - followed.sharedAt < CONTENDED_MS);
-    const tied = steps.flatMap((step) => noteSent(step.parts, backlog));
+    const tied = [
+      ...new Set(steps.flatMap((step) => noteSent(step.parts, backlog)).concat(this.#rollback.rootsIn(parts))),
+    ];
     const required = tied.map(({ key }) => key);
     counts.appends++;
     let heads: ReadonlyMap<string, number>;

@@ -86,10 +86,13 @@ export class FleetRole extends MemberRole {
     const prefix = this.orphanPrefix(root);
     if (prefix === undefined) return;
     const { driver, fleet } = this;
-    const orphans = this.orphansOf(root).map((id) => known(driver, id));
-    const deleting = super.deleteSubdocuments(root, signal);
-    fleet.tieDeletions(refOf(known(driver, root)), orphans.map(refOf));
-    await Promise.all([deleting, abortable(driver.committed(), signal)]);
+    const deleted = refOf(known(driver, root));
+    if (fleet.follower.follow(deleted.key).epoch < deleted.epoch) {
+      const orphans = this.orphansOf(root).map((id) => known(driver, id));
+      const deleting = super.deleteSubdocuments(root, signal);
+      fleet.tieDeletions(deleted, orphans.map(refOf));
+      await Promise.all([deleting, abortable(driver.committed(), signal)]);
+    }
     await this.#deleteLateSubdocuments(root, prefix, signal);
   }
 

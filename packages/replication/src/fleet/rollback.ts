@@ -105,8 +105,16 @@ export class Rollback {
     return ties.conditionsOf(part).some((condition) => {
       if ("node" in condition) return this.#clients.ofNode(condition.node)?.isLost === true;
       const { key, epoch } = condition.root;
-      return (core.groups.get(key)?.epoch ?? epoch) < epoch;
+      // If another server has created the root again, the subdocument may belong to the new one.
+      return (core.groups.get(key)?.epoch ?? epoch) < epoch || (this.#follower.get(key)?.epoch ?? epoch) > epoch;
     });
+  }
+
+  /** The parts that delete the roots of others. Only their acceptance proves that those subdocuments belong to them. */
+  rootsIn(parts: readonly Part[]): Part[] {
+    const conditions = parts.flatMap((part) => this.#environment.ties.conditionsOf(part));
+    const roots = new Map(conditions.flatMap((each) => ("root" in each ? [[each.root.key, each.root.epoch]] : [])));
+    return parts.filter(({ key, followed }) => followed.epoch < (roots.get(key) ?? 0));
   }
 
   /** Compares suspect groups with the journal, and corrects them and their `parts`. Some may remain for the next call. */
