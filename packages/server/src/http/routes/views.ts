@@ -98,7 +98,11 @@ export function viewRoutes(app: FastifyInstance, context: RouteContext, views: V
           const message = `the view ${view.name} failed, and its error cannot be shown: ${toProblem(cause).detail}`;
           throw view.permission === "read" ? cause : new ServerError("VIEW_FAILED", message, { cause: error });
         });
-        throw error;
+        const { code, detail } = toProblem(error);
+        if (context.fleet === undefined || view.permission === "read" || code !== "STORAGE_FAILED") throw error;
+        // One group or commit can fail after others were written.
+        const message = `the view ${view.name} failed, and may have made some of its writes: ${detail}`;
+        throw new ServerError("VIEW_FAILED", message, { cause: error });
       });
       await context.fleet?.checkAgain(grant).catch((error: unknown) => {
         throw view.permission === "read" ? error : new RequestFailure(error, { applied: true });

@@ -43,6 +43,15 @@ async function start() {
     { name: "forbid", kind: "scalar", handler: () => Promise.reject(new ReplicationError("FORBIDDEN", show())) },
     { name: "change", kind: "scalar", permission: "write", handler: () => doc.mutate((map) => map.set("own", 2)) },
     {
+      name: "half",
+      kind: "scalar",
+      permission: "write",
+      handler: async () => {
+        await doc.mutate((map) => map.set("own", 4));
+        throw new ReplicationError("STORAGE_FAILED", "another group is unavailable");
+      },
+    },
+    {
       name: "abandon",
       kind: "scalar",
       permission: "write",
@@ -122,6 +131,12 @@ test("an export does not begin if its token is revoked during its first wait", a
   const sync = b.node.sync.bind(b.node);
   b.node.sync = () => writeSecret(true).then(() => sync());
   expect((await b.call("GET", "/v1/export", { token })).status).toBe(401);
+});
+
+test("a view that meets a failure of the database after a write does not invite a repeat", async () => {
+  const { b, token } = await start();
+  const { status, code } = (await b.call("POST", "/v1/views/half", { token, body: {} })).body as Problem;
+  expect([status, code]).toEqual([500, "VIEW_FAILED"]);
 });
 
 test("if the second poll fails, a view that may write reports that it has run, and the dashboard still works", async () => {
