@@ -61,6 +61,19 @@ describe.for(SETTINGS)("a value above the limit, in $name, with tabs: $hasTabs",
     }
   });
 
+  it("may be a key in a provider's document, also a second time", depthOf(setting), async () => {
+    const { stored, state, client } = await startEditing({ ...setting, limits });
+    using provider = new YjsProvider(client, ID, new Y.Doc(), { type: setting.type });
+    await provider.doc.whenSynced;
+    const map = provider.doc.getMap("images");
+    for (const round of [1, 2]) {
+      map.set(IMAGE.image, round);
+      provider.doc.getText("body").insert(5, "!");
+      await until(state).toMatchObject({ ...SAVED, setAside: round });
+      await until(() => [map.size, stored.value().body]).toEqual([0, `start${"!".repeat(round)}`]);
+    }
+  });
+
   it("costs nothing if the user has deleted it again", depthOf(setting), async () => {
     const { body, stored, client, state, codes, connect, disconnect } = await startEditing({ ...setting, limits });
     // It keeps deleted content in the document.

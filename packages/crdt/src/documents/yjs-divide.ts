@@ -56,17 +56,34 @@ export function divideUpdate(update: Uint8Array, bytesMax: number, lost?: ValueI
  * Call after `doc` has taken a whole state. Collects the entries of its maps whose keys {@link divideUpdate} has left out of that state.
  * The next value of such a key would follow its predecessor, and so be dropped by all other replicas.
  */
-export function forgetLostKeys({ store }: Y.Doc, state: Uint8Array): void {
+export function forgetLostKeys(doc: Y.Doc, state: Uint8Array): void {
+  const { store } = doc;
   for (const { id, length } of Y.decodeUpdate(state).structs.filter((struct) => struct instanceof Y.GC)) {
     const own = store.clients.get(id.client) ?? [];
+    if (id.clock >= Y.getState(store, id.client)) continue;
     for (let index = Y.findIndexSS(own, id.clock); (own[index]?.id.clock ?? Infinity) < id.clock + length; index++) {
       const item = own[index];
       if (!(item instanceof Y.Item) || item.parentSub === null || !(item.parent instanceof Y.AbstractType)) continue;
-      if (item.parent._item?.deleted === true) continue;
+      if (!item.deleted || item.parent._item?.deleted === true) continue;
       item.parent._map.delete(item.parentSub);
       item.gc(store, true);
     }
   }
+  for (const copy of copies.get(doc) ?? []) forgetLostKeys(copy, state);
+}
+
+const copies = new WeakMap<Y.Doc, Set<Y.Doc>>();
+
+/**
+ * Has a copy that gets all updates of a group's document forget the same keys, since no update can say so. Returns how to stop.
+ *
+ * @internal For the provider.
+ */
+export function shareLostKeys(doc: Y.Doc, copy: Y.Doc, hadContent: boolean): () => void {
+  if (hadContent) forgetLostKeys(copy, Y.encodeStateAsUpdate(doc));
+  const known = copies.get(doc) ?? new Set();
+  copies.set(doc, known.add(copy));
+  return () => void known.delete(copy);
 }
 
 /** A replica that has the value from elsewhere skips its struct, and needs this to delete it. */

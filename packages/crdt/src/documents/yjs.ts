@@ -275,3 +275,5 @@ export function yjsDoc<const Shape extends YjsShape>(
     explain: explainYjsError,
   };
 }
+
+export { shareLostKeys } from "./yjs-divide.ts";

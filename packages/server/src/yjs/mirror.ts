@@ -1,9 +1,9 @@
 // Copies updates in both directions between an application's document and the document of a replica.
 import { requiredVersion, stampName } from "@coppice/crdt";
-import { declareVersion } from "@coppice/crdt/yjs";
+import { declareVersion, shareLostKeys } from "@coppice/crdt/yjs";
 import * as Y from "yjs";
 import type { DocumentVersionOptions } from "../schema-version.ts";
-import { difference, wouldChange } from "./updates.ts";
+import { difference, isEmpty, wouldChange } from "./updates.ts";
 
 export interface MirrorEnvironment extends Required<DocumentVersionOptions> {
   /** The application's document. */
@@ -19,6 +19,7 @@ export class Mirror {
   /** The replica's document. */
   readonly live: Y.Doc;
   readonly #environment: MirrorEnvironment;
+  #stopSharing: (() => void) | undefined;
   readonly #onUpdate = (update: Uint8Array, origin: unknown): void => {
     if (origin !== this) this.show(update);
   };
@@ -30,12 +31,16 @@ export class Mirror {
   }
 
   start(): void {
+    const { doc } = this.#environment;
+    const hadContent = !isEmpty(doc);
     this.live.on("update", this.#onUpdate);
-    this.show(difference(this.live, this.#environment.doc));
+    this.show(difference(this.live, doc));
+    this.#stopSharing = shareLostKeys(this.live, doc, hadContent);
   }
 
   stop(): void {
     this.live.off("update", this.#onUpdate);
+    this.#stopSharing?.();
   }
 
   /** The lowest version that may write. */
