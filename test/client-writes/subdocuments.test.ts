@@ -9,6 +9,7 @@ import { ID, until } from "./editing.ts";
 const note = yjsDoc({ body: "text" });
 const types = [note, gCounter];
 const pageId = (root: readonly string[]) => [...root, "~subdocument", "home"];
+const laterId = (epoch: number) => pageId([...ID, "~subdocument", `~${epoch}`]);
 const access = { identify: (id: string) => ({ id, rules: { delete: [["pages"]] } }) };
 const OTHER = [...ID, "comments"];
 
@@ -57,7 +58,46 @@ test.for([
 
   (await bob.open(ID, note, { recreate: true })).close();
   await write(bob, ID, "new");
-  await until(() => read(first, pageId(ID)).catch(String)).toBe("new");
+  await until(() => read(first, laterId(3)).catch(String)).toBe("new");
+});
+
+test.for([
+  [true, false],
+  [false, false],
+  [false, true],
+])("a client creates the root again at once; online: %s, in a fleet: %s", async ([isOnline, isFleet]) => {
+  const stage = new Stage();
+  const clients = stage.network.transport("server");
+  const server = await stage.start({ types, access, clients, ...(isFleet && { fleet: stage.fleet.journal() }) });
+  const transport = stage.network.transport("ann");
+  const ann = await stage.start({ types, credential: "ann", transport, storage: memoryStorage() });
+  await ann.connect("memory:/server");
+  const [unknown, unsent] = [
+    [...ID, "~subdocument", "unknown"],
+    [...ID, "~subdocument", "unsent"],
+  ];
+  await write(ann, ID, "old");
+  await until(() => read(server, pageId(ID))).toBe("old");
+  await fill(server, unknown, "old");
+  if (!isOnline) await ann.disconnect(server.id);
+  await fill(ann, unsent, "old");
+
+  await ann.delete(ID);
+  (await ann.open(ID, note, { recreate: true })).close();
+  using provider = new YjsProvider(ann, ID, new Y.Doc());
+  const page = provider.doc.getMap<Y.Doc>("pages").set("home", new Y.Doc({ guid: "home" }));
+  page.getText("body").insert(0, "new");
+  await page.whenLoaded;
+  if (!isOnline) await ann.connect("memory:/server");
+  for (const id of [pageId(ID), unknown, unsent])
+    await until(() => read(server, id).catch((error: unknown) => error)).toMatchObject({ code: "GROUP_DELETED" });
+  await until(() => read(server, laterId(3))).toBe("new");
+  expect(page.getText("body").toJSON()).toBe("new");
+  // It stands for one that is sent after the deletion.
+  const late = [...ID, "~subdocument", "late"];
+  await fill(ann, late, "old");
+  await until(() => read(server, late).catch((error: unknown) => error)).toMatchObject({ code: "GROUP_DELETED" });
+  expect(await read(server, laterId(3))).toBe("new");
 });
 
 async function fill(node: Node, id: readonly string[], text: string): Promise<void> {
@@ -100,7 +140,7 @@ test.for(["ann", "bob"])("%s's device uses a guid again before it has heard of t
   await provider.doc.whenSynced;
   const page = provider.doc.getMap<Y.Doc>("pages").set("home", new Y.Doc({ guid: "home" }));
   page.getText("body").insert(0, "new");
-  await until(() => read(server, pageId(ID)).catch(String)).toBe("new");
+  await until(() => read(server, laterId(3)).catch(String)).toBe("new");
   expect(page.getText("body").toJSON()).toBe("new");
 });
 
@@ -121,8 +161,8 @@ test("a slow server of a fleet keeps those of a root that another has created ag
   asked.isWaiting = false;
   const deleted = slow.delete(ID);
   await until(() => asked.isWaiting).toBe(true);
-  for (const id of [ID, pageId(ID)]) await fill(other, id, "new");
+  for (const id of [ID, laterId(3)]) await fill(other, id, "new");
   listing.open();
   await deleted;
-  expect(await read(other, pageId(ID))).toBe("new");
+  expect(await read(other, laterId(3))).toBe("new");
 });

@@ -106,3 +106,38 @@ test("a restore to a time empties the subdocuments that were written later", asy
   const replicas = await Promise.all([NOTE, page, unrelated].map((id) => second.open(id, note)));
   expect(replicas.map((replica) => replica.value().body)).toEqual(["x", "", "x"]);
 });
+
+test("a root that was created again keeps its subdocuments in a restore, and no later root has them", async () => {
+  const stage = new Stage();
+  const storage = createGroupStore(stage.near.storage());
+  const renew = async (node: Node) => {
+    await node.delete(NOTE);
+    (await node.open(NOTE, note, { recreate: true })).close();
+  };
+  const append = async (node: Node, text: string) => {
+    using provider = new YjsProvider(node, NOTE, new Y.Doc());
+    await provider.doc.whenSynced;
+    const pages = provider.doc.getMap<Y.Doc>("pages");
+    const page = pages.get("one") ?? pages.set("one", new Y.Doc({ guid: "one" }));
+    page.load();
+    await page.whenSynced;
+    const body = page.getText("body");
+    body.insert(body.length, text);
+    return body.toJSON();
+  };
+  const first = await stage.start({ types, storage });
+  await append(first, "a");
+  await renew(first);
+  expect(await append(first, "b")).toBe("b");
+  await first.close();
+  await storage.open();
+  await importGroups(storage, restoreAt(exportGroups(storage, { history: true }), { at: Date.now() + 1 }), renewal());
+  await storage.close();
+  const second = await stage.start({ types, storage });
+  expect(await append(second, "c")).toBe("bc");
+  for (const text of ["d", "e"]) {
+    await renew(second);
+    expect(await append(second, text)).toBe(text);
+    expect(second.group([...NOTE, "~subdocument", "one"])?.phase).toBe("deleted");
+  }
+});

@@ -11,7 +11,7 @@ import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 import type { TabDriver } from "./tabs/tab-driver.ts";
 
-export { subdocumentId } from "./core/permissions/subdocument-ids.ts";
+export { subdocumentId } from "./core/group/subdocument-ids.ts";
 export { bytesToHex, concatBytes, hexToBytes, sha256, utf8ToBytes } from "./bytes.ts";
 export { isRestoredEpoch } from "./core/group/restored-epoch.ts";
 export { type Identity, Rights } from "./core/permissions/rights.ts";

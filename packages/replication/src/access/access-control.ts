@@ -9,7 +9,7 @@ import type { OnStop } from "../waiting.ts";
 import type { Access } from "./access-options.ts";
 import { callWithin } from "./deadline.ts";
 import type { Shares } from "./shares.ts";
-import { permissionsFrom } from "../core/permissions/subdocument-ids.ts";
+import { permissionsFrom } from "../core/group/subdocument-ids.ts";
 
 const USER_ID_LENGTH_MAX = 256;
 /** A database that is down fails for every client: the operator is told at most this often. */

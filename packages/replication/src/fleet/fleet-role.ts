@@ -1,6 +1,7 @@
 // The role of a server in a fleet: a member without peers, whose directory holds only the groups that it needs.
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
+import { isOrphan } from "../core/group/subdocument-ids.ts";
 import { abortable } from "@coppice/storage/basics";
 import type { Group } from "../core/directory/group.ts";
 import { selectionOf } from "../core/directory/selections.ts";
@@ -87,11 +88,10 @@ export class FleetRole extends MemberRole {
     const epochOf = (id: GroupId): number | undefined => this.driver.core.groups.get(encodeGroupId(id))?.epoch;
     const listed = this.orphansOf(root).map((id) => ({ id, epoch: epochOf(id) }));
     if (listed.length === 0) return;
-    // The list is newer than what is known of the root, which another server may have created again meanwhile.
+    // The list is newer than what is known of the root, which another server may have restored meanwhile.
     await this.fleet.find(root, signal);
-    if (this.orphanPrefix(root) === undefined || this.fleet.follower.follow(encodeGroupId(root)).epoch % 2 === 1)
-      return;
-    const orphans = listed.filter(({ id, epoch }) => epochOf(id) === epoch);
+    const stored = this.fleet.follower.follow(encodeGroupId(root)).epoch;
+    const orphans = listed.filter(({ id, epoch }) => epochOf(id) === epoch && isOrphan(id, root, stored));
     await Promise.all(orphans.map(({ id }) => this.#deleteFound(id, signal)));
   }
 

@@ -3,7 +3,7 @@ import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@co
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
 import { IS_PAGE } from "#page";
-import { isSubdocument, subdocumentPrefix } from "../core/permissions/subdocument-ids.ts";
+import { isOrphan, isSubdocument, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
 import { ARRIVAL_NOTE } from "../core/sync/awaited-restores.ts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
@@ -132,28 +132,31 @@ export class MemberRole extends LocalRole {
   }
 
   /**
-   * Deletes the subdocuments of a deleted group. Only the node that decides a deletion may: one that hears of it late could
-   * delete those of the document that was created again.
+   * Deletes the subdocuments of a deleted group, which may have been created again. Only the node that decides a deletion may:
+   * one that hears of it late could delete those that a restore has brought back.
    */
   async deleteSubdocuments(root: GroupId, signal?: AbortSignal): Promise<void> {
     await Promise.all(this.orphansOf(root).map((id) => super.delete(id, signal)));
   }
 
-  /** The known subdocuments of a group, if that is deleted. */
+  /** The known subdocuments of a group that have lost their root. */
   protected orphansOf(root: GroupId): GroupId[] {
     const { groups } = this.driver.core;
     const prefix = this.orphanPrefix(root);
+    const epoch = groups.get(encodeGroupId(root))?.epoch ?? 0;
     const ids: GroupId[] = [];
     for (let key = prefix; prefix !== undefined && (key = groups.nextKey(prefix, key ?? "")) !== undefined;) {
       const group = groups.view(key);
       if (group && group.phase !== "deleted" && isSubdocument(group.id, group.typeName, root)) ids.push(group.id);
     }
-    return ids;
+    return ids.filter((id) => isOrphan(id, root, epoch));
   }
 
   protected orphanPrefix(root: GroupId): string | undefined {
     const group = this.driver.core.groups.get(encodeGroupId(root));
-    return group?.phase === "deleted" ? subdocumentPrefix(root, group.typeName) : undefined;
+    if (group === undefined || group.epoch === 1) return undefined;
+    // The type of a group that was created again says nothing about the former one.
+    return subdocumentPrefix(root, group.phase === "deleted" ? group.typeName : "yjs");
   }
 
   override async disconnect(peer: PeerId): Promise<void> {

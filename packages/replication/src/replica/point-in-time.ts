@@ -18,7 +18,7 @@ import {
   readBackup,
   writeExport,
 } from "@coppice/storage";
-import { permissionsFrom, subdocumentPrefix } from "../core/permissions/subdocument-ids.ts";
+import { permissionsFrom, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
 import { AHEAD_MS_MAX } from "../core/group/arrival.ts";
 import { groupSeed, vectorDigest } from "../core/group/digest.ts";
 import { restoredAt } from "../core/group/restored-epoch.ts";

@@ -1,12 +1,13 @@
 // Keeps one document of an application and one group in step, from a provider's `connect` to its `disconnect`.
 import { type AnyCrdtType, tooOld } from "@coppice/crdt";
 import { type BaseNode, ReplicationError } from "@coppice/replication";
-import { internalsOf, lastUserOf } from "@coppice/replication/internal";
+import { internalsOf, lastUserOf, subdocumentId } from "@coppice/replication/internal";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { backoffMs, onAbort } from "@coppice/storage/basics";
 import * as Y from "yjs";
 import type { YjsReplica } from "./awareness.ts";
 import { Mirror, type MirrorEnvironment } from "./mirror.ts";
+import { originOf } from "./subdocuments.ts";
 import { difference, initialUpdate, isEmpty, wouldChange } from "./updates.ts";
 
 /**
@@ -19,6 +20,8 @@ export type ProviderMode = "loading" | "write" | "read" | "none" | "outdated" | 
 export interface DocumentPast {
   /** The epoch that its content is from. */
   epoch?: number;
+  /** For a subdocument, the epoch in which its root was created. */
+  rootOrigin?: number;
   /** The user whose edits it has. */
   user?: string | undefined;
   /** The replica's state vector when the last link stopped. */
@@ -31,7 +34,10 @@ export interface DocumentPast {
 
 export interface DocumentLinkEnvironment extends MirrorEnvironment {
   readonly node: BaseNode;
+  /** Of the root. */
   readonly id: GroupId;
+  /** For a subdocument, the link of its root. */
+  readonly root: DocumentLink | undefined;
   readonly type: AnyCrdtType;
   readonly past: DocumentPast;
   readonly initialContent: ((doc: Y.Doc) => void) | undefined;
@@ -39,8 +45,6 @@ export interface DocumentLinkEnvironment extends MirrorEnvironment {
   readonly isNew: boolean;
   /** Whether the user is known to have write access before the group is open, as for the subdocuments of a writable root. */
   isWritable(): boolean;
-  /** The epoch of a subdocument's root; otherwise 0. */
-  rootEpoch(): number;
   /** `mode`, `isSynced` or `replica` may have changed. */
   changed(): void;
   /** The link stops, because the document has content that the group has dropped. */
@@ -57,6 +61,8 @@ export class DocumentLink {
   isSynced = false;
   /** While it can be read. */
   replica: YjsReplica | undefined;
+  /** The group. That of a subdocument is known once its root is open. */
+  id: GroupId;
   readonly #environment: DocumentLinkEnvironment;
   readonly #life = new AbortController();
   readonly #stops: (() => void)[] = [];
@@ -80,9 +86,14 @@ export class DocumentLink {
   #assumedEpoch: number | undefined;
   /** Whether the document was given content that the node had stored. */
   #showsStored = false;
+  /** The copy that the document's content is from. */
+  #source: { readonly live: Y.Doc; readonly epoch: number } | undefined;
+  #gotSource = (): void => {};
+  readonly #whenSourced = new Promise<void>((resolve) => (this.#gotSource = resolve));
 
   constructor(environment: DocumentLinkEnvironment) {
     this.#environment = environment;
+    this.id = environment.id;
     const { doc, origin } = environment;
     const onUpdate = (update: Uint8Array, from: unknown): void => {
       if (from !== origin) this.#edited(update);
@@ -117,13 +128,25 @@ export class DocumentLink {
     return this.replica !== undefined && this.mode !== "loading" && (!this.#isEarly || this.#isCurrent);
   }
 
+  /** The epoch in which the group was created; undefined until it is open. */
+  get origin(): number | undefined {
+    return this.#source && originOf(this.#source.live, this.#source.epoch);
+  }
+
+  #setSource(replica: YjsReplica): void {
+    this.#source = { live: documentOf(replica), epoch: replica.status.epoch };
+    this.#gotSource();
+  }
+
   get #isRunning(): boolean {
     return this.mode !== "closed";
   }
 
-  /** Whether this may be a subdocument that was deleted with a former root, whose guid the present root uses again. */
+  /** Whether this may be a subdocument that was deleted with its root, and that the backup of the restored root lacks. */
   get #mayBeDeleted(): boolean {
-    return this.#assumedEpoch !== undefined && this.#assumedEpoch < this.#environment.rootEpoch();
+    const { root } = this.#environment;
+    const epoch = (root && root.#source?.epoch) ?? 0;
+    return this.#assumedEpoch !== undefined && this.#assumedEpoch < epoch && epoch !== root?.origin;
   }
 
   /** Creates the group again, with the edits that were made before the server's answer. */
@@ -149,9 +172,17 @@ export class DocumentLink {
   }
 
   async #open(): Promise<void> {
-    const { node } = this.#environment;
+    const { node, id, root, doc, past } = this.#environment;
     const closed = (): void => this.#end(new ReplicationError("CLOSED", "the node is closed"));
     if (this.#isRunning) this.#stops.push(internalsOf(node).onClose(closed));
+    if (root !== undefined) {
+      if (root.#source === undefined) await root.#whenSourced;
+      const origin = root.origin as number;
+      // Equal roots, as from initial content, do not show that one has replaced the other.
+      if ((past.rootOrigin ?? origin) !== origin && !isEmpty(doc)) return this.#isRunning ? this.#replace() : undefined;
+      past.rootOrigin = origin;
+      this.id = subdocumentId(id, doc.guid, origin);
+    }
     const replica = await this.#whenPermitted();
     if (!this.#isRunning) return this.#storeLast(replica);
     this.#opened = replica;
@@ -182,7 +213,8 @@ export class DocumentLink {
 
   /** While `open` waits for a slow server, edits are not stored, and the save state does not know of them. */
   async #openGroup(life: AbortSignal): Promise<YjsReplica> {
-    const { node, id, type, doc, isNew, isWritable } = this.#environment;
+    const { node, type, doc, isNew, isWritable } = this.#environment;
+    const { id } = this;
     const { signal: edited } = this.#patience;
     const isUrgent = isNew || (isWritable() && !isEmpty(doc));
     const early = isUrgent ? internalsOf(node).openUnknown(id, type) : undefined;
@@ -190,7 +222,7 @@ export class DocumentLink {
     if (early !== undefined) return early as YjsReplica;
     const stop = onAbort(life, () => this.#patience.abort());
     try {
-      // A root that was created again may use the guid of a subdocument that was deleted with it.
+      // A restored root may use the guid of a subdocument that was deleted with it.
       const options = { signal: edited.aborted ? life : edited, recreate: isWritable() };
       return (await node.open(id, type, options)) as YjsReplica;
     } catch (error) {
@@ -207,6 +239,7 @@ export class DocumentLink {
       const mirror = new Mirror(documentOf(replica), this.#environment);
       const isCurrent = past.isReplaced !== true && this.#continues(replica);
       if (this.#isForgotten(replica)) return;
+      if (isCurrent) this.#setSource(replica);
       if (this.#last !== undefined && isCurrent && replica.access !== "read" && mirror.required <= version)
         mirror.push(this.#last);
     } finally {
@@ -288,6 +321,7 @@ export class DocumentLink {
       return undefined;
     }
     past.epoch = replica.status.epoch;
+    this.#setSource(replica);
     past.user = lastUserOf(node);
     this.#hasLostAccess = false;
     this.#showsStored ||= !isEmpty(live);
@@ -371,7 +405,8 @@ export class DocumentLink {
     this.#isAhead = true;
     if (this.mode === "loading" || !this.#isRunning || this.mode === this.#warnedIn) return;
     this.#warnedIn = this.mode;
-    const { node, id, version } = this.#environment;
+    const { node, version } = this.#environment;
+    const { id } = this;
     past.user ??= lastUserOf(node);
     const reason = this.mode === "outdated" ? tooOld(mirror?.required ?? 0, version) : "the user has no access";
     const message = `${formatGroupId(id)}: edits are not saved, because ${reason}. Make the editor read-only unless provider.mode is "write"`;

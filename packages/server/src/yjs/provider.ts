@@ -11,7 +11,8 @@ import { Doc } from "yjs";
 import { type DocumentVersionOptions, checkVersions } from "../schema-version.ts";
 import { Awareness, type YjsReplica } from "./awareness.ts";
 import { DocumentLink, type DocumentPast, type ProviderMode } from "./document-link.ts";
-import { followSubdocuments, isCreatedHere } from "./subdocuments.ts";
+import { followSubdocuments, isCreatedHere, recordOrigin } from "./subdocuments.ts";
+import { isEmpty } from "./updates.ts";
 
 /** Options of {@link YjsProvider}. */
 export interface YjsProviderOptions extends DocumentVersionOptions {
@@ -82,6 +83,8 @@ export class YjsProvider implements Disposable {
   /** The links of subdocuments that a newer version has locked this one out of. */
   readonly #outdated = new Set<DocumentLink>();
   #stopSubdocuments: (() => void) | undefined;
+  /** The origin of the root that the subdocuments are linked for. */
+  #origin: number | undefined;
   #joined: YjsReplica | undefined;
   readonly #told: { mode: ProviderMode; status: ProviderStatus; synced: boolean } = {
     mode: "closed",
@@ -144,7 +147,8 @@ export class YjsProvider implements Disposable {
     if (pastOf(this.doc, this.#id).isReplaced === true)
       throw new TypeError(`this Y.Doc has content that ${formatGroupId(this.#id)} has dropped; use a new one`);
     this.#link = this.#newLink(this.doc, this.#id);
-    this.#stopSubdocuments = followSubdocuments(this.doc, (doc) => this.#store(doc));
+    this.#origin = undefined;
+    this.#linkSubdocuments();
     queueMicrotask(() => this.#report());
   }
 
@@ -193,6 +197,11 @@ export class YjsProvider implements Disposable {
     this.#listeners.get(name)?.delete(listener);
   }
 
+  #linkSubdocuments(): void {
+    this.#stopSubdocuments?.();
+    this.#stopSubdocuments = followSubdocuments(this.doc, (doc) => this.#store(doc));
+  }
+
   #newLink(doc: Doc, id: GroupId): DocumentLink {
     const isRoot = doc === this.doc;
     const isWritable = (): boolean => !isRoot && this.#link?.mode === "write";
@@ -201,9 +210,9 @@ export class YjsProvider implements Disposable {
       initialContent: isRoot ? this.#options.initialContent : undefined,
       isNew: isWritable() && isCreatedHere(doc),
       isWritable,
-      rootEpoch: () => (isRoot ? 0 : (pastOf(this.doc, this.#id).epoch ?? 0)),
+      root: isRoot ? undefined : this.#link,
       node: this.#node,
-      id,
+      id: this.#id,
       doc,
       past: pastOf(doc, id),
       origin: this,
@@ -213,7 +222,7 @@ export class YjsProvider implements Disposable {
         pastOf(this.doc, this.#id).isReplaced = true;
         this.#end("replaced", "its content was replaced; continue with a new Y.Doc");
       },
-      failed: (error) => (isRoot ? this.#end("error", String(error), error) : this.#notSaved(id, String(error))),
+      failed: (error) => (isRoot ? this.#end("error", String(error), error) : this.#notSaved(link.id, String(error))),
     });
     return link;
   }
@@ -251,6 +260,9 @@ export class YjsProvider implements Disposable {
   /** Reads each value just before it is reported, because a listener may disconnect. */
   #report(): void {
     const told = this.#told;
+    const [former, origin] = [this.#origin, this.#link?.origin];
+    this.#origin = origin;
+    if (origin !== undefined && (former ?? origin) !== origin) this.#linkSubdocuments();
     this.#join(this.#link?.replica);
     if (told.mode !== this.mode) this.#emit("mode", (told.mode = this.mode));
     if (told.status !== this.status) this.#emit("status", { status: (told.status = this.status) });
@@ -262,6 +274,9 @@ export class YjsProvider implements Disposable {
 
   #reportSubdocument(doc: Doc, link: DocumentLink): void {
     const { size } = this.#outdated;
+    const origin = this.#link?.origin;
+    if (origin !== undefined && link.mode === "write" && this.mode === "write" && !isEmpty(doc))
+      this.#guard(() => recordOrigin(this.doc, origin));
     if (link.mode === "outdated") this.#outdated.add(link);
     else this.#outdated.delete(link);
     if (size !== this.#outdated.size) this.#report();

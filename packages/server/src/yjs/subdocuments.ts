@@ -1,4 +1,5 @@
 // Finds the subdocuments of a document that are in use, at any depth.
+import { isRestoredEpoch } from "@coppice/replication/internal";
 import * as Y from "yjs";
 import { isEmpty } from "./updates.ts";
 
@@ -47,6 +48,23 @@ export function followSubdocuments(root: Y.Doc, use: (doc: Y.Doc) => () => void,
     parent.off("subdocs", onChange);
     for (const doc of known.keys()) remove(doc);
   };
+}
+
+/** A reserved map of a root that was created again. It keeps the epoch of that creation, which a restore replaces. */
+const ORIGIN = "coppice.subdocuments";
+
+function recordedOrigin(root: Y.Doc): number {
+  const origin = root.share.has(ORIGIN) ? root.getMap(ORIGIN).get("epoch") : undefined;
+  return typeof origin === "number" ? origin : 1;
+}
+
+/** The epoch in which a root was created. It is part of the ids of its subdocuments. */
+export function originOf(root: Y.Doc, epoch: number): number {
+  return isRestoredEpoch(epoch) ? recordedOrigin(root) : epoch;
+}
+
+export function recordOrigin(root: Y.Doc, origin: number): void {
+  if (recordedOrigin(root) !== origin) root.getMap(ORIGIN).set("epoch", origin);
 }
 
 /** Whether this instance of its parent has inserted a subdocument. */

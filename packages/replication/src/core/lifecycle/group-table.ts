@@ -1,6 +1,8 @@
 // The life of groups: opened, loaded, unloaded, deleted, recreated.
 import { type AnyCrdtType, SEQ_MAX, type VersionVector, unixMs } from "@coppice/crdt";
 import { type GroupId, StorageError, type StoredGroup, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
+import { isRestoredEpoch } from "../group/restored-epoch.ts";
+import { subdocumentPrefix } from "../group/subdocument-ids.ts";
 import { ReplicationError, groupDeleted } from "../../error.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
 import { eventsOf } from "../events/run-parts.ts";
@@ -147,7 +149,10 @@ export class GroupTable {
     if (group.phase === "deleted") {
       if (!recreate) throw groupDeleted(id);
       if (this.#roomFor(0) > 0) this.checkRoom(1);
-      this.#restart(group, nextEpoch(group), type.name);
+      const epoch = nextEpoch(group);
+      // A restored root keeps its subdocuments, so a new one must not pass for it.
+      const isAmbiguous = isRestoredEpoch(epoch) && subdocumentPrefix(id, type.name);
+      this.#restart(group, isAmbiguous ? epoch + 2 : epoch, type.name);
     } else if (group.typeName !== type.name) {
       const message = `group ${formatGroupId(id)} is of type ${group.typeName}, not ${type.name}; open it with its own type, or delete it`;
       throw new ReplicationError("TYPE_CONFLICT", message);

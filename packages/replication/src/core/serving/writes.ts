@@ -9,7 +9,7 @@ import {
   hybridTime,
   parseActor,
 } from "@coppice/crdt";
-import { type GroupId, decodeGroupKey, formatGroupId } from "@coppice/storage";
+import { type GroupId, decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import { divideRun, prefixOf } from "../events/run-parts.ts";
@@ -26,6 +26,7 @@ import type { Events, GroupRef, Level, Refusal, Vector } from "../wire/messages.
 import { ClientChecks, type RefusedEvent } from "./checks.ts";
 import type { Client } from "./client.ts";
 import { type User, allows } from "../permissions/rules.ts";
+import { isOrphan, permissionsFrom } from "../group/subdocument-ids.ts";
 import type { WriteGuard } from "./write-guard.ts";
 import { shortenFrontier } from "./frontier.ts";
 import { type UserRate, userRate } from "./user-rates.ts";
@@ -63,6 +64,8 @@ export class ClientWrites {
   readonly #environment: ClientWritesEnvironment;
   declare readonly checks: ClientChecks;
   readonly #takeActor: UserRate<Actor>;
+  /** The epochs to which each client's deletions have led, by key. */
+  readonly #deletions = new WeakMap<Client, Map<string, number>>();
 
   constructor(core: CoreEnvironment, environment: ClientWritesEnvironment) {
     this.#core = core;
@@ -110,8 +113,20 @@ export class ClientWrites {
     const hasEntered = this.#enter(this.#core.groups.get(ref.key), ref, claimed);
     if (group !== undefined && ended !== undefined && group.epoch > ended.epoch)
       this.#environment.guard.recordDeletion(user, group);
-    if (hasEntered && !isAlive) this.#environment.deleted?.(decodeGroupKey(ref.key));
+    if (hasEntered && (!isAlive || skipsDeletion)) {
+      this.#deletions.set(client, (this.#deletions.get(client) ?? new Map<string, number>()).set(ref.key, ref.epoch));
+      this.#environment.deleted?.(decodeGroupKey(ref.key));
+    }
     return hasEntered;
+  }
+
+  /** A subdocument may arrive after the client's deletion of its root. The client cannot delete it, since that deletion may be refused. */
+  #deleteIfOrphan(client: Client, group: Group): void {
+    const deletions = this.#deletions.get(client);
+    if (deletions === undefined) return;
+    const { id } = group;
+    const root = permissionsFrom(id);
+    if (root !== id && isOrphan(id, root, deletions.get(encodeGroupId(root)) ?? 0)) this.#environment.deleted?.(root);
   }
 
   #enter(group: Group | undefined, ref: GroupRef, claimed?: VersionVector): boolean {
@@ -139,7 +154,9 @@ export class ClientWrites {
     }
     const group = known ?? (this.mayCreate(client) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
     const user = userOf(client, ref.key);
-    if (group !== undefined) this.#core.load(group, () => this.#checkInTurn(client, user, group, message, run));
+    if (group === undefined) return;
+    this.#core.load(group, () => this.#checkInTurn(client, user, group, message, run));
+    if (seq === 0) this.#deleteIfOrphan(client, group);
   }
 
   objection(group: Group | undefined, ref: GroupRef, run: Run): Objection | undefined {

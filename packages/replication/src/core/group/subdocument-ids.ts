@@ -1,14 +1,18 @@
 // The subdocuments of a Yjs document are groups below it, with its permissions.
 import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { SUBDOCUMENT_MARK as MARK } from "@coppice/storage/basics";
+import { isRestoredEpoch } from "./restored-epoch.ts";
 
 /** The type within an encrypted group is unknown. */
 const YJS_TYPES = ["yjs", "yjs-history", "sealed"];
 
-/** The group of a subdocument at any depth. Throws `TypeError` for a string, which has no groups below it, and `INVALID_GROUP_ID`. */
-export function subdocumentId(root: GroupId, guid: string): GroupId {
+/**
+ * The group of a subdocument at any depth. `origin`: the epoch in which its root was created, so that a root that is created
+ * again shares no group with the former one. Throws `TypeError` for a string, which has no groups below it, and `INVALID_GROUP_ID`.
+ */
+export function subdocumentId(root: GroupId, guid: string, origin: number = 1): GroupId {
   if (typeof root === "string") throw new TypeError(`its parent needs a tuple as its id, such as ["${root}"]`);
-  const id = [...root, MARK, guid];
+  const id = [...root, ...(origin > 1 ? [MARK, `~${origin}`] : []), MARK, guid];
   encodeGroupId(id);
   return id;
 }
@@ -21,6 +25,12 @@ export function permissionsFrom(id: GroupId): GroupId {
 /** Whether a group whose key has the {@link subdocumentPrefix} of `root` is a subdocument. Others there have permissions of their own. */
 export function isSubdocument(id: GroupId, type: string, root: GroupId): boolean {
   return YJS_TYPES.includes(type) && permissionsFrom(id).length <= root.length;
+}
+
+/** Whether a subdocument is of a root that had ended by this epoch. A restore may bring back any former root. */
+export function isOrphan(id: GroupId, root: GroupId, epoch: number): boolean {
+  const origin = id.length > root.length + 2 ? Number(String(id[root.length + 1]).slice(1)) : 1;
+  return origin < epoch && !isRestoredEpoch(epoch);
 }
 
 /** What the keys of a group's subdocuments begin with; undefined if it can have none. */
