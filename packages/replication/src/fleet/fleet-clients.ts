@@ -1,5 +1,5 @@
 // Makes a client's messages wait until the groups that it has selected were looked up.
-import { subdocumentPrefix } from "../core/permissions/subdocument-ids.ts";
+import { subdocumentPrefix } from "../core/group/subdocument-ids.ts";
 import { membersOf } from "../core/member-protocol.ts";
 import { isLastFence } from "../core/serving/gate.ts";
 import type { ClientLookups } from "../core/serving/levels.ts";
