@@ -1,6 +1,6 @@
 // Fetches what the peers have of encrypted groups, writes it under the newest key, and checks the result.
 import { CrdtError, type SealedState, sealedState } from "@coppice/crdt";
-import { domainOf, formatGroupId } from "@coppice/storage";
+import { type GroupId, domainOf, formatGroupId } from "@coppice/storage";
 import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
@@ -9,6 +9,7 @@ import type { Role } from "../node/role.ts";
 import { type Layered, isLayered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
 import type { MutateOptions } from "../replica/write.ts";
+import type { PeerId } from "../transport.ts";
 import { checkTimeout, waitFor } from "../waiting.ts";
 import { DeviceKeys } from "./device-keys.ts";
 import type { ListDemand } from "./timed-listing.ts";
@@ -18,7 +19,10 @@ type Table = Required<Layered> & {
   synced(options: { signal: AbortSignal | undefined }, demand: ListDemand): Promise<void>;
 };
 
-/** `replicas` returns those that `source` has open. */
+/**
+ * `replicas` returns those that `source` has open. Any peer may be the one that acknowledges, so with `ack.replicas` all linked
+ * peers are read, and a peer that links meanwhile causes another round.
+ */
 export async function resealGroups(
   source: unknown,
   replicas: () => AnyReplica[],
@@ -29,11 +33,23 @@ export async function resealGroups(
     host.checkWritable();
     host.checkAck(options);
   }
-  if (isLayered(source)) {
-    await findPartitions(source as Table, options);
-    await source["~layer"].openLeftOut?.(allowLocked, options.signal);
-  }
-  await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
+  const layer = isLayered(source) ? source["~layer"] : undefined;
+  const { id } = layer ?? (source as AnyReplica);
+  const role = layer ? openRole(layer.node as BaseNode) : (Replica.host(source as AnyReplica).environment as LocalRole);
+  const heard = new Set<PeerId>();
+  const hasNewPeers = (): boolean => {
+    const { size } = heard;
+    for (const peer of linkedPeers(role, id)) heard.add(peer);
+    return heard.size > size;
+  };
+  hasNewPeers();
+  do {
+    if (layer) {
+      await findPartitions(role, source as Table, options);
+      await layer.openLeftOut?.(allowLocked, options.signal);
+    }
+    await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
+  } while (typeof options.ack === "object" && hasNewPeers());
 }
 
 /** A server of a fleet has no peers: what the others have written is in the database. */
@@ -42,18 +58,17 @@ function isInFleet(role: Role): boolean {
 }
 
 /** Each peer may have partitions of its own. */
-async function findPartitions(table: Table, { ack, timeoutMs, signal }: MutateOptions): Promise<void> {
-  const role = openRole(table["~layer"].node as BaseNode);
+async function findPartitions(role: Role, table: Table, { ack, timeoutMs, signal }: MutateOptions): Promise<void> {
   if (!IS_PAGE && isInFleet(role)) return await table.synced({ signal }, { from: 1, timeoutMs });
   const { driver } = role;
-  const domain = domainOf(table["~layer"].id);
-  const size = driver.options.rosters.get(domain)?.length ?? 2;
+  const { id } = table["~layer"];
   const replicas = typeof ack === "object" ? ack.replicas : 0;
-  const from = replicas === "all" ? size - 1 : replicas === "majority" ? size >> 1 : replicas;
+  const roster = typeof replicas === "string" ? driver.options.rosters.get(domainOf(id)) : undefined;
+  const size = roster?.length ?? 2;
+  const needed = replicas === "all" ? size - 1 : replicas === "majority" ? size >> 1 : replicas;
   const isLinked = (): boolean =>
-    role.peers().filter(({ domains }) => domains?.includes(domain) ?? true).length >= (from || 1);
-  if (!from && !isLinked()) return;
-  // A leader tab of release 0.2.0 does not wait for links.
+    linkedPeers(role, id).filter((peer) => roster?.includes(peer) ?? true).length >= (needed || 1);
+  if (!needed && !isLinked()) return;
   if (!isLinked())
     await waitFor({
       environment: driver,
@@ -62,7 +77,12 @@ async function findPartitions(table: Table, { ack, timeoutMs, signal }: MutateOp
       begin: (done) => driver.subscriptions.ticks.add(() => isLinked() && done()),
       late: () => new ReplicationError("TIMEOUT", "the table was not resealed: too few peers are linked"),
     });
-  await table.synced({ signal }, { from, timeoutMs });
+  await table.synced({ signal }, { from: replicas ? Math.max(1, linkedPeers(role, id).length) : 1, timeoutMs });
+}
+
+/** Those that replicate the whole domain of an id, or have not said yet what they replicate. */
+function linkedPeers(role: Role, id: GroupId): PeerId[] {
+  return role.peers().flatMap((peer) => (peer.domains?.includes(domainOf(id)) === false ? [] : peer.id));
 }
 
 async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLocked?: boolean): Promise<void> {
@@ -77,7 +97,7 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   const peers = !group || "holder" in driver ? role.peers() : driver.core.peersOf(group);
   const from = typeof ack === "object" ? ack.replicas : Math.min(1, peers.length);
   if (!IS_PAGE && isInFleet(role)) await replica.readBarrier({ ...wait, from: 1 });
-  else if (from) await replica.readBarrier({ ...wait, from });
+  else if (from) await host.readBarrier({ ...wait, from }, typeof ack === "object");
   device.refresh(key);
   const state = host.engine().state as SealedState;
   // Release 0.2.0, which has only lists, promises that a stranger's writes under a wrong key stop nobody.

@@ -348,25 +348,30 @@ export class GroupHost {
     return new ReplicationError("TIMEOUT", message);
   }
 
-  async readBarrier(options: ReadBarrierOptions): Promise<void> {
+  /** With `readsAll`, `from` is a minimum: all of its peers that are linked now and may have the group are read. */
+  async readBarrier(options: ReadBarrierOptions, readsAll?: boolean): Promise<void> {
     checkNames("readBarrier", options, READ_BARRIER_OPTIONS);
     const { from, timeoutMs, signal } = options;
     const limitMs = checkTimeout(timeoutMs);
     this.engine();
     const level = this.#quorum(from);
     if (level === undefined) throw invalid('from must be a positive integer, "majority" or "all"');
+    const linked = [...this.#core.peers.values()].filter(
+      (peer) => readsAll && level.among?.has(peer.id) !== false && (!peer.hello || peer.replicates(this.#group)),
+    );
+    const replicas = Math.max(level.replicas, linked.length);
     let handle: ReadHandle | undefined;
     await this.#wait(
       limitMs,
       signal,
       (done) => {
-        const asked = this.#core.readFrom(this.#group, level, done);
+        const asked = this.#core.readFrom(this.#group, { ...level, replicas }, done);
         handle = asked;
         return () => asked.cancel();
       },
       () => {
         const who = whoAnswered(handle);
-        const message = `a read from ${level.replicas === 1 ? "1 peer" : `${level.replicas} peers`} of group ${formatGroupId(this.#group.id)} was not done within ${limitMs} ms; ${who}`;
+        const message = `a read from ${replicas === 1 ? "1 peer" : `${replicas} peers`} of group ${formatGroupId(this.#group.id)} was not done within ${limitMs} ms; ${who}`;
         return new ReplicationError("TIMEOUT", message);
       },
     );

@@ -151,8 +151,9 @@ export class HolderCalls {
     return this.#of(key).host.atLeast(token, { ...options, signal });
   }
 
-  readBarrier(signal: AbortSignal, key: string, options: ReadBarrierOptions): Promise<void> {
-    return this.#of(key).host.readBarrier({ ...options, signal });
+  /** Released holders ignore `readsAll`. */
+  readBarrier(signal: AbortSignal, key: string, options: ReadBarrierOptions, readsAll?: boolean): Promise<void> {
+    return this.#of(key).host.readBarrier({ ...options, signal }, readsAll);
   }
 
   /** Holds all below an id for as long as the call lasts. */

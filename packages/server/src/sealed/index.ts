@@ -139,10 +139,11 @@ export function sealStatus<Value, Mutator extends View, View>(
  * Writes a group, or the partitions of a table, under the newest key. Every node then drops the older encrypted writes; older
  * snapshots and backups keep them.
  *
- * With `ack: { replicas }`, it first fetches what that many peers have, and resolves once the newest key alone reads all of it
- * there. Otherwise it fetches from one peer if any is linked, and resolves as an awaited `mutate` does. A server of a fleet
- * fetches from its database. `timeoutMs` applies to each step, except the download of a table. The wait for a table's list of
- * partitions starts again whenever a listed group arrives.
+ * With `ack: { replicas }`, it first fetches from every linked peer, and from at least that many. It resolves once that many have
+ * all of it under the newest key, and rejects with `TIMEOUT` if a linked peer does not answer. Otherwise it fetches from one peer
+ * if any is linked, and resolves as an awaited `mutate` does. A server of a fleet fetches from its database. `timeoutMs` applies
+ * to each step, except the download of a table. The wait for a table's list of partitions starts again whenever a listed group
+ * arrives.
  *
  * Rejects as `open`, `readBarrier` and `mutate` do; with `NO_KEY` if writes cannot be decrypted, or a partition has no key; with
  * `WRITE_REFUSED` if the server has not kept the result; and with `LIMIT_EXCEEDED` if a group's state is over 4 MiB, or over

@@ -1,8 +1,8 @@
 // `reseal` resolves only once it has covered every partition that the peers have.
 import { setTimeout as delay } from "node:timers/promises";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { defineTable, openTable, unchecked } from "../collections/index.ts";
-import type { Node } from "../index.ts";
+import { type Node, lwwMap } from "../index.ts";
 import { type KeyRing, createKeyRing, reseal, sealStatus, sealed } from "./index.ts";
 import { Keeper, until } from "./keeper.test-support.ts";
 
@@ -23,6 +23,7 @@ async function rotation() {
   await ring.add(await old.rotate());
   await newest.add(await ring.rotate());
   return {
+    ring,
     table: users(ring),
     async write(node: Node, team: string, text = "") {
       using table = await openTable(node, users(old));
@@ -95,6 +96,47 @@ describe("reseal", () => {
     keeper.network.clearFaults();
     await reseal(opened, sentTo(1));
     expect(await locked(keeper.node)).toBe(0);
+  });
+
+  it("does not let a fast peer stand in for a slow one", async () => {
+    const patient = { heartbeatMs: 60_000 };
+    await using keeper = await Keeper.start(patient);
+    const { table, ring } = await rotation();
+    await keeper.unlink(await keeper.member("b", patient));
+    const node = await keeper.member("a", patient);
+    await node.connect("memory:/b");
+    const sources = [await openTable(node, table), await node.open(["notes"], sealed(lwwMap(), ring))];
+    keeper.network.setFaults({ loss: 1 }, "keeper-members", "a");
+    const options = { ...sentTo(1), timeoutMs: 2000 };
+    await Promise.all(sources.map((each) => expect(reseal(each, options)).rejects.toMatchObject({ code: "TIMEOUT" })));
+  });
+
+  it("covers the partitions of a peer that links meanwhile", async () => {
+    await using keeper = await Keeper.start(CALM);
+    const { table, write, locked } = await rotation();
+    const other = await keeper.member("b", CALM);
+    await keeper.unlink(other);
+    await write(keeper.node, "red");
+    await write(other, "blue");
+    const node = await keeper.member("a", CALM);
+    const opened = await openTable(node, table);
+    const synced = opened.synced.bind(opened);
+    vi.spyOn(opened, "synced").mockImplementationOnce(async (...args) => {
+      await synced(...args);
+      await keeper.unlink(node);
+      await node.connect("memory:/b");
+    });
+    await reseal(opened, sentTo(1));
+    expect(await locked(other)).toBe(0);
+  });
+
+  it("without ack rejects if the only link ends before the list arrives", async () => {
+    await using keeper = await Keeper.start(CALM);
+    const node = await keeper.member("a", CALM);
+    const opened = await openTable(node, (await rotation()).table);
+    keeper.network.setFaults({ loss: 1 });
+    const resealed = expect(reseal(opened, { timeoutMs: 3000 })).rejects.toMatchObject({ code: "TIMEOUT" });
+    await Promise.all([resealed, keeper.unlink(node)]);
   });
 
   it("rejects on a node that has no room for a partition", async () => {
