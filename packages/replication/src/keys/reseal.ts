@@ -77,7 +77,7 @@ async function findPartitions(role: Role, table: Table, { ack, timeoutMs, signal
       begin: (done) => driver.subscriptions.ticks.add(() => isLinked() && done()),
       late: () => new ReplicationError("TIMEOUT", "the table was not resealed: too few peers are linked"),
     });
-  await table.synced({ signal }, { from: replicas ? Math.max(1, linkedPeers(role, id).length) : 1, timeoutMs });
+  await table.synced({ signal }, { from: needed || 1, readsAll: !!replicas, timeoutMs });
 }
 
 /** Those that replicate the whole domain of an id, or have not said yet what they replicate. */

@@ -10,6 +10,8 @@ import { checkTimeout } from "../waiting.ts";
 /** How many peers must list their groups, and how long they may take. */
 export interface ListDemand {
   readonly from: number;
+  /** Whether `from` rises to the number of linked peers. */
+  readonly readsAll?: boolean;
   readonly timeoutMs?: number | undefined;
 }
 
@@ -18,7 +20,7 @@ export async function knowBelowInTime(
   role: Role,
   id: GroupId,
   signal: AbortSignal | undefined,
-  { from, timeoutMs }: ListDemand,
+  { from, readsAll, timeoutMs }: ListDemand,
 ): Promise<void> {
   const { driver } = role;
   const [limitMs, ended] = [checkTimeout(timeoutMs), new AbortController()];
@@ -39,7 +41,7 @@ export async function knowBelowInTime(
   });
   const stopListening = onAbort(signal, () => ended.abort(signal?.reason));
   try {
-    await knowBelow(role, id, ended.signal, from);
+    await knowBelow(role, id, ended.signal, from, readsAll);
   } finally {
     for (const stop of [stopTimer, stopWatching, stopListening]) stop();
   }

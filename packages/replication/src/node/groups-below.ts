@@ -30,16 +30,29 @@ export function selectBelow(role: Role, id: GroupId): () => void {
 
 /**
  * Resolves once the groups that peers have below an id are known here, or there is no peer. `from` peers are awaited however
- * slow they are, linked or not. Rejects as `synced` does, and with `from` also if a listed group cannot be fetched.
+ * slow they are, linked or not. Rejects as `synced` does, and with `from` also if a listed group cannot be fetched. With
+ * `readsAll`, `from` rises to the number of linked peers.
  */
-export function knowBelow(role: Role, id: GroupId, signal: AbortSignal | undefined, from?: number): Promise<void> {
-  if (role.knowBelow !== undefined) return role.knowBelow(id, signal, from);
+export function knowBelow(
+  role: Role,
+  id: GroupId,
+  signal: AbortSignal | undefined,
+  from?: number,
+  readsAll?: boolean,
+): Promise<void> {
+  if (role.knowBelow !== undefined) return role.knowBelow(id, signal, from, readsAll);
   const release = selectBelow(role, id);
-  return awaitLists(role, id, signal, from).finally(release);
+  return awaitLists(role, id, signal, from, readsAll).finally(release);
 }
 
 /** The caller has selected the id. */
-async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefined, from: number = 0): Promise<void> {
+async function awaitLists(
+  role: Role,
+  id: GroupId,
+  signal: AbortSignal | undefined,
+  from: number = 0,
+  readsAll?: boolean,
+): Promise<void> {
   const { driver, waits } = role;
   if (driver.options.transport === undefined) return;
   const { core } = driver;
@@ -50,7 +63,7 @@ async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefin
     [...requests.asked.keys(), ...requests.offers.keys()].some(
       (other) => other.startsWith(key) && core.groups.get(other)?.phase === "deleted",
     );
-  for (;;) {
+  for (let needed = from; ;) {
     driver.checkOpen();
     role.checkServed({ id, key });
     const now = performance.now();
@@ -58,13 +71,15 @@ async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefin
     const canList = (peer: Peer): boolean =>
       !core.selection.isPartial || peer.knowsSelections || peer.features.size > 0 || now - startedAt < ALONE_AFTER_MS;
     const peers = waits.peers((peer) => peer.isInterestedIn(domain) && canList(peer));
+    if (readsAll) needed = Math.max(needed, peers.filter((peer) => peer.hello).length);
     const listed = peers.filter((peer) => listing.advance(peer, now, from > 0)).length;
     if (from > 0 && peers.some(({ requests }) => requests.hasOverflowed)) core.table.checkRoom(1);
     // A client that is leaving its server may have an incomplete list from it.
-    const isEnough = !role.expectsLink() && (listed === peers.length || (listed > 0 && now - startedAt >= OTHERS_MS));
+    const isEnough =
+      !role.expectsLink() && (listed === peers.length || (!readsAll && listed > 0 && now - startedAt >= OTHERS_MS));
     const isDone =
       peers.length === 0 ? !waits.expectsLink() : isEnough && !isFetchingGroups(driver) && !peers.some(mayRecreate);
-    if (isDone && listed >= from) return;
+    if (isDone && listed >= needed) return;
     core.flush();
     await waits.wait(signal, (wake) => [driver.subscriptions.ticks.add(wake)]);
   }

@@ -188,7 +188,7 @@ export class LocalRole implements Role {
   }
 
   selectBelow?(id: GroupId): () => void;
-  knowBelow?(id: GroupId, signal: AbortSignal | undefined, from?: number): Promise<void>;
+  knowBelow?(id: GroupId, signal: AbortSignal | undefined, from?: number, readsAll?: boolean): Promise<void>;
   saveFacts?(): SaveFacts;
 
   // Peers

@@ -81,7 +81,7 @@ export interface Role extends HostEnvironment, LinkConditions {
   /** These three replace the functions of the same names, which only the pages that use them load. Call those. */
   saveFacts?(): SaveFacts;
   selectBelow?(id: GroupId): () => void;
-  knowBelow?(id: GroupId, signal: AbortSignal | undefined, from?: number): Promise<void>;
+  knowBelow?(id: GroupId, signal: AbortSignal | undefined, from?: number, readsAll?: boolean): Promise<void>;
   /** Where the directory may lack stored groups: resolves once it has those below a selected id. */
   findBelow?(id: GroupId, signal: AbortSignal): Promise<void>;
   /** The end of `close`, after the driver has stopped. `isClean`: whether the storage took all that the node held. */

@@ -348,7 +348,7 @@ export class GroupHost {
     return new ReplicationError("TIMEOUT", message);
   }
 
-  /** With `readsAll`, `from` is a minimum: all of its peers that are linked now and may have the group are read. */
+  /** @param readsAll see {@link ReadLevel.readsAll} */
   async readBarrier(options: ReadBarrierOptions, readsAll?: boolean): Promise<void> {
     checkNames("readBarrier", options, READ_BARRIER_OPTIONS);
     const { from, timeoutMs, signal } = options;
@@ -356,22 +356,18 @@ export class GroupHost {
     this.engine();
     const level = this.#quorum(from);
     if (level === undefined) throw invalid('from must be a positive integer, "majority" or "all"');
-    const linked = [...this.#core.peers.values()].filter(
-      (peer) => readsAll && level.among?.has(peer.id) !== false && (!peer.hello || peer.replicates(this.#group)),
-    );
-    const replicas = Math.max(level.replicas, linked.length);
     let handle: ReadHandle | undefined;
     await this.#wait(
       limitMs,
       signal,
       (done) => {
-        const asked = this.#core.readFrom(this.#group, { ...level, replicas }, done);
+        const asked = this.#core.readFrom(this.#group, { ...level, readsAll }, done);
         handle = asked;
         return () => asked.cancel();
       },
       () => {
         const who = whoAnswered(handle);
-        const message = `a read from ${replicas === 1 ? "1 peer" : `${replicas} peers`} of group ${formatGroupId(this.#group.id)} was not done within ${limitMs} ms; ${who}`;
+        const message = `a read from ${level.replicas === 1 ? "1 peer" : `${level.replicas} peers`} of group ${formatGroupId(this.#group.id)} was not done within ${limitMs} ms; ${who}`;
         return new ReplicationError("TIMEOUT", message);
       },
     );

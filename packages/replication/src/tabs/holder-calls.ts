@@ -161,8 +161,8 @@ export class HolderCalls {
     await whenAborted(signal).then(selectBelow(this.#role, id));
   }
 
-  async knowBelow(signal: AbortSignal, id: GroupId, from?: number): Promise<void> {
-    await knowBelow(this.#role, id, signal, from);
+  async knowBelow(signal: AbortSignal, id: GroupId, from?: number, readsAll?: boolean): Promise<void> {
+    await knowBelow(this.#role, id, signal, from, readsAll);
     // Tabs hear of a group when its content arrives, and that of a large one is still on its way.
     const prefix = encodeGroupPrefix(id);
     const { groups } = this.#driver.core;

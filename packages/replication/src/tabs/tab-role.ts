@@ -102,10 +102,15 @@ export class TabRole extends LocalRole implements TabCalls {
     return () => selected.abort();
   }
 
-  override async knowBelow(id: GroupId, signal: AbortSignal | undefined, from?: number): Promise<void> {
+  override async knowBelow(
+    id: GroupId,
+    signal: AbortSignal | undefined,
+    from?: number,
+    readsAll?: boolean,
+  ): Promise<void> {
     const { driver } = this;
     try {
-      await driver.link.call("knowBelow", [id, from], signal);
+      await driver.link.call("knowBelow", [id, from, readsAll], signal);
     } catch (error) {
       // A holder that runs a released version lacks the call, and only reports the groups that it is fetching.
       if (!(error instanceof TypeError)) throw error;

@@ -111,6 +111,17 @@ describe("reseal", () => {
     await Promise.all(sources.map((each) => expect(reseal(each, options)).rejects.toMatchObject({ code: "TIMEOUT" })));
   });
 
+  it("does not wait for a new peer that turns out to replicate other groups", async () => {
+    await using keeper = await Keeper.start(CALM);
+    const { table, ring } = await rotation();
+    await keeper.unlink(await keeper.member("b", { ...CALM, replicate: "opened" }));
+    const node = await keeper.member("a", CALM);
+    const sources = [await openTable(node, table), await node.open(["notes"], sealed(lwwMap(), ring))];
+    keeper.network.setFaults({ delayMs: [300, 300] }, "b", "a");
+    await node.connect("memory:/b");
+    await expect(Promise.all(sources.map((each) => reseal(each, sentTo(1))))).resolves.toHaveLength(2);
+  });
+
   it("covers the partitions of a peer that links meanwhile", async () => {
     await using keeper = await Keeper.start(CALM);
     const { table, write, locked } = await rotation();

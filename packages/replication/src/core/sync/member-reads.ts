@@ -13,6 +13,8 @@ export interface ReadLevel {
   readonly replicas: number;
   /** The peers that count; undefined means all. */
   readonly among: ReadonlySet<PeerId> | undefined;
+  /** Whether `replicas` rises to the number of those peers that are linked and replicate the group. */
+  readonly readsAll?: boolean | undefined;
 }
 
 /** A read that waits; `cancel` stops waiting, `answered` names the peers heard so far. */
@@ -24,6 +26,7 @@ export interface ReadHandle {
 }
 
 interface Question extends ReadLevel {
+  replicas: number;
   readonly group: Group;
   /** With the epoch that each told. */
   readonly answered: Map<PeerId, number>;
@@ -57,6 +60,7 @@ export class MemberReads {
     } else {
       this.#questions.set(id, question);
       for (const peer of this.#core.peers.of(group)) this.#post(peer, id, question);
+      this.#settle(id, question);
     }
     return {
       answered: () => [...question.answered.keys()],
@@ -67,7 +71,10 @@ export class MemberReads {
 
   /** A new peer is linked: it is asked the open questions. */
   greet(peer: Peer): void {
-    for (const [id, question] of this.#questions) this.#post(peer, id, question);
+    for (const [id, question] of this.#questions) {
+      this.#post(peer, id, question);
+      this.#settle(id, question);
+    }
   }
 
   /** Repeats the question to peers that have not answered: it or the answer may have been lost. */
@@ -89,11 +96,18 @@ export class MemberReads {
     question.answered.set(peer.id, message.epoch);
     const done = (): void => {
       question.reached.add(peer.id);
-      if (question.reached.size < question.replicas || !this.#questions.has(message.id)) return;
-      this.#end(message.id);
-      question.done();
+      this.#settle(message.id, question);
     };
     question.stops.push(this.#catchUp.reach(question.group, message, done, peer.id));
+  }
+
+  #settle(id: number, question: Question): void {
+    const { readsAll, among, group, reached } = question;
+    const peers = readsAll ? [...this.#core.peers.members.values()].filter((peer) => among?.has(peer.id) ?? true) : [];
+    question.replicas = Math.max(question.replicas, peers.filter((peer) => peer.replicates(group)).length);
+    if (reached.size < question.replicas || peers.some((peer) => !peer.hello) || !this.#questions.has(id)) return;
+    this.#end(id);
+    question.done();
   }
 
   #end(id: number): void {
