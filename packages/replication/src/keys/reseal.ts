@@ -1,12 +1,12 @@
 // Fetches what the peers have of encrypted groups, writes it under the newest key, and checks the result.
 import { CrdtError, type SealedState, sealedState } from "@coppice/crdt";
-import { type GroupId, domainOf, formatGroupId } from "@coppice/storage";
+import { domainOf, formatGroupId } from "@coppice/storage";
 import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { LocalRole } from "../node/local-role.ts";
 import type { Role } from "../node/role.ts";
-import { type Layered, isLayered } from "../replica/layer.ts";
+import type { Layered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
 import type { MutateOptions } from "../replica/write.ts";
 import type { PeerId } from "../transport.ts";
@@ -33,23 +33,18 @@ export async function resealGroups(
     host.checkWritable();
     host.checkAck(options);
   }
-  const layer = isLayered(source) ? source["~layer"] : undefined;
-  const { id } = layer ?? (source as AnyReplica);
+  const layer = (source as Layered)["~layer"];
+  const domain = domainOf((layer ?? (source as AnyReplica)).id);
   const role = layer ? openRole(layer.node as BaseNode) : (Replica.host(source as AnyReplica).environment as LocalRole);
-  const heard = new Set<PeerId>();
-  const hasNewPeers = (): boolean => {
-    const { size } = heard;
-    for (const peer of linkedPeers(role, id)) heard.add(peer);
-    return heard.size > size;
-  };
-  hasNewPeers();
-  do {
+  for (;;) {
+    const heard = linkedPeers(role, domain);
     if (layer) {
-      await findPartitions(role, source as Table, options);
+      await findPartitions(role, source as Table, domain, options);
       await layer.openLeftOut?.(allowLocked, options.signal);
     }
     await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
-  } while (typeof options.ack === "object" && hasNewPeers());
+    if (typeof options.ack !== "object" || linkedPeers(role, domain).every((id) => heard.includes(id))) return;
+  }
 }
 
 /** A server of a fleet has no peers: what the others have written is in the database. */
@@ -58,18 +53,22 @@ function isInFleet(role: Role): boolean {
 }
 
 /** Each peer may have partitions of its own. */
-async function findPartitions(role: Role, table: Table, { ack, timeoutMs, signal }: MutateOptions): Promise<void> {
+async function findPartitions(
+  role: Role,
+  table: Table,
+  domain: string,
+  { ack, timeoutMs, signal }: MutateOptions,
+): Promise<void> {
   if (!IS_PAGE && isInFleet(role)) return await table.synced({ signal }, { from: 1, timeoutMs });
   const { driver } = role;
-  const { id } = table["~layer"];
   const replicas = typeof ack === "object" ? ack.replicas : 0;
-  const roster = typeof replicas === "string" ? driver.options.rosters.get(domainOf(id)) : undefined;
+  const roster = typeof replicas === "string" ? driver.options.rosters.get(domain) : undefined;
   const size = roster?.length ?? 2;
   const needed = replicas === "all" ? size - 1 : replicas === "majority" ? size >> 1 : replicas;
   const isLinked = (): boolean =>
-    linkedPeers(role, id).filter((peer) => roster?.includes(peer) ?? true).length >= (needed || 1);
-  if (!needed && !isLinked()) return;
-  if (!isLinked())
+    linkedPeers(role, domain).filter((id) => roster?.includes(id) ?? true).length >= (needed || 1);
+  if (!isLinked()) {
+    if (!needed) return;
     await waitFor({
       environment: driver,
       timeoutMs: checkTimeout(timeoutMs),
@@ -77,12 +76,16 @@ async function findPartitions(role: Role, table: Table, { ack, timeoutMs, signal
       begin: (done) => driver.subscriptions.ticks.add(() => isLinked() && done()),
       late: () => new ReplicationError("TIMEOUT", "the table was not resealed: too few peers are linked"),
     });
-  await table.synced({ signal }, { from: needed || 1, readsAll: !!replicas, timeoutMs });
+  }
+  await table.synced({ signal }, { from: needed || 1, timeoutMs, readsAll: typeof ack === "object" });
 }
 
-/** Those that replicate the whole domain of an id, or have not said yet what they replicate. */
-function linkedPeers(role: Role, id: GroupId): PeerId[] {
-  return role.peers().flatMap((peer) => (peer.domains?.includes(domainOf(id)) === false ? [] : peer.id));
+/** Those that replicate a whole domain, or have not said yet what they replicate. */
+function linkedPeers(role: Role, domain: string): PeerId[] {
+  return role
+    .peers()
+    .filter(({ domains }) => domains?.includes(domain) ?? true)
+    .map(({ id }) => id);
 }
 
 async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLocked?: boolean): Promise<void> {

@@ -1,6 +1,7 @@
 // Bounds the time that `reseal` waits for the partitions of a table.
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { onAbort } from "@coppice/storage/basics";
+import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import { isFetchingGroups, knowBelow } from "../node/groups-below.ts";
 import type { Role } from "../node/role.ts";
@@ -20,7 +21,7 @@ export async function knowBelowInTime(
   role: Role,
   id: GroupId,
   signal: AbortSignal | undefined,
-  { from, readsAll, timeoutMs }: ListDemand,
+  { from, timeoutMs, readsAll }: ListDemand,
 ): Promise<void> {
   const { driver } = role;
   const [limitMs, ended] = [checkTimeout(timeoutMs), new AbortController()];
@@ -29,7 +30,7 @@ export async function knowBelowInTime(
     driver.startTimer(limitMs, () => ended.abort(new ReplicationError("TIMEOUT", message)));
   // A busy node gains groups all the time. Only those that are fetched count; a server of a fleet fetches from its database.
   const isFetching = (): boolean =>
-    role.findBelow !== undefined ||
+    (!IS_PAGE && role.findBelow !== undefined) ||
     ("holder" in driver ? (driver as TabDriver).holder.isFetchingGroups : isFetchingGroups(driver));
   let [stopTimer, size, fetches] = [start(), driver.core.groups.size, isFetching()];
   const stopWatching = driver.subscriptions.ticks.add(() => {

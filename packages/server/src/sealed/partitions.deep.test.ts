@@ -146,8 +146,8 @@ describe("reseal", () => {
     const node = await keeper.member("a", CALM);
     const opened = await openTable(node, (await rotation()).table);
     keeper.network.setFaults({ loss: 1 });
-    const resealed = expect(reseal(opened, { timeoutMs: 3000 })).rejects.toMatchObject({ code: "TIMEOUT" });
-    await Promise.all([resealed, keeper.unlink(node)]);
+    const resealed = Promise.all([reseal(opened, { timeoutMs: 3000 }), keeper.unlink(node)]);
+    await expect(resealed).rejects.toMatchObject({ code: "TIMEOUT" });
   });
 
   it("rejects on a node that has no room for a partition", async () => {
