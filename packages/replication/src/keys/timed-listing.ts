@@ -1,6 +1,7 @@
 // Bounds the time that `reseal` waits for the partitions of a table.
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { onAbort } from "@coppice/storage/basics";
+import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import { isFetchingGroups, knowBelow } from "../node/groups-below.ts";
 import type { Role } from "../node/role.ts";
@@ -10,6 +11,8 @@ import { checkTimeout } from "../waiting.ts";
 /** How many peers must list their groups, and how long they may take. */
 export interface ListDemand {
   readonly from: number;
+  /** Whether `from` rises to the number of linked peers. */
+  readonly readsAll?: boolean;
   readonly timeoutMs?: number | undefined;
 }
 
@@ -18,7 +21,7 @@ export async function knowBelowInTime(
   role: Role,
   id: GroupId,
   signal: AbortSignal | undefined,
-  { from, timeoutMs }: ListDemand,
+  { from, timeoutMs, readsAll }: ListDemand,
 ): Promise<void> {
   const { driver } = role;
   const [limitMs, ended] = [checkTimeout(timeoutMs), new AbortController()];
@@ -27,7 +30,7 @@ export async function knowBelowInTime(
     driver.startTimer(limitMs, () => ended.abort(new ReplicationError("TIMEOUT", message)));
   // A busy node gains groups all the time. Only those that are fetched count; a server of a fleet fetches from its database.
   const isFetching = (): boolean =>
-    role.findBelow !== undefined ||
+    (!IS_PAGE && role.findBelow !== undefined) ||
     ("holder" in driver ? (driver as TabDriver).holder.isFetchingGroups : isFetchingGroups(driver));
   let [stopTimer, size, fetches] = [start(), driver.core.groups.size, isFetching()];
   const stopWatching = driver.subscriptions.ticks.add(() => {
@@ -39,7 +42,7 @@ export async function knowBelowInTime(
   });
   const stopListening = onAbort(signal, () => ended.abort(signal?.reason));
   try {
-    await knowBelow(role, id, ended.signal, from);
+    await knowBelow(role, id, ended.signal, from, readsAll);
   } finally {
     for (const stop of [stopTimer, stopWatching, stopListening]) stop();
   }

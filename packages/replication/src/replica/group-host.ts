@@ -348,7 +348,8 @@ export class GroupHost {
     return new ReplicationError("TIMEOUT", message);
   }
 
-  async readBarrier(options: ReadBarrierOptions): Promise<void> {
+  /** @param readsAll see {@link ReadLevel.readsAll} */
+  async readBarrier(options: ReadBarrierOptions, readsAll?: boolean): Promise<void> {
     checkNames("readBarrier", options, READ_BARRIER_OPTIONS);
     const { from, timeoutMs, signal } = options;
     const limitMs = checkTimeout(timeoutMs);
@@ -360,7 +361,7 @@ export class GroupHost {
       limitMs,
       signal,
       (done) => {
-        const asked = this.#core.readFrom(this.#group, level, done);
+        const asked = this.#core.readFrom(this.#group, { ...level, readsAll }, done);
         handle = asked;
         return () => asked.cancel();
       },

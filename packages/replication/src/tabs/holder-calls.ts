@@ -151,8 +151,9 @@ export class HolderCalls {
     return this.#of(key).host.atLeast(token, { ...options, signal });
   }
 
-  readBarrier(signal: AbortSignal, key: string, options: ReadBarrierOptions): Promise<void> {
-    return this.#of(key).host.readBarrier({ ...options, signal });
+  /** Released holders ignore `readsAll`. */
+  readBarrier(signal: AbortSignal, key: string, options: ReadBarrierOptions, readsAll?: boolean): Promise<void> {
+    return this.#of(key).host.readBarrier({ ...options, signal }, readsAll);
   }
 
   /** Holds all below an id for as long as the call lasts. */
@@ -160,8 +161,8 @@ export class HolderCalls {
     await whenAborted(signal).then(selectBelow(this.#role, id));
   }
 
-  async knowBelow(signal: AbortSignal, id: GroupId, from?: number): Promise<void> {
-    await knowBelow(this.#role, id, signal, from);
+  async knowBelow(signal: AbortSignal, id: GroupId, from?: number, readsAll?: boolean): Promise<void> {
+    await knowBelow(this.#role, id, signal, from, readsAll);
     // Tabs hear of a group when its content arrives, and that of a large one is still on its way.
     const prefix = encodeGroupPrefix(id);
     const { groups } = this.#driver.core;
