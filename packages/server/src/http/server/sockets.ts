@@ -1,13 +1,20 @@
 /** What all WebSockets of the server have in common. */
 import type { WebSocket } from "@fastify/websocket";
+import type { UserWrites } from "@coppice/replication/internal";
 import type { FastifyRequest } from "fastify";
-import type { RouteContext } from "../groups/context.ts";
+import type { FleetServer } from "./fleet-server.ts";
 import { HeldOutput } from "./held-output.ts";
 import type { HttpLimits } from "./limits.ts";
 import { toProblem } from "./problem.ts";
 import { RateLimiter } from "../../rate-limiter.ts";
 import { freeZlib } from "./socket-compression.ts";
 import { StallTimer } from "./stall-timer.ts";
+
+interface SocketContext {
+  readonly limits: HttpLimits;
+  readonly fleet?: FleetServer | undefined;
+  readonly userWrites: UserWrites;
+}
 
 /** Close codes (RFC 6455, 7.4.1); the reason that goes with them is one of the library's codes. */
 export const GOING_AWAY = 1001;
@@ -62,7 +69,7 @@ export class GuardedSocket {
   constructor(
     socket: WebSocket,
     { grant, raw }: FastifyRequest,
-    { limits, fleet, userWrites }: Pick<RouteContext, "limits" | "fleet" | "userWrites">,
+    { limits, fleet, userWrites }: SocketContext,
     closeCodeOf: CloseCodeOf = () => undefined,
   ) {
     this.#socket = socket;
