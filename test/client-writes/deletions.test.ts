@@ -218,3 +218,23 @@ it.for([
     await expectRows(site, tab, rows);
   }),
 );
+
+it.for(
+  ["p>q x, -p", "p>q x, -p, *p", "p>q x, -p, *p, +p z"].flatMap((steps) =>
+    [false, true].flatMap((restarts) => [false, true].map((isRefused) => ({ steps, restarts, isRefused }))),
+  ),
+)("a server loses $steps; client restarts: $restarts, move refused: $isRefused", ({ steps, restarts, isRefused }) =>
+  onSite(async (site) => {
+    let ann = await offline(site, steps.replace("x", "x moved"));
+    const backup = await site.backup("server");
+    await ann.node.connect(SERVER);
+    await site.rest();
+    const saved = rowsOf(site.server).sort().join(" ");
+    if (restarts) await site.close("ann");
+    if (isRefused) site.refused = "moved";
+    await site.serve(backup);
+    if (restarts) ann = await site.open("ann");
+    await sleep(20_000);
+    await expectRows(site, ann, isRefused ? UNCHANGED : saved);
+  }),
+);

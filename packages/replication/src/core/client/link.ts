@@ -153,7 +153,7 @@ export class ServerLink implements CoreRole {
   }
 
   get clockOffsetMs(): number {
-    return this.clock.offsetMs;
+    return this.clock.writeOffsetMs;
   }
 
   /** An epoch above 1 without events may be all that is left of an own deletion. */
@@ -294,6 +294,7 @@ export class ServerLink implements CoreRole {
     server.sentBytesMax = this.messageBytesMax;
     this.#users = undefined;
     this.writes.uploads.linkUp();
+    this.writes.epochs.linkUp(server, this.retention.runs.groups.keys(), this.#environment.levels);
     server.fragmentBytes = CLIENT_FRAGMENT_BYTES;
     this.#heard = 0;
     this.#answers.clear();

@@ -27,6 +27,11 @@ export class ServerClock {
     this.offsetMs = stored > STORED_OFFSET_MAX_MS ? 0 : stored;
   }
 
+  /** The device's clock may have been set back since the last heartbeat. A write would then lose against older ones that it has not seen. */
+  get writeOffsetMs(): number {
+    return Math.max(this.offsetMs, this.heardAt - this.#wallNow());
+  }
+
   /** The server has sent its time. */
   heard(now: number): void {
     const aheadMs = (this.heardAt = now) - this.#wallNow();

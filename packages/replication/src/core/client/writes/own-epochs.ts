@@ -2,13 +2,17 @@
 import type { Group } from "../../directory/group.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
+import type { Peer } from "../../peers/peer.ts";
 import type { GroupRef } from "../../wire/messages.ts";
+import type { OwnLevels } from "../own-levels.ts";
 
 export class OwnEpochs {
   readonly #core: CoreEnvironment;
   readonly #table: GroupTable;
   /** The server's epoch of groups that are or were tombstones here; 0 while it is not known. */
   readonly #epochs = new Map<string, number>();
+  /** The server process of the last link. */
+  #server: string | undefined;
 
   constructor(core: CoreEnvironment, table: GroupTable) {
     this.#core = core;
@@ -24,6 +28,23 @@ export class OwnEpochs {
   deleted(key: string): void {
     if (!this.#epochs.has(key)) this.#epochs.set(key, 0);
     this.#core.selection.add(key);
+  }
+
+  /**
+   * Another server process may lack a confirmed deletion and the moves before it. Until it names the group, the deletion is owed
+   * again, because any vector of the group would repeat it without those moves.
+   */
+  linkUp({ link: { peer, incarnation } }: Peer, keys: Iterable<string>, levels: OwnLevels): void {
+    const server = `${peer} ${incarnation}`;
+    if (server === this.#server) return;
+    this.#server = server;
+    const { groups, notes } = this.#core;
+    for (const key of keys) {
+      const hadMoves = [...notes.in({ key }).values()].some((note) => note.removes && note.isNeedless && !note.omit);
+      if (!hadMoves || (groups.get(key)?.epoch ?? 0) < 2 || (levels.get(key) ?? "delete") !== "delete") continue;
+      this.#epochs.delete(key);
+      this.deleted(key);
+    }
   }
 
   /** The server has named a group. */
