@@ -12,12 +12,12 @@ it.for([0, -7_200_000])("a put replaces the user's row that a revocation took fr
     await cards.put({ board: "p", id: "x", title: "first" });
     await site.rest();
     isRevoked = true;
-    await site.server.node.recheckAccess({ user: "ann" });
+    site.server.node.recheckAccess({ user: "ann" });
     // With this write, the whole copy is set aside.
     await cards.put({ board: "p", id: "y" });
     await sleep(2000);
     isRevoked = false;
-    await site.server.node.recheckAccess({ user: "ann" });
+    site.server.node.recheckAccess({ user: "ann" });
     // The level has arrived, but not the state.
     await sleep(15);
     await node.disconnect("server");

@@ -71,7 +71,7 @@ async function shareStorage(site: Site, logins: readonly string[], restarts: boo
     if (name === "ann") await node.delete(["cards", "old"]);
     const log = await node.open(["values", name], LOG);
     await log.mutate((entries) => entries.append(name));
-    await log.close();
+    log.close();
     await sleep(3000);
   }
   sent.clear();
@@ -127,7 +127,7 @@ it("sends no confirmed write under the next user, although a restart has made it
       if (log.value().length === 1) await node.disconnect("server");
       await log.mutate((entries) => entries.append(user));
       const isFirst = log.value().length === 1;
-      await log.close();
+      log.close();
       await sleep(3000);
       if (!isFirst) continue;
       // Taking the write back puts it into the journal after a snapshot.
