@@ -151,7 +151,7 @@ test.for(["after-commit", "at-once"] as const)(
   },
 );
 
-test("a member forwards a user's write of a failed commit only after its storage has recovered", DEEP, async () => {
+test("a member with a failing storage relays, but holds back its user's write", DEEP, async () => {
   const [network, sink, backend] = [createMemoryNetwork(), new Sink(), new SimulatedDisk().backend()];
   const peer = await start({ transport: network.transport("peer") });
   const table = await openTable(peer, cards);
@@ -172,11 +172,13 @@ test("a member forwards a user's write of a failed commit only after its storage
   disk.isFull = true;
   void own.put(card("a", 2));
   await expect.poll(() => disk.failures, WAIT).toBeGreaterThan(2);
+  await table.put(card("a", 3));
+  await expect.poll(() => own.get(["a", 3]), WAIT).toBeDefined();
   expect(table.get(["a", 2])).toBeUndefined();
 
   disk.isFull = false;
   await expect.poll(() => table.get(["a", 2]), WAIT).toBeDefined();
-  await sink.expectRows(card("a", 1), card("a", 2));
+  await sink.expectRows(card("a", 1), card("a", 2), card("a", 3));
   await expect.poll(() => sink.trail(), WAIT).toContain("ann a2");
 });
 

@@ -44,7 +44,7 @@ export interface CoreRole extends PeerRole, TableRole {
   deleted?(group: Group): void;
   /** Whether a client of this node hears of a group. */
   hasClients?(group: Group): boolean;
-  /** Whether the events of a group wait for a commit that succeeds, whatever its policy says. */
+  /** Whether the events of a group wait for their commit whatever its policy says, and those written here for one that succeeds. */
   storesFirst?(group: Group): boolean;
   /** Throws while own writes are refused. */
   checkWritable?(): void;

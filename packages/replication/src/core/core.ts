@@ -168,7 +168,11 @@ export class Core {
       publishesAtOnce: (group) =>
         options.publishesAtOnce?.(group.domain, group.key) === true &&
         (IS_PAGE || this.role.storesFirst?.(group) !== true),
-      ...(!IS_PAGE && { storesFirst: (group: Group) => this.role.storesFirst?.(group) === true }),
+      ...(!IS_PAGE && {
+        // What another member has sent is relayed also while the storage fails.
+        storesFirst: (group, { source }) =>
+          this.role.storesFirst?.(group) === true && (source === undefined || !this.peers.has(source)),
+      }),
       hasClients: (group) => this.role.hasClients?.(group) === true,
       committing: (commit) => this.role.committing?.(commit),
       commit: (commit, sync) => {

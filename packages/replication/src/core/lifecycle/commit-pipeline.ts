@@ -40,8 +40,8 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   /** See `Core.durabilityOf`. */
   durabilityOf(group: Group): Durability;
   publishesAtOnce(group: Group): boolean;
-  /** See `CoreRole.storesFirst`. */
-  storesFirst?(group: Group): boolean;
+  /** Whether a run of a failed commit waits for one that succeeds; see `CoreRole.storesFirst`. */
+  storesFirst?(group: Group, fresh: FreshRun): boolean;
   /** Whether a client hears of the group. */
   hasClients(group: Group): boolean;
   /** Somebody has begun to wait for a commit. */
@@ -491,9 +491,13 @@ export class CommitPipeline {
     else this.#failed(commit, failure);
     if (!IS_PAGE && failure === undefined) for (const part of this.#heldBack.splice(0)) this.#finish(part);
     for (const part of commit.parts.values()) {
-      const waits = !IS_PAGE && failure !== undefined && part.fresh.length > 0;
-      if (waits && this.#environment.storesFirst?.(part.group) === true) this.#heldBack.push(part);
-      else this.#finish(part);
+      if (IS_PAGE || failure === undefined) this.#finish(part);
+      else {
+        const waits = (fresh: FreshRun): boolean => this.#environment.storesFirst?.(part.group, fresh) === true;
+        const held = part.fresh.filter(waits);
+        if (held.length > 0) this.#heldBack.push({ ...part, fresh: held, afterwards: [] });
+        this.#finish({ ...part, fresh: part.fresh.filter((fresh) => !waits(fresh)) });
+      }
     }
     const waiters = this.#takeWaiters(commit.ticket);
     if (failure !== undefined) {
