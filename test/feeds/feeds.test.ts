@@ -1,4 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { NodeInternals } from "@coppice/replication/internal";
 import { memoryFleet } from "@coppice/storage/fleet";
 import { type NodeOptions, createMemoryNetwork, createNode, gCounter, lwwMap } from "coppice";
 import { defineTable, keyOfText, openTable, transact } from "coppice/collections";
@@ -150,6 +151,38 @@ test.for(["after-commit", "at-once"] as const)(
     expect(sink.trail()).toEqual(["ann a2"]);
   },
 );
+
+test.for(["during", "after"])("a user is named if the first peer links %s the commit", DEEP, async (when) => {
+  const [network, disk, id] = [createMemoryNetwork(), new SimulatedDisk(), ["notes", "a"]];
+  const users: string[] = [];
+  const feed = (reserve: (position: number) => number | Promise<number>) =>
+    changeFeed({
+      name: "trail",
+      prefix: ["notes"],
+      reserve,
+      handle: (changes) => void users.push(...changes.flatMap((change) => change.users.map((user) => user.id))),
+    });
+  const peer = await start({ transport: network.transport("peer") });
+  const copy = await peer.open(id, gCounter);
+  const backend = disk.backend();
+  const write = backend.write.bind(backend);
+  backend.write = (...parameters) => delay(200).then(() => write(...parameters));
+  // A feed that waits for its reservation does not sync the disk.
+  const feeds = [feed(() => new Promise(() => {}))];
+  const [member] = await serve({ storage: backend, transport: network.transport("a"), feeds });
+  const counter = await member.open(id, gCounter);
+  await member.sync();
+  const increment = (): unknown => counter.mutate((value) => value.increment(1));
+  const written = new NodeInternals(member).userWrites.edit({ id: "ann", rules: {} }, counter, 0, increment);
+  if (when === "after") await written;
+  await member.connect("memory:/peer");
+  await expect.poll(() => copy.value(), WAIT).toBe(1);
+  const storage = disk.afterPowerCut().backend();
+  await member.close();
+
+  await start({ storage, feeds: [feed((position) => position)] });
+  await expect.poll(() => users, WAIT).toContain("ann");
+});
 
 test("a member with a failing storage relays, but holds back its user's write", DEEP, async () => {
   const [network, sink, backend] = [createMemoryNetwork(), new Sink(), new SimulatedDisk().backend()];

@@ -46,6 +46,8 @@ export interface CoreRole extends PeerRole, TableRole {
   hasClients?(group: Group): boolean;
   /** Whether the events of a group wait for their commit whatever its policy says, and those written here for one that succeeds. */
   storesFirst?(group: Group): boolean;
+  /** Nothing of those groups leaves before this commit, which syncs earlier ones. */
+  syncTicket?: number;
   /** Throws while own writes are refused. */
   checkWritable?(): void;
   /** A client has none: its server takes all parts of a transaction or none. */

@@ -170,8 +170,9 @@ export class Core {
         (IS_PAGE || this.role.storesFirst?.(group) !== true),
       ...(!IS_PAGE && {
         // What another member has sent is relayed also while the storage fails.
-        storesFirst: (group, { source }) =>
-          this.role.storesFirst?.(group) === true && (source === undefined || !this.peers.has(source)),
+        storesFirst: (group, fresh) =>
+          this.role.storesFirst?.(group) === true && (fresh?.source === undefined || !this.peers.has(fresh.source)),
+        syncTicket: () => this.role.syncTicket ?? 0,
       }),
       hasClients: (group) => this.role.hasClients?.(group) === true,
       committing: (commit) => this.role.committing?.(commit),

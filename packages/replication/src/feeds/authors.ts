@@ -1,6 +1,7 @@
 // Remembers who has written, until the commit of the write stores that.
 // After a crash, another member would return a write without its user. So in a cluster, it leaves only after a synced commit.
 import type { Dot } from "@coppice/crdt";
+import type { GroupId } from "@coppice/storage";
 import type { Core } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -21,12 +22,35 @@ export class Authors {
   readonly #hasMembers: () => boolean;
   /** By the ticket of the commit. */
   readonly #waiting = new Map<number, Waiting>();
+  /** Written while there was no other member: one group of each domain, since a domain has one backend. */
+  readonly #unsynced = new Map<string, GroupId>();
 
   constructor(core: Core, feeds: readonly Feed[], hasMembers: () => boolean) {
     this.#core = core;
     this.#feeds = feeds;
     this.#hasMembers = hasMembers;
-    core.role.storesFirst = ({ key }) => hasMembers() && this.#covers(key);
+    const { role } = core;
+    role.storesFirst = ({ key }) => hasMembers() && this.#covers(key);
+    const [greet, committing] = [role.greet?.bind(role), role.committing?.bind(role)];
+    role.greet = (peer) => {
+      if (this.#unsynced.size > 0) this.#syncFirst();
+      greet?.(peer);
+    };
+    role.committing = (commit) => {
+      committing?.(commit);
+      if (this.#unsynced.size === 0 || !hasMembers()) return;
+      commit.changes.synced.push(...this.#unsynced.values());
+      this.#unsynced.clear();
+    };
+  }
+
+  /** The first other member must not get the earlier writes before they are synced either. */
+  #syncFirst(): void {
+    const { pipeline, role } = this.#core;
+    if (pipeline.hasEnded) return;
+    role.syncTicket = pipeline.ticket(true);
+    const again = (): void => this.#syncFirst();
+    pipeline.whenCommitted(role.syncTicket, () => {}, again);
   }
 
   #covers(key: string): boolean {
@@ -38,6 +62,7 @@ export class Authors {
     const { key, engine } = group;
     if (!this.#covers(key)) return;
     const { pipeline } = this.#core;
+    if (!this.#hasMembers()) this.#unsynced.set(group.domain, group.id);
     // A storage in memory would otherwise get no commit.
     const ticket = pipeline.ticket(this.#core.durabilityOf(group) === "snapshot" || this.#hasMembers());
     let waiting = this.#waiting.get(ticket);

@@ -40,8 +40,10 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   /** See `Core.durabilityOf`. */
   durabilityOf(group: Group): Durability;
   publishesAtOnce(group: Group): boolean;
-  /** Whether a run of a failed commit waits for one that succeeds; see `CoreRole.storesFirst`. */
-  storesFirst?(group: Group, fresh: FreshRun): boolean;
+  /** Whether a group, or that run of it, waits for a synced commit that succeeds; see `CoreRole.storesFirst`. */
+  storesFirst?(group: Group, fresh?: FreshRun): boolean;
+  /** See `CoreRole.syncTicket`. */
+  syncTicket?(): number;
   /** Whether a client hears of the group. */
   hasClients(group: Group): boolean;
   /** Somebody has begun to wait for a commit. */
@@ -99,7 +101,7 @@ export class CommitPipeline {
   readonly #checkpoints = new Set<Group>();
   /** Groups whose last commit failed, until it is known where their journal ends; whether that was asked. */
   readonly #unlocated = new Map<Group, { readonly part: Part; isAsked: boolean }>();
-  /** Parts of failed commits whose events leave only after a commit has succeeded. */
+  /** Parts of failed or unsynced commits, with the events that wait for a later one. */
   readonly #heldBack: Part[] = [];
   readonly #deferred = new Map<Group, (() => () => void)[]>();
   #next = new CatalogueChanges();
@@ -348,6 +350,13 @@ export class CommitPipeline {
    * returns, which sends, once that commit has succeeded. If it fails, nothing is sent: the peer repeats its request.
    */
   respond(group: Group, prepare: () => () => void): void {
+    if (!IS_PAGE) {
+      const ticket = this.#environment.syncTicket?.() ?? 0;
+      if (ticket > this.#committedTicket && this.#environment.storesFirst?.(group) === true) {
+        const again = (): void => this.respond(group, prepare);
+        return this.whenCommitted(ticket, again, () => {});
+      }
+    }
     if (this.failure !== undefined) return this.withholds(group) ? undefined : prepare()();
     if (this.#deleting.has(group.key)) return this.whenDeleted(() => this.respond(group, prepare));
     if (!this.#keepsJournal(group)) return prepare()();
@@ -489,9 +498,10 @@ export class CommitPipeline {
     this.#inFlight = undefined;
     if (failure === undefined) this.#succeeded(commit);
     else this.#failed(commit, failure);
-    if (!IS_PAGE && failure === undefined) for (const part of this.#heldBack.splice(0)) this.#finish(part);
+    const holdsBack = !IS_PAGE && (failure !== undefined || commit.ticket < (this.#environment.syncTicket?.() ?? 0));
+    if (!IS_PAGE && !holdsBack) for (const part of this.#heldBack.splice(0)) this.#finish(part);
     for (const part of commit.parts.values()) {
-      if (IS_PAGE || failure === undefined) this.#finish(part);
+      if (IS_PAGE || !holdsBack) this.#finish(part);
       else {
         const waits = (fresh: FreshRun): boolean => this.#environment.storesFirst?.(part.group, fresh) === true;
         const held = part.fresh.filter(waits);
