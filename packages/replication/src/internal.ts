@@ -22,10 +22,10 @@ export type { FeedSink } from "./node/feed.ts";
 export { type HiddenPresence, hiddenPresence } from "./node/hidden-presence.ts";
 export { forgetFeed } from "#fleet";
 export { checkFunction } from "./error.ts";
-export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";
-export { TabKeys, type TabKeysEnvironment } from "./keys/tab-keys.ts";
-export { KeyStore } from "./keys/key-store.ts";
 export { resealGroups } from "./keys/reseal.ts";
+export { KeyStore } from "./keys/key-store.ts";
+export { TabKeys, type TabKeysEnvironment } from "./keys/tab-keys.ts";
+export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";
 export type { ListDemand } from "./keys/timed-listing.ts";
 export { hasUnconfirmed, sharedPresence, unchangedWrite } from "./replica/open-write.ts";
 

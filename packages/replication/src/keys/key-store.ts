@@ -19,8 +19,8 @@ export class KeyStore {
   /** Undefined on a node without tabs. */
   declare readonly tabs: TabKeys | undefined;
   readonly #driver: Driver;
-  readonly #name: string;
-  readonly #isStored: boolean;
+  /** The name of the secret; undefined if the keys are not stored. */
+  readonly #secret: string | undefined;
   readonly #life = new AbortController();
 
   constructor(node: BaseNode, options: KeyStoreOptions, ring: ChangingKeys, receive: TabKeysEnvironment["receive"]) {
@@ -42,8 +42,7 @@ export class KeyStore {
     device.follow(ring);
     device.changed();
     this.#driver = driver;
-    this.#name = `ring-${name}`;
-    this.#isStored = store;
+    if (store) this.#secret = `ring-${name}`;
     driver.onStop(() => this.close());
   }
 
@@ -53,16 +52,17 @@ export class KeyStore {
 
   /** Replaces the stored texts, atomically among tabs. */
   async update(change: (stored: string[]) => string[]): Promise<string[]> {
-    if (!this.#isStored) return change([]);
+    const secret = this.#secret;
+    if (!secret) return change([]);
     this.#driver.checkOpen();
     const { storage } = this.#driver;
-    const read = (): Promise<string> => storage.readSecret(this.#name).then(bytesToUtf8);
+    const read = (): Promise<string> => storage.readSecret(secret).then(bytesToUtf8);
     const replace = async (stored: string): Promise<string[]> => {
       const texts = change(stored.split("\n").filter(Boolean));
       if (texts.join("\n") !== stored) {
         // The storage of a page cannot be migrated.
-        if (!IS_PAGE) await listRing(storage, this.#name);
-        await storage.writeSecret(this.#name, utf8ToBytes(texts.join("\n")));
+        if (!IS_PAGE) await listRing(storage, secret);
+        await storage.writeSecret(secret, utf8ToBytes(texts.join("\n")));
       }
       return texts;
     };

@@ -1,5 +1,6 @@
 // The primitives of encrypted groups. Web Crypto is asynchronous and `mutate` is not, so they come from libraries.
 import type { Cipher } from "@coppice/crdt";
+import { isBytes } from "@coppice/crdt/realm";
 import { concatBytes, sha256 } from "@coppice/replication/internal";
 import { xchacha20poly1305 } from "@noble/ciphers/chacha.js";
 import { hmac } from "@oslojs/crypto/hmac";
@@ -62,5 +63,9 @@ export const cipher: Cipher = {
       return undefined;
     }
   },
-  random: () => Math.random(),
+  random: Math.random,
 };
+
+export function isKey(value: unknown): value is Uint8Array {
+  return isBytes(value) && value.length === KEY_BYTES;
+}

@@ -13,11 +13,11 @@ import {
   sealedType,
 } from "@coppice/crdt";
 import { isBytes } from "@coppice/crdt/realm";
+import { KEY_BYTES, cipher, isKey } from "./cipher.ts";
 import type { Layered, MutateOptions, Replica } from "@coppice/replication";
 import { DeviceKeys, replicasOf, resealGroups, stateOf } from "@coppice/replication/internal";
 import { type GroupId, decodeGroupKey, formatGroupId } from "@coppice/storage";
 import { checkNames } from "@coppice/storage/basics";
-import { KEY_BYTES, cipher } from "./cipher.ts";
 import { type KeyRing, keyWatchers, rings } from "./key-ring.ts";
 
 export { type SealedState, type SealedSummary, sealedLog } from "@coppice/crdt";
@@ -107,7 +107,7 @@ function copyKeys(keys: unknown): Uint8Array[] {
   if (!Array.isArray(keys))
     throw new TypeError("the keys are a list, a key ring, or a function that returns one without a promise");
   return keys.map((key: unknown, index) => {
-    if (isBytes(key) && key.length === KEY_BYTES) return new Uint8Array(key);
+    if (isKey(key)) return new Uint8Array(key);
     const given = isBytes(key) ? `has ${key.length} bytes` : `is of type ${typeof key}`;
     throw new TypeError(`key ${index} of sealed ${given}; a key is a Uint8Array of ${KEY_BYTES} bytes`);
   });
@@ -127,7 +127,7 @@ function sealedReplicas(source: unknown, caller: string): Replica<unknown, unkno
 export function sealStatus<Value, Mutator extends View, View>(
   source: Replica<Value, Mutator, View> | Layered,
 ): SealStatus {
-  const states = sealedReplicas(source, "sealStatus").map((replica) => stateOf(replica) as SealedState);
+  const states = sealedReplicas(source, "sealStatus").map(stateOf) as SealedState[];
   const sum = (count: keyof SealStatus): number => states.reduce((all, state) => all + sealedState[count](state), 0);
   const locked = sum("locked") + ((source as Layered)["~layer"]?.countLeftOut?.() ?? 0);
   // Programs of release 0.2.0 compare the result with `{ locked: 0 }`.

@@ -1,7 +1,6 @@
 // The text of a key: `key-`, its generation, `-`, 64 hexadecimal digits, and the first 8 of the SHA-256 of all before them.
-import { isBytes } from "@coppice/crdt/realm";
 import { bytesToHex, hexToBytes, sha256, utf8ToBytes } from "@coppice/replication/internal";
-import { KEY_BYTES } from "./cipher.ts";
+import { KEY_BYTES, isKey } from "./cipher.ts";
 
 export interface RingKey {
   /** The checksum. */
@@ -19,7 +18,7 @@ export function ringKey(generation: number, bytes: Uint8Array): RingKey {
 
 /** Ignores case and white space. Throws a `TypeError` that never contains the key. */
 export function parseKey(given: unknown, index: number): RingKey {
-  if (isBytes(given) && given.length === KEY_BYTES) return ringKey(0, new Uint8Array(given));
+  if (isKey(given)) return ringKey(0, new Uint8Array(given));
   const text = String(given).replace(/\s/g, "").toLowerCase();
   const [, generation, digits] = /^key-(\d{1,15})-([\da-f]{64})/.exec(text) ?? [];
   const key = digits === undefined ? undefined : ringKey(Number(generation), hexToBytes(digits));
