@@ -2,7 +2,7 @@ import { ReplicationError } from "@coppice/replication";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
-import { RequestFailure, toProblem } from "../server/problem.ts";
+import { RequestFailure, UNAVAILABLE, toProblem } from "../server/problem.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { Sessions } from "../groups/sessions.ts";
 import type { CheckedView, Views } from "../groups/views.ts";
@@ -90,7 +90,9 @@ export function viewRoutes(app: FastifyInstance, context: RouteContext, views: V
       if (view.scope === "session" && session === undefined) {
         throw new ServerError("INVALID_REQUEST", `the view ${view.name} needs a session: POST /v1/sessions`);
       }
-      const ends = [context.closing, leaving(reply)];
+      // No other server can finish what a handler has begun to write.
+      const writesInFleet = context.fleet !== undefined && view.permission !== "read";
+      const ends = [writesInFleet ? context.closed : context.closing, leaving(reply)];
       const result = await views.call(view, fromJson(body.params), session, ends).catch(async (error: unknown) => {
         // A handler chooses its errors, so any of them can quote a group.
         await context.fleet?.checkAgain(grant).catch((cause: unknown) => {
@@ -98,9 +100,9 @@ export function viewRoutes(app: FastifyInstance, context: RouteContext, views: V
           const message = `the view ${view.name} failed, and its error cannot be shown: ${toProblem(cause).detail}`;
           throw view.permission === "read" ? cause : new ServerError("VIEW_FAILED", message, { cause: error });
         });
-        const { code, detail } = toProblem(error);
-        if (context.fleet === undefined || view.permission === "read" || code !== "STORAGE_FAILED") throw error;
-        // One group or commit can fail after others were written.
+        const { status, detail } = toProblem(error);
+        if (!writesInFleet || status !== UNAVAILABLE) throw error;
+        // Callers repeat a request with this status, but a commit can fail, or the server close, after earlier writes.
         const message = `the view ${view.name} failed, and may have made some of its writes: ${detail}`;
         throw new ServerError("VIEW_FAILED", message, { cause: error });
       });

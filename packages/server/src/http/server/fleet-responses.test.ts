@@ -29,7 +29,7 @@ const CASES = Object.keys(REQUESTS).flatMap((name) =>
 );
 
 /** `b` polls only when somebody waits. */
-async function start() {
+async function start(midway = (): unknown => undefined) {
   const database = memoryFleet();
   const show = (): string => JSON.stringify(doc.value());
   const views: View[] = [
@@ -48,7 +48,8 @@ async function start() {
       permission: "write",
       handler: async () => {
         await doc.mutate((map) => map.set("own", 4));
-        throw new ReplicationError("STORAGE_FAILED", "another group is unavailable");
+        await midway();
+        await doc.mutate((map) => map.set("own", 5));
       },
     },
     {
@@ -133,8 +134,13 @@ test("an export does not begin if its token is revoked during its first wait", a
   expect((await b.call("GET", "/v1/export", { token })).status).toBe(401);
 });
 
-test("a view that meets a failure of the database after a write does not invite a repeat", async () => {
-  const { b, token } = await start();
+test("a closing server lets a view that has written finish", async () => {
+  const { b, token } = await start(() => void b.gateway.close());
+  expect((await b.call("POST", "/v1/views/half", { token, body: {} })).status).toBe(200);
+});
+
+test.for(["STORAGE_FAILED", "CLOSED"] as const)("%s after a view's write does not invite a repeat", async (cause) => {
+  const { b, token } = await start(() => Promise.reject(new ReplicationError(cause, "unavailable")));
   const { status, code } = (await b.call("POST", "/v1/views/half", { token, body: {} })).body as Problem;
   expect([status, code]).toEqual([500, "VIEW_FAILED"]);
 });

@@ -103,7 +103,7 @@ const STATUS: { readonly [code: string]: number | undefined } = {
 };
 
 const UNPROCESSABLE = 422;
-const UNAVAILABLE = 503;
+export const UNAVAILABLE = 503;
 
 /** An error on its way out, with what only the route knows about it. */
 export class RequestFailure extends Error {
