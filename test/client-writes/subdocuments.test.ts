@@ -172,3 +172,26 @@ test.for(["live", "deleted"])(
       expect([await read(node, ID), await read(node, laterId(3))]).toEqual(["new", "new"]);
   },
 );
+
+test("a fleet that loses the deletion of a root keeps a subdocument that was to follow it", async () => {
+  const stage = new Stage();
+  const journal = stage.fleet.journal();
+  const server = await stage.start({ types, fleet: journal, onNotice: () => {} });
+  const other = await stage.start({ types, fleet: stage.fleet.journal(), onNotice: () => {} });
+  await fill(server, ID, "old");
+  const append = journal.append.bind(journal);
+  let restore: (() => void) | undefined;
+  let appends = 0;
+  journal.append = async (request) => {
+    const nth = request.parts?.length ? ++appends : 0;
+    if (nth === 1) {
+      await fill(other, pageId(ID), "old");
+      restore = stage.fleet.backUp();
+    } else if (nth === 2) restore?.();
+    return await append(request);
+  };
+  await expect(server.delete(ID)).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+  await server.sync().catch(() => {});
+  for (const node of [server, other])
+    expect([await read(node, ID), await read(node, pageId(ID))]).toEqual(["old", "old"]);
+});

@@ -106,7 +106,12 @@ export class FleetRole extends MemberRole {
     await this.fleet.find(root, signal);
     const stored = this.fleet.follower.follow(encodeGroupId(root)).epoch;
     const orphans = listed.filter(({ id, epoch }) => epochOf(id) === epoch && isOrphan(id, root, stored));
-    await Promise.all(orphans.map(({ id }) => this.#deleteFound(id, signal)));
+    if (orphans.length === 0) return;
+    const deleting = orphans.map(({ id }) => this.#deleteFound(id, signal));
+    // A failover may yet lose the deletion of the root.
+    const deleted = orphans.map(({ id }) => refOf(known(this.driver, id)));
+    this.fleet.tieDeletions({ ...refOf(known(this.driver, root)), epoch: stored }, deleted, true);
+    await Promise.all(deleting);
   }
 
   override async pin(id: GroupId): Promise<void> {

@@ -240,10 +240,10 @@ export class FleetServer implements Fleet {
     if (engine !== undefined) this.#ties.writing(engine);
   }
 
-  /** Call in the tick of these deletions. Those of the subdocuments are stored with that of their root, or not at all. */
-  tieDeletions(root: GroupRef, subdocuments: readonly GroupRef[]): void {
+  /** Call in the tick of these deletions. Those of the subdocuments are stored with or after that of their root, or not at all. */
+  tieDeletions(root: GroupRef, subdocuments: readonly GroupRef[], wasStored = false): void {
     this.#ties.add([root, ...subdocuments].map(({ key }) => key));
-    for (const each of subdocuments) this.#ties.require(each, { root });
+    for (const each of subdocuments) this.#ties.require(each, { root, wasStored });
   }
 
   async claimClient(peer: PeerId): Promise<void> {

@@ -105,8 +105,9 @@ export class Rollback {
     return ties.conditionsOf(part).some((condition) => {
       if ("node" in condition) return this.#clients.ofNode(condition.node)?.isLost === true;
       const { key, epoch } = condition.root;
+      if ((core.groups.get(key)?.epoch ?? epoch) < epoch) return true;
       // If another server has created the root again, the subdocument may belong to the new one.
-      return (core.groups.get(key)?.epoch ?? epoch) < epoch || (this.#follower.get(key)?.epoch ?? epoch) > epoch;
+      return !condition.wasStored && (this.#follower.get(key)?.epoch ?? epoch) > epoch;
     });
   }
 

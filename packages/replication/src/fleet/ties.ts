@@ -13,7 +13,7 @@ interface Tie {
 }
 
 /** What a deletion counts only with: the moves that a client has sent with it, or the deletion of a root. */
-export type Condition = { readonly node: string } | { readonly root: GroupRef };
+export type Condition = { readonly node: string } | { readonly root: GroupRef; readonly wasStored: boolean };
 
 export class Ties {
   readonly #pipeline: CommitPipeline;
