@@ -141,3 +141,75 @@ test("a root that was created again keeps its subdocuments in a restore, and no 
     expect(second.group([...NOTE, "~subdocument", "one"])?.phase).toBe("deleted");
   }
 });
+
+async function renewedRoot(stage: Stage, options: object = {}): Promise<Node> {
+  const node = await stage.start({ types, ...options });
+  const write = async () => {
+    using replica = await node.open(NOTE, note, { recreate: true });
+    await replica.mutate(({ doc }) => doc.getText("title").insert(0, "title"));
+  };
+  await write();
+  await node.delete(NOTE);
+  await write();
+  return node;
+}
+
+function addPage(doc: Y.Doc): Y.Doc {
+  return doc.getMap<Y.Doc>("pages").set("one", new Y.Doc({ guid: "one" }));
+}
+
+async function pageOf(doc: Y.Doc): Promise<string> {
+  await doc.whenSynced;
+  const page = doc.getMap<Y.Doc>("pages").get("one");
+  page?.load();
+  await page?.whenSynced;
+  return String(page?.getText("body").toJSON());
+}
+
+test.for(["leaves before the root is open", "leaves at once", "undoes all edits of the root"])(
+  "a restore keeps the subdocument of a root that was created again, if its author %s",
+  async (action) => {
+    const stage = new Stage();
+    const storage = createGroupStore(stage.near.storage());
+    const first = await renewedRoot(stage, { storage });
+    const { doc, provider } = edit(first);
+    if (!action.includes("open")) await doc.whenSynced;
+    const page = addPage(doc);
+    const history = new Y.UndoManager(doc);
+    page.getText("body").insert(0, "text");
+    if (action.includes("undoes")) {
+      await page.whenSynced;
+      history.undo();
+    }
+    provider.destroy();
+    const id = [...NOTE, "~subdocument", "~3", "~subdocument", "one"];
+    await expect.poll(() => first.group(id)?.events, SOON).toBeGreaterThan(0);
+    await first.close();
+    await storage.open();
+    await importGroups(storage, restoreAt(exportGroups(storage, { history: true }), { at: Date.now() + 1 }), renewal());
+    await storage.close();
+    expect(await pageOf(edit(await stage.start({ types, storage })).doc)).toBe("text");
+  },
+);
+
+test("a device that first opens a root offline finds the subdocuments of its later epoch", async () => {
+  const stage = new Stage();
+  const access = { identify: (id: string) => ({ id, rules: { write: [["notes"]] } }) };
+  const server = await renewedRoot(stage, { access, clients: stage.network.transport("server") });
+  const { doc: written } = edit(server);
+  await written.whenSynced;
+  const page = addPage(written);
+  page.getText("body").insert(0, "text");
+  await page.whenSynced;
+  const transport = stage.network.transport("ann");
+  const client = await stage.start({ types, transport, credential: "ann", storage: memoryStorage() });
+  const { doc, provider, text } = edit(client);
+  await doc.whenLoaded;
+  await client.connect("memory:/server");
+  expect(await pageOf(doc)).toBe("text");
+
+  provider.disconnect();
+  text.insert(0, "typed");
+  provider.connect();
+  await expect.poll(() => written.getText("body").toJSON(), SOON).toBe("typed");
+});

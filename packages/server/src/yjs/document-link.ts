@@ -7,7 +7,7 @@ import { backoffMs, onAbort } from "@coppice/storage/basics";
 import * as Y from "yjs";
 import type { YjsReplica } from "./awareness.ts";
 import { Mirror, type MirrorEnvironment } from "./mirror.ts";
-import { originOf } from "./subdocuments.ts";
+import { originOf, recordOrigin } from "./subdocuments.ts";
 import { difference, initialUpdate, isEmpty, wouldChange } from "./updates.ts";
 
 /**
@@ -134,8 +134,25 @@ export class DocumentLink {
   }
 
   #setSource(replica: YjsReplica): void {
-    this.#source = { live: documentOf(replica), epoch: replica.status.epoch };
+    const { epoch } = replica.status;
+    this.#environment.past.epoch = epoch;
+    this.#source = { live: documentOf(replica), epoch };
     this.#gotSource();
+  }
+
+  /**
+   * Goes with every write, since a restore may follow any. It is made in the replica's document, where the application's
+   * undo does not see it.
+   */
+  #recordOrigin(): void {
+    const link = this.#environment.root ?? this;
+    const live = link.#source?.live;
+    if (live?.subdocs.size && link.mode === "write") recordOrigin(live, link.origin as number);
+  }
+
+  #push(mirror: Mirror, update: Uint8Array): void {
+    mirror.push(update);
+    this.#recordOrigin();
   }
 
   get #isRunning(): boolean {
@@ -234,14 +251,16 @@ export class DocumentLink {
   }
 
   #storeLast(replica: YjsReplica): void {
-    const { past, version } = this.#environment;
+    const { root, past, version } = this.#environment;
     try {
       const mirror = new Mirror(documentOf(replica), this.#environment);
       const isCurrent = past.isReplaced !== true && this.#continues(replica);
       if (this.#isForgotten(replica)) return;
       if (isCurrent) this.#setSource(replica);
-      if (this.#last !== undefined && isCurrent && replica.access !== "read" && mirror.required <= version)
-        mirror.push(this.#last);
+      if (this.#last !== undefined && isCurrent && replica.access !== "read" && mirror.required <= version) {
+        this.#push(mirror, this.#last);
+        if (root === undefined && mirror.live.subdocs.size > 0) recordOrigin(mirror.live, this.origin as number);
+      }
     } finally {
       replica.close();
     }
@@ -306,6 +325,8 @@ export class DocumentLink {
     const live = documentOf(replica);
     if (this.isSynced) this.#assumedEpoch = undefined;
     if (this.#mirror?.live === live && !this.#hasLostAccess) {
+      // An empty copy keeps its document when it learns of a later epoch.
+      this.#setSource(replica);
       past.user = lastUserOf(node);
       return this.#mirror;
     }
@@ -320,7 +341,6 @@ export class DocumentLink {
       } else if (this.#isCurrent) this.#replace();
       return undefined;
     }
-    past.epoch = replica.status.epoch;
     this.#setSource(replica);
     past.user = lastUserOf(node);
     this.#hasLostAccess = false;
@@ -377,7 +397,7 @@ export class DocumentLink {
     this.#isAhead = false;
     this.#warnedIn = undefined;
     const update = difference(doc, live);
-    if (wouldChange(update, live)) mirror.push(update);
+    if (wouldChange(update, live)) this.#push(mirror, update);
   }
 
   /** A replica holds a reader's edits itself, and sends them only if the same user may write again. */
@@ -401,7 +421,9 @@ export class DocumentLink {
     // Subscribers hear of a new stamp or document only at the end of the tick.
     this.#review();
     const mirror = this.#mirror;
-    if (this.#forwards) return mirror?.push(update);
+    if (this.#forwards) return mirror && this.#push(mirror, update);
+    // The root may be closed by the time that a loading subdocument stores this edit.
+    if (this.mode === "loading") this.#recordOrigin();
     this.#isAhead = true;
     if (this.mode === "loading" || !this.#isRunning || this.mode === this.#warnedIn) return;
     this.#warnedIn = this.mode;

@@ -11,8 +11,7 @@ import { Doc } from "yjs";
 import { type DocumentVersionOptions, checkVersions } from "../schema-version.ts";
 import { Awareness, type YjsReplica } from "./awareness.ts";
 import { DocumentLink, type DocumentPast, type ProviderMode } from "./document-link.ts";
-import { followSubdocuments, isCreatedHere, recordOrigin } from "./subdocuments.ts";
-import { isEmpty } from "./updates.ts";
+import { followSubdocuments, isCreatedHere } from "./subdocuments.ts";
 
 /** Options of {@link YjsProvider}. */
 export interface YjsProviderOptions extends DocumentVersionOptions {
@@ -274,9 +273,6 @@ export class YjsProvider implements Disposable {
 
   #reportSubdocument(doc: Doc, link: DocumentLink): void {
     const { size } = this.#outdated;
-    const origin = this.#link?.origin;
-    if (origin !== undefined && link.mode === "write" && this.mode === "write" && !isEmpty(doc))
-      this.#guard(() => recordOrigin(this.doc, origin));
     if (link.mode === "outdated") this.#outdated.add(link);
     else this.#outdated.delete(link);
     if (size !== this.#outdated.size) this.#report();
