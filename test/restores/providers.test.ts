@@ -213,3 +213,16 @@ test("a device that first opens a root offline finds the subdocuments of its lat
   provider.connect();
   await expect.poll(() => written.getText("body").toJSON(), SOON).toBe("typed");
 });
+
+test("an offline edit of a subdocument stores the initial content that leads to it", async () => {
+  const stage = new Stage();
+  const transport = stage.network.transport("ann");
+  const client = await stage.start({ types, transport, credential: "ann", storage: memoryStorage() });
+  const doc = new Y.Doc();
+  using provider = new YjsProvider(client, NOTE, doc, { initialContent: (empty) => void addPage(empty) });
+  await expect.poll(() => provider.mode, SOON).toBe("write");
+  doc.getMap<Y.Doc>("pages").get("one")?.getText("body").insert(0, "text");
+  const other = edit(client).doc;
+  await other.whenLoaded;
+  expect([...other.getSubdocGuids()]).toEqual(["one"]);
+});

@@ -100,6 +100,8 @@ export class DocumentLink {
     };
     doc.on("update", onUpdate);
     this.#stops.push(() => doc.off("update", onUpdate));
+    // The first edit of a subdocument may be what starts its link.
+    if (!isEmpty(doc)) this.#releaseRoot();
     // Never within the caller: bindings add their listeners after `connect`.
     void Promise.resolve()
       .then(() => this.#open())
@@ -411,12 +413,25 @@ export class DocumentLink {
     this.stop();
   }
 
+  /** Returns whether there was initial content that had been held back. */
+  #releaseInitialContent(): boolean {
+    const { past } = this.#environment;
+    if (past.provisional === undefined) return false;
+    past.provisional = undefined;
+    this.#isAhead = true;
+    return true;
+  }
+
+  /** Only its root leads to a subdocument, so that has to be stored with it. */
+  #releaseRoot(): void {
+    const { root } = this.#environment;
+    if (root !== undefined && root.#releaseInitialContent()) root.#review();
+  }
+
   #edited(update: Uint8Array): void {
     const { past } = this.#environment;
-    if (past.provisional !== undefined) {
-      past.provisional = undefined;
-      this.#isAhead = true;
-    }
+    this.#releaseInitialContent();
+    this.#releaseRoot();
     if (this.#opened === undefined && this.#environment.isWritable()) this.#patience.abort();
     // Subscribers hear of a new stamp or document only at the end of the tick.
     this.#review();
