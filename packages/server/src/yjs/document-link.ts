@@ -7,7 +7,7 @@ import { backoffMs, onAbort } from "@coppice/storage/basics";
 import * as Y from "yjs";
 import type { YjsReplica } from "./awareness.ts";
 import { Mirror, type MirrorEnvironment } from "./mirror.ts";
-import { originOf } from "./subdocuments.ts";
+import { originOf, recordOrigin } from "./subdocuments.ts";
 import { difference, initialUpdate, isEmpty, wouldChange } from "./updates.ts";
 
 /**
@@ -100,6 +100,8 @@ export class DocumentLink {
     };
     doc.on("update", onUpdate);
     this.#stops.push(() => doc.off("update", onUpdate));
+    // The first edit of a subdocument may be what starts its link.
+    if (!isEmpty(doc)) this.#releaseRoot();
     // Never within the caller: bindings add their listeners after `connect`.
     void Promise.resolve()
       .then(() => this.#open())
@@ -134,8 +136,25 @@ export class DocumentLink {
   }
 
   #setSource(replica: YjsReplica): void {
-    this.#source = { live: documentOf(replica), epoch: replica.status.epoch };
+    const { epoch } = replica.status;
+    this.#environment.past.epoch = epoch;
+    this.#source = { live: documentOf(replica), epoch };
     this.#gotSource();
+  }
+
+  /**
+   * Goes with every write, since a restore may follow any. It is made in the replica's document, where the application's
+   * undo does not see it.
+   */
+  #recordOrigin(): void {
+    const link = this.#environment.root ?? this;
+    const live = link.#source?.live;
+    if (live?.subdocs.size && link.mode === "write") recordOrigin(live, link.origin as number);
+  }
+
+  #push(mirror: Mirror, update: Uint8Array): void {
+    mirror.push(update);
+    this.#recordOrigin();
   }
 
   get #isRunning(): boolean {
@@ -234,14 +253,16 @@ export class DocumentLink {
   }
 
   #storeLast(replica: YjsReplica): void {
-    const { past, version } = this.#environment;
+    const { root, past, version } = this.#environment;
     try {
       const mirror = new Mirror(documentOf(replica), this.#environment);
       const isCurrent = past.isReplaced !== true && this.#continues(replica);
       if (this.#isForgotten(replica)) return;
       if (isCurrent) this.#setSource(replica);
-      if (this.#last !== undefined && isCurrent && replica.access !== "read" && mirror.required <= version)
-        mirror.push(this.#last);
+      if (this.#last !== undefined && isCurrent && replica.access !== "read" && mirror.required <= version) {
+        this.#push(mirror, this.#last);
+        if (root === undefined && mirror.live.subdocs.size > 0) recordOrigin(mirror.live, this.origin as number);
+      }
     } finally {
       replica.close();
     }
@@ -306,6 +327,8 @@ export class DocumentLink {
     const live = documentOf(replica);
     if (this.isSynced) this.#assumedEpoch = undefined;
     if (this.#mirror?.live === live && !this.#hasLostAccess) {
+      // An empty copy keeps its document when it learns of a later epoch.
+      this.#setSource(replica);
       past.user = lastUserOf(node);
       return this.#mirror;
     }
@@ -320,7 +343,6 @@ export class DocumentLink {
       } else if (this.#isCurrent) this.#replace();
       return undefined;
     }
-    past.epoch = replica.status.epoch;
     this.#setSource(replica);
     past.user = lastUserOf(node);
     this.#hasLostAccess = false;
@@ -377,7 +399,7 @@ export class DocumentLink {
     this.#isAhead = false;
     this.#warnedIn = undefined;
     const update = difference(doc, live);
-    if (wouldChange(update, live)) mirror.push(update);
+    if (wouldChange(update, live)) this.#push(mirror, update);
   }
 
   /** A replica holds a reader's edits itself, and sends them only if the same user may write again. */
@@ -391,17 +413,32 @@ export class DocumentLink {
     this.stop();
   }
 
+  /** Returns whether there was initial content that had been held back. */
+  #releaseInitialContent(): boolean {
+    const { past } = this.#environment;
+    if (past.provisional === undefined) return false;
+    past.provisional = undefined;
+    this.#isAhead = true;
+    return true;
+  }
+
+  /** Only its root leads to a subdocument, so that has to be stored with it. */
+  #releaseRoot(): void {
+    const { root } = this.#environment;
+    if (root !== undefined && root.#releaseInitialContent()) root.#review();
+  }
+
   #edited(update: Uint8Array): void {
     const { past } = this.#environment;
-    if (past.provisional !== undefined) {
-      past.provisional = undefined;
-      this.#isAhead = true;
-    }
+    this.#releaseInitialContent();
+    this.#releaseRoot();
     if (this.#opened === undefined && this.#environment.isWritable()) this.#patience.abort();
     // Subscribers hear of a new stamp or document only at the end of the tick.
     this.#review();
     const mirror = this.#mirror;
-    if (this.#forwards) return mirror?.push(update);
+    if (this.#forwards) return mirror && this.#push(mirror, update);
+    // The root may be closed by the time that a loading subdocument stores this edit.
+    if (this.mode === "loading") this.#recordOrigin();
     this.#isAhead = true;
     if (this.mode === "loading" || !this.#isRunning || this.mode === this.#warnedIn) return;
     this.#warnedIn = this.mode;
