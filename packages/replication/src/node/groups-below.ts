@@ -31,7 +31,7 @@ export function selectBelow(role: Role, id: GroupId): () => void {
 /**
  * Resolves once the groups that peers have below an id are known here, or there is no peer. `from` peers are awaited however
  * slow they are, linked or not. Rejects as `synced` does, and with `from` also if a listed group cannot be fetched. With
- * `readsAll`, `from` rises to the number of linked peers.
+ * `readsAll`, `from` rises to the number of linked peers, among them members that select groups.
  */
 export function knowBelow(
   role: Role,
@@ -56,7 +56,9 @@ async function awaitLists(
   const { driver, waits } = role;
   if (driver.options.transport === undefined) return;
   const { core } = driver;
-  const [domain, key, startedAt] = [domainOf(id), encodeGroupPrefix(id), performance.now()];
+  const domain = domainOf(id);
+  const key = encodeGroupPrefix(id);
+  const startedAt = performance.now();
   const listing = new Listing(core.selection.isPartial ? undefined : domain, key);
   // A peer may have begun anew a group that is deleted here.
   const mayRecreate = ({ requests }: Peer): boolean =>
@@ -70,7 +72,7 @@ async function awaitLists(
     // A peer of the first release never answers a selection. One that announces features does, however late.
     const canList = (peer: Peer): boolean =>
       !core.selection.isPartial || peer.knowsSelections || peer.features.size > 0 || now - startedAt < ALONE_AFTER_MS;
-    const peers = waits.peers((peer) => peer.isInterestedIn(domain) && canList(peer));
+    const peers = waits.peers((peer) => ((readsAll && peer.isPartial) || peer.isInterestedIn(domain)) && canList(peer));
     if (readsAll) needed = Math.max(needed, peers.filter((peer) => peer.hello).length);
     const listed = peers.filter((peer) => listing.advance(peer, now, from > 0)).length;
     if (from > 0 && peers.some(({ requests }) => requests.hasOverflowed)) core.table.checkRoom(1);

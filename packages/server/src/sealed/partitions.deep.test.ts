@@ -122,6 +122,49 @@ describe("reseal", () => {
     await expect(Promise.all(sources.map((each) => reseal(each, sentTo(1))))).resolves.toHaveLength(2);
   });
 
+  it("covers what only a new peer that selects its groups has", async () => {
+    await using keeper = await Keeper.start(CALM);
+    const { table, ring } = await rotation();
+    const other = await keeper.member("b", { ...CALM, replicate: "opened" });
+    await keeper.unlink(other);
+    await (await openTable(other, table)).put({ team: "blue", id: 1, text: "" });
+    await (await other.open(["notes"], sealed(lwwMap(), ring))).mutate((map) => map.set("title", "Plans"));
+    await ring.rotate();
+    const node = await keeper.member("a", CALM);
+    const [opened, note] = [await openTable(node, table), await node.open(["notes"], sealed(lwwMap(), ring))];
+    keeper.network.setFaults({ delayMs: [600, 600] }, "b", "a");
+    await node.connect("memory:/b");
+    const results = await Promise.all([
+      reseal(opened, sentTo(1)).then(() => [opened.size, sealStatus(opened).underOldKeys]),
+      reseal(note, sentTo(1)).then(() => [note.value()["title"], sealStatus(note).underOldKeys]),
+    ]);
+    expect(results).toEqual([
+      [1, 0],
+      ["Plans", 0],
+    ]);
+  });
+
+  it("does not let a peer that comes and goes stand in for a silent one", async () => {
+    const patient = { heartbeatMs: 60_000 };
+    await using keeper = await Keeper.start(patient);
+    for (const name of ["b", "c"]) await keeper.unlink(await keeper.member(name, patient));
+    const node = await keeper.member("a", patient);
+    await node.connect("memory:/b");
+    const note = await node.open(["notes"], sealed(lwwMap(), (await rotation()).ring));
+    keeper.network.setFaults({ loss: 1 }, "keeper-members", "a");
+    const stop = new AbortController();
+    const resealed = reseal(note, { ...sentTo(1), signal: stop.signal }).catch(() => {});
+    const before = note.sessionToken();
+    await note.readBarrier({ from: 1 });
+    await node.disconnect("b");
+    await node.connect("memory:/c");
+    // Answers come in order, so the second one follows all that `reseal` would write.
+    for (let round = 0; round < 2; round++) await note.readBarrier({ from: 1 });
+    expect(note.sessionToken()).toEqual(before);
+    stop.abort();
+    await resealed;
+  });
+
   it("covers the partitions of a peer that links meanwhile", async () => {
     await using keeper = await Keeper.start(CALM);
     const { table, write, locked } = await rotation();

@@ -39,9 +39,10 @@ export class Listing {
     if (peer.hello === undefined || peer.unanswered.has(this.#prefix)) return false;
     const request = this.#requests.get(peer);
     const { progress } = peer;
+    const section = peer.isPartial ? SELECTION : this.#section;
     const isFenced = request !== undefined && !progress.fences.has(request.fence);
-    if (isFenced && this.#section !== SELECTION && !peer.features.has("vouching")) progress.passedOver(this.#section);
-    if (isFenced && !progress.open.some(([name]) => name === this.#section)) {
+    if (isFenced && section !== SELECTION && !peer.features.has("vouching")) progress.passedOver(section);
+    if (isFenced && !progress.open.some(([name]) => name === section)) {
       if (isFetchingFrom(peer)) {
         // A request for a listed group may still time out, and then the list is needed again.
         if (request.retries < RETRIES_MAX) return false;
@@ -55,8 +56,8 @@ export class Listing {
     // An id that is a string is below no selected prefix.
     const fence = request?.fence ?? encodeGroupId(`~fence${++progress.lastFence}`);
     this.#requests.set(peer, { retries, retryAt: now + backoffMs(retries, ...RETRY_MS, 1), fence });
-    progress.requested(this.#section);
-    peer.post(encodeMessage({ kind: "more", domain: this.#section, version: 0, from: 0, upto: 0 }));
+    progress.requested(section);
+    peer.post(encodeMessage({ kind: "more", domain: section, version: 0, from: 0, upto: 0 }));
     if (isFenced) return false;
     progress.fences.add(fence);
     peer.post(encodeMessage({ ...NO_POINT, key: fence }));

@@ -13,7 +13,7 @@ export interface ReadLevel {
   readonly replicas: number;
   /** The peers that count; undefined means all. */
   readonly among: ReadonlySet<PeerId> | undefined;
-  /** Whether `replicas` rises to the number of those peers that are linked and replicate the group. */
+  /** Whether each of those peers that is linked must also be heard, if only to learn that it does not replicate the group. */
   readonly readsAll?: boolean | undefined;
 }
 
@@ -26,12 +26,13 @@ export interface ReadHandle {
 }
 
 interface Question extends ReadLevel {
-  replicas: number;
   readonly group: Group;
   /** With the epoch that each told. */
   readonly answered: Map<PeerId, number>;
-  /** Of those that answered, the ones that know nothing more than is known here. */
-  readonly reached: Set<PeerId>;
+  /** Counts down for each that has answered and knows nothing more than is known here. */
+  replicas: number;
+  /** Whether a peer that was asked has yet to be heard. */
+  readonly isDue: Map<PeerId, boolean | undefined>;
   readonly stops: (() => void)[];
   readonly done: () => void;
 }
@@ -53,14 +54,13 @@ export class MemberReads {
 
   /** Calls `done` once everything is here that `replicas` of the peers had when they were asked. */
   ask(group: Group, level: ReadLevel, done: () => void): ReadHandle {
-    const question: Question = { ...level, group, answered: new Map(), reached: new Set(), stops: [], done };
+    const question: Question = { ...level, group, answered: new Map(), isDue: new Map(), stops: [], done };
     const id = this.#catchUp.nextQuestion();
     if (level.replicas === 0) {
       done();
     } else {
       this.#questions.set(id, question);
-      for (const peer of this.#core.peers.of(group)) this.#post(peer, id, question);
-      this.#settle(id, question);
+      for (const peer of this.#core.peers.members.values()) this.#post(peer, id, question);
     }
     return {
       answered: () => [...question.answered.keys()],
@@ -71,10 +71,7 @@ export class MemberReads {
 
   /** A new peer is linked: it is asked the open questions. */
   greet(peer: Peer): void {
-    for (const [id, question] of this.#questions) {
-      this.#post(peer, id, question);
-      this.#settle(id, question);
-    }
+    for (const [id, question] of this.#questions) this.#post(peer, id, question);
   }
 
   /** Repeats the question to peers that have not answered: it or the answer may have been lost. */
@@ -82,8 +79,11 @@ export class MemberReads {
     for (const peer of this.#core.peers.members.values()) this.greet(peer);
   }
 
-  #post(peer: Peer, id: number, { group, among, answered }: Question): void {
-    if (!peer.replicates(group) || among?.has(peer.id) === false || answered.has(peer.id)) return;
+  #post(peer: Peer, id: number, { group, among, answered, readsAll, isDue }: Question): void {
+    // What a new peer replicates may still be on its way. Its answer follows that.
+    const isAsked = peer.replicates(group) || (readsAll && isDue.get(peer.id) !== false);
+    if (!isAsked || among?.has(peer.id) === false || answered.has(peer.id)) return;
+    isDue.set(peer.id, readsAll);
     peer.post(encodeMessage({ ...NO_POINT, key: group.key, id }));
   }
 
@@ -93,19 +93,22 @@ export class MemberReads {
     const question = this.#questions.get(message.id);
     if (question === undefined || question.group.key !== message.key) return;
     if (question.among?.has(peer.id) === false || question.answered.has(peer.id)) return;
+    if (question.readsAll && !peer.replicates(question.group)) {
+      // If its hello was lost, it is asked again.
+      if (peer.hello) this.#settle(peer, message.id, question);
+      return;
+    }
     question.answered.set(peer.id, message.epoch);
     const done = (): void => {
-      question.reached.add(peer.id);
-      this.#settle(message.id, question);
+      question.replicas--;
+      this.#settle(peer, message.id, question);
     };
     question.stops.push(this.#catchUp.reach(question.group, message, done, peer.id));
   }
 
-  #settle(id: number, question: Question): void {
-    const { readsAll, among, group, reached } = question;
-    const peers = readsAll ? [...this.#core.peers.members.values()].filter((peer) => among?.has(peer.id) ?? true) : [];
-    question.replicas = Math.max(question.replicas, peers.filter((peer) => peer.replicates(group)).length);
-    if (reached.size < question.replicas || peers.some((peer) => !peer.hello) || !this.#questions.has(id)) return;
+  #settle(peer: Peer, id: number, question: Question): void {
+    const isAwaiting = [...question.isDue.set(peer.id, false).values()].includes(true);
+    if (isAwaiting || question.replicas > 0 || !this.#questions.has(id)) return;
     this.#end(id);
     question.done();
   }
