@@ -24,8 +24,7 @@ export async function knowBelowInTime(
   { from, timeoutMs, readsAll }: ListDemand,
 ): Promise<void> {
   const { driver } = role;
-  const limitMs = checkTimeout(timeoutMs);
-  const ended = new AbortController();
+  const [limitMs, ended] = [checkTimeout(timeoutMs), new AbortController()];
   const message = `the groups below ${formatGroupId(id)} were not listed within ${limitMs} ms`;
   const start = (): (() => void) =>
     driver.startTimer(limitMs, () => ended.abort(new ReplicationError("TIMEOUT", message)));
@@ -45,8 +44,6 @@ export async function knowBelowInTime(
   try {
     await knowBelow(role, id, ended.signal, from, readsAll);
   } finally {
-    stopTimer();
-    stopWatching();
-    stopListening();
+    for (const stop of [stopTimer, stopWatching, stopListening]) stop();
   }
 }

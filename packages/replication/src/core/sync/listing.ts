@@ -41,7 +41,9 @@ export class Listing {
     const { progress } = peer;
     const section = peer.isPartial ? SELECTION : this.#section;
     const isFenced = request !== undefined && !progress.fences.has(request.fence);
-    if (isFenced && section !== SELECTION && !peer.features.has("vouching")) progress.passedOver(section);
+    // A peer that has selected nothing sends no list.
+    const isSilent = peer.isPartial ? !peer.selections.size : section !== SELECTION && !peer.features.has("vouching");
+    if (isFenced && isSilent) progress.passedOver(section);
     if (isFenced && !progress.open.some(([name]) => name === section)) {
       if (isFetchingFrom(peer)) {
         // A request for a listed group may still time out, and then the list is needed again.
