@@ -84,8 +84,8 @@ async function findPartitions(
 function linkedPeers(role: Role, domain: string): PeerId[] {
   return role
     .peers()
-    .filter(({ domains }) => domains?.includes(domain) ?? true)
-    .map(({ id }) => id);
+    .filter((peer) => peer.domains?.includes(domain) ?? true)
+    .map((peer) => peer.id);
 }
 
 async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLocked?: boolean): Promise<void> {
@@ -98,7 +98,7 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   const group = driver.core.groups.get(key);
   // The core of a tab has no peers.
   const peers = !group || "holder" in driver ? role.peers() : driver.core.peersOf(group);
-  const from = typeof ack === "object" ? ack.replicas : Math.min(1, peers.length);
+  const from = typeof ack === "object" ? ack.replicas : peers.length && 1;
   if (!IS_PAGE && isInFleet(role)) await replica.readBarrier({ ...wait, from: 1 });
   else if (from) await host.readBarrier({ ...wait, from }, typeof ack === "object");
   device.refresh(key);
@@ -108,8 +108,8 @@ async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLo
   const locked = isExcused ? 0 : sealedState.locked(state);
   const failure = `group ${formatGroupId(replica.id)} was not resealed`;
   if (locked) {
-    const remedy = "add their key, or pass allowLocked";
-    throw new CrdtError("NO_KEY", `${failure}: ${locked} writes cannot be decrypted; ${remedy}`);
+    const message = `${failure}: ${locked} writes cannot be decrypted; add their key, or pass allowLocked`;
+    throw new CrdtError("NO_KEY", message);
   }
   const write = replica.mutate(() => sealedState.reseal(state), options);
   write.result();

@@ -75,7 +75,7 @@ async function awaitLists(
     const peers = waits.peers((peer) => ((readsAll && peer.isPartial) || peer.isInterestedIn(domain)) && canList(peer));
     if (readsAll) needed = Math.max(needed, peers.filter((peer) => peer.hello).length);
     const listed = peers.filter((peer) => listing.advance(peer, now, from > 0)).length;
-    if (from > 0 && peers.some(({ requests }) => requests.hasOverflowed)) core.table.checkRoom(1);
+    if (from && peers.some(({ requests }) => requests.hasOverflowed)) core.table.checkRoom(1);
     // A client that is leaving its server may have an incomplete list from it.
     const isEnough =
       !role.expectsLink() && (listed === peers.length || (!readsAll && listed > 0 && now - startedAt >= OTHERS_MS));

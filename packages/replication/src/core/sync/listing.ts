@@ -36,14 +36,14 @@ export class Listing {
    */
   advance(peer: Peer, now: number, needsAll: boolean): boolean {
     if (this.#listed.has(peer)) return true;
-    if (peer.hello === undefined || peer.unanswered.has(this.#prefix)) return false;
+    if (!peer.hello || peer.unanswered.has(this.#prefix)) return false;
     const request = this.#requests.get(peer);
     const { progress } = peer;
     const section = peer.isPartial ? SELECTION : this.#section;
-    const isFenced = request !== undefined && !progress.fences.has(request.fence);
+    const isFenced = request && !progress.fences.has(request.fence);
     // A peer that has selected nothing sends no list.
-    const isSilent = peer.isPartial ? !peer.selections.size : section !== SELECTION && !peer.features.has("vouching");
-    if (isFenced && isSilent) progress.passedOver(section);
+    if (isFenced && (peer.isPartial ? !peer.selections.size : section !== SELECTION && !peer.features.has("vouching")))
+      progress.passedOver(section);
     if (isFenced && !progress.open.some(([name]) => name === section)) {
       if (isFetchingFrom(peer)) {
         // A request for a listed group may still time out, and then the list is needed again.
@@ -53,7 +53,7 @@ export class Listing {
       this.#listed.add(peer);
       return true;
     }
-    if (request !== undefined && now < request.retryAt) return false;
+    if (request && now < request.retryAt) return false;
     const retries = (request?.retries ?? -1) + 1;
     // An id that is a string is below no selected prefix.
     const fence = request?.fence ?? encodeGroupId(`~fence${++progress.lastFence}`);
