@@ -150,17 +150,19 @@ describe("reseal", () => {
     for (const name of ["b", "c"]) await keeper.unlink(await keeper.member(name, patient));
     const node = await keeper.member("a", patient);
     await node.connect("memory:/b");
-    const note = await node.open(["notes"], sealed(lwwMap(), (await rotation()).ring));
+    const { ring } = await rotation();
+    const note = await node.open(["notes"], sealed(lwwMap(), ring));
+    await note.mutate((map) => map.set("title", "Plans"), sentTo(2));
+    await ring.rotate();
     keeper.network.setFaults({ loss: 1 }, "keeper-members", "a");
     const stop = new AbortController();
     const resealed = reseal(note, { ...sentTo(1), signal: stop.signal }).catch(() => {});
-    const before = note.sessionToken();
     await note.readBarrier({ from: 1 });
     await node.disconnect("b");
     await node.connect("memory:/c");
     // Answers come in order, so the second one follows all that `reseal` would write.
     for (let round = 0; round < 2; round++) await note.readBarrier({ from: 1 });
-    expect(note.sessionToken()).toEqual(before);
+    expect(sealStatus(note).underOldKeys).toBe(1);
     stop.abort();
     await resealed;
   });
