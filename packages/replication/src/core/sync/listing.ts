@@ -36,12 +36,15 @@ export class Listing {
    */
   advance(peer: Peer, now: number, needsAll: boolean): boolean {
     if (this.#listed.has(peer)) return true;
-    if (peer.hello === undefined || peer.unanswered.has(this.#prefix)) return false;
+    if (!peer.hello || peer.unanswered.has(this.#prefix)) return false;
     const request = this.#requests.get(peer);
     const { progress } = peer;
-    const isFenced = request !== undefined && !progress.fences.has(request.fence);
-    if (isFenced && this.#section !== SELECTION && !peer.features.has("vouching")) progress.passedOver(this.#section);
-    if (isFenced && !progress.open.some(([name]) => name === this.#section)) {
+    const section = peer.isPartial ? SELECTION : this.#section;
+    const isFenced = request && !progress.fences.has(request.fence);
+    // A peer that has selected nothing sends no list.
+    if (isFenced && (peer.isPartial ? !peer.selections.size : section !== SELECTION && !peer.features.has("vouching")))
+      progress.passedOver(section);
+    if (isFenced && !progress.open.some(([name]) => name === section)) {
       if (isFetchingFrom(peer)) {
         // A request for a listed group may still time out, and then the list is needed again.
         if (request.retries < RETRIES_MAX) return false;
@@ -50,13 +53,13 @@ export class Listing {
       this.#listed.add(peer);
       return true;
     }
-    if (request !== undefined && now < request.retryAt) return false;
+    if (request && now < request.retryAt) return false;
     const retries = (request?.retries ?? -1) + 1;
     // An id that is a string is below no selected prefix.
     const fence = request?.fence ?? encodeGroupId(`~fence${++progress.lastFence}`);
     this.#requests.set(peer, { retries, retryAt: now + backoffMs(retries, ...RETRY_MS, 1), fence });
-    progress.requested(this.#section);
-    peer.post(encodeMessage({ kind: "more", domain: this.#section, version: 0, from: 0, upto: 0 }));
+    progress.requested(section);
+    peer.post(encodeMessage({ kind: "more", domain: section, version: 0, from: 0, upto: 0 }));
     if (isFenced) return false;
     progress.fences.add(fence);
     peer.post(encodeMessage({ ...NO_POINT, key: fence }));
