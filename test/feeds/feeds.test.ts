@@ -8,7 +8,7 @@ import { levelStorage } from "coppice/level";
 import { postgresFleet } from "coppice/postgres";
 import { createKey, sealed } from "coppice/sealed";
 import { SimulatedDisk } from "coppice/testing";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
 import { hasPostgres, postgresUrl } from "../support/postgres-server.ts";
 import { ACK, SHAPE, Sink, WAIT, card, cards, database, expectStatus, serve, start } from "./sink.test-support.ts";
@@ -152,7 +152,7 @@ test.for(["after-commit", "at-once"] as const)(
   },
 );
 
-test.for(["during", "after"])("a user is named if the first peer links %s the commit", DEEP, async (when) => {
+test.for(["before", "during", "after"])("a user is named if the first peer links %s the commit", DEEP, async (when) => {
   const [network, disk, id] = [createMemoryNetwork(), new SimulatedDisk(), ["notes", "a"]];
   const users: string[] = [];
   const feed = (reserve: (position: number) => number | Promise<number>) =>
@@ -169,12 +169,25 @@ test.for(["during", "after"])("a user is named if the first peer links %s the co
   backend.write = (...parameters) => delay(200).then(() => write(...parameters));
   // A feed that waits for its reservation does not sync the disk.
   const feeds = [feed(() => new Promise(() => {}))];
-  const [member] = await serve({ storage: backend, transport: network.transport("a"), feeds });
+  const transport = network.transport("a");
+  const starts = vi.spyOn(transport, "start");
+  const [member] = await serve({ storage: backend, transport, feeds, publish: "at-once" });
   const counter = await member.open(id, gCounter);
   await member.sync();
   const increment = (): unknown => counter.mutate((value) => value.increment(1));
-  const written = new NodeInternals(member).userWrites.edit({ id: "ann", rules: {} }, counter, 0, increment);
-  if (when === "after") await written;
+  const edit = (): unknown =>
+    new NodeInternals(member).userWrites.edit({ id: "ann", rules: {} }, counter, 0, increment);
+  if (when === "after") await edit();
+  else if (when === "during") edit();
+  else {
+    // The write and the peer's hello share a tick.
+    const [[{ events }]] = starts.mock.calls as [Parameters<typeof transport.start>];
+    const frame = events.frame.bind(events);
+    vi.spyOn(events, "frame").mockImplementationOnce((link, bytes) => {
+      edit();
+      frame(link, bytes);
+    });
+  }
   await member.connect("memory:/peer");
   await expect.poll(() => copy.value(), WAIT).toBe(1);
   const storage = disk.afterPowerCut().backend();

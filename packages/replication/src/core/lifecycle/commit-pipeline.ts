@@ -225,6 +225,11 @@ export class CommitPipeline {
     });
     if (this.#unpublished.size === 0) return this.#unjournalled.size > 0;
     for (const group of this.#unpublished) {
+      // The first other member may have linked since the write.
+      if (!IS_PAGE && this.#environment.storesFirst?.(group) === true) {
+        this.#unpublished.delete(group);
+        continue;
+      }
       // After a crash a client could be alone with an event of this node, and may send only its own.
       const mustWait = ({ source }: FreshRun): boolean => source === undefined && this.#environment.hasClients(group);
       const fresh = group.engine?.takeUnpublished(mustWait) ?? [];
