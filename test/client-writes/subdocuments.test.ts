@@ -1,7 +1,9 @@
 // Subdocuments end with their root.
+import { encodeGroupId } from "@coppice/storage";
+import { StatementFailed } from "@coppice/storage/fleet";
 import { type Node, type NodeOptions, gCounter, memoryStorage } from "coppice";
 import { YjsProvider, yjsDoc } from "coppice/yjs";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import * as Y from "yjs";
 import { Stage, Valve } from "../acknowledgements/roles.ts";
 import { ID, until } from "./editing.ts";
@@ -173,25 +175,43 @@ test.for(["live", "deleted"])(
   },
 );
 
-test("a fleet that loses the deletion of a root keeps a subdocument that was to follow it", async () => {
-  const stage = new Stage();
-  const journal = stage.fleet.journal();
-  const server = await stage.start({ types, fleet: journal, onNotice: () => {} });
-  const other = await stage.start({ types, fleet: stage.fleet.journal(), onNotice: () => {} });
-  await fill(server, ID, "old");
-  const append = journal.append.bind(journal);
-  let restore: (() => void) | undefined;
-  let appends = 0;
-  journal.append = async (request) => {
-    const nth = request.parts?.length ? ++appends : 0;
-    if (nth === 1) {
-      await fill(other, pageId(ID), "old");
-      restore = stage.fleet.backUp();
-    } else if (nth === 2) restore?.();
-    return await append(request);
-  };
-  await expect(server.delete(ID)).rejects.toMatchObject({ code: "STORAGE_FAILED" });
-  await server.sync().catch(() => {});
-  for (const node of [server, other])
-    expect([await read(node, ID), await read(node, pageId(ID))]).toEqual(["old", "old"]);
-});
+test.for(["at once", "after an outage", "and cannot read it"])(
+  "a fleet that loses the deletion of a root %s keeps a subdocument that was to follow it",
+  async (how) => {
+    const stage = new Stage();
+    const journal = stage.fleet.journal();
+    const server = await stage.start({ types, fleet: journal, onNotice: () => {} });
+    const other = await stage.start({ types, fleet: stage.fleet.journal(), onNotice: () => {} });
+    await fill(server, ID, "old");
+    const [append, readGroups] = [journal.append.bind(journal), journal.read.bind(journal)];
+    let restore: (() => void) | undefined;
+    let appends = 0;
+    let unreadable: string | undefined;
+    journal.read = (groups, ...rest) =>
+      groups.some(({ key }) => key === unreadable)
+        ? Promise.reject(new StatementFailed("invalid page"))
+        : readGroups(groups, ...rest);
+    journal.append = async (request) => {
+      const nth = request.parts?.length ? ++appends : 0;
+      if (nth === 1) {
+        await fill(other, pageId(ID), "old");
+        restore = stage.fleet.backUp();
+      } else if (nth === 2) {
+        if (how === "after an outage") skipTime(6000);
+        if (how === "and cannot read it") unreadable = encodeGroupId(ID);
+        restore?.();
+      }
+      return await append(request);
+    };
+    await expect(server.delete(ID)).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+    await server.sync().catch(() => {});
+    for (const node of unreadable === undefined ? [server, other] : [other])
+      expect([await read(node, ID), await read(node, pageId(ID))]).toEqual(["old", "old"]);
+  },
+);
+
+function skipTime(ms: number): void {
+  const now = performance.now.bind(performance);
+  const spy = vi.spyOn(performance, "now").mockImplementation(() => now() + ms);
+  onTestFinished(() => spy.mockRestore());
+}

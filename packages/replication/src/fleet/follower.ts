@@ -345,11 +345,13 @@ export class Follower {
 
   /** Returns false for a group that is in use. */
   #evict(followed: Followed): boolean {
-    const { core, counts } = this.#environment;
+    const { core, counts, ties } = this.#environment;
     const { key, usedAt, needsLoad, isSuspect } = followed;
     if (usedAt >= performance.now() - KEEP_MS || needsLoad || isSuspect) return false;
     const group = core.groups.get(key);
     if (group !== undefined && !canLeave(followed, group)) return false;
+    // The deletion of a subdocument counts only if its root is still deleted after a failover.
+    if (ties.has(key)) return false;
     if (group !== undefined) {
       core.unseen.leaves(group, undefined);
       core.table.groups.leave(group);

@@ -106,8 +106,11 @@ export class Rollback {
       if ("node" in condition) return this.#clients.ofNode(condition.node)?.isLost === true;
       const { key, epoch } = condition.root;
       if ((core.groups.get(key)?.epoch ?? epoch) < epoch) return true;
+      const root = this.#follower.get(key);
+      // A root that could not be compared with the journal may have lost its deletion.
+      if (condition.wasStored) return root?.discarded !== undefined;
       // If another server has created the root again, the subdocument may belong to the new one.
-      return !condition.wasStored && (this.#follower.get(key)?.epoch ?? epoch) > epoch;
+      return (root?.epoch ?? epoch) > epoch;
     });
   }
 
