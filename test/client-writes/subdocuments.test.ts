@@ -210,6 +210,38 @@ test.for(["at once", "after an outage", "and cannot read it"])(
   },
 );
 
+test.for(["append", "read"] as const)(
+  "an outage during the %s leaves no subdocument without its root",
+  async (step) => {
+    const stage = new Stage();
+    const journal = stage.fleet.journal();
+    const server = await stage.start({ types, fleet: journal, onNotice: () => {} });
+    const other = await stage.start({ types, fleet: stage.fleet.journal(), onNotice: () => {} });
+    await fill(other, ID, "old");
+    const [append, readGroups] = [journal.append.bind(journal), journal.read.bind(journal)];
+    let next: "append" | "read" | undefined = "append";
+    const outage = (): void => {
+      next = undefined;
+      skipTime(6000);
+      stage.fleet.crash();
+    };
+    journal.append = async (request) => {
+      if (next !== "append" || !request.parts?.length) return await append(request);
+      await fill(other, pageId(ID), "old");
+      const heads = await append(request);
+      if (step === "append") outage();
+      else next = "read";
+      return heads;
+    };
+    journal.read = (...values) => {
+      if (next === "read") outage();
+      return readGroups(...values);
+    };
+    await server.delete(ID);
+    await expect(read(other, pageId(ID))).rejects.toMatchObject({ code: "GROUP_DELETED" });
+  },
+);
+
 function skipTime(ms: number): void {
   const now = performance.now.bind(performance);
   const spy = vi.spyOn(performance, "now").mockImplementation(() => now() + ms);

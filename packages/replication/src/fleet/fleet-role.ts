@@ -98,12 +98,16 @@ export class FleetRole extends MemberRole {
 
   /** Another server may have created a subdocument between the look-up and the deletion of its root. */
   async #deleteLateSubdocuments(root: GroupId, prefix: string, signal: AbortSignal | undefined): Promise<void> {
-    await this.fleet.lookUp(prefix, true, signal);
+    const { reloads } = this.fleet.stats();
+    // The root leaves the directory during a long outage.
+    await Promise.all([this.fleet.lookUp(prefix, true, signal), this.fleet.find(root, signal)]);
     const epochOf = (id: GroupId): number | undefined => this.driver.core.groups.get(encodeGroupId(id))?.epoch;
     const listed = this.orphansOf(root).map((id) => ({ id, epoch: epochOf(id) }));
     if (listed.length === 0) return;
     // The list is newer than what is known of the root, which another server may have restored meanwhile.
     await this.fleet.find(root, signal);
+    // A new era removes listed groups from the directory.
+    if (this.fleet.stats().reloads !== reloads) return await this.#deleteLateSubdocuments(root, prefix, signal);
     const stored = this.fleet.follower.follow(encodeGroupId(root)).epoch;
     const orphans = listed.filter(({ id, epoch }) => epochOf(id) === epoch && isOrphan(id, root, stored));
     if (orphans.length === 0) return;
