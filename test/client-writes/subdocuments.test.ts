@@ -242,8 +242,40 @@ test.for(["append", "read"] as const)(
   },
 );
 
-function skipTime(ms: number): void {
+test.for([0, 1000])("slow rounds leave no subdocument without its root, beside %i other groups", async (others) => {
+  const stage = new Stage();
+  const journal = stage.fleet.journal();
+  const server = await stage.start({ types, fleet: journal, onNotice: () => {} });
+  const other = await stage.start({ types, fleet: stage.fleet.journal(), onNotice: () => {} });
+  await fill(other, ID, "old");
+  const [append, poll] = [journal.append.bind(journal), journal.poll.bind(journal)];
+  let skip: ((ms: number) => void) | undefined;
+  journal.append = async (request) => {
+    if (skip !== undefined || !request.parts?.length) return await append(request);
+    // A listing of more than one page takes several rounds.
+    const ids = Array.from({ length: others }, (_, at) => [...ID, "~subdocument", `a${at}`]);
+    await Promise.all(ids.map(async (id) => (await other.open(id, gCounter)).mutate((count) => count.increment())));
+    await fill(other, pageId(ID), "old");
+    // A group with a current snapshot is listed without being loaded, so nothing else keeps it in the directory.
+    await other.snapshot();
+    const heads = await append(request);
+    skip = skipTime(11_000);
+    return heads;
+  };
+  journal.poll = (...values) => {
+    skip?.(6000);
+    return poll(...values);
+  };
+  await server.delete(ID);
+  journal.poll = poll;
+  await expect(read(other, pageId(ID))).rejects.toMatchObject({ code: "GROUP_DELETED" });
+});
+
+/** Returns a function that skips more. */
+function skipTime(ms: number): (more: number) => void {
   const now = performance.now.bind(performance);
-  const spy = vi.spyOn(performance, "now").mockImplementation(() => now() + ms);
+  let skipped = ms;
+  const spy = vi.spyOn(performance, "now").mockImplementation(() => now() + skipped);
   onTestFinished(() => spy.mockRestore());
+  return (more) => void (skipped += more);
 }

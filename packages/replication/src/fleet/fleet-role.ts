@@ -93,7 +93,9 @@ export class FleetRole extends MemberRole {
       fleet.tieDeletions(deleted, orphans.map(refOf));
       await Promise.all([deleting, abortable(driver.committed(), signal)]);
     }
-    await this.#deleteLateSubdocuments(root, prefix, signal);
+    // Slow rounds outlast a look-up, and the listed groups would leave the directory.
+    const release = fleet.hold(prefix);
+    await this.#deleteLateSubdocuments(root, prefix, signal).finally(release);
   }
 
   /** Another server may have created a subdocument between the look-up and the deletion of its root. */
@@ -103,11 +105,12 @@ export class FleetRole extends MemberRole {
     await Promise.all([this.fleet.lookUp(prefix, true, signal), this.fleet.find(root, signal)]);
     const epochOf = (id: GroupId): number | undefined => this.driver.core.groups.get(encodeGroupId(id))?.epoch;
     const listed = this.orphansOf(root).map((id) => ({ id, epoch: epochOf(id) }));
-    if (listed.length === 0) return;
+    const hasRootLeft = this.fleet.follower.get(encodeGroupId(root)) === undefined;
     // The list is newer than what is known of the root, which another server may have restored meanwhile.
-    await this.fleet.find(root, signal);
-    // A new era removes listed groups from the directory.
-    if (this.fleet.stats().reloads !== reloads) return await this.#deleteLateSubdocuments(root, prefix, signal);
+    if (listed.length > 0) await this.fleet.find(root, signal);
+    // A long listing removes the root from the directory, and a new era the listed groups.
+    if (hasRootLeft || this.fleet.stats().reloads !== reloads)
+      return await this.#deleteLateSubdocuments(root, prefix, signal);
     const stored = this.fleet.follower.follow(encodeGroupId(root)).epoch;
     const orphans = listed.filter(({ id, epoch }) => epochOf(id) === epoch && isOrphan(id, root, stored));
     if (orphans.length === 0) return;
