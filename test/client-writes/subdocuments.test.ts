@@ -242,7 +242,7 @@ test.for(["append", "read"] as const)(
   },
 );
 
-test.for([0, 1000])("slow rounds leave no subdocument without its root, beside %i other groups", async (others) => {
+test.for([0, 1000])("slow rounds leave no late subdocument among %i groups", { tags: "deep" }, async (others) => {
   const stage = new Stage();
   const journal = stage.fleet.journal();
   const server = await stage.start({ types, fleet: journal, onNotice: () => {} });
@@ -269,6 +269,25 @@ test.for([0, 1000])("slow rounds leave no subdocument without its root, beside %
   await server.delete(ID);
   journal.poll = poll;
   await expect(read(other, pageId(ID))).rejects.toMatchObject({ code: "GROUP_DELETED" });
+});
+
+test.for([0, 6000])("a root that was only listed is deleted with rounds of %i ms", async (roundMs) => {
+  const stage = new Stage();
+  const journal = stage.fleet.journal();
+  const server = await stage.start({ types, fleet: journal, onNotice: () => {} });
+  const other = await stage.start({ types, fleet: stage.fleet.journal(), onNotice: () => {} });
+  for (const id of [ID, pageId(ID)]) await fill(other, id, "old");
+  await other.snapshot();
+  await server.pin(["pages"]);
+  await server.unpin(["pages"]);
+  const [poll, skip] = [journal.poll.bind(journal), skipTime(0)];
+  journal.poll = (...values) => {
+    skip(roundMs);
+    return poll(...values);
+  };
+  await server.delete(ID);
+  journal.poll = poll;
+  for (const id of [ID, pageId(ID)]) await expect(read(other, id)).rejects.toMatchObject({ code: "GROUP_DELETED" });
 });
 
 /** Returns a function that skips more. */

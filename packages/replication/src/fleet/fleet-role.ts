@@ -66,8 +66,15 @@ export class FleetRole extends MemberRole {
   override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
     await this.fleet.find(id, signal);
     const prefix = subdocumentPrefix(id, this.driver.core.groups.get(encodeGroupId(id))?.typeName ?? "");
-    if (prefix !== undefined) await this.fleet.lookUp(prefix, true, signal);
+    if (prefix !== undefined) await this.#findBoth(id, prefix, signal);
     await this.#deleteFound(id, signal);
+  }
+
+  /** While one look-up waits, a slow round or a new era can remove from the directory what the other has found. */
+  async #findBoth(root: GroupId, prefix: string, signal: AbortSignal | undefined): Promise<void> {
+    const { fleet } = this;
+    do await Promise.all([fleet.lookUp(prefix, true, signal), fleet.find(root, signal)]);
+    while (!fleet.follower.isCurrent(prefix, true) || !fleet.follower.isCurrent(encodeGroupId(root), false));
   }
 
   async #deleteFound(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
@@ -101,16 +108,14 @@ export class FleetRole extends MemberRole {
   /** Another server may have created a subdocument between the look-up and the deletion of its root. */
   async #deleteLateSubdocuments(root: GroupId, prefix: string, signal: AbortSignal | undefined): Promise<void> {
     const { reloads } = this.fleet.stats();
-    // The root leaves the directory during a long outage.
-    await Promise.all([this.fleet.lookUp(prefix, true, signal), this.fleet.find(root, signal)]);
+    await this.#findBoth(root, prefix, signal);
     const epochOf = (id: GroupId): number | undefined => this.driver.core.groups.get(encodeGroupId(id))?.epoch;
     const listed = this.orphansOf(root).map((id) => ({ id, epoch: epochOf(id) }));
-    const hasRootLeft = this.fleet.follower.get(encodeGroupId(root)) === undefined;
+    if (listed.length === 0) return;
     // The list is newer than what is known of the root, which another server may have restored meanwhile.
-    if (listed.length > 0) await this.fleet.find(root, signal);
-    // A long listing removes the root from the directory, and a new era the listed groups.
-    if (hasRootLeft || this.fleet.stats().reloads !== reloads)
-      return await this.#deleteLateSubdocuments(root, prefix, signal);
+    await this.fleet.find(root, signal);
+    // A new era removes listed groups from the directory.
+    if (this.fleet.stats().reloads !== reloads) return await this.#deleteLateSubdocuments(root, prefix, signal);
     const stored = this.fleet.follower.follow(encodeGroupId(root)).epoch;
     const orphans = listed.filter(({ id, epoch }) => epochOf(id) === epoch && isOrphan(id, root, stored));
     if (orphans.length === 0) return;
