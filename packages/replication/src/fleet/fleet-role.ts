@@ -66,8 +66,15 @@ export class FleetRole extends MemberRole {
   override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
     await this.fleet.find(id, signal);
     const prefix = subdocumentPrefix(id, this.driver.core.groups.get(encodeGroupId(id))?.typeName ?? "");
-    if (prefix !== undefined) await this.fleet.lookUp(prefix, true, signal);
+    if (prefix !== undefined) await this.#findBoth(id, prefix, signal);
     await this.#deleteFound(id, signal);
+  }
+
+  /** While one look-up waits, a slow round or a new era can remove from the directory what the other has found. */
+  async #findBoth(root: GroupId, prefix: string, signal: AbortSignal | undefined): Promise<void> {
+    const { fleet } = this;
+    do await Promise.all([fleet.lookUp(prefix, true, signal), fleet.find(root, signal)]);
+    while (!fleet.follower.isCurrent(prefix, true) || !fleet.follower.isCurrent(encodeGroupId(root), false));
   }
 
   async #deleteFound(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
@@ -93,14 +100,15 @@ export class FleetRole extends MemberRole {
       fleet.tieDeletions(deleted, orphans.map(refOf));
       await Promise.all([deleting, abortable(driver.committed(), signal)]);
     }
-    await this.#deleteLateSubdocuments(root, prefix, signal);
+    // Slow rounds outlast a look-up, and the listed groups would leave the directory.
+    const release = fleet.hold(prefix);
+    await this.#deleteLateSubdocuments(root, prefix, signal).finally(release);
   }
 
   /** Another server may have created a subdocument between the look-up and the deletion of its root. */
   async #deleteLateSubdocuments(root: GroupId, prefix: string, signal: AbortSignal | undefined): Promise<void> {
     const { reloads } = this.fleet.stats();
-    // The root leaves the directory during a long outage.
-    await Promise.all([this.fleet.lookUp(prefix, true, signal), this.fleet.find(root, signal)]);
+    await this.#findBoth(root, prefix, signal);
     const epochOf = (id: GroupId): number | undefined => this.driver.core.groups.get(encodeGroupId(id))?.epoch;
     const listed = this.orphansOf(root).map((id) => ({ id, epoch: epochOf(id) }));
     if (listed.length === 0) return;
