@@ -5,11 +5,11 @@ import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { LocalRole } from "../node/local-role.ts";
+import type { PeerStatus } from "../node/node-reports.ts";
 import type { Role } from "../node/role.ts";
 import type { Layered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
 import type { MutateOptions } from "../replica/write.ts";
-import type { PeerId } from "../transport.ts";
 import { checkTimeout, waitFor } from "../waiting.ts";
 import { DeviceKeys } from "./device-keys.ts";
 import type { ListDemand } from "./timed-listing.ts";
@@ -34,16 +34,15 @@ export async function resealGroups(
     host.checkAck(options);
   }
   const layer = (source as Layered)["~layer"];
-  const domain = domainOf((layer ?? (source as AnyReplica)).id);
   const role = layer ? openRole(layer.node as BaseNode) : (Replica.host(source as AnyReplica).environment as LocalRole);
   for (;;) {
-    const heard = linkedPeers(role, domain);
+    const heard = role.peers();
     if (layer) {
-      await findPartitions(role, source as Table, domain, options);
+      await findPartitions(role, source as Table, domainOf(layer.id), options);
       await layer.openLeftOut?.(allowLocked, options.signal);
     }
     await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
-    if (typeof options.ack !== "object" || linkedPeers(role, domain).every((id) => heard.includes(id))) return;
+    if (typeof options.ack !== "object" || role.peers().every(({ id }) => heard.some((peer) => peer.id === id))) return;
   }
 }
 
@@ -65,8 +64,10 @@ async function findPartitions(
   const roster = typeof replicas === "string" ? driver.options.rosters.get(domain) : undefined;
   const size = roster?.length ?? 2;
   const needed = replicas === "all" ? size - 1 : replicas === "majority" ? size >> 1 : replicas;
-  const isLinked = (): boolean =>
-    linkedPeers(role, domain).filter((id) => roster?.includes(id) ?? true).length >= (needed || 1);
+  // A peer that selects groups names no domain. Only the listing tells whether it has the table.
+  const counts = ({ id, domains }: PeerStatus): unknown =>
+    (roster?.includes(id) ?? true) && (!domains || domains.includes(domain) || (needed && !domains.length));
+  const isLinked = (): boolean => role.peers().filter(counts).length >= (needed || 1);
   if (!isLinked()) {
     if (!needed) return;
     await waitFor({
@@ -78,14 +79,6 @@ async function findPartitions(
     });
   }
   await table.synced({ signal }, { from: needed || 1, timeoutMs, readsAll: typeof ack === "object" });
-}
-
-/** Those that replicate a whole domain, or have not said yet what they replicate. */
-function linkedPeers(role: Role, domain: string): PeerId[] {
-  return role
-    .peers()
-    .filter((peer) => peer.domains?.includes(domain) ?? true)
-    .map((peer) => peer.id);
 }
 
 async function resealGroup(replica: AnyReplica, options: MutateOptions, allowsLocked?: boolean): Promise<void> {

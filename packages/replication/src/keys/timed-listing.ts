@@ -11,7 +11,7 @@ import { checkTimeout } from "../waiting.ts";
 /** How many peers must list their groups, and how long they may take. */
 export interface ListDemand {
   readonly from: number;
-  /** Whether `from` rises to the number of linked peers. */
+  /** Whether each linked peer must list them too. */
   readonly readsAll?: boolean;
   readonly timeoutMs?: number | undefined;
 }

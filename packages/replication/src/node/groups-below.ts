@@ -31,7 +31,7 @@ export function selectBelow(role: Role, id: GroupId): () => void {
 /**
  * Resolves once the groups that peers have below an id are known here, or there is no peer. `from` peers are awaited however
  * slow they are, linked or not. Rejects as `synced` does, and with `from` also if a listed group cannot be fetched. With
- * `readsAll`, `from` rises to the number of linked peers, among them members that select groups.
+ * `readsAll`, each peer that is linked meanwhile is awaited too, also a member that selects groups.
  */
 export function knowBelow(
   role: Role,
@@ -65,23 +65,27 @@ async function awaitLists(
     [...requests.asked.keys(), ...requests.offers.keys()].some(
       (other) => other.startsWith(key) && core.groups.get(other)?.phase === "deleted",
     );
-  for (let needed = from; ;) {
+  const mayHave = (peer: Peer): boolean => (readsAll && peer.isPartial) || peer.isInterestedIn(domain);
+  // A peer whose link ends stays in here, so that no other can stand in for it.
+  const due = new Set<string>();
+  for (;;) {
     driver.checkOpen();
     role.checkServed({ id, key });
     const now = performance.now();
     // A peer of the first release never answers a selection. One that announces features does, however late.
     const canList = (peer: Peer): boolean =>
       !core.selection.isPartial || peer.knowsSelections || peer.features.size > 0 || now - startedAt < ALONE_AFTER_MS;
-    const peers = waits.peers((peer) => ((readsAll && peer.isPartial) || peer.isInterestedIn(domain)) && canList(peer));
-    if (readsAll) needed = Math.max(needed, peers.filter((peer) => peer.hello).length);
-    const listed = peers.filter((peer) => listing.advance(peer, now, from > 0)).length;
+    const peers = waits.peers((peer) => mayHave(peer) && canList(peer));
+    if (readsAll) for (const peer of core.peers.values()) due[!peer.hello || mayHave(peer) ? "add" : "delete"](peer.id);
+    const heard = peers.filter((peer) => listing.advance(peer, now, from > 0));
+    const listed = heard.length;
     if (from && peers.some(({ requests }) => requests.hasOverflowed)) core.table.checkRoom(1);
     // A client that is leaving its server may have an incomplete list from it.
     const isEnough =
       !role.expectsLink() && (listed === peers.length || (!readsAll && listed > 0 && now - startedAt >= OTHERS_MS));
     const isDone =
       peers.length === 0 ? !waits.expectsLink() : isEnough && !isFetchingGroups(driver) && !peers.some(mayRecreate);
-    if (isDone && listed >= needed) return;
+    if (isDone && listed >= due.size && heard.filter((peer) => peer.replicates({ key, domain })).length >= from) return;
     core.flush();
     await waits.wait(signal, (wake) => [driver.subscriptions.ticks.add(wake)]);
   }

@@ -167,24 +167,71 @@ describe("reseal", () => {
     await resealed;
   });
 
-  it("covers the partitions of a peer that links meanwhile", async () => {
+  it("does not take the list of a new peer for that of one that has gone", async () => {
     await using keeper = await Keeper.start(CALM);
-    const { table, write, locked } = await rotation();
-    const other = await keeper.member("b", CALM);
-    await keeper.unlink(other);
-    await write(keeper.node, "red");
-    await write(other, "blue");
+    await keeper.unlink(await keeper.member("b", CALM));
+    const { table, write } = await rotation();
     const node = await keeper.member("a", CALM);
     const opened = await openTable(node, table);
-    const synced = opened.synced.bind(opened);
-    vi.spyOn(opened, "synced").mockImplementationOnce(async (...args) => {
-      await synced(...args);
-      await keeper.unlink(node);
-      await node.connect("memory:/b");
-    });
-    await reseal(opened, sentTo(1));
-    expect(await locked(other)).toBe(0);
+    await opened.synced();
+    keeper.network.setFaults({ loss: 1 }, "keeper-members", "a");
+    await write(keeper.node, "red");
+    const resealed = reseal(opened, { ...sentTo(1), timeoutMs: 3000 }).catch((error: unknown) => error);
+    await delay(0);
+    await keeper.unlink(node);
+    await node.connect("memory:/b");
+    expect(await resealed).toMatchObject({ code: "TIMEOUT" });
   });
+
+  it("reads a linked peer outside the roster", async () => {
+    const options = { ...CALM, rosters: { notes: ["a", "b", "c"] } };
+    await using keeper = await Keeper.start(options);
+    const { ring } = await rotation();
+    await keeper.unlink(await keeper.member("b", options));
+    const [node, writer] = [await keeper.member("a", options), await keeper.member("c", options)];
+    await node.connect("memory:/b");
+    const note = await node.open(["notes"], sealed(lwwMap(), ring));
+    keeper.network.setFaults({ delayMs: [600, 600] }, "keeper-members", "a");
+    await (await writer.open(["notes"], sealed(lwwMap(), ring))).mutate((map) => map.set("title", "Plans"), sentTo(1));
+    await writer.close();
+    await ring.rotate();
+    await reseal(note, { ack: { replicas: "majority" }, timeoutMs: 120_000 });
+    expect([note.value()["title"], sealStatus(note).underOldKeys]).toEqual(["Plans", 0]);
+  });
+
+  it("counts a peer that selects groups only if it has the table open", async () => {
+    await using keeper = await Keeper.start({ ...CALM, replicate: "opened" });
+    const { table, write, locked } = await rotation();
+    const opened = await openTable(await keeper.member("a", CALM), table);
+    await expect(reseal(opened, { ...sentTo(1), timeoutMs: 1000 })).rejects.toMatchObject({ code: "TIMEOUT" });
+    await openTable(keeper.node, table);
+    await write(keeper.node, "red");
+    await reseal(opened, sentTo(1));
+    expect(await locked(keeper.node)).toBe(0);
+  });
+
+  it.for([{}, { replicate: "opened" }] as const)(
+    "covers the partitions of a peer that links meanwhile: %j",
+    async (options) => {
+      await using keeper = await Keeper.start(CALM);
+      const { table, write, locked } = await rotation();
+      const other = await keeper.member("b", { ...CALM, ...options });
+      await keeper.unlink(other);
+      await openTable(other, table);
+      await write(keeper.node, "red");
+      await write(other, "blue");
+      const node = await keeper.member("a", CALM);
+      const opened = await openTable(node, table);
+      const synced = opened.synced.bind(opened);
+      vi.spyOn(opened, "synced").mockImplementationOnce(async (...args) => {
+        await synced(...args);
+        await keeper.unlink(node);
+        await node.connect("memory:/b");
+      });
+      await reseal(opened, sentTo(1));
+      expect(await locked(other)).toBe(0);
+    },
+  );
 
   it("without ack rejects if the only link ends before the list arrives", async () => {
     await using keeper = await Keeper.start(CALM);

@@ -13,7 +13,7 @@ export interface ReadLevel {
   readonly replicas: number;
   /** The peers that count; undefined means all. */
   readonly among: ReadonlySet<PeerId> | undefined;
-  /** Whether each of those peers that is linked must also be heard, if only to learn that it does not replicate the group. */
+  /** Whether each linked peer must also be heard, even one that does not count or does not replicate the group. */
   readonly readsAll?: boolean | undefined;
 }
 
@@ -81,8 +81,10 @@ export class MemberReads {
 
   #post(peer: Peer, id: number, { group, among, answered, readsAll, isDue }: Question): void {
     // What a new peer replicates may still be on its way. Its answer follows that.
-    const isAsked = peer.replicates(group) || (readsAll && isDue.get(peer.id) !== false);
-    if (!isAsked || among?.has(peer.id) === false || answered.has(peer.id)) return;
+    const isAsked = readsAll
+      ? peer.replicates(group) || isDue.get(peer.id) !== false
+      : peer.replicates(group) && among?.has(peer.id) !== false;
+    if (!isAsked || answered.has(peer.id)) return;
     isDue.set(peer.id, readsAll);
     peer.post(encodeMessage({ ...NO_POINT, key: group.key, id }));
   }
@@ -92,7 +94,7 @@ export class MemberReads {
     this.#catchUp.onPoint(message);
     const question = this.#questions.get(message.id);
     if (question === undefined || question.group.key !== message.key) return;
-    if (question.among?.has(peer.id) === false || question.answered.has(peer.id)) return;
+    if (!question.isDue.has(peer.id) || question.answered.has(peer.id)) return;
     if (question.readsAll && !peer.replicates(question.group)) {
       // If its hello was lost, it is asked again.
       if (peer.hello) this.#settle(peer, message.id, question);
@@ -100,7 +102,7 @@ export class MemberReads {
     }
     question.answered.set(peer.id, message.epoch);
     const done = (): void => {
-      question.replicas--;
+      if (question.among?.has(peer.id) !== false) question.replicas--;
       this.#settle(peer, message.id, question);
     };
     question.stops.push(this.#catchUp.reach(question.group, message, done, peer.id));
