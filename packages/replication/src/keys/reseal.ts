@@ -5,7 +5,6 @@ import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { LocalRole } from "../node/local-role.ts";
-import type { PeerStatus } from "../node/node-reports.ts";
 import type { Role } from "../node/role.ts";
 import type { Layered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
@@ -36,13 +35,13 @@ export async function resealGroups(
   const layer = (source as Layered)["~layer"];
   const role = layer ? openRole(layer.node as BaseNode) : (Replica.host(source as AnyReplica).environment as LocalRole);
   for (;;) {
-    const heard = role.peers();
+    const heard = role.peers().map((peer) => peer.id);
     if (layer) {
       await findPartitions(role, source as Table, domainOf(layer.id), options);
       await layer.openLeftOut?.(allowLocked, options.signal);
     }
     await Promise.all(replicas().map((replica) => resealGroup(replica, options, allowLocked)));
-    if (typeof options.ack !== "object" || role.peers().every(({ id }) => heard.some((peer) => peer.id === id))) return;
+    if (typeof options.ack !== "object" || role.peers().every((peer) => heard.includes(peer.id))) return;
   }
 }
 
@@ -64,10 +63,12 @@ async function findPartitions(
   const roster = typeof replicas === "string" ? driver.options.rosters.get(domain) : undefined;
   const size = roster?.length ?? 2;
   const needed = replicas === "all" ? size - 1 : replicas === "majority" ? size >> 1 : replicas;
-  // A peer that selects groups names no domain. Only the listing tells whether it has the table.
-  const counts = ({ id, domains }: PeerStatus): unknown =>
-    (roster?.includes(id) ?? true) && (!domains || domains.includes(domain) || (needed && !domains.length));
-  const isLinked = (): boolean => role.peers().filter(counts).length >= (needed || 1);
+  // A peer that selects groups names no domain, so if peers are needed, the listing tells which of them have the table.
+  const isLinked = (): boolean =>
+    role
+      .peers()
+      .filter((peer) => (roster?.includes(peer.id) ?? true) && (needed || (peer.domains?.includes(domain) ?? true)))
+      .length >= (needed || 1);
   if (!isLinked()) {
     if (!needed) return;
     await waitFor({
