@@ -25,6 +25,7 @@ async function rotation() {
   return {
     ring,
     table: users(ring),
+    oldTable: users(old),
     async write(node: Node, team: string, text = "") {
       using table = await openTable(node, users(old));
       await table.put({ team, id: 1, text });
@@ -201,12 +202,13 @@ describe("reseal", () => {
 
   it("counts a peer that selects groups only if it has the table open", async () => {
     await using keeper = await Keeper.start({ ...CALM, replicate: "opened" });
-    const { table, write, locked } = await rotation();
+    const { table, oldTable, write, locked } = await rotation();
     const opened = await openTable(await keeper.member("a", CALM), table);
     await expect(reseal(opened, { ...sentTo(1), timeoutMs: 1000 })).rejects.toMatchObject({ code: "TIMEOUT" });
-    await openTable(keeper.node, table);
+    const kept = await openTable(keeper.node, oldTable);
     await write(keeper.node, "red");
     await reseal(opened, sentTo(1));
+    kept.close();
     expect(await locked(keeper.node)).toBe(0);
   });
 
@@ -214,10 +216,10 @@ describe("reseal", () => {
     "covers the partitions of a peer that links meanwhile: %j",
     async (options) => {
       await using keeper = await Keeper.start(CALM);
-      const { table, write, locked } = await rotation();
+      const { table, oldTable, write, locked } = await rotation();
       const other = await keeper.member("b", { ...CALM, ...options });
       await keeper.unlink(other);
-      await openTable(other, table);
+      const kept = await openTable(other, oldTable);
       await write(keeper.node, "red");
       await write(other, "blue");
       const node = await keeper.member("a", CALM);
@@ -229,6 +231,7 @@ describe("reseal", () => {
         await node.connect("memory:/b");
       });
       await reseal(opened, sentTo(1));
+      kept.close();
       expect(await locked(other)).toBe(0);
     },
   );
