@@ -159,7 +159,7 @@ export class Ledger {
     if (this.position > this.#state.ceiling) await this.#raiseCeiling();
   }
 
-  /** The sink is told first. The write then proves that the claim still held, so every successor asks the sink later. */
+  /** The sink gets the reservation first. The write then proves that the claim still held, so every successor asks the sink later. */
   async #raiseCeiling(): Promise<void> {
     const ceiling = this.position + RESERVED_POSITIONS;
     await this.#reserve?.(ceiling);

@@ -60,7 +60,7 @@ async function awaitLists(
   const key = encodeGroupPrefix(id);
   const startedAt = performance.now();
   const listing = new Listing(core.selection.isPartial ? undefined : domain, key);
-  // A peer may have begun anew a group that is deleted here.
+  // A peer may have recreated a group that is deleted here.
   const mayRecreate = ({ requests }: Peer): boolean =>
     [...requests.asked.keys(), ...requests.offers.keys()].some(
       (other) => other.startsWith(key) && core.groups.get(other)?.phase === "deleted",

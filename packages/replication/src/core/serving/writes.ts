@@ -76,7 +76,7 @@ export class ClientWrites {
     this.#takeActor = userRate(core, create, (meter, now, actor) => meter.judge(0, actor, now) === "take");
   }
 
-  /** Judges a later epoch of a group that is loaded, deleted or unknown. The client is told of a refusal. */
+  /** Judges a later epoch of a group that is loaded, deleted or unknown. A refusal is sent to the client. */
   mayEnter(client: Client, group: Group | undefined, message: Events | Vector): boolean {
     if (this.#core.storage.failure !== undefined) return false;
     const ref = message.group;
