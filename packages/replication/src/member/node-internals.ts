@@ -17,6 +17,7 @@ import type { FeedStatus } from "../node/feed.ts";
 import { known } from "../node/groups.ts";
 import { type CompareOptions, type ComparedContents, compareContents } from "./compare-contents.ts";
 import type { Fleet } from "./fleet.ts";
+import { MemberRole } from "./member-role.ts";
 import type { NodeServices } from "./node-services.ts";
 import { MANY_ACTORS } from "../core/sync/actor-warnings.ts";
 import { type Node, servicesOf } from "./node.ts";
@@ -86,6 +87,15 @@ export class NodeInternals {
     if (core.pipeline.failure !== undefined) await this.#driver.settled();
     await storage.sync();
     core.pipeline.check();
+  }
+
+  /**
+   * Deletes the subdocuments that an interrupted deletion has left in a fleet. Unlike `Node.delete` it spares a root that another
+   * server has created again.
+   */
+  async finishDeletion(root: GroupId, signal: AbortSignal): Promise<void> {
+    const { role } = this.#services;
+    if (this.fleet !== undefined && role instanceof MemberRole) await role.deleteSubdocuments(root, signal);
   }
 
   /** Counts the groups whose content all linked peers share, and names the rest, which `Node.verify` decides. */

@@ -44,8 +44,12 @@ export function findGroup(context: RouteContext, text: string): GroupStatus {
   const id = parseGroupId(text);
   const status = context.node.group(id);
   if (status === undefined) throw unknownGroup(id);
-  if (status.phase === "deleted") throw new ReplicationError("GROUP_DELETED", `the group ${text} was deleted`);
+  if (status.phase === "deleted") throw wasDeleted(text);
   return status;
+}
+
+export function wasDeleted(text: string): ReplicationError {
+  return new ReplicationError("GROUP_DELETED", `the group ${text} was deleted`);
 }
 
 /** The groups of the node, or of its whole fleet, by domain. */

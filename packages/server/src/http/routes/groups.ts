@@ -1,4 +1,5 @@
 import { CompiledRules, type GroupListOptions, type GroupStatus } from "@coppice/replication";
+import { NodeInternals } from "@coppice/replication/internal";
 import { decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import { type Grant, accessUnavailable } from "../../auth/grant.ts";
@@ -11,7 +12,14 @@ import {
   readQueryProperties,
   sessionHeadersSchema,
 } from "../groups/consistency.ts";
-import { type RouteContext, conditionally, findGroup, withDeadline, withReplica } from "../groups/context.ts";
+import {
+  type RouteContext,
+  conditionally,
+  findGroup,
+  wasDeleted,
+  withDeadline,
+  withReplica,
+} from "../groups/context.ts";
 import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, isKnown } from "../groups/etag.ts";
 import { describeRows, listRows } from "../groups/fleet-listing.ts";
 import { REVALIDATED } from "../server/caching.ts";
@@ -130,11 +138,19 @@ async function deleteGroup(
 ): Promise<void> {
   const { node, userWrites } = context;
   const { user } = grant;
-  // A caller that repeats the request takes "was deleted" for success, so the first deletion must be stored by then.
-  if (node.group(parseGroupId(text))?.phase === "deleted")
-    await withDeadline(context, context.waitMsMax, (signal) => node.sync({ signal }));
+  const id = parseGroupId(text);
+  // A caller that repeats the request takes "was deleted" for success, so the first deletion must be stored and complete by then.
+  if (node.group(id)?.phase === "deleted") {
+    await withDeadline(context, context.waitMsMax, async (signal) => {
+      await node.sync({ signal });
+      grant.checkValid();
+      // A deletion that was rolled back is made again below. A group that is created again from here on is another one.
+      if (node.group(id)?.phase !== "deleted") return;
+      await new NodeInternals(node).finishDeletion(id, signal);
+      throw wasDeleted(text);
+    });
+  }
   const status = findGroup(context, text);
-  const { id } = status;
   const remove = (digest: string): Promise<void> => {
     grant.checkValid();
     checkConditions(conditions, digest);
