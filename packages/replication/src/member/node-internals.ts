@@ -90,12 +90,12 @@ export class NodeInternals {
   }
 
   /**
-   * Deletes the subdocuments that an interrupted deletion has left in a fleet. Unlike `Node.delete` it spares a root that another
+   * Deletes the subdocuments that a deletion has left, or that arrived after it. Unlike `Node.delete` it spares a root that another
    * server has created again.
    */
   async finishDeletion(root: GroupId, signal: AbortSignal): Promise<void> {
     const { role } = this.#services;
-    if (this.fleet !== undefined && role instanceof MemberRole) await role.deleteSubdocuments(root, signal);
+    if (role instanceof MemberRole) await role.deleteSubdocuments(root, signal);
   }
 
   /** Counts the groups whose content all linked peers share, and names the rest, which `Node.verify` decides. */

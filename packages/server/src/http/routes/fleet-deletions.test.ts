@@ -58,3 +58,31 @@ test("a repeated deletion spares a root that is created again meanwhile", async 
     expect(replica.value().body).toBe("text");
   }
 });
+
+test("a repeated deletion deletes a root that a failover brings back meanwhile", async () => {
+  const database = memoryFleet();
+  const { node, call } = await serve({ types }, { types, fleet: database.journal(), onNotice: () => {} });
+  await fill(node, ROOT);
+  const restore = database.backUp();
+  expect((await call("DELETE", PATH)).status).toBe(204);
+  const journal = database.journal();
+  const second = await serve({ types }, { types, fleet: journal, onNotice: () => {} });
+  await node.close();
+  const list = journal.list.bind(journal);
+  journal.list = async (range) => {
+    journal.list = list;
+    restore();
+    return await list(range);
+  };
+  expect((await second.call("DELETE", PATH)).status).toBe(204);
+  await expect(second.node.open(ROOT, note)).rejects.toMatchObject({ code: "GROUP_DELETED" });
+});
+
+test("a repeated deletion also removes late subdocuments outside a fleet", async () => {
+  const { node, call } = await serve({ types }, { types });
+  await fill(node, ROOT);
+  expect((await call("DELETE", PATH)).status).toBe(204);
+  await fill(node, LATE);
+  expect((await call("DELETE", PATH)).status).toBe(410);
+  await expect(node.open(LATE, note)).rejects.toMatchObject({ code: "GROUP_DELETED" });
+});

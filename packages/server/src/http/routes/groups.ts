@@ -145,9 +145,11 @@ async function deleteGroup(
       await node.sync({ signal });
       grant.checkValid();
       // A deletion that was rolled back is made again below. A group that is created again from here on is another one.
-      if (node.group(id)?.phase !== "deleted") return;
+      const deleted = node.group(id);
+      if (deleted?.phase !== "deleted") return;
       await new NodeInternals(node).finishDeletion(id, signal);
-      throw wasDeleted(text);
+      // A failover may have lost the deletion meanwhile.
+      if ((node.group(id)?.epoch ?? deleted.epoch) >= deleted.epoch) throw wasDeleted(text);
     });
   }
   const status = findGroup(context, text);
