@@ -182,6 +182,8 @@ describe.skipIf(executable === undefined)(title, { timeout: 600_000 }, () => {
   /** A photo of 20 MB as Base64, or 7 MB of text, which arrives, is undone, and is followed by a keystroke. */
   async function pasteLarge(editor: string, writer: Page, reader: Page): Promise<void> {
     const length = editor === "tiptap" ? 20e6 : 7e6;
+    // The undo manager of Yjs joins edits that are less than 500 ms apart.
+    await writer.waitForTimeout(1000);
     // Chromium takes long to lay out so much text.
     if (editor === "lexical")
       for (const page of [writer, reader]) await page.addStyleTag({ content: `main p span { display: none }` });
@@ -202,7 +204,7 @@ describe.skipIf(executable === undefined)(title, { timeout: 600_000 }, () => {
     await expect.poll(() => content().length).toBeLessThan(1000);
     await writer.addStyleTag({ content: `main p span { display: inline }` });
     await type(writer, "Home", "i");
-    await shows(reader).toMatch(/^igfdUntitledbceh?$/);
+    await shows(reader).toBe("igfdUntitledbceh");
   }
 
   test.for(["blocknote", "quill", "automerge"])("%s is shared, and survives a reload", async (editor) => {
