@@ -236,13 +236,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "group.vector.get(actor)) + 1 >= seq;",
     READS,
   ),
-  core(
-    "one answer counts twice",
-    "sync/member-reads",
-    "question.reached.add(peer.id);",
-    "question.reached.add(peer.id); question.reached.add(message);",
-    READS,
-  ),
+  core("one answer counts twice", "sync/member-reads", "question.replicas--;", "question.replicas -= 2;", READS),
   core(
     "a read does not wait for what the answers name",
     "sync/member-reads",
