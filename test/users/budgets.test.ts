@@ -5,6 +5,7 @@ import { memoryFleet } from "@coppice/storage/fleet";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { type Budget, type NodeOptions, builtinTypes, createMemoryNetwork, createNode, lwwMap } from "coppice";
 import { automergeDoc } from "coppice/automerge";
+import { defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { yjsDoc } from "coppice/yjs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
@@ -192,8 +193,28 @@ test("an account with many groups, deleted ones included, creates no more while 
   expect([await write("bob", "2"), await write("bob", "1"), await write("ann", "3")]).toEqual([429, 200, 200]);
   const map = await (await link()).open(["m", "4"], lwwMap());
   const saved = map.mutate((each) => each.set("k", 1), { ...STORED, timeoutMs: 60_000 });
-  await expect.poll(() => notices.join(), SOON).toContain("has created many groups");
+  await expect.poll(() => notices.join(), SOON).toContain("m/4 stay on this device for now: this account has created");
   isShort.mockRestore();
+  await saved;
+});
+
+test("an account that may create no more groups learns why a transaction waits, and can delete data", async () => {
+  const { node, post, link, call, notices } = await start({});
+  for (const group of "12") await post("bob", group, "set", ["k", 1]);
+  const bob = await link();
+  const [first, second] = [await bob.open(["m", "1"], lwwMap()), await bob.open(["m", "2"], lwwMap())];
+  await Promise.all([first.synced(), second.synced()]);
+  const accounts = new NodeInternals(node).userWrites.accounts as Accounts;
+  const hasManyRecords = vi.spyOn(accounts.memory, "hasManyRecords").mockReturnValue(true);
+  const table = (name: string) => openTable(bob, defineTable({ name, key: "id", schema: unchecked<{ id: number }>() }));
+  const tables = [await table("a"), await table("b")];
+  const saved = transact(() => tables.forEach((each) => each.put({ id: 1 })), { ...STORED, timeoutMs: 60_000 });
+  await expect.poll(() => notices.join(), SOON).toContain("stay on this device for now: this account has created");
+  await first.mutate((map) => map.delete("k"), STORED);
+  await bob.delete(["m", "2"]);
+  await (await bob.open(["m", "2"], lwwMap(), { recreate: true })).mutate((map) => map.set("new", 1), STORED);
+  expect((await call("GET", "/v1/groups/m%2F2/value")).body).toMatchObject({ value: { new: 1 } });
+  hasManyRecords.mockRestore();
   await saved;
 });
 

@@ -132,7 +132,7 @@ export class ClientBundles {
   #create(client: Client, shares: readonly Share[]): Group[] {
     const unknown = shares.filter(({ ref }) => !this.#core.groups.has(ref.key));
     let credit = this.#credits.get(client.id) ?? 0;
-    while (credit < unknown.length && this.#environment.writes.mayCreate(client)) credit++;
+    while (credit < unknown.length && this.#environment.writes.mayCreate(client, unknown[credit]?.ref)) credit++;
     this.#setCredit(client, credit);
     if (credit < unknown.length) return [];
     const created = unknown.flatMap(({ ref }) => this.#core.add(decodeGroupKey(ref.key), ref) ?? []);

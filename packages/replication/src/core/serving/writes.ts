@@ -39,7 +39,7 @@ const ACTORS_PART = 1 / 2;
 const OMITTED_MAX = 2 ** 16;
 /** A request can name any number of actors, and each costs a search of the group's. */
 const SEARCHED_ACTORS_MAX = 256;
-/** Stands for the deletion that precedes an epoch, in a refusal. */
+/** Stands for the beginning of an epoch, or the deletion before it, in a refusal. */
 const NO_EVENT: Dot = { actor: parseActor("0".repeat(32)), seq: 0 };
 
 type Objection = Pick<Refusal, "cause" | "reason" | "bytesMax">;
@@ -105,7 +105,8 @@ export class ClientWrites {
     const user = userOf(client, ref.key, "delete");
     const ended = group?.isEmpty === false ? group.engine : undefined;
     const isDeletion = !isAlive && group?.epoch === ref.epoch - 1;
-    if (!isDeletion && !this.mayCreate(client)) return false;
+    // A known group has its record already. So a shortage of memory never holds up its deletion, which may precede this epoch.
+    if (!isDeletion && !this.mayCreate(client, group ? undefined : ref)) return false;
     // An epoch without events is not stored, so the deletion before it must be: the answer confirms that deletion.
     const skipsDeletion = isAlive && (group?.epoch ?? 0) < ref.epoch - 1;
     if (skipsDeletion && !this.#enter(group, { ...ref, epoch: ref.epoch - 1 })) return false;
@@ -152,7 +153,7 @@ export class ClientWrites {
       if (seq === 0 && !this.mayAddActor(client, run.actor, known)) return;
       client.events.charge(run.count);
     }
-    const group = known ?? (this.mayCreate(client) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
+    const group = known ?? (this.mayCreate(client, ref) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
     const user = userOf(client, ref.key);
     if (group === undefined) return;
     this.#core.load(group, () => this.#checkInTurn(client, user, group, message, run));
@@ -280,12 +281,17 @@ export class ClientWrites {
     this.#environment.notice("WRITE_REFUSED", `refused ${what}: ${reason}`, client);
   }
 
-  mayCreate(client: Client): boolean {
+  /** @param unknown the group, if it needs a record */
+  mayCreate(client: Client, unknown: GroupRef | undefined): boolean {
     const { guard, takeNewGroup } = this.#environment;
+    const { rights } = client.login;
     let reason = "creates groups too quickly (clientNewGroupsPerMinuteMax)";
-    if (takeNewGroup(client.login.rights, 1)) {
-      if (IS_PAGE || client.login.rights.every(({ user }) => guard.budgets?.mayCreate(user) !== false)) return true;
+    if (takeNewGroup(rights, 1)) {
+      if (IS_PAGE || !unknown || rights.every(({ user }) => guard.budgets?.mayCreate(user) !== false)) return true;
+      // The retries would use up the rate, which pauses the link and the deletions on it.
+      takeNewGroup(rights, -1);
       reason = "has created many groups, and the server is short of memory";
+      deferCreation(guard, client, unknown, `this account ${reason}`);
     }
     const message = `user ${JSON.stringify(client.user)} ${reason}; the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
@@ -301,6 +307,13 @@ export class ClientWrites {
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
     return false;
   }
+}
+
+/** Without the message `refused`, for which a client before 0.2.0 would set its writes aside. */
+function deferCreation(guard: WriteGuard, client: Client, { key, epoch }: GroupRef, lack: string): void {
+  const reason = `${lack}; delete data or try again later`;
+  client.reply(encodeAnyMessage({ kind: "refusal", key, epoch, ...NO_EVENT, cause: "unavailable", reason }), key);
+  guard.refused(userOf(client, key).id, decodeGroupKey(key), reason);
 }
 
 /** Lets the journal and the readers get one run for its single events, unless a subscriber has written between them. */

@@ -29,8 +29,11 @@ export class Users {
     this.#fleet = internals.fleet;
     this.#countNewGroup = (user, { request, raw }) => {
       if (!take([{ user }], 1)) throw rateLimited("too many new groups of this user", waitMs);
-      if (this.#accounts?.mayCreate(user) === false)
-        throw rateLimited("this account has created many groups, and the server is short of memory", RETRY_MS);
+      if (this.#accounts?.mayCreate(user) === false) {
+        take([{ user }], -1);
+        const lack = "this account has created many groups, and the server is short of memory";
+        throw rateLimited(`${lack}; delete data or try again later`, RETRY_MS);
+      }
       // A refused request has created nothing.
       if (request.method === "POST")
         raw.once("finish", () => raw.statusCode >= 400 && raw.statusCode < 500 && take([{ user }], -1));
