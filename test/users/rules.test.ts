@@ -1,7 +1,7 @@
 /** One table of rules, through every route by which a user's write enters. */
 import { checkRows, defineTable, openTable, transact } from "@coppice/collections";
 import { type StoredRow, builtinTypes, pnCounter } from "@coppice/crdt";
-import { type NodeOptions, createMemoryNetwork, createNode, saveState } from "@coppice/replication";
+import { type NodeOptions, createMemoryNetwork, createNode, saveState, watchKeys } from "@coppice/replication";
 import { memoryFleet } from "@coppice/storage/fleet";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -194,6 +194,31 @@ test("a batch that is checked row by row is stored in order with what a subscrib
   await a.node.sync();
   const { a: reopened } = await start(false, { storage: disk.clone().backend() });
   expect(Object.keys(await reopened.stored()).toSorted()).toEqual(["1", "2", "4", "5", "6", "own"]);
+});
+
+test("a check sees what a subscriber has written within a batch, and a returning client gets all of it", async () => {
+  const { a } = await start(false, {
+    access: {
+      identify: (id) => ({ id, rules: { write: [[]] } }),
+      checks: [checkRows(cards, ({ before }) => (before?.seat === "locked" ? "locked" : undefined))],
+    },
+  });
+  const replica = await a.node.open(["cards"], cards.type);
+  let isLocked = false;
+  watchKeys(replica, (_, keys) => {
+    if (isLocked || ![...keys].includes("2")) return;
+    isLocked = true;
+    void replica.mutate((rows) => rows.set("1", bobs("1", { seat: "locked" })));
+  });
+  const [bob, ann] = [await a.link("bob"), await a.link("ann")];
+  await ann.send([{ id: "0", author: "ann" }]);
+  await ann.node.disconnect(a.node.id);
+  const verdicts = await Promise.all([bobs("1"), bobs("2"), bobs("1", { seat: "x" })].map((row) => bob.send([row])));
+  expect(verdicts).toEqual(["accepted", "accepted", expect.stringContaining("locked")]);
+  await Promise.all(["3", "4"].map((id) => bob.send([bobs(id)])));
+  await ann.node.connect("memory:/a");
+  await expect.poll(() => ann.table.size, { interval: 2 }).toBe(5);
+  expect(ann.table.get("1")).toEqual(bobs("1", { seat: "locked" }));
 });
 
 test("HTTP stores the schema's output, without values for merged fields", async () => {

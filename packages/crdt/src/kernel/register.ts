@@ -27,15 +27,15 @@ export function reveal(stored: Stored): Value | undefined {
 export function readStored(reader: Reader): Stored {
   const start = reader.at;
   const value = readValue(reader);
-  return typeof value === "object" && value !== null && isMutable(value) ? new Sealed(reader.copy(start)) : value;
+  return isMutable(value) ? new Sealed(reader.copy(start)) : value;
 }
 
-function isMutable(value: object): boolean {
+function isMutable(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
   if (value instanceof Date || value instanceof Uint8Array) return true;
-  for (const key in value) {
-    const item: unknown = (value as Readonly<Record<string, unknown>>)[key];
-    if (typeof item === "object" && item !== null && isMutable(item)) return true;
-  }
+  // `for in` would make a string of each index.
+  if (Array.isArray(value)) return value.some(isMutable);
+  for (const key in value) if (isMutable((value as Readonly<Record<string, unknown>>)[key])) return true;
   return false;
 }
 

@@ -68,7 +68,7 @@ export class UserWrites {
       engine.bytes + clientMessageBytesMax > userGroupBytesMax ||
       this.accounts?.isTight(user, engine.key, REQUEST_BYTES) === true;
     const event = needsHearing ? rehearse(engine, replica.type, prepared) : undefined;
-    const objection = event && retried(() => guard.hear(user, engine, true).judge(event));
+    const objection = event && retried(() => guard.hear(user, engine, true, true).judge(event));
     this.#raise(user, replica.id, objection);
     // Within the write, which may still fail before it begins.
     const charged = (mutator: unknown): Results => {

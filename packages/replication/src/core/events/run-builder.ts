@@ -84,7 +84,7 @@ export class RunBuilder {
 }
 
 /** The dependencies of a run's events, by the events' index: see the format table of `run.ts`. */
-function writeDependencies(writer: Writer, rows: readonly DependencyRow[]): void {
+export function writeDependencies(writer: Writer, rows: readonly DependencyRow[]): void {
   writer.uint(rows.length);
   let last = 0;
   for (const { index, list } of rows) {

@@ -15,6 +15,8 @@ const GROUND = new VersionVector();
  * only a little behind. `floor` is the version vector of what is no longer kept.
  */
 export class RecentRuns {
+  /** While it is set, it takes the new runs, so that they can be joined before they are kept. */
+  declare held: Run[] | undefined;
   #runs: KeptRun[] = NO_RUNS;
   #bytes = 0;
   #floor: VersionVector;
@@ -39,6 +41,7 @@ export class RecentRuns {
   }
 
   add(run: Run): void {
+    if (this.held) return void this.held.push(run);
     // `concat` allocates the exact length; `push` and spread reserve room for sixteen more.
     const kept = pack(run);
     if (this.#runs.length === 0) this.#runs = [kept];

@@ -57,12 +57,30 @@ export class ClientChecks {
     const hasRoom = isBuiltIn(engine.type)
       ? sizes.seemsToFit(engine, total)
       : sizes.hasRoom(engine, total, charge) || (later.length === 0 && sizes.fitsAsCheckpoint(engine, run, charge));
-    if (hasRoom && !guard.covers(engine.key) && (IS_PAGE || guard.budgets?.isTight(user, engine.key, total) !== true))
-      return undefined;
-    const hearing = guard.hear(user, engine, !hasRoom, charge);
+    const isTight = !IS_PAGE && guard.budgets?.isTight(user, engine.key, total) === true;
+    if (hasRoom && !isTight && !guard.covers(engine.key)) return undefined;
+    const hearing = guard.hear(user, engine, !hasRoom, isTight, charge);
     let refused = this.#firstRefused(client, engine, hearing, run);
     for (const each of later) refused ??= this.#firstRefused(client, engine, hearing, each);
     return refused;
+  }
+
+  /** Returns a function that judges the events of a run one by one. The caller applies each before it passes the next. */
+  inTurn(client: Client, user: User, engine: GroupEngine, run: Run): (single: Run) => RefusedEvent | undefined {
+    const guard = this.#guard;
+    const { length } = run.bytes;
+    // The limits keep a sum of the events in a hearing, and would count an applied one twice.
+    if (IS_PAGE || !guard.sizes.seemsToFit(engine, length) || guard.budgets?.isTight(user, engine.key, length) === true)
+      return (single) => this.judge(client, user, engine, single);
+    let hearing: Hearing | undefined;
+    let version = -1;
+    return (single) => {
+      if (engine.vector.covers(single.actor, single.lastSeq)) return undefined;
+      // Another version shows that more than the last event has changed the group, such as a subscriber's write.
+      if (hearing === undefined || engine.version !== version) hearing = guard.hear(user, engine, false, false);
+      version = engine.version + 1;
+      return this.#firstRefused(client, engine, hearing, single);
+    };
   }
 
   #firstRefused(client: Client, engine: GroupEngine, hearing: Hearing, run: Run): RefusedEvent | undefined {
@@ -111,7 +129,7 @@ export class ClientChecks {
     };
     for (const walk = new RunWalk(run, first, run.count); walk.next();) {
       const isFirst = walk.seq === vector.get(run.actor) + 1;
-      const hearing = this.#guard.hear(user, sequel.engine, true, charge);
+      const hearing = this.#guard.hear(user, sequel.engine, true, true, charge);
       const objection = hearing.judge(eventAt(walk), true);
       const keys = hearing.outcomes.flatMap((outcome) => outcome.keys);
       const mayChange = hearing.hasReadOthers

@@ -137,16 +137,17 @@ export class WriteGuard {
 
   /**
    * @param mayBeFull false if all the events are known to have room
+   * @param isTight false if they are known to fit the user's budget
    * @param charge is called with the number of bytes that were encoded to find a size
    */
-  hear(user: User, engine: GroupEngine, mayBeFull: boolean, charge?: (bytes: number) => void): Hearing {
+  hear(user: User, engine: GroupEngine, mayBeFull: boolean, isTight: boolean, charge?: (bytes: number) => void): Hearing {
     const { id: group, state, vector } = engine;
     const checks = this.#covering(engine.key);
     const trials = checks.map((check) => new check.Trial(check, state, (actor) => vector.get(actor)));
     const unique = checks.map((check, index) => check.uniqueValues?.(engine)?.update(trials[index] as Trial));
     const outcomes: TrialOutcome[] = [];
     const admits = mayBeFull ? this.sizes.admission(engine, charge) : undefined;
-    const affords = IS_PAGE ? undefined : this.budgets?.admission(user, engine);
+    const affords = IS_PAGE || !isTight ? undefined : this.budgets?.admission(user, engine);
     let isNew = engine.isEmpty;
     const judge = (event: WrittenEvent, isIntentOnly: boolean): Objection | undefined => {
       outcomes.length = 0;

@@ -14,8 +14,6 @@ import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import { divideRun, prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
-import type { FreshRun } from "../group/changes.ts";
-import type { GroupEngine } from "../group/engine.ts";
 import { HeldWrites, actorsWith } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { PeerMeter } from "../peers/peer-meter.ts";
@@ -27,6 +25,7 @@ import { ClientChecks, type RefusedEvent } from "./checks.ts";
 import type { Client } from "./client.ts";
 import { type User, allows } from "../permissions/rules.ts";
 import { isOrphan, permissionsFrom } from "../group/subdocument-ids.ts";
+import { rejoin, singleEvents } from "./single-events.ts";
 import type { WriteGuard } from "./write-guard.ts";
 import { shortenFrontier } from "./frontier.ts";
 import { type UserRate, userRate } from "./user-rates.ts";
@@ -206,19 +205,25 @@ export class ClientWrites {
     if (run.count === 1 || group.handles === 0 || !guard.covers(group.key))
       return this.#check(client, user, group, message, run);
     const { engine } = group;
+    if (engine === undefined) return;
     const unanswered: Events = { ...message, wants: "nothing" };
+    const judge = this.checks.inTurn(client, user, engine, run);
     const applied: Run[] = [];
     let refused: RefusedEvent | undefined;
-    for (const single of divideRun(run, 0)) {
-      if (engine === undefined || group.engine !== engine || client.user === undefined) return;
-      refused = this.checks.judge(client, user, engine, single);
-      if (refused === undefined) this.apply(client, user, group, unanswered, single);
-      if (!engine.vector.covers(single.actor, single.lastSeq)) break;
-      applied.push(single);
-      if (single.lastSeq < run.lastSeq) guard.showAccepted(group.key, group);
+    engine.recent.held = [];
+    try {
+      for (const single of IS_PAGE ? divideRun(run, 0) : singleEvents(run)) {
+        if (group.engine !== engine || client.user === undefined) return;
+        refused = judge(single);
+        if (refused === undefined) this.apply(client, user, group, unanswered, single);
+        if (!engine.vector.covers(single.actor, single.lastSeq)) break;
+        applied.push(single);
+        if (single.lastSeq < run.lastSeq) guard.showAccepted(group.key, group);
+      }
+    } finally {
+      rejoin(engine, applied, run);
     }
     const last = applied.at(-1);
-    if (last !== undefined && engine !== undefined) rejoin(engine, applied, prefixOf(run, last.lastSeq) as Run);
     if (last !== undefined && message.wants !== "nothing")
       confirmations.answer(client, group, last, message.wants === "durable");
     if (refused !== undefined) this.refuseRun(client, group, message.group, run, refused);
@@ -314,14 +319,6 @@ function deferCreation(guard: WriteGuard, client: Client, { key, epoch }: GroupR
   const reason = `${lack}; delete data or try again later`;
   client.reply(encodeAnyMessage({ kind: "refusal", key, epoch, ...NO_EVENT, cause: "unavailable", reason }), key);
   guard.refused(userOf(client, key).id, decodeGroupKey(key), reason);
-}
-
-/** Lets the journal and the readers get one run for its single events, unless a subscriber has written between them. */
-function rejoin(engine: GroupEngine, singles: readonly Run[], run: Run): void {
-  const fresh = engine.takeFresh();
-  const from = fresh.length - singles.length;
-  const isWhole = singles.every((single, index) => fresh[from + index]?.run === single);
-  engine.putBack(isWhole ? [...fresh.slice(0, from), { ...(fresh[from] as FreshRun), run }] : fresh);
 }
 
 /** The author of a write: the user of the first credential that permits it. The gate passes only identified clients. */
