@@ -13,7 +13,7 @@ const BUFFER_BYTES = 8 * 1024;
 export function* singleEvents(run: Run): Generator<Run> {
   const rows = new Map(run.dependencies.map(({ index, list }) => [index, list]));
   let writer = new Writer(0);
-  for (const walk = new RunWalk(run, 0, run.count); walk.next(); ) {
+  for (const walk = new RunWalk(run, 0, run.count); walk.next();) {
     const { actor, seq, time, bytes, start, end } = walk;
     const list = rows.get(seq - run.firstSeq);
     const most = bytesInRun(end - start, list?.length ?? 0);

@@ -140,7 +140,13 @@ export class WriteGuard {
    * @param isTight false if they are known to fit the user's budget
    * @param charge is called with the number of bytes that were encoded to find a size
    */
-  hear(user: User, engine: GroupEngine, mayBeFull: boolean, isTight: boolean, charge?: (bytes: number) => void): Hearing {
+  hear(
+    user: User,
+    engine: GroupEngine,
+    mayBeFull: boolean,
+    isTight: boolean,
+    charge?: (bytes: number) => void,
+  ): Hearing {
     const { id: group, state, vector } = engine;
     const checks = this.#covering(engine.key);
     const trials = checks.map((check) => new check.Trial(check, state, (actor) => vector.get(actor)));
