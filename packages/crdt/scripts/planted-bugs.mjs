@@ -49,8 +49,8 @@ const BUGS = [
   {
     name: "bytes and dates are handed out",
     file: "kernel/register.ts",
-    from: "value !== null && isMutable(value)",
-    to: "false",
+    from: "isMutable(value) ?",
+    to: "false ?",
   },
   {
     name: "a removal spares the last dot it saw",
