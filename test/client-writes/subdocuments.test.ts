@@ -1,7 +1,8 @@
 // Subdocuments end with their root.
 import { encodeGroupId } from "@coppice/storage";
 import { StatementFailed } from "@coppice/storage/fleet";
-import { type Node, type NodeOptions, gCounter, memoryStorage } from "coppice";
+import { type Node, type NodeOptions, createGroupStore, gCounter, memoryStorage, saveState } from "coppice";
+import { createKey, sealed } from "coppice/sealed";
 import { YjsProvider, yjsDoc } from "coppice/yjs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as Y from "yjs";
@@ -72,7 +73,7 @@ test.for([
   const clients = stage.network.transport("server");
   const server = await stage.start({ types, access, clients, ...(isFleet && { fleet: stage.fleet.journal() }) });
   const transport = stage.network.transport("ann");
-  const ann = await stage.start({ types, credential: "ann", transport, storage: memoryStorage() });
+  const ann = await stage.start({ ...QUICK, credential: "ann", transport, storage: memoryStorage() });
   await ann.connect("memory:/server");
   const [unknown, unsent] = [
     [...ID, "~subdocument", "unknown"],
@@ -91,14 +92,12 @@ test.for([
   page.getText("body").insert(0, "new");
   await page.whenLoaded;
   if (!isOnline) await ann.connect("memory:/server");
-  for (const id of [pageId(ID), unknown, unsent])
+  for (const id of [pageId(ID), unknown])
     await until(() => read(server, id).catch((error: unknown) => error)).toMatchObject({ code: "GROUP_DELETED" });
   await until(() => read(server, laterId(3))).toBe("new");
   expect(page.getText("body").toJSON()).toBe("new");
-  // It stands for one that is sent after the deletion.
-  const late = [...ID, "~subdocument", "late"];
-  await fill(ann, late, "old");
-  await until(() => read(server, late).catch((error: unknown) => error)).toMatchObject({ code: "GROUP_DELETED" });
+  await until(() => saveState(ann).getSnapshot().hasUnsent).toBe(false);
+  expect(await remains(server, unsent)).toBe("");
   expect(await read(server, laterId(3))).toBe("new");
 });
 
@@ -106,6 +105,142 @@ async function fill(node: Node, id: readonly string[], text: string): Promise<vo
   using replica = await node.open(id, note, { recreate: true });
   await replica.mutate(({ doc }) => doc.getText("body").insert(0, text));
 }
+
+/** The text that a node has of a group, which may be deleted. */
+function remains(node: Node, id: readonly string[]): Promise<unknown> {
+  return read(node, id).catch((error: unknown) => ((error as { code: string }).code === "GROUP_DELETED" ? "" : error));
+}
+
+const SETUPS = ["one server", "a cluster", "a fleet"] as const;
+const QUICK = { types, heartbeatMs: 50, syncIntervalMs: 100, onNotice() {} };
+
+/** Clients connect to `near`. With one server, `far` is the same node. */
+async function site(setup: (typeof SETUPS)[number], own: NodeOptions["access"] = access) {
+  const stage = new Stage();
+  const { network, fleet } = stage;
+  const start = (name: string) =>
+    stage.start({
+      ...QUICK,
+      access: own,
+      clients: network.transport(name),
+      ...(setup === "a fleet" && { fleet: fleet.journal(), fleetPollMs: 20 }),
+      ...(setup === "a cluster" && { transport: network.transport(`${name}-member`) }),
+    });
+  const near = await start("near");
+  const far = setup === "one server" ? near : await start("far");
+  if (setup === "a cluster") await near.connect("memory:/far-member");
+  const transport = network.transport("ann");
+  const ann = await stage.start({ ...QUICK, credential: "ann", transport, storage: memoryStorage() });
+  await ann.connect("memory:/near");
+  await write(ann, ID, "old");
+  await until(() => read(far, pageId(ID))).toBe("old");
+  await until(() => saveState(ann).getSnapshot().hasUnsent).toBe(false);
+  return { near, far, ann };
+}
+
+test.for(SETUPS.flatMap((setup) => ["deleted", "created again"].map((state) => [setup, state] as const)))(
+  "with %s, a subdocument that arrives after its root was %s is set aside",
+  async ([setup, state]) => {
+    const { near, far, ann } = await site(setup);
+    await ann.disconnect(near.id);
+    using provider = new YjsProvider(ann, ID, new Y.Doc());
+    await provider.doc.whenLoaded;
+    const page = provider.doc.getMap<Y.Doc>("pages").set("late", new Y.Doc({ guid: "late" }));
+    await page.whenLoaded;
+    for (const text of ["a", "b", "c"]) {
+      page.getText("body").insert(0, text);
+      await ann.sync();
+    }
+    await far.delete(ID);
+    if (state === "created again") await fill(far, ID, "new");
+    await until(() => remains(near, ID)).toBe(state === "deleted" ? "" : "new");
+    await until(() => remains(near, pageId(ID))).toBe("");
+    await ann.connect("memory:/near");
+    const late = [...ID, "~subdocument", "late"];
+    await until(() => setAsideIds(ann)).toContainEqual(late);
+    await until(() => saveState(ann).getSnapshot().hasUnsent).toBe(false);
+    expect(await remains(near, late)).toBe("");
+  },
+);
+
+test("a late subdocument is set aside without its keys", async () => {
+  const stage = new Stage();
+  const keys = [createKey()];
+  const keyless = { ...QUICK, types: [sealed(note, keys)] };
+  const server = await stage.start({ ...keyless, access, clients: stage.network.transport("server") });
+  const storage = createGroupStore(stage.near.storage());
+  const start = () => stage.start({ ...keyless, credential: "ann", transport: stage.network.transport("ann"), storage });
+  const first = await start();
+  for (const [node, id] of [
+    [server, ID],
+    [first, pageId(ID)],
+  ] as const)
+    await (await node.open(id, sealed(note, keys))).mutate(({ doc }) => doc.getText("body").insert(0, "text"));
+  await first.close();
+  await server.delete(ID);
+  const ann = await start();
+  await ann.connect("memory:/server");
+  await until(() => setAsideIds(ann)).toContainEqual(pageId(ID));
+  await until(() => saveState(ann).getSnapshot().hasUnsent).toBe(false);
+});
+
+async function setAsideIds(node: Node): Promise<unknown[]> {
+  return (await node.superseded()).map(({ id }) => id);
+}
+
+test.for(SETUPS)("with %s, the subdocument of a refused creation is set aside, and no later root has it", async (setup) => {
+  let level: "write" | "delete" = "delete";
+  const decide = (_user: unknown, groups: readonly unknown[]) => groups.map(() => level);
+  const { near, far, ann } = await site(setup, { identify: (id) => ({ id }), decide });
+  await ann.disconnect(near.id);
+  level = "write";
+  await ann.delete(ID);
+  (await ann.open(ID, note, { recreate: true })).close();
+  await fill(ann, laterId(3), "refused");
+  await ann.connect("memory:/near");
+  await until(() => setAsideIds(ann)).toContainEqual(laterId(3));
+  await until(() => saveState(ann).getSnapshot().hasUnsent).toBe(false);
+  expect(await read(far, pageId(ID))).toBe("old");
+
+  await far.delete(ID);
+  await fill(far, ID, "new");
+  await until(() => remains(near, ID)).toBe("new");
+  await until(() => remains(near, pageId(ID))).toBe("");
+  using root = await ann.open(ID, note);
+  await until(() => root.value().body).toBe("new");
+  expect([await read(ann, laterId(3)), await read(near, laterId(3))]).toEqual(["", ""]);
+});
+
+test("a member removes a subdocument that it has accepted while another deleted the root", async () => {
+  const { near, far, ann } = await site("a cluster");
+  await near.disconnect(far.id);
+  await far.delete(ID);
+  const late = [...ID, "~subdocument", "late"];
+  await fill(ann, late, "late");
+  await until(() => read(near, late)).toBe("late");
+  await fill(near, late, "own");
+  await near.connect("memory:/far-member");
+  for (const node of [near, far]) await until(() => node.group(late)?.phase).toBe("deleted");
+  await until(() => setAsideIds(near)).toContainEqual(late);
+});
+
+test("a server of a fleet removes a subdocument that it has accepted before it heard of the deletion", async () => {
+  const stage = new Stage();
+  const [journal, polls] = [stage.fleet.journal(), new Valve()];
+  const poll = journal.poll.bind(journal);
+  journal.poll = (...values) => polls.pass().then(() => poll(...values));
+  const near = await stage.start({ ...QUICK, fleet: journal, fleetPollMs: 20 });
+  const far = await stage.start({ ...QUICK, fleet: stage.fleet.journal() });
+  await fill(near, ID, "old");
+  using _root = await near.open(ID, note);
+  using page = await near.open(pageId(ID), note);
+  polls.close();
+  await far.delete(ID);
+  const written = page.mutate(({ doc }) => doc.getText("body").insert(0, "late"));
+  polls.open();
+  await written.catch(() => {});
+  await until(() => read(far, pageId(ID)).catch((error: unknown) => error)).toMatchObject({ code: "GROUP_DELETED" });
+});
 
 test("other groups below the root stay", async () => {
   const node = await new Stage().start({ types });

@@ -1,10 +1,11 @@
 // Makes a client's messages wait until the groups that it has selected were looked up.
-import { subdocumentPrefix } from "../core/group/subdocument-ids.ts";
+import { decodeGroupKey, encodeGroupId } from "@coppice/storage";
+import { rootOf, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
 import { membersOf } from "../core/member-protocol.ts";
 import { isLastFence } from "../core/serving/gate.ts";
 import type { ClientLookups } from "../core/serving/levels.ts";
 import { type Client, contentsOf } from "../core/serving/client.ts";
-import type { Bundle, Message, Vector } from "../core/wire/messages.ts";
+import type { Bundle, Events, Message, Vector } from "../core/wire/messages.ts";
 import { EarlyAcks } from "./early-acks.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import type { Follower } from "./follower.ts";
@@ -27,7 +28,7 @@ export class FleetClients implements ClientLookups {
   readonly #prefixes = new Map<Client, ReadonlySet<string>>();
   /** Clients whose prefixes may have changed. */
   readonly #changed = new Set<Client>();
-  /** Read barriers, requests for lists and deletions that have caused their round. */
+  /** Read barriers, requests for lists, deletions and writes to subdocuments that have caused their round. */
   readonly #barriers = new WeakSet<Message>();
   /** The clients with a requested recheck, and how often each was identified since its output last left. */
   readonly #held = new WeakMap<Client, number>();
@@ -76,6 +77,7 @@ export class FleetClients implements ClientLookups {
       this.#find(client, message.kind === "point" && isLastFence(client, message) ? { selection: message.key } : {});
     }
     if (message?.kind === "vector") this.#findSubdocuments(client, message);
+    if (message?.kind === "events" || message?.kind === "bundle") this.#findRoots(client, message);
     const mustWait = this.#open.has(client) || this.#environment.ended.aborted;
     if (!mustWait && message?.kind === "bundle") this.#tie(client, message);
     if (!mustWait && (message?.kind === "more" || message?.kind === "sums")) this.#tellGaps(client);
@@ -99,6 +101,22 @@ export class FleetClients implements ClientLookups {
     if (selection === undefined || this.#barriers.has(message)) return;
     this.#barriers.add(message);
     this.#find(client, { selection, isPrefix: true });
+  }
+
+  /** A write to a subdocument is judged by the epoch of its root. While the root is followed, this server also hears of its deletion. */
+  #findRoots(client: Client, message: Events | Bundle): void {
+    const isRepeated = this.#barriers.has(message);
+    for (const { group } of message.kind === "events" ? [message] : message.parts) {
+      // A client must not make this server read what it has no access to.
+      if ((client.levels.get(group.key) ?? "none") === "none") continue;
+      const root = rootOf(this.#environment.core.groups.get(group.key)?.id ?? decodeGroupKey(group.key), group.type);
+      if (root === undefined) continue;
+      const selection = encodeGroupId(root);
+      this.#follower.use(selection, false);
+      if (isRepeated || this.#follower.follow(selection).read >= 0) continue;
+      this.#barriers.add(message);
+      this.#find(client, { selection });
+    }
   }
 
   /** A group that could never be read is in no list or sum, so the client would take the others below its prefix for all. */

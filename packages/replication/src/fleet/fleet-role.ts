@@ -2,7 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
-import { isOrphan, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
+import { compareLife, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
 import { type Group, refOf } from "../core/directory/group.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import { ReplicationError } from "../error.ts";
@@ -105,6 +105,10 @@ export class FleetRole extends MemberRole {
     await this.#deleteLateSubdocuments(root, prefix, signal).finally(release);
   }
 
+  protected override followDeletion(root: Group): void {
+    this.startDeleting(root.id);
+  }
+
   /** Another server may have created a subdocument between the look-up and the deletion of its root. */
   async #deleteLateSubdocuments(root: GroupId, prefix: string, signal: AbortSignal | undefined): Promise<void> {
     const { reloads } = this.fleet.stats();
@@ -117,7 +121,7 @@ export class FleetRole extends MemberRole {
     // A new era removes listed groups from the directory.
     if (this.fleet.stats().reloads !== reloads) return await this.#deleteLateSubdocuments(root, prefix, signal);
     const stored = this.fleet.follower.follow(encodeGroupId(root)).epoch;
-    const orphans = listed.filter(({ id, epoch }) => epochOf(id) === epoch && isOrphan(id, root, stored));
+    const orphans = listed.filter(({ id, epoch }) => epochOf(id) === epoch && compareLife(id, root, stored) < 0);
     if (orphans.length === 0) return;
     const deleting = orphans.map(({ id }) => this.#deleteFound(id, signal));
     // A failover may yet lose the deletion of the root.

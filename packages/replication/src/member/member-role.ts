@@ -3,7 +3,9 @@ import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@co
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
 import { IS_PAGE } from "#page";
-import { isOrphan, isSubdocument, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
+import { type Group, refOf } from "../core/directory/group.ts";
+import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
+import { compareLife, rootOf, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
 import { ARRIVAL_NOTE } from "../core/sync/awaited-restores.ts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
@@ -49,13 +51,9 @@ export class MemberRole extends LocalRole {
       this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
     await super.start(former, signal);
     const { options, subscriptions } = this.driver;
+    this.driver.core.table.changeListeners.add((key) => this.#watchRoot(key));
     if (options.clients !== undefined) {
-      const events = await serveClients(this.driver, this.#services, options.clients, (id) => {
-        this.deleteSubdocuments(id).catch((error: unknown) => {
-          const message = `the subdocuments of ${formatGroupId(id)} were not deleted; delete it again: ${String(error)}`;
-          if (!this.isStopped) this.driver.notice("STORAGE_FAILED", message, { group: id });
-        });
-      });
+      const events = await serveClients(this.driver, this.#services, options.clients, (id) => this.startDeleting(id));
       this.#clientEvents.attach({ ...events, damaged: () => {} });
     }
     if (options.redialKnownPeers ?? true) options.transport?.discovered(toDial(former?.peers ?? []), "record");
@@ -131,12 +129,40 @@ export class MemberRole extends LocalRole {
     await Promise.all([super.delete(id, signal), this.deleteSubdocuments(id, signal)]);
   }
 
-  /**
-   * Deletes the subdocuments of a deleted group, which may have been created again. Only the node that decides a deletion may:
-   * one that hears of it late could delete those that a restore has brought back.
-   */
+  /** Deletes the subdocuments of a deleted group, which may have been created again. */
   async deleteSubdocuments(root: GroupId, signal?: AbortSignal): Promise<void> {
     await Promise.all(this.orphansOf(root).map((id) => super.delete(id, signal)));
+  }
+
+  protected startDeleting(root: GroupId): void {
+    this.deleteSubdocuments(root).catch((error: unknown) => {
+      const message = `the subdocuments of ${formatGroupId(root)} were not deleted; delete it again: ${String(error)}`;
+      if (!this.isStopped) this.driver.notice("STORAGE_FAILED", message, { group: root });
+    });
+  }
+
+  /** The node that has deleted a root may not have known all subdocuments that this one has accepted. */
+  #watchRoot(key: string): void {
+    const root = this.driver.core.groups.get(key);
+    if (root === undefined || root.epoch === 1 || !(root.phase === "deleted" || root.isEmpty)) return;
+    queueMicrotask(() => {
+      if (!this.isStopped && this.orphansOf(root.id).length > 0) this.followDeletion(root);
+    });
+  }
+
+  /** News of a deletion may be older than a restore whose subdocuments have arrived first, so all peers are asked. */
+  protected followDeletion(root: Group): void {
+    const { core } = this.driver;
+    const end = (): void => {
+      for (const id of this.isStopped ? [] : this.orphansOf(root.id)) {
+        const group = core.groups.get(encodeGroupId(id)) as Group;
+        if (isRestoredEpoch(group.epoch) && group.epoch > root.epoch) continue;
+        // Unlike a deletion of this node's own, this sets aside the writes that nobody else has seen.
+        const enter = (): boolean => core.table.enterEpoch(group, { ...refOf(group), epoch: group.epoch + 1 });
+        if (!enter()) core.table.load(group, enter);
+      }
+    };
+    core.probe(root.key, root.typeName, () => queueMicrotask(end));
   }
 
   /** The known subdocuments of a group that have lost their root. */
@@ -147,9 +173,9 @@ export class MemberRole extends LocalRole {
     const ids: GroupId[] = [];
     for (let key = prefix; prefix !== undefined && (key = groups.nextKey(prefix, key ?? "")) !== undefined;) {
       const group = groups.view(key);
-      if (group && group.phase !== "deleted" && isSubdocument(group.id, group.typeName, root)) ids.push(group.id);
+      if (group && group.phase !== "deleted" && rootOf(group.id, group.typeName)?.length === root.length) ids.push(group.id);
     }
-    return ids.filter((id) => isOrphan(id, root, epoch));
+    return ids.filter((id) => compareLife(id, root, epoch) < 0);
   }
 
   protected orphanPrefix(root: GroupId): string | undefined {

@@ -1,4 +1,4 @@
-// The subdocuments of a Yjs document are groups below it, with its permissions.
+// The subdocuments of a Yjs document are groups below it, with its permissions. Each belongs to one life of its root.
 import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { SUBDOCUMENT_MARK as MARK } from "@coppice/storage/basics";
 import { isRestoredEpoch } from "./restored-epoch.ts";
@@ -22,15 +22,19 @@ export function permissionsFrom(id: GroupId): GroupId {
   return typeof id !== "string" && id.length > 2 && id.at(-2) === MARK ? permissionsFrom(id.slice(0, -2)) : id;
 }
 
-/** Whether a group whose key has the {@link subdocumentPrefix} of `root` is a subdocument. Others there have permissions of their own. */
-export function isSubdocument(id: GroupId, type: string, root: GroupId): boolean {
-  return YJS_TYPES.includes(type) && permissionsFrom(id).length <= root.length;
+/**
+ * Compares the life that a subdocument belongs to with an epoch of its root: negative if it has ended, positive if it has not
+ * begun, and otherwise 0. A restore may bring back any former life.
+ */
+export function compareLife(id: GroupId, root: GroupId, epoch: number): number {
+  const origin = id.length > root.length + 2 ? Number(String(id[root.length + 1]).slice(1)) || 1 : 1;
+  return origin < epoch && isRestoredEpoch(epoch) ? 0 : origin - epoch;
 }
 
-/** Whether a subdocument is of a root that had ended by this epoch. A restore may bring back any former root. */
-export function isOrphan(id: GroupId, root: GroupId, epoch: number): boolean {
-  const origin = id.length > root.length + 2 ? Number(String(id[root.length + 1]).slice(1)) : 1;
-  return origin < epoch && !isRestoredEpoch(epoch);
+/** The root of a group that is a subdocument. */
+export function rootOf(id: GroupId, type: string): GroupId | undefined {
+  const root = permissionsFrom(id);
+  return root !== id && YJS_TYPES.includes(type) ? root : undefined;
 }
 
 /** What the keys of a group's subdocuments begin with; undefined if it can have none. */

@@ -26,7 +26,7 @@ import type { Events, GroupRef, Level, Refusal, Vector } from "../wire/messages.
 import { ClientChecks, type RefusedEvent } from "./checks.ts";
 import type { Client } from "./client.ts";
 import { type User, allows } from "../permissions/rules.ts";
-import { isOrphan, permissionsFrom } from "../group/subdocument-ids.ts";
+import { compareLife, rootOf } from "../group/subdocument-ids.ts";
 import type { WriteGuard } from "./write-guard.ts";
 import { shortenFrontier } from "./frontier.ts";
 import { type UserRate, userRate } from "./user-rates.ts";
@@ -39,10 +39,12 @@ const ACTORS_PART = 1 / 2;
 const OMITTED_MAX = 2 ** 16;
 /** A request can name any number of actors, and each costs a search of the group's. */
 const SEARCHED_ACTORS_MAX = 256;
-/** Stands for the deletion that precedes an epoch, in a refusal. */
+/** In a refusal, stands for a whole epoch or the deletion that precedes it. */
 const NO_EVENT: Dot = { actor: parseActor("0".repeat(32)), seq: 0 };
 
 type Objection = Pick<Refusal, "cause" | "reason" | "bytesMax">;
+
+const ROOT_DELETED: Objection = { cause: "invalid", reason: "it is a subdocument of a deleted document" };
 
 export interface ClientWritesEnvironment extends SyncParts {
   readonly confirmations: Confirmations;
@@ -64,8 +66,6 @@ export class ClientWrites {
   readonly #environment: ClientWritesEnvironment;
   declare readonly checks: ClientChecks;
   readonly #takeActor: UserRate<Actor>;
-  /** The epochs to which each client's deletions have led, by key. */
-  readonly #deletions = new WeakMap<Client, Map<string, number>>();
 
   constructor(core: CoreEnvironment, environment: ClientWritesEnvironment) {
     this.#core = core;
@@ -113,20 +113,18 @@ export class ClientWrites {
     const hasEntered = this.#enter(this.#core.groups.get(ref.key), ref, claimed);
     if (group !== undefined && ended !== undefined && group.epoch > ended.epoch)
       this.#environment.guard.recordDeletion(user, group);
-    if (hasEntered && (!isAlive || skipsDeletion)) {
-      this.#deletions.set(client, (this.#deletions.get(client) ?? new Map<string, number>()).set(ref.key, ref.epoch));
-      this.#environment.deleted?.(decodeGroupKey(ref.key));
-    }
+    if (hasEntered && (!isAlive || skipsDeletion)) this.#environment.deleted?.(decodeGroupKey(ref.key));
     return hasEntered;
   }
 
-  /** A subdocument may arrive after the client's deletion of its root. The client cannot delete it, since that deletion may be refused. */
-  #deleteIfOrphan(client: Client, group: Group): void {
-    const deletions = this.#deletions.get(client);
-    if (deletions === undefined) return;
-    const { id } = group;
-    const root = permissionsFrom(id);
-    if (root !== id && isOrphan(id, root, deletions.get(encodeGroupId(root)) ?? 0)) this.#environment.deleted?.(root);
+  /** {@link compareLife} for a subdocument; 0 for other groups. */
+  #lifeOf(group: Group | undefined, { key, type }: GroupRef): number {
+    const id = group?.id ?? decodeGroupKey(key);
+    const root = rootOf(id, type);
+    if (root === undefined) return 0;
+    const { groups, selection } = this.#core;
+    const rootKey = encodeGroupId(root);
+    return selection.replicates(rootKey) ? compareLife(id, root, groups.get(rootKey)?.epoch ?? 1) : 0;
   }
 
   #enter(group: Group | undefined, ref: GroupRef, claimed?: VersionVector): boolean {
@@ -147,6 +145,10 @@ export class ClientWrites {
     if (seq < run.lastSeq) {
       // Other clients would read what may never be stored. This client sends it again.
       if (this.#core.storage.failure !== undefined) return;
+      const life = this.#lifeOf(known, ref);
+      // The creation of its root usually follows at once, so this is no reason for a notice.
+      if (life > 0) return;
+      if (life < 0) return this.refuseEvent(client, ref, NO_EVENT, ROOT_DELETED);
       const objection = this.objection(known, ref, run);
       if (objection !== undefined) return this.refuseEvent(client, ref, { actor: run.actor, seq: seq + 1 }, objection);
       if (seq === 0 && !this.mayAddActor(client, run.actor, known)) return;
@@ -156,7 +158,6 @@ export class ClientWrites {
     const user = userOf(client, ref.key);
     if (group === undefined) return;
     this.#core.load(group, () => this.#checkInTurn(client, user, group, message, run));
-    if (seq === 0) this.#deleteIfOrphan(client, group);
   }
 
   objection(group: Group | undefined, ref: GroupRef, run: Run): Objection | undefined {
@@ -165,6 +166,9 @@ export class ClientWrites {
       return { cause: "invalid", reason: `it is of type ${group.typeName}, not ${ref.type}` };
     const mistyped = this.#environment.guard.judgeType(ref.key, ref.type, group);
     if (mistyped !== undefined) return mistyped as Objection;
+    const life = this.#lifeOf(group, ref);
+    if (life < 0) return ROOT_DELETED;
+    if (life > 0) return { cause: "unavailable", reason: "it is a subdocument of a document that the server lacks" };
     // Without the code a malformed event would be passed on, and end the links between members.
     if (!this.#environment.isKnownType(ref.type)) return { cause: "unavailable", reason: unknownType(ref) };
     if (group?.vector.get(run.actor) === 0 && group.vector.size >= ACTORS_PART * actorsPerGroupMax) {

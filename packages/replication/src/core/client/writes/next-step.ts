@@ -12,7 +12,7 @@ export interface Facts {
   /** Whether writes are owed to a server that confirms them also at the level `none`. */
   readonly mayConfirm: boolean;
   readonly hasOnlyForeignWrites: boolean;
-  /** An owed deletion is foreign, or a move out of its group does not count. */
+  /** An owed deletion is foreign, a move out of its group does not count, or a subdocument is refused as a whole. */
   readonly isBarredDeletion: boolean;
   readonly isLacking: boolean;
   readonly isAltered: boolean;

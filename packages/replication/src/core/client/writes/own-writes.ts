@@ -1,11 +1,12 @@
 // Gathers the facts about a client's unconfirmed writes, and carries out what `nextStep` decides.
 import { type Actor, VersionVector } from "@coppice/crdt";
-import { formatGroupId } from "@coppice/storage";
+import { encodeGroupId, formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../../directory/group.ts";
 import { prefixOf } from "../../events/run-parts.ts";
 import { Run } from "../../events/run.ts";
 import { successorPrefix } from "../../group/actor-layout.ts";
 import type { Rebase, RebaseRequest } from "../../group/rebase.ts";
+import { compareLife, rootOf } from "../../group/subdocument-ids.ts";
 import { HeldWrites, actorsWith, hasCopies } from "../../group/write-ids.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
@@ -197,7 +198,9 @@ export class OwnWrites {
       mayConfirm: runs.length > 0 && server?.features.has("bundle") === true,
       hasOnlyForeignWrites: runs.length > 0 && runs.every((run) => this.authors.isForeignRun(group, run)),
       isBarredDeletion:
-        this.epochs.owes(group) && (this.authors.isForeign(group) || this.uploads.bundles.fateOf(group) === "fails"),
+        // A rebase would wait for keys, and nobody opens the subdocument of a deleted root again.
+        (plan?.isEpochRefused === true && rootOf(group.id, group.typeName) !== undefined) ||
+        (this.epochs.owes(group) && (this.authors.isForeign(group) || this.uploads.bundles.fateOf(group) === "fails")),
       isLacking: this.isLacking(group),
       isAltered: known?.isAltered === true,
       isKeyless: engine?.isKeyless === true && !group.isEmpty,
@@ -207,6 +210,7 @@ export class OwnWrites {
 
   /** Takes the next step with a group whose level the server has sent on this link. */
   advance(server: Peer, group: Group): void {
+    if (this.#setAsideIfRootless(group)) return;
     const facts = this.#factsOf(group);
     const step = nextStep(facts);
     const { plan, base } = this.records.of(group);
@@ -230,6 +234,20 @@ export class OwnWrites {
       for (const { actor, lastSeq } of facts.mayRead ? [] : (group.engine?.ownRuns() ?? [])) vector.set(actor, lastSeq);
       server.post(encodeMessage({ kind: "point", key: group.key, epoch: group.epoch, id, isReply: false, vector }));
     }
+  }
+
+  /**
+   * The server lets a subdocument wait for the creation of its root. Once that is rolled back, the writes would wait for the next
+   * creation, and appear in another document. `replaced` has just got the server's state.
+   */
+  #setAsideIfRootless(group: Group, replaced?: Group): boolean {
+    const id = rootOf(group.id, group.typeName);
+    const root = id && this.#core.groups.get(encodeGroupId(id));
+    if (!root || !(root.isCompared || root === replaced) || compareLife(group.id, root.id, root.epoch) <= 0) return false;
+    if (group.isLoading) this.#core.load(group, () => this.#setAsideIfRootless(group, replaced));
+    if (!this.owes(group)) return false;
+    this.#replace(group, { ...refOf(group), epoch: 0 }, undefined, undefined, "its root was not created again");
+    return true;
   }
 
   /** Advances the groups with something left to do, after pauses that grow until their oldest write is confirmed. */
@@ -517,8 +535,9 @@ export class OwnWrites {
   }
 
   /** Without a rebase, all unconfirmed writes are set aside. */
-  #replace(group: Group, ref: GroupRef, state?: State, rebase?: Rebase): void {
+  #replace(group: Group, ref: GroupRef, state?: State, rebase?: Rebase, cause?: string): void {
     const record = this.records.of(group);
+    const isEarlier = Math.max(1, ref.epoch) < group.epoch;
     // The server may have accepted only the first events of a run.
     for (const run of state !== undefined && isSameGroup(group, ref) ? (group.engine?.ownRuns() ?? []) : []) {
       const accepted = prefixOf(run, state?.vector.get(run.actor) ?? 0);
@@ -532,7 +551,7 @@ export class OwnWrites {
       // Nothing is rolled back if a guest has deleted a group that the server never had.
       owes: this.owes(group) && !(ref.epoch === 0 && group.phase === "deleted" && this.authors.isGuest(group)),
       isLacking: this.isLacking(group),
-      cause: this.uploads.bundles.fateOf(group) === "fails" ? "a move out of it does not count" : undefined,
+      cause: this.uploads.bundles.fateOf(group) === "fails" ? "a move out of it does not count" : cause,
     };
     // Documents and encrypted groups have no checks, so their backlogs meet no series of refusals.
     const isPlain = group.engine?.type.settle === undefined;
@@ -547,6 +566,7 @@ export class OwnWrites {
     // Only now: a tombstone that is unloaded registers as a deletion once more.
     this.epochs.replaced(ref);
     this.#link.retention.runs.replaced(group.key);
+    for (const other of isEarlier ? [...this.#core.groups.values()] : []) this.#setAsideIfRootless(other, group);
   }
 
   /** The groups with notes in the outbox. */

@@ -34,7 +34,7 @@ export interface Replacing {
   readonly plan: Plan | undefined;
   readonly owes: boolean;
   readonly isLacking: boolean;
-  /** Why a deletion is rolled back, if the server has not refused it. */
+  /** Why a deletion or a write is rolled back, if the server has not refused it. */
   readonly cause: string | undefined;
 }
 
