@@ -169,7 +169,8 @@ test("a late subdocument is set aside without its keys", async () => {
   const keyless = { ...QUICK, types: [sealed(note, keys)] };
   const server = await stage.start({ ...keyless, access, clients: stage.network.transport("server") });
   const storage = createGroupStore(stage.near.storage());
-  const start = () => stage.start({ ...keyless, credential: "ann", transport: stage.network.transport("ann"), storage });
+  const start = () =>
+    stage.start({ ...keyless, credential: "ann", transport: stage.network.transport("ann"), storage });
   const first = await start();
   for (const [node, id] of [
     [server, ID],
@@ -188,28 +189,31 @@ async function setAsideIds(node: Node): Promise<unknown[]> {
   return (await node.superseded()).map(({ id }) => id);
 }
 
-test.for(SETUPS)("with %s, the subdocument of a refused creation is set aside, and no later root has it", async (setup) => {
-  let level: "write" | "delete" = "delete";
-  const decide = (_user: unknown, groups: readonly unknown[]) => groups.map(() => level);
-  const { near, far, ann } = await site(setup, { identify: (id) => ({ id }), decide });
-  await ann.disconnect(near.id);
-  level = "write";
-  await ann.delete(ID);
-  (await ann.open(ID, note, { recreate: true })).close();
-  await fill(ann, laterId(3), "refused");
-  await ann.connect("memory:/near");
-  await until(() => setAsideIds(ann)).toContainEqual(laterId(3));
-  await until(() => saveState(ann).getSnapshot().hasUnsent).toBe(false);
-  expect(await read(far, pageId(ID))).toBe("old");
+test.for(SETUPS)(
+  "with %s, the subdocument of a refused creation is set aside, and no later root has it",
+  async (setup) => {
+    let level: "write" | "delete" = "delete";
+    const decide = (_user: unknown, groups: readonly unknown[]) => groups.map(() => level);
+    const { near, far, ann } = await site(setup, { identify: (id) => ({ id }), decide });
+    await ann.disconnect(near.id);
+    level = "write";
+    await ann.delete(ID);
+    (await ann.open(ID, note, { recreate: true })).close();
+    await fill(ann, laterId(3), "refused");
+    await ann.connect("memory:/near");
+    await until(() => setAsideIds(ann)).toContainEqual(laterId(3));
+    await until(() => saveState(ann).getSnapshot().hasUnsent).toBe(false);
+    expect(await read(far, pageId(ID))).toBe("old");
 
-  await far.delete(ID);
-  await fill(far, ID, "new");
-  await until(() => remains(near, ID)).toBe("new");
-  await until(() => remains(near, pageId(ID))).toBe("");
-  using root = await ann.open(ID, note);
-  await until(() => root.value().body).toBe("new");
-  expect([await read(ann, laterId(3)), await read(near, laterId(3))]).toEqual(["", ""]);
-});
+    await far.delete(ID);
+    await fill(far, ID, "new");
+    await until(() => remains(near, ID)).toBe("new");
+    await until(() => remains(near, pageId(ID))).toBe("");
+    using root = await ann.open(ID, note);
+    await until(() => root.value().body).toBe("new");
+    expect([await read(ann, laterId(3)), await read(near, laterId(3))]).toEqual(["", ""]);
+  },
+);
 
 test("a member removes a subdocument that it has accepted while another deleted the root", async () => {
   const { near, far, ann } = await site("a cluster");

@@ -173,7 +173,8 @@ export class MemberRole extends LocalRole {
     const ids: GroupId[] = [];
     for (let key = prefix; prefix !== undefined && (key = groups.nextKey(prefix, key ?? "")) !== undefined;) {
       const group = groups.view(key);
-      if (group && group.phase !== "deleted" && rootOf(group.id, group.typeName)?.length === root.length) ids.push(group.id);
+      if (group && group.phase !== "deleted" && rootOf(group.id, group.typeName)?.length === root.length)
+        ids.push(group.id);
     }
     return ids.filter((id) => compareLife(id, root, epoch) < 0);
   }

@@ -243,7 +243,8 @@ export class OwnWrites {
   #setAsideIfRootless(group: Group, replaced?: Group): boolean {
     const id = rootOf(group.id, group.typeName);
     const root = id && this.#core.groups.get(encodeGroupId(id));
-    if (!root || !(root.isCompared || root === replaced) || compareLife(group.id, root.id, root.epoch) <= 0) return false;
+    if (!root || !(root.isCompared || root === replaced) || compareLife(group.id, root.id, root.epoch) <= 0)
+      return false;
     if (group.isLoading) this.#core.load(group, () => this.#setAsideIfRootless(group, replaced));
     if (!this.owes(group)) return false;
     this.#replace(group, { ...refOf(group), epoch: 0 }, undefined, undefined, "its root was not created again");
