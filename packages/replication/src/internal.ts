@@ -3,8 +3,9 @@ import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { isActorOf } from "./core/node-name.ts";
 import { ReplicationError } from "./error.ts";
-import { type ListDemand, knowBelowInTime } from "./keys/timed-listing.ts";
+import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listing.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
+import type { MutateOptions } from "./replica/write.ts";
 import { knowBelow, selectBelow } from "./node/groups-below.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
@@ -133,6 +134,11 @@ class Internals {
   /** See {@link Role.findBelow}. */
   findBelow(id: GroupId, signal: AbortSignal): Promise<void> | undefined {
     return this.#open.findBelow?.(id, signal);
+  }
+
+  /** See {@link listDemand}. */
+  listDemand(id: GroupId, options: MutateOptions, due: ListDemand["due"]): ListDemand | undefined {
+    return listDemand(this.#open, id, options, due);
   }
 
   /** See {@link knowBelow} and {@link knowBelowInTime}. */

@@ -3,7 +3,7 @@ import "@coppice/storage/dispose-symbols";
 import { type UndoOptions, isEqualValue } from "@coppice/crdt";
 import { isPromise } from "@coppice/crdt/realm";
 import type { Layered, Level, Presence, SignalOptions } from "@coppice/replication";
-import { type ListDemand, sharedPresence } from "@coppice/replication/internal";
+import { type ListDemand, internalsOf, sharedPresence } from "@coppice/replication/internal";
 import { checkAborted, nextTurn, warnOfNames } from "@coppice/storage/basics";
 import { appendKey, dayAhead } from "../order/append-key.ts";
 import { type RowPart, type RowWrite, mergedOf, planPart, planPut, planUpdate } from "./checked-row.ts";
@@ -161,7 +161,12 @@ export class OpenTable {
       undoManager: (options) => this.#undoManager(options),
       replicas: () => this.#store.replicas(),
       countLeftOut: () => this.#store.countLeftOut(),
-      openLeftOut: (allowsKeyless, signal) => this.#store.openLeftOut(allowsKeyless, signal),
+      countUnopened: () => this.#store.countUnopened(),
+      openAll: async (options, due, allowsKeyless) => {
+        const demand = internalsOf(node).listDemand([definition.name], options, due);
+        if (demand !== undefined) await this.synced(options.signal && { signal: options.signal }, demand);
+        await this.#store.openLeftOut(allowsKeyless, options.signal);
+      },
     };
   }
 
@@ -415,7 +420,7 @@ export class OpenTable {
     return undefined;
   }
 
-  /** @param demand for `reseal`: how many peers must have listed their partitions, and how soon */
+  /** @param demand for `reseal`: which peers must have listed their partitions, and how soon */
   async synced(options: SignalOptions = {}, demand?: ListDemand): Promise<void> {
     warnOfNames("synced", options, ["signal"]);
     await this.#store.synced(options.signal, demand);

@@ -195,6 +195,15 @@ export class TableStore implements Loading {
     return this.#leftOut().reduce<number>((sum, partition) => sum + eventsOf(partition), 0);
   }
 
+  /** The writes of the partitions that have arrived, and have been neither opened nor left out so far. */
+  countUnopened(): number {
+    const tried = new Set([...this.#leftOut(), ...this.#mistyped.keys()]);
+    return this.#partitions(false)
+      .filter((partition) => !tried.has(partition))
+      .map((partition) => groupIdOf(this.definition, partition))
+      .reduce((sum, id) => sum + (this.#isMissing(id) ? (this.node.group(id)?.events ?? 0) : 0), 0);
+  }
+
   /** Tries the partitions that were left out again. Rejects if one stays out, unless it only lacks a key and that is allowed. */
   async openLeftOut(allowsKeyless: boolean | undefined, signal: AbortSignal | undefined): Promise<void> {
     await abortable(Promise.all(this.#opening.values()), signal);

@@ -2,6 +2,7 @@
 import { type GroupId, domainOf, encodeGroupPrefix } from "@coppice/storage";
 import type { Peer } from "../core/peers/peer.ts";
 import { Listing, isFetchingFrom } from "../core/sync/listing.ts";
+import type { ReadLevel } from "../core/sync/member-reads.ts";
 import type { Driver } from "./driver.ts";
 import { ALONE_AFTER_MS } from "./peer-waits.ts";
 import type { Role } from "./role.ts";
@@ -29,32 +30,20 @@ export function selectBelow(role: Role, id: GroupId): () => void {
 }
 
 /**
- * Resolves once the groups that peers have below an id are known here, or there is no peer. `from` peers are awaited however
- * slow they are, linked or not. Rejects as `synced` does, and with `from` also if a listed group cannot be fetched. With
- * `readsAll`, each peer that is linked meanwhile is awaited too, also a member that selects groups.
+ * Resolves once the groups that peers have below an id are known here, or there is no peer. The peers of `level` are awaited
+ * however slow they are, linked or not. Rejects as `synced` does, and with `level` also if a listed group cannot be fetched.
  */
-export function knowBelow(
-  role: Role,
-  id: GroupId,
-  signal: AbortSignal | undefined,
-  from?: number,
-  readsAll?: boolean,
-): Promise<void> {
-  if (role.knowBelow !== undefined) return role.knowBelow(id, signal, from, readsAll);
+export function knowBelow(role: Role, id: GroupId, signal: AbortSignal | undefined, level?: ReadLevel): Promise<void> {
+  if (role.knowBelow !== undefined) return role.knowBelow(id, signal, level);
   const release = selectBelow(role, id);
-  return awaitLists(role, id, signal, from, readsAll).finally(release);
+  return awaitLists(role, id, signal, level).finally(release);
 }
 
 /** The caller has selected the id. */
-async function awaitLists(
-  role: Role,
-  id: GroupId,
-  signal: AbortSignal | undefined,
-  from: number = 0,
-  readsAll?: boolean,
-): Promise<void> {
+async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefined, level?: ReadLevel): Promise<void> {
   const { driver, waits } = role;
-  if (driver.options.transport === undefined) return;
+  const { replicas = 0, among, due } = level ?? {};
+  if (driver.options.transport === undefined && !replicas) return;
   const { core } = driver;
   const domain = domainOf(id);
   const key = encodeGroupPrefix(id);
@@ -65,9 +54,8 @@ async function awaitLists(
     [...requests.asked.keys(), ...requests.offers.keys()].some(
       (other) => other.startsWith(key) && core.groups.get(other)?.phase === "deleted",
     );
-  const mayHave = (peer: Peer): boolean => (readsAll && peer.isPartial) || peer.isInterestedIn(domain);
-  // A peer whose link ends stays in here, so that no other can stand in for it.
-  const due = new Set<string>();
+  const mayHave = (peer: Peer): boolean => (due && peer.isPartial) || peer.isInterestedIn(domain);
+  const counts = (peer: Peer): boolean => peer.replicates({ key, domain }) && among?.has(peer.id) !== false;
   for (;;) {
     driver.checkOpen();
     role.checkServed({ id, key });
@@ -76,16 +64,17 @@ async function awaitLists(
     const canList = (peer: Peer): boolean =>
       !core.selection.isPartial || peer.knowsSelections || peer.features.size > 0 || now - startedAt < ALONE_AFTER_MS;
     const peers = waits.peers((peer) => mayHave(peer) && canList(peer));
-    if (readsAll) for (const peer of core.peers.values()) due[!peer.hello || mayHave(peer) ? "add" : "delete"](peer.id);
-    const heard = peers.filter((peer) => listing.advance(peer, now, from > 0));
+    const heard = peers.filter((peer) => listing.advance(peer, now, !!level));
     const listed = heard.length;
-    if (from && peers.some(({ requests }) => requests.hasOverflowed)) core.table.checkRoom(1);
+    if (level && peers.some(({ requests }) => requests.hasOverflowed)) core.table.checkRoom(1);
     // A client that is leaving its server may have an incomplete list from it.
     const isEnough =
-      !role.expectsLink() && (listed === peers.length || (!readsAll && listed > 0 && now - startedAt >= OTHERS_MS));
+      !role.expectsLink() && (listed === peers.length || (!due && listed > 0 && now - startedAt >= OTHERS_MS));
     const isDone =
       peers.length === 0 ? !waits.expectsLink() : isEnough && !isFetchingGroups(driver) && !peers.some(mayRecreate);
-    if (isDone && listed >= due.size && heard.filter((peer) => peer.replicates({ key, domain })).length >= from) return;
+    const excused = [...core.peers.values()].filter((peer) => peer.hello && !mayHave(peer));
+    const answered = new Set([...heard, ...excused].map((peer) => peer.id));
+    if (isDone && heard.filter(counts).length >= replicas && (due ?? []).every((peer) => answered.has(peer))) return;
     core.flush();
     await waits.wait(signal, (wake) => [driver.subscriptions.ticks.add(wake)]);
   }

@@ -2,6 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, type NodeRecord, encodeGroupId } from "@coppice/storage";
 import { abortable, checkAborted } from "@coppice/storage/basics";
+import type { ReadLevel } from "../core/sync/member-reads.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { SignalOptions } from "../option-checks.ts";
@@ -188,7 +189,7 @@ export class LocalRole implements Role {
   }
 
   selectBelow?(id: GroupId): () => void;
-  knowBelow?(id: GroupId, signal: AbortSignal | undefined, from?: number, readsAll?: boolean): Promise<void>;
+  knowBelow?(id: GroupId, signal: AbortSignal | undefined, level?: ReadLevel): Promise<void>;
   saveFacts?(): SaveFacts;
 
   // Peers

@@ -131,7 +131,11 @@ describe("the groups below an id are known", () => {
     await expect.poll(() => peer?.features.size).toBeGreaterThan(0);
     // As one of the first release.
     Object.defineProperties(peer, { features: { value: new Set() }, knowsSelections: { get: () => false, set() {} } });
-    const known = internalsOf(b).knowBelow(["rows"], undefined, { from: 1, timeoutMs: 2 * ALONE_AFTER_MS });
+    const known = internalsOf(b).knowBelow(["rows"], undefined, {
+      replicas: 1,
+      among: undefined,
+      timeoutMs: 2 * ALONE_AFTER_MS,
+    });
     await expect(known).rejects.toMatchObject({ code: "TIMEOUT" });
   });
 
@@ -140,7 +144,7 @@ describe("the groups below an id are known", () => {
     await fill(await grove.start("a", [], SLOW), "rows", 0, 1000);
     const b = await grove.start("b", ["a"], { ...SLOW, replicate: "opened" });
     const timers = vi.spyOn(roleOf(b).driver, "startTimer");
-    await internalsOf(b).knowBelow(["rows"], undefined, { from: 1, timeoutMs: 123_456 });
+    await internalsOf(b).knowBelow(["rows"], undefined, { replicas: 1, among: undefined, timeoutMs: 123_456 });
     expect(timers.mock.calls.filter(([ms]) => ms === 123_456).length).toBeGreaterThan(1);
   });
 
@@ -153,7 +157,9 @@ describe("the groups below an id are known", () => {
       ?.fail();
     const b = await grove.start("b", ["a"]);
     await Promise.all([
-      expect(internalsOf(b).knowBelow(["rows"], undefined, { from: 1, timeoutMs: 120_000 })).rejects.toMatchObject({
+      expect(
+        internalsOf(b).knowBelow(["rows"], undefined, { replicas: 1, among: undefined, timeoutMs: 120_000 }),
+      ).rejects.toMatchObject({
         code: "NOT_REPLICATED",
       }),
       internalsOf(b).knowBelow(["rows"], undefined),

@@ -1,6 +1,7 @@
 // What differs between a member, a client and a tab. `createNode` and `createClient` choose one role for each node.
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
+import type { ReadLevel } from "../core/sync/member-reads.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { SignalOptions } from "../option-checks.ts";
@@ -81,7 +82,7 @@ export interface Role extends HostEnvironment, LinkConditions {
   /** These three replace the functions of the same names, which only the pages that use them load. Call those. */
   saveFacts?(): SaveFacts;
   selectBelow?(id: GroupId): () => void;
-  knowBelow?(id: GroupId, signal: AbortSignal | undefined, from?: number, readsAll?: boolean): Promise<void>;
+  knowBelow?(id: GroupId, signal: AbortSignal | undefined, level?: ReadLevel): Promise<void>;
   /** Where the directory may lack stored groups: resolves once it has those below a selected id. */
   findBelow?(id: GroupId, signal: AbortSignal): Promise<void>;
   /** The end of `close`, after the driver has stopped. `isClean`: whether the storage took all that the node held. */

@@ -348,8 +348,8 @@ export class GroupHost {
     return new ReplicationError("TIMEOUT", message);
   }
 
-  /** @param readsAll see {@link ReadLevel.readsAll} */
-  async readBarrier(options: ReadBarrierOptions, readsAll?: boolean): Promise<void> {
+  /** @param due see {@link ReadLevel.due} */
+  async readBarrier(options: ReadBarrierOptions, due?: ReadLevel["due"]): Promise<void> {
     checkNames("readBarrier", options, READ_BARRIER_OPTIONS);
     const { from, timeoutMs, signal } = options;
     const limitMs = checkTimeout(timeoutMs);
@@ -361,12 +361,13 @@ export class GroupHost {
       limitMs,
       signal,
       (done) => {
-        const asked = this.#core.readFrom(this.#group, { ...level, readsAll }, done);
+        const asked = this.#core.readFrom(this.#group, { ...level, due }, done);
         handle = asked;
         return () => asked.cancel();
       },
       () => {
-        const who = whoAnswered(handle);
+        const awaited = handle?.awaited().join(", ");
+        const who = awaited ? `it must also hear from ${awaited}` : whoAnswered(handle);
         const message = `a read from ${level.replicas === 1 ? "1 peer" : `${level.replicas} peers`} of group ${formatGroupId(this.#group.id)} was not done within ${limitMs} ms; ${who}`;
         return new ReplicationError("TIMEOUT", message);
       },

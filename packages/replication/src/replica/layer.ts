@@ -2,6 +2,7 @@
 import type { UndoOptions } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import type { Replica } from "./replica.ts";
+import type { MutateOptions } from "./write.ts";
 
 /** An object that keeps its data in groups, such as a table. */
 export interface Layered<Manager = unknown> {
@@ -16,8 +17,13 @@ export interface Layered<Manager = unknown> {
     replicas?(): Replica<unknown, unknown>[];
     /** How many writes are in groups that it could not open, as for lack of a key. */
     countLeftOut?(): number;
-    /** Opens those groups. Rejects with the cause if one stays out, unless that is `NO_KEY` and is allowed. */
-    openLeftOut?(allowsKeyless: boolean | undefined, signal: AbortSignal | undefined): Promise<void>;
+    /** How many writes are in groups that the node has, and that it has yet to open. */
+    countUnopened?(): number;
+    /**
+     * For `reseal`: opens all groups that this node, the `due` peers and as many as `ack` names have. Rejects with the cause if
+     * a peer does not list them, or if one stays out, unless that is `NO_KEY` and is allowed.
+     */
+    openAll?(options: MutateOptions, due: readonly string[] | undefined, allowsKeyless?: boolean): Promise<void>;
   };
 }
 

@@ -16,6 +16,7 @@ import { unknownType } from "../core/group/unknown-type.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
+import type { ReadLevel } from "../core/sync/member-reads.ts";
 import { knowBelow, selectBelow } from "../node/groups-below.ts";
 import { tryToLoad } from "../node/groups.ts";
 import type { Role } from "../node/role.ts";
@@ -151,9 +152,9 @@ export class HolderCalls {
     return this.#of(key).host.atLeast(token, { ...options, signal });
   }
 
-  /** Released holders ignore `readsAll`. */
-  readBarrier(signal: AbortSignal, key: string, options: ReadBarrierOptions, readsAll?: boolean): Promise<void> {
-    return this.#of(key).host.readBarrier({ ...options, signal }, readsAll);
+  /** Released holders ignore `due`. */
+  readBarrier(signal: AbortSignal, key: string, options: ReadBarrierOptions, due?: ReadLevel["due"]): Promise<void> {
+    return this.#of(key).host.readBarrier({ ...options, signal }, due);
   }
 
   /** Holds all below an id for as long as the call lasts. */
@@ -161,8 +162,8 @@ export class HolderCalls {
     await whenAborted(signal).then(selectBelow(this.#role, id));
   }
 
-  async knowBelow(signal: AbortSignal, id: GroupId, from?: number, readsAll?: boolean): Promise<void> {
-    await knowBelow(this.#role, id, signal, from, readsAll);
+  async knowBelow(signal: AbortSignal, id: GroupId, level?: ReadLevel): Promise<void> {
+    await knowBelow(this.#role, id, signal, level);
     // Tabs hear of a group when its content arrives, and that of a large one is still on its way.
     const prefix = encodeGroupPrefix(id);
     const { groups } = this.#driver.core;

@@ -100,9 +100,9 @@ export class TabHost extends GroupHost {
     await this.#subscribed(this.#driver.link.call("atLeast", [this.#key, token, options], signal));
   }
 
-  override async readBarrier({ signal, ...options }: ReadBarrierOptions, readsAll?: boolean): Promise<void> {
+  override async readBarrier({ signal, ...options }: ReadBarrierOptions, due?: readonly string[]): Promise<void> {
     this.engine();
-    await this.#subscribed(this.#driver.link.call("readBarrier", [this.#key, options, readsAll], signal));
+    await this.#subscribed(this.#driver.link.call("readBarrier", [this.#key, options, due], signal));
   }
 
   /** Keeps the subscription until a call is over, also when the handle is closed before. */

@@ -2,6 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
+import type { ReadLevel } from "../core/sync/member-reads.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import { LocalRole } from "../node/local-role.ts";
@@ -102,15 +103,10 @@ export class TabRole extends LocalRole implements TabCalls {
     return () => selected.abort();
   }
 
-  override async knowBelow(
-    id: GroupId,
-    signal: AbortSignal | undefined,
-    from?: number,
-    readsAll?: boolean,
-  ): Promise<void> {
+  override async knowBelow(id: GroupId, signal: AbortSignal | undefined, level?: ReadLevel): Promise<void> {
     const { driver } = this;
     try {
-      await driver.link.call("knowBelow", [id, from, readsAll], signal);
+      await driver.link.call("knowBelow", [id, level], signal);
     } catch (error) {
       // A holder that runs a released version lacks the call, and only reports the groups that it is fetching.
       if (!(error instanceof TypeError)) throw error;

@@ -53,7 +53,10 @@ export interface SealStatus {
    * could not open, as for lack of a key, counts with all its writes, and at least once.
    */
   readonly locked: number;
-  /** How many readable writes and checkpoints on this node need an older key. The property is not enumerable. */
+  /**
+   * How many readable writes and checkpoints on this node need an older key. All writes of a partition count until its table has
+   * opened it. The property is not enumerable.
+   */
   readonly underOldKeys: number;
 }
 
@@ -129,9 +132,11 @@ export function sealStatus<Value, Mutator extends View, View>(
 ): SealStatus {
   const states = sealedReplicas(source, "sealStatus").map(stateOf) as SealedState[];
   const sum = (count: keyof SealStatus): number => states.reduce((all, state) => all + sealedState[count](state), 0);
-  const locked = sum("locked") + ((source as Layered)["~layer"]?.countLeftOut?.() ?? 0);
+  const layer = (source as Layered)["~layer"];
+  const locked = sum("locked") + (layer?.countLeftOut?.() ?? 0);
+  const value = sum("underOldKeys") + (layer?.countUnopened?.() ?? 0);
   // Programs of release 0.2.0 compare the result with `{ locked: 0 }`.
-  const status = Object.defineProperty({ locked }, "underOldKeys", { value: sum("underOldKeys") });
+  const status = Object.defineProperty({ locked }, "underOldKeys", { value });
   return Object.freeze(status as SealStatus);
 }
 
@@ -139,11 +144,12 @@ export function sealStatus<Value, Mutator extends View, View>(
  * Writes a group, or the partitions of a table, under the newest key. Every node then drops the older encrypted writes; older
  * snapshots and backups keep them.
  *
- * With `ack: { replicas }`, it first fetches from every linked peer, and from at least that many. It resolves once that many have
- * all of it under the newest key, and rejects with `TIMEOUT` if a linked peer does not answer. Otherwise it fetches from one peer
- * if any is linked, and resolves as an awaited `mutate` does. A server of a fleet fetches from its database. `timeoutMs` applies
- * to each step, except the download of a table. The wait for a table's list of partitions starts again whenever a listed group
- * arrives.
+ * With `ack: { replicas }`, it fetches from every peer that is linked at any time during the call, and from at least that many. It
+ * repeats this until it finds nothing under an old key, and resolves once that many have the result. It rejects with `TIMEOUT` if
+ * one of these peers does not answer, or if the tenth pass still finds new peers or writes under an old key. Otherwise it fetches
+ * once, from one peer if any is linked, and resolves as an awaited `mutate` does. A server of a fleet fetches from its database.
+ * `timeoutMs` applies to each step, except the download of a table. The wait for a table's list of partitions starts again
+ * whenever a listed group arrives.
  *
  * Rejects as `open`, `readBarrier` and `mutate` do; with `NO_KEY` if writes cannot be decrypted, or a partition has no key; with
  * `WRITE_REFUSED` if the server has not kept the result; and with `LIMIT_EXCEEDED` if a group's state is over 4 MiB, or over
@@ -155,5 +161,10 @@ export async function reseal<Value, Mutator extends View, View>(
 ): Promise<void> {
   checkNames("reseal", options, { ack: true, timeoutMs: true, signal: true, allowLocked: true });
   options.signal?.throwIfAborted();
-  await resealGroups(source, () => sealedReplicas(source, "reseal"), options);
+  await resealGroups(
+    source,
+    () => sealedReplicas(source, "reseal"),
+    () => sealStatus(source).underOldKeys,
+    options,
+  );
 }

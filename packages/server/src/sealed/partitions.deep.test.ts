@@ -227,7 +227,6 @@ describe("reseal", () => {
       const synced = opened.synced.bind(opened);
       vi.spyOn(opened, "synced").mockImplementationOnce(async (...args) => {
         await synced(...args);
-        await keeper.unlink(node);
         await node.connect("memory:/b");
       });
       await reseal(opened, sentTo(1));
@@ -235,6 +234,42 @@ describe("reseal", () => {
       expect(await locked(other)).toBe(0);
     },
   );
+
+  it("rejects, and names it, if a peer leaves between the listing and the reads", async () => {
+    await using keeper = await Keeper.start(CALM);
+    await keeper.unlink(await keeper.member("b", CALM));
+    const { table, write } = await rotation();
+    await write(keeper.node, "red");
+    const node = await keeper.member("a", CALM);
+    await node.connect("memory:/b");
+    const opened = await openTable(node, table);
+    const synced = opened.synced.bind(opened);
+    vi.spyOn(opened, "synced").mockImplementationOnce(async (...args) => {
+      await synced(...args);
+      await node.disconnect(keeper.node.id);
+    });
+    await expect(reseal(opened, { ...sentTo(1), timeoutMs: 3000 })).rejects.toMatchObject({
+      code: "TIMEOUT",
+      message: expect.stringContaining(keeper.node.id),
+    });
+  });
+
+  it("covers partitions that are created meanwhile, and gives up if that never ends", async () => {
+    await using keeper = await Keeper.start(CALM);
+    const { table, write, locked } = await rotation();
+    await write(keeper.node, "red");
+    const opened = await openTable(await keeper.client("a", CALM), table);
+    const synced = opened.synced.bind(opened);
+    let [teams, teamsMax] = [0, Infinity];
+    vi.spyOn(opened, "synced").mockImplementation(async (...args) => {
+      if (teams < teamsMax) await write(keeper.node, `team ${teams++}`);
+      await synced(...args);
+    });
+    await expect(reseal(opened, sentTo(1))).rejects.toThrow("did not finish in 10 passes");
+    teamsMax = teams + 3;
+    await reseal(opened, sentTo(1));
+    expect([opened.size, await locked(keeper.node)]).toEqual([teamsMax + 1, 0]);
+  });
 
   it("without ack rejects if the only link ends before the list arrives", async () => {
     await using keeper = await Keeper.start(CALM);
@@ -253,4 +288,21 @@ describe("reseal", () => {
     await expect(reseal(opened, sentTo(1))).rejects.toMatchObject({ code: "LIMIT_EXCEEDED" });
     await opened.synced();
   });
+});
+
+it("sealStatus counts a partition that has arrived and is not open yet", async () => {
+  await using keeper = await Keeper.start(CALM);
+  const { table, write } = await rotation();
+  const node = await keeper.member("a", CALM);
+  const opened = await openTable(node, table);
+  const open = node.open.bind(node);
+  let release = (): void => {};
+  const released = new Promise<void>((resolve) => (release = resolve));
+  vi.spyOn(node, "open").mockImplementation((...args) => released.then(() => open(...args)));
+  await write(keeper.node, "red");
+  await until(() => node.group(["users", "red"])?.events).toBe(1);
+  const before = [opened.size, sealStatus(opened).underOldKeys];
+  release();
+  await until(() => opened.size).toBe(1);
+  expect([before, sealStatus(opened).underOldKeys]).toEqual([[0, 1], 1]);
 });

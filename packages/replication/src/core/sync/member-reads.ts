@@ -13,8 +13,8 @@ export interface ReadLevel {
   readonly replicas: number;
   /** The peers that count; undefined means all. */
   readonly among: ReadonlySet<PeerId> | undefined;
-  /** Whether each linked peer must also be heard, even one that does not count or does not replicate the group. */
-  readonly readsAll?: boolean | undefined;
+  /** Peers that must be heard in any case: linked or not, and even if they do not count or do not replicate the group. */
+  readonly due?: readonly PeerId[] | undefined;
 }
 
 /** A read that waits; `cancel` stops waiting, `answered` names the peers heard so far. */
@@ -22,6 +22,8 @@ export interface ReadHandle {
   answered(): readonly PeerId[];
   /** Of those, the ones that have the group in the epoch that it has here. */
   holders(): readonly PeerId[];
+  /** The due peers that have not answered, or whose events have not arrived. */
+  awaited(): readonly PeerId[];
   cancel(): void;
 }
 
@@ -31,8 +33,8 @@ interface Question extends ReadLevel {
   readonly answered: Map<PeerId, number>;
   /** Counts down for each that has answered and knows nothing more than is known here. */
   replicas: number;
-  /** Whether a peer that was asked has yet to be heard. */
-  readonly isDue: Map<PeerId, boolean | undefined>;
+  /** Those of `due` that have yet to be heard. */
+  readonly awaited: Set<PeerId>;
   readonly stops: (() => void)[];
   readonly done: () => void;
 }
@@ -54,9 +56,10 @@ export class MemberReads {
 
   /** Calls `done` once everything is here that `replicas` of the peers had when they were asked. */
   ask(group: Group, level: ReadLevel, done: () => void): ReadHandle {
-    const question: Question = { ...level, group, answered: new Map(), isDue: new Map(), stops: [], done };
+    const awaited = new Set(level.due);
+    const question: Question = { ...level, group, answered: new Map(), awaited, stops: [], done };
     const id = this.#catchUp.nextQuestion();
-    if (level.replicas === 0) {
+    if (level.replicas + awaited.size === 0) {
       done();
     } else {
       this.#questions.set(id, question);
@@ -65,6 +68,7 @@ export class MemberReads {
     return {
       answered: () => [...question.answered.keys()],
       holders: () => [...question.answered].filter(([, epoch]) => epoch === group.epoch).map(([peer]) => peer),
+      awaited: () => [...awaited],
       cancel: () => this.#end(id),
     };
   }
@@ -79,13 +83,9 @@ export class MemberReads {
     for (const peer of this.#core.peers.members.values()) this.greet(peer);
   }
 
-  #post(peer: Peer, id: number, { group, among, answered, readsAll, isDue }: Question): void {
-    // What a new peer replicates may still be on its way. Its answer follows that.
-    const isAsked = readsAll
-      ? peer.replicates(group) || isDue.get(peer.id) !== false
-      : peer.replicates(group) && among?.has(peer.id) !== false;
+  #post(peer: Peer, id: number, { group, among, answered, awaited }: Question): void {
+    const isAsked = awaited.has(peer.id) || (peer.replicates(group) && among?.has(peer.id) !== false);
     if (!isAsked || answered.has(peer.id)) return;
-    isDue.set(peer.id, readsAll);
     peer.post(encodeMessage({ ...NO_POINT, key: group.key, id }));
   }
 
@@ -94,8 +94,8 @@ export class MemberReads {
     this.#catchUp.onPoint(message);
     const question = this.#questions.get(message.id);
     if (question === undefined || question.group.key !== message.key) return;
-    if (!question.isDue.has(peer.id) || question.answered.has(peer.id)) return;
-    if (question.readsAll && !peer.replicates(question.group)) {
+    if (question.answered.has(peer.id)) return;
+    if (question.due && !peer.replicates(question.group)) {
       // If its hello was lost, it is asked again.
       if (peer.hello) this.#settle(peer, message.id, question);
       return;
@@ -109,8 +109,8 @@ export class MemberReads {
   }
 
   #settle(peer: Peer, id: number, question: Question): void {
-    const isAwaiting = [...question.isDue.set(peer.id, false).values()].includes(true);
-    if (isAwaiting || question.replicas > 0 || !this.#questions.has(id)) return;
+    question.awaited.delete(peer.id);
+    if (question.awaited.size > 0 || question.replicas > 0 || !this.#questions.has(id)) return;
     this.#end(id);
     question.done();
   }
