@@ -17,9 +17,10 @@ type AnyReplica = Replica<unknown, unknown>;
 const PASSES_MAX = 10;
 
 /**
- * With `ack.replicas`, every peer that is linked at any time during the call is *due*, and stays so when its link ends. A pass
- * gives that set to each of its steps, which reject unless all of them answer. The call resolves only after a pass that has
- * asked all due peers, and has found nothing under an old key. Without `ack.replicas`, there is one pass.
+ * With `ack.replicas`, every peer that is linked at the start, or links during the call, is *due* in the next pass, even if its
+ * link ends. The pass gives that set to each of its steps, which reject unless all of them answer. After that the peer may leave:
+ * what it had is here. The call resolves only after a pass that has left no peer due, and has found nothing under an old key.
+ * Without `ack.replicas`, there is one pass.
  *
  * @param replicas returns those that `source` has open
  * @param countOld returns `sealStatus(source).underOldKeys`
@@ -37,18 +38,15 @@ export async function resealGroups(
   }
   const layer = (source as Layered)["~layer"];
   const role = layer ? openRole(layer.node as BaseNode) : (Replica.host(source as AnyReplica).environment as LocalRole);
-  const seen = new Set<PeerId>();
-  const allSeen = (): PeerId[] => {
-    for (const { id } of role.peers()) seen.add(id);
-    return [...seen];
-  };
-  const stop = role.driver.subscriptions.ticks.add(allSeen);
+  const unread = new Set(role.peers().map(({ id }) => id));
+  const stop = role.driver.subscriptions.peers.add((event, peer) => event === "join" && unread.add(peer));
   try {
     for (let pass = 0; pass < PASSES_MAX; pass++) {
-      const due = typeof options.ack === "object" ? allSeen() : undefined;
+      const due = typeof options.ack === "object" ? [...unread] : undefined;
+      unread.clear();
       await layer?.openAll?.(options, due, allowLocked);
       const wereOld = await Promise.all(replicas().map((each) => resealGroup(each, options, due, allowLocked, !pass)));
-      if (!due || (allSeen().length === due.length && !wereOld.includes(true) && !countOld())) return;
+      if (!due || (!unread.size && !wereOld.includes(true) && !countOld())) return;
     }
   } finally {
     stop();

@@ -254,6 +254,33 @@ describe("reseal", () => {
     });
   });
 
+  it.for(["leaves for good", "returns with an old write"])("covers a peer that has answered and %s", async (how) => {
+    await using keeper = await Keeper.start(CALM);
+    const { table, oldTable, write, locked } = await rotation();
+    await write(keeper.node, "red");
+    const [node, phone] = [await keeper.member("a", CALM), await keeper.member("phone", CALM)];
+    await keeper.unlink(phone);
+    const onPhone = await openTable(phone, oldTable);
+    await node.connect("memory:/phone");
+    const opened = await openTable(node, table);
+    const synced = opened.synced.bind(opened);
+    // Each pass begins with this call, and the second one has chosen its peers by then.
+    vi.spyOn(opened, "synced")
+      .mockImplementationOnce(synced)
+      .mockImplementationOnce(async (...args) => {
+        await node.disconnect(phone.id);
+        await synced(...args);
+        if (how === "leaves for good") return;
+        await onPhone.put({ team: "blue", id: 1, text: "" });
+        keeper.network.setFaults({ delayMs: [200, 200] }, "phone", "a");
+        await node.connect("memory:/phone");
+      });
+    await reseal(opened, { ...sentTo(1), timeoutMs: 20_000 });
+    const size = how === "leaves for good" ? 1 : 2;
+    expect([opened.size, sealStatus(opened).underOldKeys]).toEqual([size, 0]);
+    await until(() => locked(keeper.node)).toBe(0);
+  });
+
   it("covers partitions that are created meanwhile, and gives up if that never ends", async () => {
     await using keeper = await Keeper.start(CALM);
     const { table, write, locked } = await rotation();
