@@ -335,6 +335,32 @@ describe("subdocuments", () => {
     await bodyOf(theirs).toBe("aa");
   });
 
+  it("keep all text of a successor that has content when it is inserted", async () => {
+    await using office = await Office.start();
+    const ann = await office.edit("ann");
+    const { guid } = addPage(ann.doc, "aaa");
+    const theirs = await load((await office.edit("bob")).doc);
+    await bodyOf(theirs).toBe("aaa");
+    const next = new Y.Doc({ guid });
+    next.getText("body").insert(0, "a");
+    ann.doc.getMap("others").set("copy", next);
+    next.getText("body").insert(1, "aa");
+    await bodyOf(theirs).toBe("aaaaaa");
+  });
+
+  it("keep the text of a successor that is edited between two providers", async () => {
+    await using office = await Office.start();
+    const ann = await office.edit("ann");
+    const first = addPage(ann.doc, "a");
+    const theirs = await load((await office.edit("bob")).doc);
+    await bodyOf(theirs).toBe("a");
+    ann.provider.destroy();
+    first.destroy();
+    pageOf(ann.doc)?.getText("body").insert(0, "a");
+    await office.edit("ann", {}, ann.doc);
+    await bodyOf(theirs).toBe("aa");
+  });
+
   it("count as unsent from their creation on, also while the server stalls", async () => {
     await using office = await Office.start();
     const [ann, node] = [await office.edit("ann"), await office.device("ann")];

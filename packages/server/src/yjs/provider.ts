@@ -11,7 +11,7 @@ import { Doc } from "yjs";
 import { type DocumentVersionOptions, checkVersions } from "../schema-version.ts";
 import { Awareness, type YjsReplica } from "./awareness.ts";
 import { DocumentLink, type DocumentPast, type ProviderMode } from "./document-link.ts";
-import { followSubdocuments, isCreatedHere } from "./subdocuments.ts";
+import { followSubdocuments, guardClientIds, isCreatedHere } from "./subdocuments.ts";
 
 /** Options of {@link YjsProvider}. */
 export interface YjsProviderOptions extends DocumentVersionOptions {
@@ -77,7 +77,6 @@ export class YjsProvider implements Disposable {
   readonly #options: YjsProviderOptions & Required<DocumentVersionOptions & Pick<YjsProviderOptions, "type">>;
   readonly #listeners = new Map<string, Set<(value: never) => void>>();
   readonly #onDestroy = (): void => this.destroy();
-  readonly #stopGuarding: () => void;
   #link: DocumentLink | undefined;
   /** The links of subdocuments that a newer version has locked this one out of. */
   readonly #outdated = new Set<DocumentLink>();
@@ -106,8 +105,7 @@ export class YjsProvider implements Disposable {
     this.#node = node;
     this.#id = id;
     this.doc = doc;
-    // Subdocuments need distinct client ids also while nothing stores them.
-    this.#stopGuarding = followSubdocuments(doc, () => () => {});
+    guardClientIds(doc);
     if (options.connect !== false) this.connect();
     this.awareness = new Awareness(doc);
     doc.on("destroy", this.#onDestroy);
@@ -166,7 +164,6 @@ export class YjsProvider implements Disposable {
   destroy(): void {
     this.#isDestroyed = true;
     this.disconnect();
-    this.#stopGuarding();
     this.awareness.destroy();
     this.doc.off("destroy", this.#onDestroy);
     this.#listeners.clear();

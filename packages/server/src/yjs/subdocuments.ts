@@ -9,8 +9,8 @@ interface SubdocumentChange {
   readonly removed: ReadonlySet<Y.Doc>;
 }
 
-/** The first instance of each subdocument of a root. */
-const firstInstances = new WeakMap<Y.Doc, Map<string, WeakRef<Y.Doc>>>();
+/** The instances of each subdocument of a root, by guid. */
+const instancesOf = new WeakMap<Y.Doc, Map<string, WeakSet<Y.Doc>>>();
 
 /**
  * Calls `use` with each subdocument once it is loaded or written to, and calls its result when it is removed or destroyed.
@@ -72,11 +72,17 @@ export function isCreatedHere({ _item: item }: Y.Doc): boolean {
   return item !== null && item.parent instanceof Y.AbstractType && item.id.client === item.parent.doc?.clientID;
 }
 
+/** Subdocuments need distinct client ids also while nothing stores them, so this lasts as long as the root. */
+export function guardClientIds(root: Y.Doc): void {
+  if (instancesOf.has(root)) return;
+  instancesOf.set(root, new Map());
+  followSubdocuments(root, () => () => {});
+}
+
 /** Yjs gives every instance its parent's client id. A second one that is edited before it has loaded would reuse the first one's clocks. */
 function keepClientIdUnique(root: Y.Doc, doc: Y.Doc): void {
-  const instances = firstInstances.get(root) ?? new Map<string, WeakRef<Y.Doc>>();
-  firstInstances.set(root, instances);
-  const first = instances.get(doc.guid);
-  if (first === undefined) instances.set(doc.guid, new WeakRef(doc));
-  else if (first.deref() !== doc && isEmpty(doc)) doc.clientID = new Y.Doc().clientID;
+  const byGuid = instancesOf.get(root);
+  const instances = byGuid?.get(doc.guid);
+  if (instances?.has(doc) === false) doc.clientID = new Y.Doc().clientID;
+  byGuid?.set(doc.guid, (instances ?? new WeakSet()).add(doc));
 }
