@@ -251,7 +251,10 @@ export class AutomergeRoom {
   #withoutChanges(message: Uint8Array): Uint8Array {
     const automerge = this.#automerge;
     const { heads, need, have } = automerge.decodeSyncMessage(message);
-    const known = heads.filter((hash) => automerge.hasHeads(this.#copy, [hash]));
+    const isKnown = (hash: string): boolean => automerge.hasHeads(this.#copy, [hash]);
+    // Its own changes cover the heads that it shares. Without those, Automerge answers for ever, even with the whole document.
+    const shared = heads.every(isKnown) ? [] : (have[0]?.lastSync ?? []);
+    const known = (shared.length > 0 ? shared : heads).filter(isKnown);
     return automerge.encodeSyncMessage({ heads: known, need, have, changes: [] });
   }
 

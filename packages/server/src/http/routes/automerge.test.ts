@@ -178,6 +178,24 @@ test("a token for reading sees everything and changes nothing", async () => {
   expect(served.node.group(["automerge", own.documentId])).toBeUndefined();
 });
 
+test("the exchange with a reader that has a change of its own comes to an end", async () => {
+  const served = await start();
+  const mine = client(served.gateway.url, "writer").create<Note>({ title: "mine" });
+  await stored(served.node, mine);
+  const reader = client(served.gateway.url, "reader", READ_TOKEN);
+  const theirs = await reader.find<Note>(mine.url);
+  const received: A.DecodedSyncMessage[] = [];
+  reader.networkSubsystem.on("message", (message) => {
+    if (message.type === "sync") received.push(A.decodeSyncMessage(message.data));
+  });
+  theirs.change((note) => void (note.title = "not mine"));
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  expect(received.flatMap(({ changes }) => changes)).toEqual([]);
+  expect(received.length).toBeLessThan(4);
+  mine.change((note) => void (note.from = "writer"));
+  await expect.poll(() => theirs.doc().from).toBe("writer");
+});
+
 test("a token for other domains is told that there is nothing, and a revoked one nothing more", async () => {
   const tokens = TokenStore.of(new Map([[TOKEN, "admin"]]));
   const served = await start({ tokens });
