@@ -82,6 +82,20 @@ it("a cursor goes with its link and returns with it, and programs see none in pr
   await expect.poll(names(ours)).toContain("Bob");
 });
 
+it("a cursor that went while the document was closed is gone when it is opened again", async () => {
+  await using office = await Office.start();
+  const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+  bob.provider.awareness.setLocalStateField("name", "Bob");
+  await expect.poll(names(ann.provider.awareness)).toContain("Bob");
+  ann.provider.destroy();
+  await (await office.device("ann")).open(["other"], type).catch(() => {});
+  bob.provider.destroy();
+  await (await office.device("bob")).open(["other"], type).catch(() => {});
+  const again = await office.edit("ann");
+  await again.doc.whenSynced;
+  expect(again.provider.awareness.getStates().size).toBe(1);
+});
+
 it("a newcomer gets all cursors, and only an editor whose state is too large for presence repeats it", async () => {
   await using office = await Office.start();
   office.levels.set("reader", "read");

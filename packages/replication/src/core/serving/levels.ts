@@ -210,9 +210,9 @@ export class ClientLevels {
     client.levels.set(key, level);
     if (!isHeld || !isTold)
       client.tell({ kind: "access", level: isHeld || level === "none" ? level : "unavailable", selection: key });
+    // Also those that have left: the client may still have their states from an earlier visit.
     for (const [origin, { clock, state }] of level === "none" ? [] : entriesIn(presence, this.#core, key))
-      if (state.length > 0 && !client.isOriginOf(origin))
-        client.postIfRoom(encodeAnyMessage({ kind: "presence", key, origin, clock, state }));
+      if (!client.isOriginOf(origin)) client.postIfRoom(encodeAnyMessage({ kind: "presence", key, origin, clock, state }));
   }
 }
 
