@@ -1,31 +1,84 @@
-// A device's clock is set back between two heartbeats.
+// A revocation takes a copy from the device, and access returns. The device's clock may be set back meanwhile.
+import { lwwRegister } from "coppice";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { SERVER, onSite } from "./site.ts";
+import { browserGlobals, replaceGlobals } from "./browser.ts";
+import { type Device, SERVER, type Site, onSite } from "./site.ts";
 
-it.for([0, -7_200_000])("a put replaces the user's row that a revocation took from the device; step: %i ms", (stepMs) =>
+const ROW = { board: "p", id: "x" };
+
+/** Returns a function that gives the access back. */
+async function emptyCopy(site: Site, open: () => Promise<Device>): Promise<readonly [Device, () => void]> {
+  let isRevoked = false;
+  const revoke = (value: boolean): void => {
+    isRevoked = value;
+    site.server.node.recheckAccess({ user: "ann" });
+  };
+  site.access = { identify: (id) => ({ id, rules: isRevoked ? {} : { write: [["cards"]] } }) };
+  await site.serve();
+  const device = await open();
+  await device.cards.put({ ...ROW, title: "first" });
+  await site.rest();
+  revoke(true);
+  // With this write, the whole copy is set aside.
+  await device.cards.put({ board: "p", id: "y" });
+  await sleep(2000);
+  return [device, () => revoke(false)];
+}
+
+const MOMENTS = [5, 15, 25, 35, 45, 200];
+
+it.for(
+  ["page", "tab"].flatMap((who) => MOMENTS.flatMap((ms) => [false, true].map((deletes) => ({ who, ms, deletes })))),
+)(
+  "a $who that is cut off $ms ms after access returns writes on the server's rows or not at all; deletes: $deletes",
+  ({ who, ms, deletes }) =>
+    onSite(async (site) => {
+      using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
+      let skewMs = 0;
+      const options = { now: () => Date.now() + skewMs };
+      const [{ node, cards }, grant] = await emptyCopy(site, async () => {
+        if (who === "page") return site.open("ann", options);
+        await site.openTab("ann", options);
+        return site.openTab("ann", options);
+      });
+      grant();
+      await sleep(ms);
+      await node.disconnect("server");
+      skewMs = -7_200_000;
+      let expected = deletes ? undefined : "second";
+      try {
+        void cards.put({ ...ROW, title: "second" });
+        if (deletes) void cards.delete(["p", "x"]);
+      } catch (error) {
+        expect([(error as { code: string }).code, ms < 200]).toEqual(["FORBIDDEN", true]);
+        expected = "first";
+      }
+      await node.connect(SERVER);
+      expect(await site.rest()).toBe(true);
+      expect([site.server.cards, cards].map((each) => each.get(["p", "x"])?.title)).toEqual([expected, expected]);
+    }),
+);
+
+it.for(["page", "tab"])("a %s that starts offline dates no write before a time that the server has sent", (who) =>
   onSite(async (site) => {
-    let [isRevoked, skewMs] = [false, 0];
-    site.access = { identify: (id) => ({ id, rules: isRevoked ? {} : { write: [["cards"]] } }) };
+    using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
+    const [id, type] = [["values", "v"], lwwRegister<string>()];
+    site.types.push(type);
     await site.serve();
-    const { node, cards } = await site.open("ann", { now: () => Date.now() + skewMs });
-    await cards.put({ board: "p", id: "x", title: "first" });
+    const stored = await site.server.node.open(id, type);
+    await stored.mutate((register) => register.set("first"));
+    await sleep(1000);
+    await site.open("ann");
     await site.rest();
-    isRevoked = true;
-    site.server.node.recheckAccess({ user: "ann" });
-    // With this write, the whole copy is set aside.
-    await cards.put({ board: "p", id: "y" });
-    await sleep(2000);
-    isRevoked = false;
-    site.server.node.recheckAccess({ user: "ann" });
-    // The level has arrived, but not the state.
-    await sleep(15);
-    await node.disconnect("server");
-    expect(cards.has(["p", "x"])).toBe(false);
-    skewMs = stepMs;
-    await cards.put({ board: "p", id: "x", title: "second" });
+    await site.close("ann");
+    const options = { now: () => Date.now() - 7_200_000 };
+    site.isOffline = true;
+    if (who === "tab") await site.openTab("ann", options);
+    const { node } = await site[who === "tab" ? "openTab" : "open"]("ann", options);
+    await (await node.open(id, type)).mutate((register) => register.set("second"));
     await node.connect(SERVER);
     expect(await site.rest()).toBe(true);
-    expect(site.server.cards.get(["p", "x"])?.title).toBe("second");
+    expect(stored.value()).toBe("second");
   }),
 );

@@ -1,6 +1,7 @@
 // One server and any number of devices on the virtual clock, for courses that the exhaustive test lacks.
 import { createClient, createMemoryNetwork, createNode, gCounter, orLog, pnCounter, saveState, struct } from "coppice";
 import { checkRows, defineTable, openTable, unchecked } from "coppice/collections";
+import { sharedTabs } from "coppice/tabs";
 import { SimulatedDisk } from "coppice/testing";
 import { inVirtualTime, sleep } from "../simulation/fleet/virtual-time.ts";
 
@@ -33,6 +34,10 @@ export class Site {
   readonly notices: string[] = [];
   /** The server's check refuses a row with the title `refused`, and the deletion of one with the title `kept`. */
   refused = "bad";
+  /** Whether devices start without a connection. */
+  isOffline = false;
+  /** For the nodes that start next. */
+  types: NonNullable<ServerOptions["types"]>[number][] = [...COMMON.types];
   access: Partial<NonNullable<ServerOptions["access"]>> = {};
   #server: { readonly node: Awaited<ReturnType<typeof createNode>>; readonly cards: Cards } | undefined;
   readonly #devices = new Map<string, Client>();
@@ -60,6 +65,7 @@ export class Site {
     );
     const node = await createNode({
       ...COMMON,
+      types: this.types,
       storage: this.#diskOf("server", backup?.clone()).backend(),
       clients: this.network.transport("server"),
       access: {
@@ -71,11 +77,28 @@ export class Site {
     this.#server = { node, cards: await openCards(node) };
   }
 
+  /** Opens a further tab of a device, which needs `browserGlobals`. The first one is the leader. */
+  async openTab(name: string, options: Partial<Parameters<typeof createClient>[0]> = {}): Promise<Device> {
+    const node = await createClient({
+      ...COMMON,
+      types: this.types,
+      storage: this.#diskOf(name).backend(),
+      tabs: sharedTabs({ transport: () => this.network.transport(name) }),
+      credential: name,
+      onNotice() {},
+      ...options,
+    });
+    this.#devices.set(`${name} ${this.#devices.size}`, node);
+    if (!this.isOffline) await node.connect(SERVER);
+    return { node, cards: await openCards(node) };
+  }
+
   /** Starts a device again, and connects it. By default its user has its name. */
   async open(name: string, options: Partial<Parameters<typeof createClient>[0]> = {}): Promise<Device> {
     await this.close(name);
     const node = await createClient({
       ...COMMON,
+      types: this.types,
       storage: this.#diskOf(name).backend(),
       transport: this.network.transport(name),
       credential: name,
@@ -83,7 +106,7 @@ export class Site {
       ...options,
     });
     this.#devices.set(name, node);
-    await node.connect(SERVER);
+    if (!this.isOffline) await node.connect(SERVER);
     return { node, cards: await openCards(node) };
   }
 

@@ -160,7 +160,12 @@ export class Holder {
     const status = this.#status();
     const former = this.#toldStatus;
     // Figures of peers change all the time: they go along with other news.
-    this.#toldStatus = JSON.stringify({ ...status, lags: status.lags.length, peers: status.peers.map(({ id }) => id) });
+    this.#toldStatus = JSON.stringify({
+      ...status,
+      heardAt: 0,
+      lags: status.lags.length,
+      peers: status.peers.map(({ id }) => id),
+    });
     const common = { term: this.#node.incarnation, status, ...this.#catalogue(), notices: this.#notices.splice(0) };
     const isForAll =
       former !== this.#toldStatus || common.rows.length + common.forgotten.length + common.notices.length > 0;
@@ -200,6 +205,7 @@ export class Holder {
       lags: lagsOf(this.#driver.core),
       login: node.login,
       clockOffsetMs: this.#driver.serverLink?.clock.offsetMs ?? 0,
+      heardAt: this.#driver.serverLink?.outbox.record.heardAt,
       sentBytesMax: this.#driver.serverLink?.messageBytesMax,
       user: this.#driver.serverLink?.outbox.record.user,
       isFetchingGroups: isFetchingGroups(this.#driver),

@@ -130,21 +130,21 @@ function assemble<Made extends BaseNode>(
   parts: Pick<TabStorageEnvironment, "link" | "close" | "canSync">,
 ): { readonly node: Made; readonly driver: TabDriver } {
   const id = first.welcome?.id as PeerId;
-  let clockOffsetMs = (): number => first.status.clockOffsetMs;
+  let status = (): News["status"] => first.status;
   const options = resolveOptions({
     types,
     limits,
     rosters,
     ...(domains && { domains }),
     onNotice,
-    now: () => now() + clockOffsetMs(),
+    now: () => Math.max(now() + status().clockOffsetMs, status().heardAt ?? 0),
     snapshotIntervalMs: false,
   });
   const storage = tabStorage({ ...parts, core: () => driver.core, commit: (commit) => driver.handOver(commit) });
   const own = { id, incarnation: bytesToHex(randomBytes(8)), options, storage, pins: [] };
   const node = kind.ofTab(storage, (hooks) => new TabRole(new TabDriver(own, hooks, parts.link, first.status), hooks));
   const driver = roleOf(node).driver as TabDriver;
-  clockOffsetMs = () => driver.holder.clockOffsetMs;
+  status = () => driver.holder;
   driver.apply(first);
   driver.start();
   return { node, driver };

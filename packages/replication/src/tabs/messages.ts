@@ -90,6 +90,8 @@ export interface HolderStatus {
   readonly lags: readonly Lag[];
   readonly login: LoginStatus | undefined;
   readonly clockOffsetMs: number;
+  /** No write is dated before this time of the server. */
+  readonly heardAt?: number | undefined;
   /** Of a client: the largest message that its server accepts. */
   readonly sentBytesMax?: number | undefined;
   /** Of a client: the user of the last accepted login. */

@@ -82,6 +82,8 @@ export class ServerLink implements CoreRole {
   #server: Peer | undefined;
   /** What the server has said of selected groups under the present credentials. */
   readonly #answers = new Map<string, Level | "unavailable">();
+  /** Empty copies whose level stays `none` until the state is here: a write could not replace or remove what it has not seen. */
+  readonly #refilling = new Set<string>();
   /** How many callers wait for an answer about each group. */
   readonly #held = new Map<string, number>();
   /** Messages about rights on this link; see `Client.told`. */
@@ -133,7 +135,8 @@ export class ServerLink implements CoreRole {
       remove: (group) => this.#remove(group),
     });
     core.selection.restrict({
-      excludes: (key) => environment.levels.get(key) === "none" || this.#answers.get(key) === "unavailable",
+      excludes: (key) =>
+        (environment.levels.get(key) === "none" && !this.#isRefilling(key)) || this.#answers.get(key) === "unavailable",
       withholds: (group) => this.writes.hidesEpoch(group),
       equal: (group) => this.writes.onEqual(group),
       confirmed: (group, run) => this.retention.confirmed(group, run),
@@ -249,7 +252,11 @@ export class ServerLink implements CoreRole {
 
   /** Undefined until the server has answered on this link. */
   answerTo(key: string): Level | "unavailable" | undefined {
-    return this.#answers.get(key);
+    return this.#isRefilling(key) ? undefined : this.#answers.get(key);
+  }
+
+  #isRefilling(key: string): boolean {
+    return this.#refilling.has(key) && this.#isAnswered(key);
   }
 
   /** Selects a group until the returned function is called. */
@@ -488,13 +495,23 @@ export class ServerLink implements CoreRole {
     const isNew = this.#answers.get(key) !== level;
     const wasExcluded = !selection.replicates(key);
     this.#answers.set(key, level);
-    this.#environment.levels.set(key, level);
+    const { levels, antiEntropy } = this.#environment;
     const group = groups.get(key);
+    const isEmptied = levels.get(key) === "none" && group?.phase === "active" && !group.isCompared;
+    if (level !== "none" && isEmptied && (group.isEmpty || this.#refilling.has(key))) {
+      this.#refilling.add(key);
+      if (isNew) antiEntropy.ask(server, group);
+    } else {
+      this.#refilling.delete(key);
+      levels.set(key, level);
+    }
     // The server may have been restored while it did not answer about the group.
     if (wasExcluded && level !== "none") this.retention.compare([key]);
     if (level === "none") {
       this.#environment.endProbes(key);
       if (group !== undefined) group.isCompared = false;
+      // The copy may go, and with it the times that a write after a restart must exceed.
+      if (group !== undefined && isNew) this.outbox.changed();
     } else if (wasExcluded || (!this.#held.has(key) && wasAsked && group === undefined)) this.#fallBehind();
     // Nothing was pushed while the server waited for this decision.
     else if (!wasAsked) this.#compareSoon();
@@ -550,6 +567,7 @@ export class ServerLink implements CoreRole {
     if (server !== undefined) this.writes.uploads.flush(server);
     this.outbox.flush();
     if (server === undefined) return;
+    for (const key of this.#refilling) this.#endRefill(server, key);
     if (this.#check === "requests") this.#checkRequests(server);
     this.#compareIfAnswered(server);
     if (this.credentials.status !== "accepted" || this.#core.now() < Math.min(this.#compareAt, this.#repeatAt)) return;
@@ -559,6 +577,15 @@ export class ServerLink implements CoreRole {
     // The reply puts the next one off.
     this.#repeatAt = this.#core.now() + this.#environment.syncIntervalMs;
     this.#environment.antiEntropy.begin(server);
+  }
+
+  #endRefill(server: Peer, key: string): void {
+    const [level, group] = [this.#answers.get(key), this.#core.groups.get(key)];
+    if (level === undefined || level === "unavailable" || (group?.phase === "active" && !group.isCompared)) return;
+    this.#refilling.delete(key);
+    this.#environment.levels.set(key, level);
+    if (group !== undefined && this.writes.isUnsettled(group)) this.writes.advance(server, group);
+    this.#environment.wake();
   }
 
   /** The responses to the greeting stand in for a comparison, unless more was selected since. */

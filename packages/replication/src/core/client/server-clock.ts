@@ -29,7 +29,7 @@ export class ServerClock {
 
   /** The device's clock may have been set back since the last heartbeat. A write would then lose against older ones that it has not seen. */
   get writeOffsetMs(): number {
-    return Math.max(this.offsetMs, this.heardAt - this.#wallNow());
+    return Math.max(this.offsetMs, (this.#outbox.record.heardAt ?? 0) - this.#wallNow());
   }
 
   /** The server has sent its time. */
@@ -38,6 +38,8 @@ export class ServerClock {
     const former = this.offsetMs;
     this.offsetMs = Math.abs(aheadMs) > TOLERANCE_MS ? aheadMs : 0;
     const { record } = this.#outbox;
+    // It is saved with the next change.
+    record.heardAt = now;
     if (Math.abs(this.offsetMs - (record.clockOffsetMs ?? 0)) <= TOLERANCE_MS) return;
     record.clockOffsetMs = this.offsetMs;
     // Neither a delayed heartbeat nor a step back may replace the step that unsent writes still need.

@@ -39,6 +39,7 @@ export interface OutboxRecord {
   /** See `ServerClock`. */
   clockOffsetMs?: number;
   clockStepMs?: number;
+  heardAt?: number;
   /** The largest message that the last server accepted. */
   messageBytesMax?: number;
   /** The server process with which all groups with retained runs were compared. See `Retention`. */
