@@ -429,7 +429,8 @@ export class GroupEngine extends GroupState {
     else own.rollback();
     // Earlier events may wait for the end of this callback.
     if (before > 0) this.#wake();
-    this.#wrote(own, before);
+    // An encrypted type makes its event only below. Ending an empty tick here would drop the event's note.
+    if (!(this.type.encryption && this.type.settle)) this.#wrote(own, before);
     // Yjs cannot roll back. Its change returns as one that came without a mutator, and is divided.
     const fits = this.settleType();
     if (oversize !== undefined && !(fits && rebaserOf(this.type)?.divide !== undefined)) throw oversize;
