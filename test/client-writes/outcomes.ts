@@ -29,6 +29,10 @@ export function permittedOutcomes(testCase: Case, circumstances: Circumstances):
     const after = apply(write, states, shown);
     const counted = { counts: [...counts, true], states: [...states, after] };
     const setAside = { counts: [...counts, false], states: [...states, before] };
+    const isStep = writes[index + 1] === "undo" && stepOf(index + 1, shown) === index;
+    // An undo needs the writes whose values it puts back. The step is left out with it.
+    if (isStep && restoresAside(shown[index] as State, shown[index + 1] as State, before))
+      return continuations({ counts: [...counts, false, false], states: [...states, before, before] });
     const need = needOf(testCase, shown, outcome);
     const isRefused = refused.includes(index);
     const choices = isRefused || need !== "met" ? [setAside] : [];
@@ -37,11 +41,22 @@ export function permittedOutcomes(testCase: Case, circumstances: Circumstances):
     if (need !== "missing" && (!isRefused || isUnseen)) choices.push(counted);
     // A rebase omits an undo together with its step. Both count then, whatever the server would have said.
     const isRebased = circumstances.rebasesFirst || refused.some((other) => other < index);
-    if (writes[index + 1] === "undo" && stepOf(index + 1, shown) === index && isRebased)
-      choices.push({ counts: [...counts, true, true], states: [...states, after, before] });
+    if (isStep && isRebased) choices.push({ counts: [...counts, true, true], states: [...states, after, before] });
     return choices.flatMap(continuations);
   };
   return continuations({ counts: [], states: [START] });
+}
+
+/**
+ * Whether a step has replaced a plain field, a row or its absence that the client showed only because of a write that is set aside.
+ * An `add` replaces nothing.
+ */
+function restoresAside(shown: State, stepped: State, counted: State): boolean {
+  return (["p", "q"] as const).some((partition) => {
+    const [was, is, counts] = [shown[partition], stepped[partition], counted[partition]];
+    if (was === undefined || is === undefined) return was !== is && JSON.stringify(was) !== JSON.stringify(counts);
+    return (["title", "price"] as const).some((field) => was[field] !== is[field] && was[field] !== counts?.[field]);
+  });
 }
 
 /** `missing`: the next write must be set aside. `doubtful`: it lacks a need, but would keep its meaning if it counted. */

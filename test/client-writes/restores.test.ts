@@ -1,6 +1,6 @@
 // Restores of the server with authors who return late or share a storage, and restores of a device.
-import { checkValue, createUndoManager } from "coppice";
-import { transact } from "coppice/collections";
+import { checkValue, createUndoManager, orSet, list } from "coppice";
+import { defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { type Cards, LOG, SERVER, type Site, onSite, rowsOf } from "./site.ts";
@@ -210,3 +210,44 @@ it.for(["before the restore", "before her return", "after her return"])(
       expect(site.server.cards.get(["p", "x"])?.n).toBe(1);
     }),
 );
+
+const LISTS = defineTable({
+  name: "values",
+  key: ["board", "id"],
+  partitionBy: "board",
+  schema: unchecked<{ board: string; id: string }>(),
+  fields: { log: LOG, tags: orSet<string>(), items: list<string>() },
+});
+
+it("a late author's entries and elements stay deleted in a row that is inserted again", () =>
+  onSite(async (site) => {
+    const row = { board: "p", id: "x" };
+    const tableOf = async ({ node }: { node: Parameters<typeof openTable>[0] }) => openTable(node, LISTS);
+    const add = (table: Awaited<ReturnType<typeof tableOf>>, text: string): unknown =>
+      table.change(
+        ["p", "x"],
+        ({ log, tags, items }) => void [log.append(text), tags.add(text), items.insert(0, text)],
+      );
+    site.types.push(LISTS.type);
+    await site.serve();
+    await (await tableOf(site.server)).put(row);
+    const backup = await site.backup("server");
+    const [ann, bob] = [await tableOf(await site.open("ann")), await tableOf(await site.open("bob"))];
+    for (const step of [() => add(ann, "old"), () => bob.delete(["p", "x"]), () => [ann.put(row), add(ann, "new")]]) {
+      await site.rest();
+      void step();
+    }
+    await site.rest();
+    await site.close("ann", "bob");
+    await site.serve(backup);
+    for (const user of ["bob", "ann"]) {
+      await site.open(user);
+      expect(await site.rest()).toBe(true);
+    }
+    expect((await tableOf(site.server)).get(["p", "x"])).toEqual({
+      ...row,
+      log: ["new"],
+      tags: ["new"],
+      items: ["new"],
+    });
+  }));

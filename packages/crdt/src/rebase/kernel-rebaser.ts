@@ -4,12 +4,27 @@ import { applyDelta } from "../kernel/apply.ts";
 import { Cursor } from "../kernel/cursor.ts";
 import { DeltaReader, Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
 import { OP_DELETE } from "../kernel/delta.ts";
-import { KIND_MVREGISTER, KIND_PNCOUNTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import { appendToLog } from "../kernel/log.ts";
+import { UNDONE } from "../kernel/recorder.ts";
+import { writeOwn } from "../undo/own-operations.ts";
+import {
+  KIND_DWFLAG,
+  KIND_EWFLAG,
+  KIND_LWW,
+  SHAPE_REGISTER,
+  KIND_MVREGISTER,
+  KIND_PNCOUNTER,
+  SHAPE_COUNTER,
+  SHAPE_LOG,
+  SHAPE_MAP,
+  shapeOf,
+} from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
 import { kernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
-import type { Store } from "../kernel/store.ts";
+import { type MapStore, type Store, inChain, isChainAlive } from "../kernel/store.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
+import { versionOf } from "../types/row-version.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import type {
   Decoded,
@@ -18,13 +33,14 @@ import type {
   RewriteOperations,
   RewriteOptions,
 } from "../kernel/rebased-operation.ts";
-import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { dotsOf, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import {
   type RebaseContext,
   type Rebaser,
   type RecoveredEvent,
   type OmissionFacts,
   type Omissions,
+  type Trace,
   type WrittenEvent,
   documentRebasers,
 } from "./rebaser.ts";
@@ -78,6 +94,34 @@ class KernelRebaser implements Rebaser<KernelState> {
     return [...new Set(named)].filter((key) => key !== "" && key !== STAMP);
   }
 
+  placesOf(delta: Uint8Array, at: Stamp): [string[], boolean?][] {
+    const { keys, kinds, paths, values, details } = this.#read(delta, at).operations;
+    return keys.flatMap((key, index): [string[], boolean?][] => {
+      const [kind, path] = [kinds[index] as number, [...(paths[index] as Path).keys]];
+      if (key === STAMP) return [];
+      if (kind >= 0 || details[index]?.code === OP_DELETE) path.push(key);
+      const shape = shapeOf(kind < 0 ? this.#root.kind : kind);
+      const row = kind === KIND_MVREGISTER ? versionOf(reveal(values[index]), at.time) : undefined;
+      if (row === undefined) return [[path, shape === SHAPE_COUNTER || shape === SHAPE_LOG]];
+      // The empty key separates the plain fields of a row from its merged ones.
+      if (row.base >= at.time) return [[[...path, ""]]];
+      return [...row.times].flatMap(([field, time]) => (time < at.time ? [] : [[[...path, "", field]]]));
+    });
+  }
+
+  traceOf(state: KernelState): Trace | undefined {
+    const { kind, shape } = this.#root;
+    const at = (transaction: Transaction): Cursor => new Cursor(state, transaction, kind);
+    // It hides no entry.
+    if (shape === SHAPE_LOG) return { write: (transaction) => appendToLog(at(transaction), UNDONE) };
+    if (shape !== SHAPE_REGISTER) return undefined;
+    // It replaces no write. At the time of the latest one, it also wins over no further concurrent ones.
+    const [top] = dotsOf(state.root);
+    let value: unknown = kind === KIND_LWW && top ? reveal(top.value) : UNDONE;
+    if (kind === KIND_EWFLAG || kind === KIND_DWFLAG) value = kind === KIND_DWFLAG && top !== undefined;
+    return { time: top?.time ?? 0, write: (transaction) => writeOwn(at(transaction), value) };
+  }
+
   omissions(facts: OmissionFacts, open = (event: WrittenEvent) => event): Omissions | undefined {
     return kernelRules.get(this.#name)?.omissions?.(facts, (event) => {
       const plain = open(event);
@@ -107,7 +151,17 @@ class KernelRebaser implements Rebaser<KernelState> {
     context: RebaseContext<KernelState>,
   ): boolean {
     const operations = new Operations();
-    for (const key of keys) operations.add(ROOT, key, -1, undefined, { ...PLAIN, code: OP_DELETE });
+    const add = (path: Path, key: string, map: Store | undefined, former: Store | undefined): void => {
+      operations.add(path, key, -1, undefined, { ...PLAIN, code: OP_DELETE });
+      const [first, twin] = [map, former].map((each) => (each as MapStore | undefined)?.children.get(key));
+      // A key that was inserted again stays, but not the parts that its former value had.
+      for (let store = twin && isChainAlive(twin) ? first : undefined; store; store = store.sibling) {
+        const inner = { keys: [...path.keys, key], kinds: [...path.kinds, store.kind] };
+        for (const name of store.shape === SHAPE_MAP ? store.children.keys() : [])
+          add(inner, name, store, inChain(twin, store.kind));
+      }
+    };
+    for (const key of keys) add(ROOT, key, state.root, context.former.root);
     const at = { actor: transaction.actor, seq: 0, time: Infinity };
     return this.#rewrite(state, { ...at, operations, actors: [] }, transaction, context);
   }

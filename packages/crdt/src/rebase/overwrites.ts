@@ -115,8 +115,9 @@ export function rewriteRemoval(operation: Operation, seenCounters: SeenCounters 
     const [first, twin] = [map?.children.get(name), formerMap?.children.get(name)];
     const seen = seenCounters(operation, first, twin, cancels.get(name));
     if (seen === undefined) return false;
-    // Under a key that the former state has, a missing value may have been merged into a later one.
-    if (!isRepetition(operation) || !twin || !isChainAlive(twin)) observe(first, twin);
+    // Under a key that the former state has, a missing value may have been merged into a later one. Entries of a log never are.
+    const isLog = first?.shape === SHAPE_LOG && first.sibling === undefined;
+    if (!isRepetition(operation) || isLog || !twin || !isChainAlive(twin)) observe(first, twin);
     if (isRepetition(operation) && vector.size + seen.length === 0) return true;
     found.push([name, seen]);
   }

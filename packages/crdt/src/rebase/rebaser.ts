@@ -54,6 +54,14 @@ export interface WrittenEvent extends Stamp {
   readonly delta: Uint8Array;
 }
 
+export interface Trace {
+  readonly time?: HybridTime;
+  write(transaction: Transaction): void;
+}
+
+/** The keys that lead to a part of a value, and whether an operation adds to that part instead of replacing it. */
+type Place = readonly [path: readonly string[], adds?: boolean];
+
 /** What the writer has noted of an event; see `WriteNote`. */
 export interface Intent {
   readonly parts?: unknown;
@@ -116,6 +124,13 @@ export interface Rebaser<State> {
   rewrite(state: State, delta: Uint8Array, at: Stamp, transaction: Transaction, context: RebaseContext<State>): boolean;
   /** The top-level keys that an event names. */
   keysOf?(delta: Uint8Array, at: Stamp): string[];
+  /**
+   * An event for a new actor that leaves the value as it is. Unlike that of `writeNoOp`, it may add to the state. It needs its
+   * `time`, if it has one.
+   */
+  traceOf?(state: State): Trace | undefined;
+  /** The registers, fields of rows, keys, counters and logs that an event changes. */
+  placesOf?(delta: Uint8Array, at: Stamp): Place[];
   /** Removes the values under these keys that `former` had removed. It writes nothing if there are none. */
   removeAgain?(state: State, keys: Set<string>, transaction: Transaction, context: RebaseContext<State>): boolean;
   /** For types with parts. `open` decrypts an event. */

@@ -43,6 +43,17 @@ export function sealedRebaser(
         const { delta = new Uint8Array(), time = event.time } = keys.open(readBox(event, event.delta)) ?? {};
         return { ...event, delta, time };
       }),
+    placesOf(bytes, at) {
+      const open = openBox(bytes, at);
+      return (open && inner.placesOf?.(open.delta, { ...at, time: open.time })) ?? [];
+    },
+    traceOf: (state) => ({
+      write(transaction) {
+        const { writer } = openedOf(state);
+        writer.within(transaction).begin();
+        writer.emit(transaction);
+      },
+    }),
     timeOf: (bytes, at) => openBox(bytes, at)?.time,
     lean(bytes, at) {
       const box = readBox(at, bytes);

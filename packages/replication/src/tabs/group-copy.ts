@@ -115,9 +115,11 @@ export class GroupCopy {
     const { engine, epoch } = group;
     const own = engine?.issued;
     const omitted = update.rebase?.omitted;
+    const isNew = (number: number): boolean => notes.in(group).get(number)?.time === undefined;
+    const followsAside = omitted?.some(([number, { omit }]) => omit === "aside" && isNew(number));
     for (const [number, note] of omitted ?? []) notes.set(group, number, note);
     const isKept = own !== undefined && update.epoch === group.epoch && (state?.vector.get(own.actor) ?? 0) >= own.seq;
-    const rebase = this.#rebase(update, state);
+    const rebase = this.#rebase(update, state, followsAside);
     const movesAside = rebase === undefined ? this.hasUnstored && !isKept : rebase.dropped > 0;
     const writes = engine && rebase?.aside.map(({ event }) => setAsideWrite(engine.type, event, CAUSE));
     for (const { event, note } of isJudged ? (rebase?.omitted ?? []) : []) notes.add(group, event, note);
@@ -142,7 +144,11 @@ export class GroupCopy {
   }
 
   /** Rebases the writes that no holder has stored; undefined if there are none, or if they cannot count. */
-  #rebase({ epoch, type, level, rebase }: Update, base: StateTransfer | undefined): Rebase | undefined {
+  #rebase(
+    { epoch, type, level, rebase }: Update,
+    base: StateTransfer | undefined,
+    followsAside?: boolean,
+  ): Rebase | undefined {
     const { engine } = this.group;
     // The holder has taken the first writes of this device into a restored epoch.
     const isKept =
@@ -158,6 +164,7 @@ export class GroupCopy {
       base,
       runs,
       isUnsent,
+      followsAside,
       mayWrite: true,
       isExcluded: () => false,
       notes: this.#driver.core.notes.in(this.group),

@@ -22,6 +22,7 @@ import { copyActor, heirActor } from "./actor-layout.ts";
 import { CausalPast } from "./causal-past.ts";
 import type { StateTransfer } from "./changes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
+import { replacedBy } from "./restored-writes.ts";
 import { affectedBy, undonePairs } from "./undone-pairs.ts";
 import { HeldWrites, actorsWith, hasCopies, seqUnder, writeNumber } from "./write-ids.ts";
 import type { NotesOfGroup, WriteNote } from "./write-notes.ts";
@@ -42,6 +43,8 @@ export interface RebaseRequest {
   /** Whether an event is excluded only for its size. A document's difference can then carry all of it but its largest values. */
   isTooLarge?(event: RunEvent): boolean;
   readonly notes?: NotesOfGroup;
+  /** For a tab: its leader has set aside writes that the runs may have seen. The tab no longer has their events. */
+  readonly followsAside?: boolean | undefined;
   /** See `WriteNotes.mirrors`. */
   mirrors?(undo: WriteNote, step: WriteNote): boolean;
   /** Whether it is certain that no member holds an event. */
@@ -107,6 +110,9 @@ export class Rebase {
   readonly #copies = new Map<number, Dot>();
   /** The numbers of the writes that are still to be taken. */
   readonly #open = new Set<number>();
+  /** The events of the runs that no earlier rebase has omitted. */
+  #events: readonly RunEvent[] = [];
+  readonly #places = new Map<RunEvent, ReturnType<NonNullable<Rebaser<unknown>["placesOf"]>>>();
   readonly #refusedTimes = new Set<HybridTime>();
   /** The event that is being rewritten; its operations may refer to each other. */
   #current: Dot | undefined;
@@ -138,11 +144,12 @@ export class Rebase {
       ...this.#context(),
       earlier: isCopied ? "copied" : this.lacksEarlier ? "lost" : undefined,
     });
-    const isWhole = this.dropped === 0 && !this.lacksEarlier;
     // A tab, which gives no `mirrors`, does not know whether its leader has omitted a removal.
     if (isCopied && !this.lacksEarlier && this.omitted.length === 0 && request.mirrors) this.#removeAgain();
-    this.isComplete = isWhole || (request.mayWrite && !hasExcluded && this.#addDifference());
     if (request.mirrors && request.mayWrite) this.#leaveTraces();
+    this.#settlePairs();
+    const isWhole = this.dropped === 0 && !this.lacksEarlier;
+    this.isComplete = isWhole || (request.mayWrite && !hasExcluded && this.#addDifference());
     this.runs = this.#collector.take();
     this.isNeedless = this.#past.vector.includes(vector);
   }
@@ -217,7 +224,7 @@ export class Rebase {
     const all = request.runs
       .flatMap((run) => [...eventsOf(run)])
       .filter((event) => this.#noteOf(event)?.time === undefined);
-    const events = all.filter((event) => !this.#find(event));
+    const events = (this.#events = all).filter((event) => !this.#find(event));
     for (const event of events) this.#open.add(writeNumber(event));
     const everywhere = new Set<number>();
     const voided = this.#pairs(all, everywhere);
@@ -244,6 +251,7 @@ export class Rebase {
         this.#omit(event, { omit: "void", shares: voided.get(event), isNeedless: !everywhere.has(writeNumber(event)) });
       else if (
         !refunded ||
+        (this.omitted.length > 0 && this.#restoredBy(event).some((each) => this.#isAside(each))) ||
         !((!isUnfit && this.#keep(event)) || this.#rewrite(event, { ...context, omissions }, refunded))
       )
         this.#omit(event, { omit: "aside", reason });
@@ -255,6 +263,62 @@ export class Rebase {
       else if (last.note.omit === "aside") omissions?.setAside(event, reason !== undefined, note);
     }
     return hasExcluded;
+  }
+
+  #omissionOf(event: Dot): Omitted | undefined {
+    return this.omitted.find((each) => isSame(event, each.event));
+  }
+
+  #isAside(event: Dot): boolean {
+    return !this.#isCopied(event) && this.#omissionOf(event)?.note.omit === "aside";
+  }
+
+  /** Whether the result has a write, and not only its trace. */
+  #isCopied(event: Dot): boolean {
+    const note = this.#noteOf(event);
+    return this.#find(event) !== undefined && (note?.undoes?.some((step) => this.#find(step)) ?? true);
+  }
+
+  #stepOf(undo: Dot): RunEvent[] {
+    const numbers = new Set(this.#noteOf(undo)?.undoes?.map(writeNumber));
+    return numbers.size === 0 ? [] : this.#events.filter((event) => numbers.has(writeNumber(event)));
+  }
+
+  /** The writes that an undo needs beside its step: it puts their values back, and the server lacks them. */
+  #restoredBy(undo: Dot): RunEvent[] {
+    const step = this.#stepOf(undo);
+    if (step[0] === undefined) return [];
+    return replacedBy(step, this.#events.slice(0, this.#events.indexOf(step[0])), {
+      placesOf: (event) => {
+        const places = this.#places.get(event) ?? this.#rebaser?.placesOf?.(event.delta, event) ?? [];
+        this.#places.set(event, places);
+        return places;
+      },
+      cancels: (event) => {
+        const undoes = this.#noteOf(event)?.undoes;
+        return undoes?.some((each) => this.#find(each)) === false ? undoes : undefined;
+      },
+    }).filter((event) => !this.#inBase.find(event));
+  }
+
+  /** A void undo has its effect only if the values that it puts back count. So it and its step share the outcome of their writes. */
+  #settlePairs(): void {
+    const isVoid = (event: Dot): boolean => this.#omissionOf(event)?.note.omit === "void";
+    for (const undo of this.omitted.length > 0 ? this.#events : []) {
+      const step = this.#stepOf(undo);
+      if (step.length === 0 || !step.every(isVoid) || this.#isCopied(undo)) continue;
+      if (!isVoid(undo) && !this.#find(undo)) continue;
+      const restored = this.#restoredBy(undo);
+      const isAside = this.#request.followsAside || restored.some((event) => this.#isAside(event));
+      // A restored device has found the trace of the undo.
+      if (isAside && !isVoid(undo)) this.#omit(undo, {});
+      const restores = restored.map(({ actor, seq }) => ({ actor, seq }));
+      const change: WriteNote = isAside ? { omit: "aside", shares: undefined, isNeedless: false } : { restores };
+      for (const event of isAside || restores.length > 0 ? [...step, undo] : []) {
+        const omitted = this.#omissionOf(event);
+        if (omitted) omitted.note = { ...omitted.note, ...change };
+      }
+    }
   }
 
   /** A device that was restored finds copies of later writes. The rebase that made them has omitted this one. */
@@ -272,12 +336,18 @@ export class Rebase {
     for (const event of request.runs.flatMap((run) => [...eventsOf(run)]).toReversed()) {
       const note = this.#noteOf(event);
       if (!note?.undoes || this.#find(event) || request.refusalOf?.(event) || request.isExcluded(event)) continue;
-      const known = this.omitted.find((each) => isSame(event, each.event));
-      const omitted = known ?? { event, note };
-      if (omitted.note.omit !== "void" || new HeldWrites(this.#past.vector).findLater(event.actor, event.seq, vector))
-        continue;
-      // For a map with keys, the event would name a child that a server's checks do not accept.
-      this.#write(event, this.#begin(event, now), (transaction) => (writeNoOp(type, type.create(), transaction), true));
+      const known = this.#omissionOf(event);
+      // A pair that is set aside was reported already.
+      const omitted = known ?? { event, note: note.omit === "void" ? note : {} };
+      const isLeftOut = omitted.note.omit === "void" || note.trace;
+      if (!isLeftOut || new HeldWrites(this.#past.vector).findLater(event.actor, event.seq, vector)) continue;
+      const trace = this.#rebaser?.traceOf?.(this.#state);
+      this.#write(event, this.#begin(event, trace?.time ?? now), (transaction) => {
+        if (trace) trace.write(transaction);
+        // For a map with keys, the event would name a child that a server's checks do not accept.
+        else writeNoOp(type, type.create(), transaction);
+        return true;
+      });
       omitted.note = { ...omitted.note, trace: this.#find(event)?.actor };
       if (!known) this.omitted.push(omitted);
     }

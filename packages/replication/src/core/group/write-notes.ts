@@ -40,7 +40,9 @@ export interface WriteNote {
   readonly reason?: string | undefined;
   /** Of a void write: the event whose outcome is its own. */
   readonly shares?: Dot | undefined;
-  /** Of a void undo: the actor of the event that has its id and changes nothing. That event is sent like a write without a note. */
+  /** Of a void undo and its step: the writes whose values the undo puts back, the oldest first. They fail with any of them. */
+  readonly restores?: readonly Dot[];
+  /** Of an undo that is omitted with its step: the actor of the event that has its id and changes nothing. That event is sent like a write without a note. */
   readonly trace?: Actor | undefined;
   /** Of a void write: so many writes right before it share that outcome, too, and have no note of it. */
   readonly spans?: number;
@@ -144,8 +146,13 @@ export class WriteNotes {
       : !found && group.engine?.isDocument
         ? this.#spanning(group, writeNumber(event))
         : undefined;
-    if (note?.shares !== undefined) return this.outcomeOf(group, note.shares, held) ?? { omit: "aside" };
-    return found ?? note;
+    if (note?.trace && note.omit === "aside") return note;
+    const shared = [...(note?.restores ?? []), ...(note?.shares ? [note.shares] : [])].map(
+      (other): Dot | WriteNote => this.outcomeOf(group, other, held) ?? { omit: "aside" },
+    );
+    // The server decides about the writes in their order.
+    const last = shared.findLast((each) => "actor" in each);
+    return shared.find((each) => "omit" in each && each.omit === "aside") ?? last ?? found ?? note;
   }
 
   #spanning(group: Named, number: number): WriteNote | undefined {

@@ -28,6 +28,8 @@ interface Waiting extends PeerAckLevel {
   epoch: number;
   actor: Actor;
   seq: number;
+  /** The write itself, once it waits for an event that stands for it. */
+  origin?: Dot;
   /** Whether it has changed nothing, and so depends on all events up to this one. */
   readonly isPast?: boolean;
   /** The group's vector in the epoch of the write. */
@@ -150,7 +152,11 @@ export class Acknowledgements {
 
   /** Moves a write to the event that stands for it, or ends it if it was omitted. Returns false if the write is unknown. */
   #follow(group: Group, waiting: Waiting, held?: HeldWrites): boolean {
-    const outcome = this.#core.notes.outcomeOf(group, waiting, held);
+    const outcome = this.#core.notes.outcomeOf(
+      group,
+      (waiting.origin ??= { actor: waiting.actor, seq: waiting.seq }),
+      held,
+    );
     if (outcome === undefined) return false;
     if ("actor" in outcome) [waiting.epoch, waiting.actor, waiting.seq] = [group.epoch, outcome.actor, outcome.seq];
     else this.#end(group.key, waiting, outcome.omit === "void" ? undefined : refusal(group, outcome.reason));
