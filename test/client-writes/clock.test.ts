@@ -51,7 +51,7 @@ it.for(
         void cards.put({ ...ROW, title: "second" });
         if (deletes) void cards.delete(["p", "x"]);
       } catch (error) {
-        expect([(error as { code: string }).code, ms < 200]).toEqual(["FORBIDDEN", true]);
+        if ((error as { code: string }).code !== "FORBIDDEN" || ms === MOMENTS.at(-1)) throw error;
         expected = "first";
       }
       await node.connect(SERVER);

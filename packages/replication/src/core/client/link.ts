@@ -498,7 +498,7 @@ export class ServerLink implements CoreRole {
     const { levels, antiEntropy } = this.#environment;
     const group = groups.get(key);
     const isEmptied = levels.get(key) === "none" && group?.phase === "active" && !group.isCompared;
-    if (level !== "none" && isEmptied && (group.isEmpty || this.#refilling.has(key))) {
+    if (level !== "none" && isEmptied && (group.isEmpty || this.#refilling.has(key)) && !this.writes.owes(group)) {
       this.#refilling.add(key);
       if (isNew) antiEntropy.ask(server, group);
     } else {
@@ -540,6 +540,7 @@ export class ServerLink implements CoreRole {
     const group = admission.find(ref, true);
     this.#environment.endProbes(ref.key);
     if (group?.epoch !== ref.epoch || group.typeName === ref.type) return;
+    this.#endRefill(server, ref.key);
     admission.onConflict(server, ref);
     if (this.#core.selection.add(ref.key)) this.#fallBehind();
     else this.writes.plan(server, group);
@@ -567,7 +568,10 @@ export class ServerLink implements CoreRole {
     if (server !== undefined) this.writes.uploads.flush(server);
     this.outbox.flush();
     if (server === undefined) return;
-    for (const key of this.#refilling) this.#endRefill(server, key);
+    for (const key of this.#refilling) {
+      const group = this.#core.groups.get(key);
+      if (group?.phase !== "active" || group.isCompared) this.#endRefill(server, key);
+    }
     if (this.#check === "requests") this.#checkRequests(server);
     this.#compareIfAnswered(server);
     if (this.credentials.status !== "accepted" || this.#core.now() < Math.min(this.#compareAt, this.#repeatAt)) return;
@@ -581,8 +585,7 @@ export class ServerLink implements CoreRole {
 
   #endRefill(server: Peer, key: string): void {
     const [level, group] = [this.#answers.get(key), this.#core.groups.get(key)];
-    if (level === undefined || level === "unavailable" || (group?.phase === "active" && !group.isCompared)) return;
-    this.#refilling.delete(key);
+    if (level === undefined || level === "unavailable" || !this.#refilling.delete(key)) return;
     this.#environment.levels.set(key, level);
     if (group !== undefined && this.writes.isUnsettled(group)) this.writes.advance(server, group);
     this.#environment.wake();

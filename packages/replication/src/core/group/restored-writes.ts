@@ -16,12 +16,12 @@ export function replacedBy<Event extends Dot>(
   facts: RestoreFacts<Event>,
 ): Event[] {
   /** The places of the step whose last writes are not found yet, and for each place those at or below it. */
-  const [open, below] = [new Set<string>(), new Map<string, string[]>()];
+  const [open, below] = [new Set<string>(), new Map<string, Set<string>>()];
   for (const [path, adds] of step.flatMap((event) => facts.placesOf(event))) {
     const names = adds ? [] : namesOf(path);
     for (const place of names.slice(-1)) {
       open.add(place);
-      for (const name of names) below.get(name)?.push(place) ?? below.set(name, [place]);
+      for (const name of names) below.set(name, (below.get(name) ?? new Set<string>()).add(place));
     }
   }
   const [found, overwritten, cancelled] = [new Set<Event>(), new Set<string>(), new Set<number>()];
