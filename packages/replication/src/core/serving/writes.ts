@@ -14,8 +14,6 @@ import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import { divideRun, prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
-import type { FreshRun } from "../group/changes.ts";
-import type { GroupEngine } from "../group/engine.ts";
 import { HeldWrites, actorsWith } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { PeerMeter } from "../peers/peer-meter.ts";
@@ -26,6 +24,7 @@ import type { Events, GroupRef, Level, Refusal, Vector } from "../wire/messages.
 import { ClientChecks, type RefusedEvent } from "./checks.ts";
 import type { Client } from "./client.ts";
 import { type User, allows } from "../permissions/rules.ts";
+import { rejoin, singleEvents } from "./single-events.ts";
 import { compareLife, rootOf } from "../group/subdocument-ids.ts";
 import type { WriteGuard } from "./write-guard.ts";
 import { shortenFrontier } from "./frontier.ts";
@@ -105,7 +104,8 @@ export class ClientWrites {
     const user = userOf(client, ref.key, "delete");
     const ended = group?.isEmpty === false ? group.engine : undefined;
     const isDeletion = !isAlive && group?.epoch === ref.epoch - 1;
-    if (!isDeletion && !this.mayCreate(client)) return false;
+    // A known group has its record already. So a shortage of memory never holds up its deletion, which may precede this epoch.
+    if (!isDeletion && !this.mayCreate(client, group ? undefined : ref)) return false;
     // An epoch without events is not stored, so the deletion before it must be: the answer confirms that deletion.
     const skipsDeletion = isAlive && (group?.epoch ?? 0) < ref.epoch - 1;
     if (skipsDeletion && !this.#enter(group, { ...ref, epoch: ref.epoch - 1 })) return false;
@@ -154,7 +154,7 @@ export class ClientWrites {
       if (seq === 0 && !this.mayAddActor(client, run.actor, known)) return;
       client.events.charge(run.count);
     }
-    const group = known ?? (this.mayCreate(client) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
+    const group = known ?? (this.mayCreate(client, ref) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
     const user = userOf(client, ref.key);
     if (group === undefined) return;
     this.#core.load(group, () => this.#checkInTurn(client, user, group, message, run));
@@ -209,19 +209,25 @@ export class ClientWrites {
     if (run.count === 1 || group.handles === 0 || !guard.covers(group.key))
       return this.#check(client, user, group, message, run);
     const { engine } = group;
+    if (engine === undefined) return;
     const unanswered: Events = { ...message, wants: "nothing" };
+    const judge = this.checks.inTurn(client, user, engine, run);
     const applied: Run[] = [];
     let refused: RefusedEvent | undefined;
-    for (const single of divideRun(run, 0)) {
-      if (engine === undefined || group.engine !== engine || client.user === undefined) return;
-      refused = this.checks.judge(client, user, engine, single);
-      if (refused === undefined) this.apply(client, user, group, unanswered, single);
-      if (!engine.vector.covers(single.actor, single.lastSeq)) break;
-      applied.push(single);
-      if (single.lastSeq < run.lastSeq) guard.showAccepted(group.key, group);
+    engine.recent.held = [];
+    try {
+      for (const single of IS_PAGE ? divideRun(run, 0) : singleEvents(run)) {
+        if (group.engine !== engine || client.user === undefined) return;
+        refused = judge(single);
+        if (refused === undefined) this.apply(client, user, group, unanswered, single);
+        if (!engine.vector.covers(single.actor, single.lastSeq)) break;
+        applied.push(single);
+        if (single.lastSeq < run.lastSeq) guard.showAccepted(group.key, group);
+      }
+    } finally {
+      rejoin(engine, applied, run);
     }
     const last = applied.at(-1);
-    if (last !== undefined && engine !== undefined) rejoin(engine, applied, prefixOf(run, last.lastSeq) as Run);
     if (last !== undefined && message.wants !== "nothing")
       confirmations.answer(client, group, last, message.wants === "durable");
     if (refused !== undefined) this.refuseRun(client, group, message.group, run, refused);
@@ -284,12 +290,17 @@ export class ClientWrites {
     this.#environment.notice("WRITE_REFUSED", `refused ${what}: ${reason}`, client);
   }
 
-  mayCreate(client: Client): boolean {
+  /** @param unknown the group, if it needs a record */
+  mayCreate(client: Client, unknown: GroupRef | undefined): boolean {
     const { guard, takeNewGroup } = this.#environment;
+    const { rights } = client.login;
     let reason = "creates groups too quickly (clientNewGroupsPerMinuteMax)";
-    if (takeNewGroup(client.login.rights, 1)) {
-      if (IS_PAGE || client.login.rights.every(({ user }) => guard.budgets?.mayCreate(user) !== false)) return true;
+    if (takeNewGroup(rights, 1)) {
+      if (IS_PAGE || !unknown || rights.every(({ user }) => guard.budgets?.mayCreate(user) !== false)) return true;
+      // The retries would use up the rate, which pauses the link and the deletions on it.
+      takeNewGroup(rights, -1);
       reason = "has created many groups, and the server is short of memory";
+      deferCreation(guard, client, unknown, `this account ${reason}`);
     }
     const message = `user ${JSON.stringify(client.user)} ${reason}; the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
@@ -307,12 +318,11 @@ export class ClientWrites {
   }
 }
 
-/** Lets the journal and the readers get one run for its single events, unless a subscriber has written between them. */
-function rejoin(engine: GroupEngine, singles: readonly Run[], run: Run): void {
-  const fresh = engine.takeFresh();
-  const from = fresh.length - singles.length;
-  const isWhole = singles.every((single, index) => fresh[from + index]?.run === single);
-  engine.putBack(isWhole ? [...fresh.slice(0, from), { ...(fresh[from] as FreshRun), run }] : fresh);
+/** Without the message `refused`, for which a client before 0.2.0 would set its writes aside. */
+function deferCreation(guard: WriteGuard, client: Client, { key, epoch }: GroupRef, lack: string): void {
+  const reason = `${lack}; delete data or try again later`;
+  client.reply(encodeAnyMessage({ kind: "refusal", key, epoch, ...NO_EVENT, cause: "unavailable", reason }), key);
+  guard.refused(userOf(client, key).id, decodeGroupKey(key), reason);
 }
 
 /** The author of a write: the user of the first credential that permits it. The gate passes only identified clients. */
