@@ -212,7 +212,8 @@ export class ClientLevels {
       client.tell({ kind: "access", level: isHeld || level === "none" ? level : "unavailable", selection: key });
     // Also those that have left: the client may still have their states from an earlier visit.
     for (const [origin, { clock, state }] of level === "none" ? [] : entriesIn(presence, this.#core, key))
-      if (!client.isOriginOf(origin)) client.postIfRoom(encodeAnyMessage({ kind: "presence", key, origin, clock, state }));
+      if (!client.isOriginOf(origin))
+        client.postIfRoom(encodeAnyMessage({ kind: "presence", key, origin, clock, state }));
   }
 }
 
