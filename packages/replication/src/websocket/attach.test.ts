@@ -61,3 +61,15 @@ test("what is no server, or no path, is refused with a remedy", () => {
   expect(() => webSocketClients().attach((() => {}) as never)).toThrow("app.listen()");
   expect(() => webSocketClients().attach(createServer(), { path: "sync" })).toThrow('begin with "/"');
 });
+
+test("a WebSocket server that answers every path does not see the clients", async () => {
+  const { server, node, origin } = await start();
+  const other = new WebSocketServer({ server, path: "/chat" }).on("connection", (chat) => chat.send("welcome"));
+  onTestFinished(() => other.close());
+  const [client, chat] = [await dial(`${origin}/v1/link`), new WebSocket(`${origin}/chat`)];
+  onTestFinished(() => chat.terminate());
+  expect(String((await once(chat, "message"))[0])).toBe("welcome");
+  await expect.poll(() => client.login).toBe("accepted");
+  await node.close();
+  expect(String((await once(new WebSocket(`${origin}/v1/link`), "error"))[0])).toContain("400");
+});

@@ -3,6 +3,7 @@ import type { IncomingMessage } from "node:http";
 import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import { checkNames, checkStrings, invalid } from "../option-checks.ts";
+import { divert } from "./divert.ts";
 
 /** Options of {@link AttachableClients.attach}. */
 export interface AttachOptions {
@@ -23,19 +24,31 @@ export function attachPath(server: Server, options: AttachOptions, upgrade: Upgr
   const { path = "/v1/link" } = options;
   const hosts = options.hosts === undefined ? undefined : checkStrings("hosts", options.hosts);
   if (typeof path !== "string" || !path.startsWith("/")) throw invalid('path must begin with "/", as in "/v1/link"');
-  // An Express application has `listen` and `on` too, but never emits `upgrade`.
-  if (typeof server?.address !== "function")
-    throw invalid("attach needs an HTTP server: the result of Express's app.listen(), or Fastify's app.server");
-  const listener = (request: IncomingMessage, socket: Duplex, head: Buffer): void => {
-    if (request.url?.split("?", 1)[0] === path) upgrade(request, socket, head, hosts ?? loopbackHosts(request));
-    // Node.js leaves an upgrade to the listeners, so without another one the socket would stay open.
-    else if (server.listenerCount("upgrade") === 1) refuse(socket);
+  checkServer("attach", server);
+  const stop = divert(server, "upgrade", (request, socket: Duplex, head: Buffer) => {
+    if (request.url?.split("?", 1)[0] !== path) return false;
+    upgrade(request, socket, head, hosts ?? loopbackHosts(request));
+    return true;
+  });
+  // Node.js reports upgrades only to a server with a listener, and then leaves their sockets open.
+  const listener = (_: IncomingMessage, socket: Duplex): void => {
+    if (server.listenerCount("upgrade") === 1) refuse(socket);
   };
   server.on("upgrade", listener);
-  return () => void server.off("upgrade", listener);
+  return () => {
+    stop();
+    server.off("upgrade", listener);
+  };
 }
 
-function loopbackHosts({ socket }: IncomingMessage): string[] {
+/** An Express application has `listen` and `on` too, but emits no requests. Throws `INVALID_OPTIONS`. */
+export function checkServer(caller: string, server: Server): void {
+  if (typeof server?.address !== "function")
+    throw invalid(`${caller} needs an HTTP server: the result of Express's app.listen(), or Fastify's app.server`);
+}
+
+/** The names by which a browser on this machine reaches the server that has got a request. */
+export function loopbackHosts({ socket }: IncomingMessage): string[] {
   const scheme = "encrypted" in socket ? "wss" : "ws";
   // A URL omits the default port, as the client's does.
   return ["localhost", "127.0.0.1", "[::1]"].map(
