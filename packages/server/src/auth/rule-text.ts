@@ -1,13 +1,7 @@
 /** Rules as JSON has them, in a JWT or in the access group. */
 import type { Rules } from "@coppice/replication";
-import {
-  GROUP_KEY_BYTES_MAX,
-  type GroupId,
-  checkGroupId,
-  encodeGroupPrefix,
-  formatGroupId,
-  parseGroupId,
-} from "@coppice/storage";
+import { GROUP_KEY_BYTES_MAX, type GroupId, checkGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
+import { parseGroupPrefix } from "../group-prefix.ts";
 
 const USER = "{user}";
 
@@ -22,8 +16,7 @@ export function parseRules(json: unknown): Rules {
 }
 
 function parseId(id: GroupId): GroupId {
-  // `notes//`, as an empty user name makes it, must stay an error and not become all of `notes/`.
-  if (typeof id === "string") return parseGroupId(/\/[^/]+\/$/.test(id) ? id.slice(0, -1) : id);
+  if (typeof id === "string") return parseGroupPrefix(id);
   checkGroupId(id);
   return id;
 }

@@ -5,6 +5,7 @@ import type { GroupPageBody } from "../http/api.ts";
 import { Client, type ConnectionOptions, findNode } from "./client.ts";
 import { CliError } from "./failure.ts";
 import type { SafeStreams } from "./output.ts";
+import { parseGroupPrefix } from "../group-prefix.ts";
 
 /** What a command gets. */
 export interface CliContext {
@@ -36,8 +37,17 @@ export async function connect(options: ClientOptions): Promise<Client> {
 
 /** For arguments that are group ids: refuses at once what no node could know. */
 export function groupId(text: string): string {
+  return checkedId(text, parseGroupId);
+}
+
+/** As {@link groupId}, for `--prefix`. */
+export function groupPrefix(text: string): string {
+  return checkedId(text, parseGroupPrefix);
+}
+
+function checkedId(text: string, parse: (text: string) => unknown): string {
   try {
-    parseGroupId(text);
+    parse(text);
     return text;
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);

@@ -1,6 +1,5 @@
 /** Files of exported groups, as they come in and go to the disk. */
 import { open, stat } from "node:fs/promises";
-import { parseGroupId } from "@coppice/storage/basics";
 import { isServed, unlessLost } from "./client.ts";
 import { type ClientOptions, connect } from "./context.ts";
 import { CliError, EXIT } from "./failure.ts";
@@ -10,6 +9,7 @@ import type { Streams } from "./output.ts";
 import { withProgress } from "./progress.ts";
 import { STANDARD, isStandardOutput, writeWhole } from "./written-file.ts";
 import { jsonLine } from "../printable.ts";
+import { parseGroupPrefix } from "../group-prefix.ts";
 
 const HEADER_BYTES = 8;
 const LENGTH_BYTES = 4;
@@ -96,7 +96,7 @@ async function exported(
   history: boolean,
 ): Promise<{ readonly chunks: AsyncIterable<Uint8Array>; readonly total?: number }> {
   const { data, storage, fleet, url, prefix } = options;
-  const selection = prefix === undefined ? {} : { prefix: parseGroupId(prefix) };
+  const selection = prefix === undefined ? {} : { prefix: parseGroupPrefix(prefix) };
   if (fleet !== undefined) {
     return { chunks: (await import("../daemon/fleet-transfer.ts")).exportFleet(fleet, { signal, ...selection }) };
   }

@@ -1,9 +1,9 @@
 /** Backups of whole nodes, and going back to how things were. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { RestoreOptions as PlanOptions, RestoreStep } from "@coppice/replication";
-import { formatGroupId, parseGroupId } from "@coppice/storage/basics";
+import { formatGroupId } from "@coppice/storage/basics";
 import { isInBucket, readBackupFile } from "../../daemon/backups/location.ts";
-import { type CliContext, groupId, withConnection } from "../context.ts";
+import { type CliContext, groupPrefix, withConnection } from "../context.ts";
 import { type ExportOptions, exportTo, readableSize } from "../export-file.ts";
 import { interruptible } from "../interrupt.ts";
 import { counted, tally } from "../../amounts.ts";
@@ -11,6 +11,7 @@ import { type Streams, table } from "../output.ts";
 import { type Progress, withProgress } from "../progress.ts";
 import { EMPTY_NEWER_HELP, type OfflineOptions, RENEW_HELP, offline, withStorage, withWarnings } from "./storage.ts";
 import { jsonLine } from "../../printable.ts";
+import { parseGroupPrefix } from "../../group-prefix.ts";
 
 interface RestoreOptions extends OfflineOptions {
   readonly prefix?: string;
@@ -54,7 +55,7 @@ function backupCommand(program: Command, { streams }: CliContext): void {
         "`restore --at` can return to any time in that history.",
     )
     .argument("<file>", "the file to write, or - for standard output")
-    .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupId)
+    .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
     .addHelpText("after", "\nExample:\n  $ coppice backup monday.coppice --data ./a");
   withStorage(withConnection(command)).action(async (file: string, options: ExportOptions) => {
     await exportTo(file, options, { streams, history: true });
@@ -74,7 +75,7 @@ function restoreCommand(program: Command, { streams }: CliContext): void {
     .argument("<file>", "a file from `coppice backup`, or a scheduled backup, also in s3://")
     .option("--at <time>", "such as 2026-01-31T12:00:00Z, or -90m, -1h, -2d relative to now", parseTime)
     .option("--dry-run", "only print what would be restored")
-    .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupId)
+    .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
     .option("--overwrite", "replace groups that exist with other content")
     .option("--skip-existing", "skip such groups")
     .option("--renew", `${RENEW_HELP}; --at implies it`)
@@ -197,8 +198,8 @@ function sinceOf({ kind, sinceMs }: RestoreStep): string {
   return sinceMs === 0 ? "its beginning" : new Date(sinceMs).toISOString();
 }
 
-function selectionOf({ prefix }: RestoreOptions): { readonly prefix?: ReturnType<typeof parseGroupId> } {
-  return prefix === undefined ? {} : { prefix: parseGroupId(prefix) };
+function selectionOf({ prefix }: RestoreOptions): { readonly prefix?: ReturnType<typeof parseGroupPrefix> } {
+  return prefix === undefined ? {} : { prefix: parseGroupPrefix(prefix) };
 }
 
 async function* told(chunks: AsyncIterable<Uint8Array>, progress: Progress, size: number): AsyncGenerator<Uint8Array> {

@@ -1,12 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { GroupBody, GroupPageBody } from "../../http/api.ts";
-import { StorageError, parseGroupId } from "@coppice/storage/basics";
+import { StorageError } from "@coppice/storage/basics";
 import { type Client, isServed } from "../client.ts";
-import { type CliContext, type ClientOptions, connect, groupId, parseCount, withConnection } from "../context.ts";
+import { type CliContext, type ClientOptions, connect, groupPrefix, parseCount, withConnection } from "../context.ts";
 import { formatBytes } from "../../amounts.ts";
 import { type SafeStreams, type Streams, table } from "../output.ts";
 import { jsonLine } from "../../printable.ts";
+import { parseGroupPrefix } from "../../group-prefix.ts";
 
 const PAGE = 1000;
 const HEAD = ["ID", "TYPE", "EVENTS", "STORED", "SNAPSHOT", "STATE"];
@@ -42,7 +43,7 @@ export function groupsCommand(program: Command, { streams }: CliContext): void {
     .command("groups")
     .summary("list the groups of a node")
     .description("Lists the groups of a running or stopped node, sorted by id or by --sort.")
-    .option("--prefix <id>", '"words/" for tuples that begin with "words"; "wo" for names that do', groupId)
+    .option("--prefix <id>", '"words/" for tuples that begin with "words"; "wo" for names that do', groupPrefix)
     .option("--type <type>", "only of this type")
     .addOption(
       new Option("--state <state>", "only in this state").choices([
@@ -128,7 +129,7 @@ async function sourceOf(options: GroupsOptions): Promise<AsyncIterable<GroupBody
     const { groupsIn, isDataDirectory } = await import("../../daemon/offline.ts");
     // That says how to start one.
     if (!(await isDataDirectory(data))) return listGroups(await connect(options), prefix);
-    const stored = groupsIn(data, prefix === undefined ? undefined : parseGroupId(prefix));
+    const stored = groupsIn(data, prefix === undefined ? undefined : parseGroupPrefix(prefix));
     try {
       const first = await stored.next();
       return first.done === true ? none() : startingWith(first.value, stored);

@@ -1,9 +1,8 @@
 /** Commands about what is stored: checking, repairing, and carrying it elsewhere. */
 import { createReadStream } from "node:fs";
 import { type Command, Option } from "commander";
-import { parseGroupId } from "@coppice/storage/basics";
 import type { CheckReport, Finding, ImportReport, TransferProgress } from "@coppice/storage";
-import { type CliContext, groupId, withConnection } from "../context.ts";
+import { type CliContext, groupPrefix, withConnection } from "../context.ts";
 import { type ExportOptions, exportTo, readableSize } from "../export-file.ts";
 import { CliError, EXIT } from "../failure.ts";
 import { interruptible } from "../interrupt.ts";
@@ -12,6 +11,7 @@ import type { Streams } from "../output.ts";
 import { type Progress, withProgress } from "../progress.ts";
 import { STANDARD } from "../written-file.ts";
 import { jsonLine, printable } from "../../printable.ts";
+import { parseGroupPrefix } from "../../group-prefix.ts";
 
 export interface OfflineOptions {
   readonly data: string;
@@ -131,7 +131,7 @@ function exportCommand(program: Command, { streams }: CliContext): void {
         "Each group is consistent, and the file appears only once it is complete.",
     )
     .argument("<file>", "the file to write, or - for standard output")
-    .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupId)
+    .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
     .addHelpText("after", "\nExample:\n  $ coppice export words.coppice --prefix words/ --data ./a");
   withFleet(withStorage(withConnection(command))).action(async (file: string, options: ExportOptions) => {
     await exportTo(file, options, { streams });
@@ -147,7 +147,7 @@ function importCommand(program: Command, { streams }: CliContext): void {
         "groups are skipped, so it can be run again. A group with other content stops it with status 6.",
     )
     .argument("<file>", "a file from `coppice export`, or - for standard input")
-    .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupId)
+    .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
     .option("--overwrite", "replace groups that exist with other content, here and on peers")
     .option("--skip-existing", "skip such groups")
     .option("--renew", RENEW_HELP)
@@ -204,7 +204,7 @@ async function importFile(
   onProgress: (progress: TransferProgress) => void,
   signal: AbortSignal,
 ): Promise<ImportReport> {
-  const selection = prefix === undefined ? {} : { prefix: parseGroupId(prefix) };
+  const selection = prefix === undefined ? {} : { prefix: parseGroupPrefix(prefix) };
   const options = {
     ...selection,
     overwrite: overwrite === true,

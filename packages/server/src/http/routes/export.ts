@@ -1,10 +1,11 @@
 import { Readable } from "node:stream";
-import { type ExportSource, encodeGroupPrefix, exportGroups, parseGroupId } from "@coppice/storage";
+import { type ExportSource, encodeGroupPrefix, exportGroups } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { partialObject } from "../server/schemas.ts";
+import { parseGroupPrefix } from "../../group-prefix.ts";
 
 interface ExportRequest {
   readonly Querystring: { readonly prefix?: string; readonly history?: string };
@@ -29,7 +30,7 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
       },
     },
     async ({ query, grant }, reply) => {
-      const prefix = query.prefix === undefined ? undefined : parseGroupId(query.prefix);
+      const prefix = query.prefix === undefined ? undefined : parseGroupPrefix(query.prefix);
       if (prefix !== undefined) encodeGroupPrefix(prefix);
       // What was applied and not yet committed belongs to the moment that is asked for.
       await context.node.sync();

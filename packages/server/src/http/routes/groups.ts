@@ -25,6 +25,7 @@ import { describeRows, listRows } from "../groups/fleet-listing.ts";
 import { REVALIDATED } from "../server/caching.ts";
 import { exactObject, group, groupIdParams, numberInQuery, partialObject } from "../server/schemas.ts";
 import { toJson, writingJson } from "../groups/wire-json.ts";
+import { parseGroupPrefix } from "../../group-prefix.ts";
 
 const PAGE_DEFAULT = 100;
 const PAGE_MAX = 1000;
@@ -209,7 +210,7 @@ async function listGroups({ node, fleet }: RouteContext, query: ListQuery, grant
   if (limit < 1 || limit > PAGE_MAX) {
     throw new ServerError("INVALID_REQUEST", `limit must be from 1 to ${PAGE_MAX}, not ${limit}`);
   }
-  const prefix = query.prefix === undefined || query.prefix === "" ? undefined : parseGroupId(query.prefix);
+  const prefix = query.prefix === undefined || query.prefix === "" ? undefined : parseGroupPrefix(query.prefix);
   if (prefix !== undefined) encodeGroupPrefix(prefix);
   const after = query.after === undefined ? undefined : parseGroupId(query.after);
   const options: GroupListOptions = {
