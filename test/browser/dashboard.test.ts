@@ -2,6 +2,10 @@
 import { readFile } from "node:fs/promises";
 import { type Server, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { createNode } from "coppice";
+import { checkRows, defineTable, openTable, unchecked } from "coppice/collections";
+import { mountDashboard, webSocketClients } from "coppice/http";
+import { webSocketTransport } from "coppice/websocket";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Daemon, coppice, temporaryDirectory } from "../daemon/daemon.test-support.ts";
@@ -131,6 +135,41 @@ describe.skipIf(executable === undefined)(name, () => {
       await expect.poll(() => page.evaluate(opacity)).toBe("0.6");
     },
   );
+
+  it("mounted on a program's server, shows rows and refused writes as text", { tags: "deep" }, async () => {
+    const schema = unchecked<{ project: string; id: string | number; title: string; done?: boolean }>();
+    const cards = defineTable({ name: "cards", key: ["project", "id"], partitionBy: "project", schema });
+    const [types, token, markup] = [[cards.type], "t".repeat(16), "<img src=x onerror=alert(1)>"];
+    const server = createServer((_request, response) => response.end()).listen(0, "127.0.0.1");
+    onTestFinished(() => void (server.close(), server.closeAllConnections()));
+    const checks = [checkRows(cards, ({ after }) => (after?.done === true ? `${after.title} is not done` : undefined))];
+    const access = { identify: (id: string) => ({ id, rules: { write: [["cards"]] } }), checks };
+    await using node = await createNode({ types, access, clients: webSocketClients().attach(server) });
+    await mountDashboard(server, { node, token });
+    const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const transport = webSocketTransport([`ws://${host}/v1/link`]);
+    await using client = await createNode({ types, credential: "<b>ann</b>", transport, onNotice: () => {} });
+    const table = await openTable(client, cards, { partition: "web" });
+    for (const id of ["c0", 12, -3]) table.put({ project: "web", id, title: markup });
+    table.put({ project: "web", id: "c1", title: markup, done: true });
+    const problems: string[] = [];
+    const page = await newPage(problems);
+    await page.goto(`http://${host}/coppice`);
+    await page.fill("#token", token);
+    await page.keyboard.press("Enter");
+    await page.getByText("Show all 1").click();
+    const cells = (selector: string) => () => page.locator(selector).allTextContents();
+    await expect
+      .poll(cells(".refusals tbody tr > *"))
+      .toEqual([expect.any(String), "<b>ann</b>", "cards/web", `${markup} is not done`, expect.any(String)]);
+    await page.click(".refusals tbody a");
+    await expect.poll(cells(".rows tbody th")).toEqual(['["web", -3]', '["web", 12]', '["web", "c0"]']);
+    expect(await cells(".rows tbody tr:first-child td")()).toContain(markup);
+    for (let id = 100; id < 200; id++) table.put({ project: "web", id, title: "more" });
+    await page.getByRole("button", { name: "Next" }).click();
+    await expect.poll(cells(".summary")).toEqual(["101–103 of 103"]);
+    expect([await page.locator("main img, main b").count(), problems]).toEqual([0, []]);
+  });
 
   it("keeps pages of other origins from reading and changing", { tags: "deep" }, async () => {
     const { daemon, url, token } = await node();

@@ -134,6 +134,8 @@ const THROWING: Calls = {
   "UpgradeOptions upgrade": (odd) => http.webSocketClients().upgrade(odd, odd, odd, odd),
   "JwtOptions jwt": (odd) => http.jwt(odd),
   "AttachOptions attach": (odd) => http.webSocketClients().attach(createServer(), odd),
+  "DashboardOptions mountDashboard": (odd) =>
+    http.mountDashboard(createServer(), plus(odd, { node, token: "a".repeat(16) })),
   "PageOptions connectPage": (odd) => connectPage(plus(odd, { credential: "ann", url: "ws://127.0.0.1:1" })),
   "SharedTabsOptions sharedTabs": (odd) => sharedTabs(odd),
   "HttpClientOptions createHttpClient": (odd) => createHttpClient(odd),

@@ -1,5 +1,6 @@
 import { h, setText } from "./dom.js";
 import { ago, bytes, count, ends, plain, span } from "./format.js";
+import { rowTable } from "./rows.js";
 
 const VALUE_LENGTH_MAX = 200_000;
 const ACTORS_MAX = 100;
@@ -7,7 +8,7 @@ const ACTORS_MAX = 100;
 export function groupPage(app, id) {
   const path = `v1/groups/${encodeURIComponent(id)}`;
   const live = h("p", { class: "state", role: "status" });
-  const value = h("pre", { class: "json", tabindex: "0", "aria-label": "Value" });
+  const value = valueView();
   const facts = h("dl", { class: "facts" });
   const vector = h("div", {});
   const members = h("div", {});
@@ -19,7 +20,7 @@ export function groupPage(app, id) {
     h(
       "div",
       { class: "details" },
-      h("section", { class: "card", "aria-labelledby": "value" }, h("h2", { id: "value" }, "Value"), value),
+      h("section", { class: "card", "aria-labelledby": "value" }, h("h2", { id: "value" }, "Value"), value.element),
       h(
         "div",
         { class: "side" },
@@ -61,7 +62,12 @@ export function groupPage(app, id) {
       const details = await app.get(`v1/dashboard/groups/${encodeURIComponent(id)}`);
       if (isClosed) return;
       cards.hidden = false;
-      stream ??= watchValue(path, value, setLive, () => void loadSoon());
+      stream ??= watchValue(
+        path,
+        (known) => value.show(known, details.group.type),
+        setLive,
+        () => void loadSoon(),
+      );
       showFacts(facts, details);
       vector.replaceChildren(vectorTable(details.vector));
       members.replaceChildren(memberList(details.members, app.overview?.peerId));
@@ -81,14 +87,29 @@ export function groupPage(app, id) {
   };
 }
 
-/** Shows the value in an element, now and after each change. */
-function watchValue(path, value, setLive, onChange) {
+/** A table's rows as a table, and any other value as JSON. */
+function valueView() {
+  const json = h("pre", { class: "json", tabindex: "0", "aria-label": "Value" });
+  const rows = rowTable();
+  const element = h("div", {}, json);
+  return {
+    element,
+    show(value, type) {
+      const shown = type === "rowmap" && rows.show(value) ? rows.element : json;
+      if (element.firstChild !== shown) element.replaceChildren(shown);
+      if (shown !== json) return;
+      setText(json, pretty(value));
+      json.classList.toggle("figure", typeof value === "number" || typeof value === "boolean");
+    },
+  };
+}
+
+/** Shows the value, now and after each change. */
+function watchValue(path, show, setLive, onChange) {
   let changes = 0;
   const stream = new EventSource(`${path}/watch`);
   stream.addEventListener("value", ({ data }) => {
-    const known = JSON.parse(data).value;
-    setText(value, pretty(known));
-    value.classList.toggle("figure", typeof known === "number" || typeof known === "boolean");
+    show(JSON.parse(data).value);
     setLive("good", changes === 0 ? "Live" : `Live · ${count(changes)} ${changes === 1 ? "change" : "changes"}`);
     changes++;
     onChange();

@@ -2,6 +2,7 @@ import { h, setText } from "./dom.js";
 import { ends, plain, span } from "./format.js";
 import { groupPage } from "./group.js";
 import { overviewPage } from "./overview.js";
+import { refusalsPage } from "./refusals.js";
 import { openLink, signInPage, signOut } from "./sign-in.js";
 
 const main = document.querySelector("#main");
@@ -39,7 +40,8 @@ function show(next, title) {
 
 function route() {
   const group = groupOf(location.hash);
-  if (group === undefined) show(overviewPage(app));
+  if (location.hash === "#/refusals") show(refusalsPage(app), "Refused writes");
+  else if (group === undefined) show(overviewPage(app));
   else {
     show(groupPage(app, group), plain(group));
     main.focus({ preventScroll: true });

@@ -12,6 +12,7 @@ export function overviewPage(app) {
   const members = h("section", { class: "card", "aria-labelledby": "members", hidden: "" });
   const feeds = h("section", { class: "card", "aria-labelledby": "feeds", hidden: "" });
   const [users, refusals] = [h("div", {}), h("div", {})];
+  const allRefusals = h("a", { href: "#/refusals" });
   const access = h(
     "div",
     { class: "columns", hidden: "" },
@@ -19,7 +20,7 @@ export function overviewPage(app) {
     h(
       "section",
       { class: "card", "aria-labelledby": "refusals" },
-      h("h2", { id: "refusals" }, "Refused writes"),
+      h("div", { class: "bar" }, h("h2", { id: "refusals" }, "Refused writes"), allRefusals),
       refusals,
     ),
   );
@@ -64,6 +65,8 @@ export function overviewPage(app) {
       access.hidden = overview.userCount + overview.refusals.length === 0;
       users.replaceChildren(...userList(overview));
       refusals.replaceChildren(refusalList(overview));
+      allRefusals.hidden = overview.refusals.length === 0;
+      setText(allRefusals, `Show all ${count(overview.refusalCount ?? 0)}`);
       groups.update();
     },
     close: () => groups.close(),

@@ -1,5 +1,5 @@
 import { h } from "./dom.js";
-import { ago, count } from "./format.js";
+import { ago, count, plain } from "./format.js";
 
 /** The children of the card with the users whose clients are linked. */
 export function userList({ users, userCount }) {
@@ -8,7 +8,7 @@ export function userList({ users, userCount }) {
     h(
       "tr",
       {},
-      h("th", { scope: "row" }, id),
+      h("th", { scope: "row" }, plain(id)),
       h("td", { class: "number" }, count(clients)),
       h("td", { class: "number" }, count(events)),
     ),
@@ -42,10 +42,10 @@ export function refusalList({ refusals, now }) {
         h(
           "p",
           {},
-          h("strong", { class: "code" }, user),
+          h("strong", { class: "code" }, plain(user)),
           h("time", { title: new Date(at).toISOString() }, ago(at, new Date(now))),
         ),
-        h("p", { class: "message" }, `${group}: ${reason}`),
+        h("p", { class: "message" }, plain(`${group}: ${reason}`)),
       ),
     ),
   );

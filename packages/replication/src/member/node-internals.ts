@@ -60,6 +60,11 @@ export class NodeInternals {
     this.now = options.now;
   }
 
+  /** The option `types`. */
+  get types(): Driver["options"]["types"] {
+    return this.#driver.options.types;
+  }
+
   /** Whether own writes are refused with `CLOCK_SKEW`. */
   get isClockAhead(): boolean {
     return this.#services.members.clock.isWrong;

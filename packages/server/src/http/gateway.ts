@@ -72,6 +72,7 @@ import { yjsRoutes } from "./routes/yjs.ts";
 import { DEFLATE_OPTIONS, limitCompression } from "./server/socket-compression.ts";
 import { GOING_AWAY } from "./server/sockets.ts";
 import { webSocketUpgrades } from "./server/upgrades.ts";
+import { listRefusedRequests } from "./groups/refused-writes.ts";
 import { type View, Views } from "./groups/views.ts";
 import { WatchHub } from "./groups/watch-hub.ts";
 
@@ -291,21 +292,8 @@ export async function startGateway(options: GatewayOptions | ClientGatewayOption
   const origins = new Set(options.allowOrigins?.map(comparedOrigin));
   const guarding = { node: options.node, adminGroups, limits, scheme, hosts, origins } as const;
   const { fleet, tokens, sessions } = await guard(app, guarding, given, ends.closed.signal);
-  const { userWrites } = new NodeInternals(options.node);
-  const context: RouteContext = {
-    node: options.node,
-    members: options.members,
-    fleet,
-    types: new TypeRegistry(options.types),
-    domains: new DomainRegistry(options.domains ?? [], options.describeDomain ?? ((name) => ({ name }))),
-    closing: ends.closing.signal,
-    closed: ends.closed.signal,
-    limits,
-    watchers: new ConcurrencyLimit(limits.watchersMax, "watchers", userWrites.accounts),
-    waitMsMax: options.waitMsMax ?? 60_000,
-    userWrites,
-    budgets: userWrites.accounts && new UserBudgets(app, userWrites.accounts, limits.bodyBytesMax),
-  };
+  const context = routeContext(app, options, { fleet, ends, limits });
+  listRefusedRequests(app, context);
   const readiness = addReadiness(app, options);
   addRoutes(app, context, readiness, options);
   tokenRoutes(app, tokens);
@@ -331,8 +319,30 @@ export async function startGateway(options: GatewayOptions | ClientGatewayOption
   return new Gateway(url, app, ends, connections, readiness);
 }
 
+export function routeContext(
+  app: FastifyInstance,
+  options: Omit<GatewayOptions, "tokens">,
+  { fleet, ends, limits }: Pick<RouteContext, "fleet" | "limits"> & { readonly ends: Ends },
+): RouteContext {
+  const { userWrites } = new NodeInternals(options.node);
+  return {
+    node: options.node,
+    members: options.members,
+    fleet,
+    types: new TypeRegistry(options.types),
+    domains: new DomainRegistry(options.domains ?? [], options.describeDomain ?? ((name) => ({ name }))),
+    closing: ends.closing.signal,
+    closed: ends.closed.signal,
+    limits,
+    watchers: new ConcurrencyLimit(limits.watchersMax, "watchers", userWrites.accounts),
+    waitMsMax: options.waitMsMax ?? 60_000,
+    userWrites,
+    budgets: userWrites.accounts && new UserBudgets(app, userWrites.accounts, limits.bodyBytesMax),
+  };
+}
+
 /** Adds the guard. In a fleet, tokens and browser sessions are those of all servers. */
-async function guard(
+export async function guard(
   app: FastifyInstance,
   options: Omit<GuardOptions, "tokens" | "sessions" | "fleet">,
   given: TokenStore,

@@ -43,7 +43,7 @@ import type {
 import { type ClientBundles, all } from "./bundles.ts";
 import type { ClientPresence } from "./presence.ts";
 import { type ClientWrites, commonPart } from "./writes.ts";
-import { type Client, contentsOf } from "./client.ts";
+import { type Client, contentsOf, mayWrite } from "./client.ts";
 import { allows } from "../permissions/rules.ts";
 
 type GroupMessage = Events | Vector | Check | PointMessage | Ack | Presence | Broadcast;
@@ -173,7 +173,10 @@ export class ClientGate {
       if (needed !== "read" || !client.replicates({ key })) return drop("unselected");
       level = "read";
     }
-    if (!allows(level, needed)) return drop(level);
+    if (!allows(level, needed)) {
+      if (needed === "write" && mayWrite(message)) this.#environment.writes.forbidden(client, key, needed);
+      return drop(level);
+    }
     const group = this.#core.groups.get(key);
     if (group?.phase === "failed" || !this.#environment.holds(key)) return drop("unavailable");
     const isReady = group === undefined || !needsState(group, message) || this.#load(client, group);
@@ -190,6 +193,7 @@ export class ClientGate {
       return false;
     }
     if (client.levels.get(key) === "delete") return this.#environment.writes[step](client, group, message);
+    this.#environment.writes.forbidden(client, key, "delete");
     client.tell({ kind: "access", level: "refused", selection: key });
     return false;
   }

@@ -9,6 +9,7 @@ import { Bucket } from "../peers/peer-meter.ts";
 import { type Check, type CheckedEntry, type UserWrite, type ValuesAfter, reasonOf } from "../permissions/check.ts";
 import type { Budgets } from "./budgets.ts";
 import { GroupSizes, isBuiltIn } from "./group-sizes.ts";
+import { RefusalLog } from "./refusal-log.ts";
 import { TappedKeys } from "../permissions/tapped-keys.ts";
 import type { User } from "../permissions/rules.ts";
 
@@ -32,14 +33,6 @@ export interface Objection {
   readonly bytesMax?: number | undefined;
 }
 
-export interface RecentRefusal {
-  /** In Unix milliseconds. */
-  readonly at: number;
-  readonly user: string;
-  readonly group: GroupId;
-  readonly reason: string;
-}
-
 export interface WrittenEvent extends Stamp {
   readonly delta: Uint8Array;
 }
@@ -55,14 +48,12 @@ export interface Hearing {
 
 /** How often a check may throw for one write before that counts as a refusal. */
 export const ATTEMPTS_MAX = 3;
-const REFUSALS_KEPT = 30;
 const NOTICES_BURST = 20;
 /** The user does not see what was thrown, which may reveal the server's internals. */
 const FAILED: Objection = { cause: "failed", reason: "the server could not check the write" };
 
 export class WriteGuard {
-  /** The newest first. */
-  readonly refusals: RecentRefusal[] = [];
+  readonly refusals: RefusalLog = new RefusalLog();
   declare readonly sizes: GroupSizes;
   declare budgets: Budgets | undefined;
   readonly #environment: WriteGuardEnvironment;
@@ -231,8 +222,7 @@ export class WriteGuard {
   }
 
   refused(user: string, group: GroupId, reason: string): void {
-    this.refusals.unshift({ at: this.#environment.now(), user, group, reason });
-    if (this.refusals.length > REFUSALS_KEPT) this.refusals.pop();
+    this.refusals.add(this.#environment.now(), user, group, reason);
   }
 
   /** Runs `write`, and reports what it has changed in a loaded group. `actor` is the writer, unless that is this node. */

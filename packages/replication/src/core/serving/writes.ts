@@ -280,6 +280,12 @@ export class ClientWrites {
     this.#environment.notice("WRITE_REFUSED", `refused ${what}: ${reason}`, client);
   }
 
+  /** Records a write or deletion that the gate has dropped. */
+  forbidden(client: Client, key: string, needed: Level): void {
+    const reason = `this needs the permission to ${needed} the group`;
+    this.#environment.guard.refused(userOf(client, key).id, decodeGroupKey(key), reason);
+  }
+
   mayCreate(client: Client): boolean {
     const { guard, takeNewGroup } = this.#environment;
     let reason = "creates groups too quickly (clientNewGroupsPerMinuteMax)";

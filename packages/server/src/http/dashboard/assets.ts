@@ -14,9 +14,20 @@ const FILES: readonly (readonly [path: string, file: string, type: keyof typeof 
   ["/", "index.html", "html"],
   ["/dashboard/style.css", "style.css", "css"],
   ["/dashboard/icon.svg", "icon.svg", "svg"],
-  ...["main", "dom", "format", "overview", "members", "feeds", "users", "groups", "group", "sign-in"].map(
-    (name) => [`/dashboard/${name}.js`, `${name}.js`, "js"] as const,
-  ),
+  ...[
+    "main",
+    "dom",
+    "format",
+    "overview",
+    "members",
+    "feeds",
+    "users",
+    "groups",
+    "group",
+    "rows",
+    "refusals",
+    "sign-in",
+  ].map((name) => [`/dashboard/${name}.js`, `${name}.js`, "js"] as const),
 ];
 
 /** Nothing from elsewhere, nothing inline, and in nobody's frame. */

@@ -10,6 +10,7 @@ import { cookieOf, sessionCookieName } from "../server/cookies.ts";
 import { isBehindTls } from "../server/proxies.ts";
 import type { NoticeLog } from "../../notice-log.ts";
 import { OverviewFeed } from "./overview.ts";
+import { listRefusals } from "./users.ts";
 import { exactObject, group, groupIdParams, numberInQuery, partialObject } from "../server/schemas.ts";
 import { EventStream } from "../server/event-stream.ts";
 
@@ -73,9 +74,21 @@ const detailsSchema = exactObject({
   comparedAt: { type: ["string", "null"], description: "When a peer was last found to have the same state" },
 });
 
+const refusalsSchema = exactObject({
+  refusals: {
+    type: "array",
+    items: exactObject({
+      at: { type: "number", description: "Of the latest attempt, in Unix milliseconds" },
+      user: { type: "string" },
+      group: { type: "string" },
+      reason: { type: "string" },
+      count: { type: "integer", description: "Attempts of this user in this group with this reason" },
+    }),
+  },
+});
+
 export function dashboardRoutes(app: FastifyInstance, context: RouteContext, notices: NoticeLog): void {
   const counts = new GroupCounts(context.node);
-  const feed = new OverviewFeed(context, counts, notices);
   app.get<{ Querystring: GroupsQuery }>(
     "/v1/dashboard/groups",
     {
@@ -114,6 +127,26 @@ export function dashboardRoutes(app: FastifyInstance, context: RouteContext, not
     },
     ({ params }) => details(context, params.id),
   );
+  refusalRoutes(app, context);
+  streamRoutes(app, context, new OverviewFeed(context, counts, notices));
+}
+
+function refusalRoutes(app: FastifyInstance, { userWrites }: RouteContext): void {
+  app.get(
+    "/v1/dashboard/refusals",
+    {
+      config: { needs: NEEDS },
+      schema: {
+        summary: "The writes that this server has refused, newest first",
+        tags: TAGS,
+        response: { 200: refusalsSchema },
+      },
+    },
+    () => ({ refusals: listRefusals(userWrites) }),
+  );
+}
+
+function streamRoutes(app: FastifyInstance, context: RouteContext, feed: OverviewFeed): void {
   app.get(
     "/v1/dashboard/stream",
     {

@@ -10,23 +10,35 @@ interface LinkedUser {
   events: number;
 }
 
+interface ListedRefusal {
+  /** Of the latest attempt, in Unix milliseconds. */
+  readonly at: number;
+  readonly user: string;
+  readonly group: string;
+  readonly reason: string;
+  readonly count: number;
+}
+
 export interface UsersOverview {
   /** How many users have a linked client. */
   readonly userCount: number;
   /** Those with the most events. */
   readonly users: readonly LinkedUser[];
-  /** The newest first; `at` is in Unix milliseconds. */
-  readonly refusals: readonly {
-    readonly at: number;
-    readonly user: string;
-    readonly group: string;
-    readonly reason: string;
-  }[];
+  /** The newest of them, and how many are kept. */
+  readonly refusals: readonly ListedRefusal[];
+  readonly refusalCount: number;
 }
 
 const USERS_SHOWN = 20;
+const REFUSALS_SHOWN = 30;
 
-export function usersOverview(node: Node, { guard }: UserWrites): UsersOverview {
+/** The newest first. */
+export function listRefusals({ guard }: UserWrites): ListedRefusal[] {
+  return guard.refusals.list().map((refusal) => ({ ...refusal, group: formatGroupId(refusal.group) }));
+}
+
+export function usersOverview(node: Node, userWrites: UserWrites): UsersOverview {
+  const refusals = listRefusals(userWrites);
   const linked = new Map<string, LinkedUser>();
   for (const { users, events } of node.clients()) {
     const [id] = users;
@@ -39,6 +51,7 @@ export function usersOverview(node: Node, { guard }: UserWrites): UsersOverview 
   return {
     userCount: linked.size,
     users: [...linked.values()].toSorted((a, b) => b.events - a.events).slice(0, USERS_SHOWN),
-    refusals: guard.refusals.map((refusal) => ({ ...refusal, group: formatGroupId(refusal.group) })),
+    refusals: refusals.slice(0, REFUSALS_SHOWN),
+    refusalCount: refusals.length,
   };
 }

@@ -30,6 +30,8 @@ export interface AutomergeClient {
   outdated(refusal: { readonly code: string; readonly message: string }): void;
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
+  /** Its changes were dropped, because it may only read. */
+  forbidden?(): void;
   /** Calls `write`, which applies changes of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
   edit(replica: AnyReplica, bytes: number, write: () => void, changes: Uint8Array): void;
   /** See `UserWrites.holdWaiting`. */
@@ -112,7 +114,7 @@ export class AutomergeRoom {
     if (state === undefined) return;
     if (this.isGone) return client.gone();
     const tooOld = this.#replica.read(({ doc }) => versionRefusal(Object.keys(doc), client.version));
-    const { changes, next } = this.#take(client.mayWrite() ? message : this.#withoutChanges(message), state);
+    const { changes, next } = this.#take(client.mayWrite() ? message : this.#withoutChanges(client, message), state);
     const refusal = this.#isOutdated(client, message, changes)
       ? outdatedCopy()
       : changes.length > 0
@@ -248,10 +250,11 @@ export class AutomergeRoom {
   }
 
   /** What a client who may only read says of what it has and lacks, as if it had nothing of its own. */
-  #withoutChanges(message: Uint8Array): Uint8Array {
+  #withoutChanges(client: AutomergeClient, message: Uint8Array): Uint8Array {
     const automerge = this.#automerge;
-    const { heads, need, have } = automerge.decodeSyncMessage(message);
+    const { heads, need, have, changes } = automerge.decodeSyncMessage(message);
     const known = heads.filter((hash) => automerge.hasHeads(this.#copy, [hash]));
+    if (changes.length > 0 && known.length < heads.length) client.forbidden?.();
     return automerge.encodeSyncMessage({ heads: known, need, have, changes: [] });
   }
 

@@ -2,7 +2,8 @@ import { createHash } from "node:crypto";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { allows } from "@coppice/replication";
 import { internalsOf } from "@coppice/replication/internal";
-import type { Following, Grant } from "../../auth/grant.ts";
+import { type Following, type Grant, forbidden } from "../../auth/grant.ts";
+import { listRefusal } from "../groups/refused-writes.ts";
 import { ServerError } from "../../error.ts";
 import type { RouteContext } from "../groups/context.ts";
 import type { AutomergeClient, AutomergeRoom } from "./automerge-room.ts";
@@ -241,7 +242,9 @@ export class AutomergeSession {
         this.#remove(documentId, desk);
         this.#send({ type: "doc-unavailable", documentId });
       },
+      forbidden: () => listRefusal(this.#environment, this.#grant, group, forbidden("write").message),
       outdated: ({ code, message }) => {
+        listRefusal(this.#environment, this.#grant, group, message);
         internalsOf(node).notice("WRITE_REFUSED", `group ${formatGroupId(group)}: ${message}`, group);
         this.#send({ type: "doc-unavailable", documentId, reason: code });
       },

@@ -33,6 +33,8 @@ export interface YjsClient {
   send(message: Uint8Array): boolean;
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
+  /** Its edit was dropped, because it may only read. */
+  forbidden?(): void;
   /** Calls `write`, which applies an update of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
   edit<Result>(replica: AnyReplica, bytes: number, write: () => Result, update: Uint8Array): Result;
   /** Throws `WRITE_REFUSED` for bytes that would take too much memory when they are decoded. */
@@ -210,6 +212,21 @@ export class YjsRoom {
     } else if (step === SYNC_STEP_2 || step === SYNC_UPDATE) {
       // An editor without permission still answers the question it was asked.
       if (client.mayWrite()) this.#apply(client, bytes);
+      else if (this.#isEdit(bytes, step)) client.forbidden?.();
+    }
+  }
+
+  /** Judges by the first header, so that a reader cannot make the server decode. Editors also repeat what the document has. */
+  #isEdit(update: Uint8Array, step: number): boolean {
+    // Without content it only deletes, and every answer repeats all deletions.
+    if (update[0] === 0) return step === SYNC_UPDATE && update.length > 2;
+    try {
+      const reader = new WireReader(update);
+      const [, , author, clock] = [reader.uint(), reader.uint(), reader.uint(), reader.uint()];
+      const last = this.#doc.store.clients.get(author)?.at(-1);
+      return last === undefined || clock >= last.id.clock + last.length;
+    } catch {
+      return false;
     }
   }
 

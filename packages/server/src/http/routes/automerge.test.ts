@@ -173,6 +173,11 @@ test("a token for reading sees everything and changes nothing", async () => {
   mine.change((note) => void (note.from = "writer"));
   await expect.poll(() => theirs.doc().from).toBe("writer");
   expect(title(mine)).toBe("mine");
+  await expect
+    .poll(async () => (await served.call("GET", "/v1/dashboard/refusals")).body)
+    .toMatchObject({
+      refusals: [{ group: `automerge/${mine.documentId}`, reason: expect.stringContaining("to write") }],
+    });
   const own = reader.create<Note>({ title: "new" });
   await new Promise((resolve) => setTimeout(resolve, 200));
   expect(served.node.group(["automerge", own.documentId])).toBeUndefined();

@@ -3,7 +3,8 @@ import { type Replica, ReplicationError, allows } from "@coppice/replication";
 import { type GroupId, encodeGroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
 import { type RouteContext, unknownGroup } from "../groups/context.ts";
-import type { Grant } from "../../auth/grant.ts";
+import { listFailedEdit, listRefusal } from "../groups/refused-writes.ts";
+import { type Grant, forbidden } from "../../auth/grant.ts";
 import { VERSION_PARAMETER, refuseWithClose, versionOf, yjsCloseCode } from "../documents/refusals.ts";
 import { openForRoom, restoredEpoch } from "../documents/epoch-marks.ts";
 import { Rooms } from "../documents/rooms.ts";
@@ -72,6 +73,7 @@ async function serveEditor(
     version,
     send: (message) => socket.send(message),
     mayWrite: () => allows(grant.levelOf(id), "write"),
+    forbidden: () => listRefusal({ userWrites }, grant, id, forbidden("write").message),
     edit: (...edit) => userWrites.edit(grant.user, ...edit),
     checkDecoding: (...bytes) => userWrites.checkDecoding(grant.user, id, ...bytes),
     holdWaiting: (...update) => userWrites.holdWaiting(grant.user, ...update),
@@ -94,6 +96,7 @@ async function serveEditor(
           try {
             receive(message);
           } catch (error) {
+            listFailedEdit({ userWrites }, grant, id, error);
             socket.refuse(error);
           }
         },

@@ -1,0 +1,85 @@
+import { h, setText } from "./dom.js";
+import { count, plain } from "./format.js";
+
+const COLUMNS = ["Time", "User", "Group", "Reason"];
+
+/** All refused writes that the server keeps. */
+export function refusalsPage(app) {
+  const body = h("tbody", {});
+  const summary = h("p", { class: "summary", "aria-live": "polite" });
+  const search = h("input", {
+    type: "search",
+    id: "search",
+    placeholder: "Search",
+    "aria-label": "Search refused writes",
+    oninput: () => draw(),
+  });
+  const head = h(
+    "tr",
+    {},
+    COLUMNS.map((name) => h("th", { scope: "col" }, name)),
+    h("th", { scope: "col", class: "number" }, "Attempts"),
+  );
+  const element = h(
+    "div",
+    { class: "page" },
+    h("p", { class: "crumbs" }, h("a", { href: "#/" }, "← Overview")),
+    h(
+      "section",
+      { class: "card refusals", "aria-labelledby": "refusals" },
+      h("div", { class: "bar" }, h("h1", { id: "refusals" }, "Refused writes"), search),
+      h(
+        "div",
+        { class: "scroll", tabindex: "0", role: "region", "aria-label": "Refused writes" },
+        h("table", {}, h("thead", {}, head), body),
+      ),
+      h("div", { class: "bar" }, summary),
+    ),
+  );
+  let refusals = [];
+  let newest;
+
+  function draw() {
+    const wanted = search.value.toLowerCase();
+    const found = refusals.filter(({ user, group, reason }) =>
+      `${user} ${group} ${reason}`.toLowerCase().includes(wanted),
+    );
+    body.replaceChildren(...found.map(row));
+    setText(
+      summary,
+      refusals.length === 0 ? "None since the start." : `${count(found.length)} of ${count(refusals.length)}`,
+    );
+  }
+
+  async function load() {
+    try {
+      ({ refusals } = await app.get("v1/dashboard/refusals"));
+      draw();
+    } catch (error) {
+      newest = undefined;
+      setText(summary, `The refused writes could not be read: ${error.message}`);
+    }
+  }
+
+  return {
+    element,
+    update(overview) {
+      const former = newest;
+      newest = JSON.stringify(overview.refusals);
+      if (newest !== former) void load();
+    },
+    close() {},
+  };
+}
+
+function row({ at, user, group, reason, count: attempts }) {
+  return h(
+    "tr",
+    {},
+    h("td", {}, h("time", { title: new Date(at).toISOString() }, new Date(at).toLocaleString())),
+    h("th", { scope: "row" }, plain(user)),
+    h("td", { class: "text" }, h("a", { href: `#/group/${encodeURIComponent(group)}` }, plain(group))),
+    h("td", { class: "text" }, plain(reason)),
+    h("td", { class: "number" }, count(attempts)),
+  );
+}
