@@ -58,7 +58,7 @@ export const LAYERS = {
     "fleet/load-fleet.ts": ["feeds"],
     "create-node.ts": ["client", "fleet/load-fleet.ts"],
     "tabs erase-client.ts": ["node", "create-client.ts"],
-    keys: ["tabs"],
+    "keys inspect.ts": ["tabs"],
     "index.ts internal.ts testing": ["*"],
   },
   collections: {

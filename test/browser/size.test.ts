@@ -24,6 +24,10 @@ console.log(createKey, createKeyRing, reseal, sealStatus, sealed);
 
 /** Gzipped bytes of a program with all its chunks: a page that starts offline needs every one. */
 async function downloadOf(program: string): Promise<number> {
+  return (await chunksOf(program)).reduce((sum, code) => sum + gzipSync(code, { level: 9 }).length, 0);
+}
+
+async function chunksOf(program: string): Promise<string[]> {
   const input = join(import.meta.dirname, "sized-page.js");
   const result = await build({
     configFile: false,
@@ -39,8 +43,7 @@ async function downloadOf(program: string): Promise<number> {
     build: { write: false, rolldownOptions: { input } },
   });
   if (!("output" in result)) throw new Error("vite gave no single output");
-  const chunks = result.output.filter((file) => file.type === "chunk");
-  return chunks.reduce((sum, { code }) => sum + gzipSync(code, { level: 9 }).length, 0);
+  return result.output.flatMap((file) => (file.type === "chunk" ? file.code : []));
 }
 
 it.for([
@@ -56,4 +59,10 @@ it("encryption adds less than 13.5 kB", { tags: "deep" }, async ({ annotate }) =
   const added = (await downloadOf(PAGE + SEALED)) - (await downloadOf(PAGE));
   await annotate(`${added} bytes`);
   expect(added).toBeLessThan(13_500);
+});
+
+it("only a page that imports inspect loads it", async () => {
+  const INSPECT = 'import { inspect } from "coppice"; console.log(inspect);';
+  expect((await chunksOf(PAGE + TABS)).join()).not.toContain("waitingFor:");
+  expect((await chunksOf(PAGE + TABS + INSPECT)).join()).toContain("waitingFor:");
 });

@@ -6,12 +6,12 @@ import type { CoreRole } from "./core/core-role.ts";
 import { BaseNode } from "./node/base-node.ts";
 import { Driver } from "./node/driver.ts";
 import { LocalRole } from "./node/local-role.ts";
-import { COMMON_OPTIONS, type NodeKind, type NodeOptions, type OfMembers } from "./node/node-options.ts";
+import { COMMON_OPTIONS, type NodeKind, type NodeOptions, type OfMembers, type Widened } from "./node/node-options.ts";
 import { type NodeParts, startAnywhere, startNode } from "./node/start-node.ts";
 import { type SignalOptions, checkNames, checkSignal, invalid } from "./option-checks.ts";
 
 /** Options of `createClient`: those of `createNode` that concern a client. */
-export interface ClientOptions extends Omit<NodeOptions, OfMembers> {
+export interface ClientOptions<Word extends string = never> extends Omit<NodeOptions<Word>, OfMembers> {
   /** Where groups are kept: `levelStorage(name)`, with a name for each user, or `memoryStorage()`. */
   readonly storage: StorageBackend | GroupStorage;
   /**
@@ -25,11 +25,14 @@ export interface ClientOptions extends Omit<NodeOptions, OfMembers> {
  * Starts a client of the server that its transport connects to. It behaves and rejects as `createNode` with a
  * `credential` does, but makes a smaller bundle.
  */
-export async function createClient(options: ClientOptions, starting: SignalOptions = {}): Promise<BaseNode> {
+export async function createClient<const Word = never>(
+  options: ClientOptions<Widened<Word>>,
+  starting: SignalOptions = {},
+): Promise<BaseNode> {
   checkNames("createClient", options, COMMON_OPTIONS);
   if (options.credential === undefined && (options.transport ?? options.tabs) !== undefined)
     throw invalid("createClient needs a credential; createNode makes a member");
-  return await startAnywhere(KIND, options, checkSignal("createClient's second argument", starting));
+  return await startAnywhere(KIND, options as ClientOptions, checkSignal("createClient's second argument", starting));
 }
 
 const KIND: NodeKind = {

@@ -13,7 +13,7 @@ import { Node } from "./member/node.ts";
 import { tabInquiries } from "./member/tab-inquiries.ts";
 import { withScans } from "./member/tab-scans.ts";
 import type { LocalRole } from "./node/local-role.ts";
-import { type NodeKind, type NodeOptions, checkNodeOptions } from "./node/node-options.ts";
+import { type NodeKind, type NodeOptions, type Widened, checkNodeOptions } from "./node/node-options.ts";
 import { resolveStorage } from "./node/node-storage.ts";
 import { type NodeParts, startAnywhere, startNode } from "./node/start-node.ts";
 import { type SignalOptions, checkSignal } from "./option-checks.ts";
@@ -25,7 +25,14 @@ import { type SignalOptions, checkSignal } from "./option-checks.ts";
  * uses the storage, or `IO` or `CORRUPT` if it cannot be read; and on abort with the signal's reason. Nothing stays
  * open after a failure.
  */
-export async function createNode(options: NodeOptions, starting: SignalOptions = {}): Promise<Node> {
+export async function createNode<const Word = never>(
+  options: NodeOptions<Widened<Word>>,
+  starting: SignalOptions = {},
+): Promise<Node> {
+  return await startChecked(options as NodeOptions, starting);
+}
+
+async function startChecked(options: NodeOptions, starting: SignalOptions): Promise<Node> {
   checkNodeOptions(options);
   validateWriteOptions(options.access);
   const signal = checkSignal("createNode's second argument", starting);

@@ -68,6 +68,8 @@ export { type ClientOptions, createClient } from "./create-client.ts";
 export { type EraseOptions, eraseClient } from "./erase-client.ts";
 export type { Node } from "./member/node.ts";
 export type { FormerWrite } from "./member/receipts.ts";
+export type { Widened } from "./node/node-options.ts";
+export { type InspectedGroup, type WaitingFor, inspect } from "./inspect.ts";
 export { type SaveState, type SaveStateStore, saveState } from "./node/save-state.ts";
 export type { GroupListOptions } from "./node/group-list.ts";
 export type {

@@ -247,6 +247,10 @@ export {
   type SaveState,
   type SaveStateStore,
   saveState,
+  type InspectedGroup,
+  type WaitingFor,
+  inspect,
+  type Widened,
 } from "@coppice/replication";
 export {
   type BackedUp,
@@ -326,3 +330,4 @@ export {
 } from "@coppice/storage";
 export { ServerError, type ServerErrorCode } from "./error.ts";
 export { VERSION } from "./version.ts";
+export { type GroupIdMatch, matchGroupId } from "./match-group-id.ts";

@@ -90,8 +90,10 @@ export function useDoc<Doc>(replica: Followed & Pick<Replica<unknown, { readonly
   return useReading(replica, () => replica.read(({ doc }) => doc));
 }
 
-/** Returns the user's access level for a group, or undefined until the server has sent one. */
-export function useAccess(replica: Pick<Replica<unknown, never>, "access" | "onAccess">): Level | undefined {
+/** Returns the user's access level for a group or a table, or undefined until the server has sent one. */
+export function useAccess(of: Pick<Replica<unknown, never>, "access" | "onAccess"> | Layered): Level | undefined {
+  // Every open table has these members. The type `Table` lacks them, so that test doubles need not have them.
+  const replica = of as Pick<Replica<unknown, never>, "access" | "onAccess">;
   const subscribe = useCallback((onChange: () => void) => replica.onAccess(onChange), [replica]);
   const read = (): Level | undefined => replica.access;
   return useSyncExternalStore(subscribe, read, read);
@@ -111,11 +113,11 @@ export function useSaveState(of: BaseNode | Replica<unknown, unknown> | Layered)
 }
 
 /**
- * Returns the presence states of a group by node. `own` is published as this node's state while the component is
+ * Returns the presence states of a group or a table by node. `own` is published as this node's state while the component is
  * mounted.
  */
-export function usePresence(replica: { readonly presence: Presence }, own?: Value): ReadonlyMap<PeerId, Value> {
-  const { presence } = replica;
+export function usePresence(of: { readonly presence: Presence } | Layered, own?: Value): ReadonlyMap<PeerId, Value> {
+  const { presence } = of as { readonly presence: Presence };
   const latest = useRef<{ readonly presence: Presence; readonly states: ReadonlyMap<PeerId, Value> }>(undefined);
   const read = (): ReadonlyMap<PeerId, Value> => {
     if (latest.current?.presence !== presence) latest.current = { presence, states: presence.states() };

@@ -27,21 +27,28 @@ import {
   policyOf,
 } from "./settings.ts";
 import type { NodeStorage } from "./node-storage.ts";
+import { noticeListener } from "./default-notices.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import { type Access, type CredentialSource, checkAccess, checkCredentials } from "../access/access-options.ts";
 
-/** Overrides the node's options of the same names for one domain. */
-export interface DomainPolicy {
+/**
+ * `string` for `string`, and `never` for a literal. It lets a node take policies from a variable, where a word such as `at-once`
+ * has the type `string`. The node checks those when it starts, and a misspelled literal still does not compile.
+ */
+export type Widened<Word> = Word extends string ? (string extends Word ? Word : never) : never;
+
+/** Overrides the node's options of the same names for one domain. The compiler infers `Word`; see {@link Widened}. */
+export interface DomainPolicy<Word extends string = never> {
   /** When events are stored. Default: inherited. */
-  readonly durability?: Durability;
+  readonly durability?: Durability | Word;
   /** When events are sent to peers. Default: inherited. */
-  readonly publish?: Publish;
+  readonly publish?: Publish | Word;
   /** How often a changed group gets a snapshot, in milliseconds, or `false`. Default: inherited. */
   readonly snapshotIntervalMs?: number | false;
 }
 
 /** Overrides a domain's policy for one group and all groups below its id. */
-export interface GroupPolicy extends DomainPolicy {
+export interface GroupPolicy<Word extends string = never> extends DomainPolicy<Word> {
   /** The id of the group, which also covers all groups below it. */
   readonly group: GroupId;
   /**
@@ -75,7 +82,7 @@ export interface Tabs {
 }
 
 /** Options of `createNode`. */
-export interface NodeOptions {
+export interface NodeOptions<Word extends string = never> {
   /**
    * The CRDT types that this node can read, in addition to those passed to `open`. Groups of other types are stored and
    * relayed unchanged. Default: none.
@@ -142,9 +149,9 @@ export interface NodeOptions {
    */
   readonly replicate?: "opened" | readonly GroupId[];
   /** Settings for single domains. Default: none. */
-  readonly policies?: Readonly<Record<string, DomainPolicy>>;
+  readonly policies?: Readonly<Record<string, DomainPolicy<Word>>>;
   /** Settings for single groups. For each setting, the policy with the longest matching id applies. Default: none. */
-  readonly groupPolicies?: readonly GroupPolicy[];
+  readonly groupPolicies?: readonly GroupPolicy<Word>[];
   /** Whether to dial the peers of the last run again. Default true. */
   readonly redialKnownPeers?: boolean;
   /**
@@ -183,7 +190,10 @@ export interface NodeOptions {
   readonly limits?: Partial<Limits>;
   /** Receives notices and connection events, and at `debug` also loads, the start and the stop. Default: no logging. */
   readonly logger?: Logger;
-  /** Called with each notice. Its exceptions are logged. Default: none. */
+  /**
+   * Called with each notice. Its exceptions are logged. Default: unless there is a `logger`, a console warning for this
+   * node's writes that are refused, set aside or held back.
+   */
   readonly onNotice?: (notice: Notice) => void;
   /** The wall clock, in Unix milliseconds. Default `Date.now`. */
   readonly now?: () => number;
@@ -297,7 +307,7 @@ export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
     heartbeatMs: checkInterval("heartbeatMs", options.heartbeatMs ?? 1000),
     limits: checkLimits(options.limits ?? {}),
     logger: checkLogger(options.logger ?? silentLogger),
-    onNotice: checkCallable("onNotice", options.onNotice ?? (() => {})),
+    onNotice: checkCallable("onNotice", noticeListener(options)),
     now: checkCallable("now", options.now ?? Date.now),
   };
 }

@@ -16,6 +16,7 @@ import { unknownType } from "../core/group/unknown-type.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
+import { type GroupFacts, groupFacts } from "../node/group-facts.ts";
 import { knowBelow, selectBelow } from "../node/groups-below.ts";
 import { tryToLoad } from "../node/groups.ts";
 import type { Role } from "../node/role.ts";
@@ -200,6 +201,10 @@ export class HolderCalls {
     const storage = await this.#driver.committed();
     for await (const state of keptStates(storage, id === undefined ? {} : { id })) states.push(pack(state));
     return states;
+  }
+
+  facts(_: AbortSignal): Promise<GroupFacts[]> {
+    return groupFacts(this.#driver);
   }
 
   readSecret(_: AbortSignal, name: string): Promise<Uint8Array | undefined> {

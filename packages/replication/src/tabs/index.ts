@@ -7,6 +7,7 @@ import { abortable, onAbort } from "@coppice/storage/basics";
 import { bytesToHex, randomBytes } from "../bytes.ts";
 import { type NodeKind, type NodeOptions, type Tabs, resolveOptions } from "../node/node-options.ts";
 import { type BaseNode, roleOf } from "../node/base-node.ts";
+import { noticeListener } from "../node/default-notices.ts";
 import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
 import { Candidate } from "./candidate.ts";
@@ -125,10 +126,11 @@ async function start<Made extends BaseNode>(
 /** A tab's node, from the first news. It has the id of the holder's, so that its events count as that one's own. */
 function assemble<Made extends BaseNode>(
   kind: NodeKind<Made>,
-  { types = [], limits = {}, rosters = {}, domains, onNotice = () => {}, now = Date.now }: NodeOptions,
+  given: NodeOptions,
   first: News,
   parts: Pick<TabStorageEnvironment, "link" | "close" | "canSync">,
 ): { readonly node: Made; readonly driver: TabDriver } {
+  const { types = [], limits = {}, rosters = {}, domains, now = Date.now } = given;
   const id = first.welcome?.id as PeerId;
   let clockOffsetMs = (): number => first.status.clockOffsetMs;
   const options = resolveOptions({
@@ -136,7 +138,7 @@ function assemble<Made extends BaseNode>(
     limits,
     rosters,
     ...(domains && { domains }),
-    onNotice,
+    onNotice: noticeListener(given),
     now: () => now() + clockOffsetMs(),
     snapshotIntervalMs: false,
   });

@@ -16,6 +16,7 @@ import {
   createMemoryNetwork,
   createNode,
   eraseClient,
+  inspect,
   saveState,
 } from "../index.ts";
 import { type SharedTabsOptions, sharedTabs } from "./index.ts";
@@ -295,6 +296,38 @@ describe("as a client", () => {
       .poll(() => [there, ...counters].map((counter) => counter.value()))
       .toEqual([written, written, written]);
     await expect.poll(() => saveState(b).getSnapshot()).toMatchObject({ hasUnsent: false, setAside: 0 });
+  });
+
+  it("a follower inspects closed groups, and prints one warning for a refused write", async ({ onTestFinished }) => {
+    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const { client, grant, transport } = await serve();
+    const [leader, follower] = [
+      await client(),
+      await tab({ credential: "ann", onNotice: undefined as never }, { transport }),
+    ];
+    const replica = await follower.open("m", map);
+    for (const key of ["a", "b"]) await replica.mutate((m) => m.set(key, 1));
+    replica.close();
+    const rows = await inspect(follower);
+    expect(rows).toMatchObject([{ group: "m", unsent: 2, waitingFor: "connection" }]);
+    expect(rows).toEqual(await inspect(leader));
+    grant("read");
+    await leader.connect("memory:/server");
+    await expect.poll(() => inspect(follower)).toMatchObject([{ access: "read", unsent: 0, setAside: 2 }]);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('the level is "read"')]]);
+  });
+
+  it("a leader prints one warning for a refused write", async ({ onTestFinished }) => {
+    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const { grant, transport } = await serve();
+    const leader = await tab({ credential: "ann", onNotice: undefined as never }, { transport });
+    await (await leader.open("m", map)).mutate((m) => m.set("a", 1));
+    grant("read");
+    await leader.connect("memory:/server");
+    await expect.poll(() => inspect(leader)).toMatchObject([{ unsent: 0, setAside: 1 }]);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining("WRITE_REFUSED")]]);
   });
 
   it("every tab knows the server's size limit, and what was set aside", async () => {

@@ -13,6 +13,8 @@ export interface GroupWrites {
   /** What the server was first seen to lack some of, and its last answer; see `LostEvents`. */
   lack?: { readonly vector: VersionVector; missing: number; server: Peer; at: number; answers: number } | undefined;
   sent?: Sent | undefined;
+  /** Why the server has last left writes waiting. */
+  obstacle?: string;
   /** Kept from a rebase until its runs are confirmed. */
   base?: KnownBase | undefined;
   /** The last measurement of a document at the size limit. */

@@ -182,6 +182,15 @@ export class OwnWrites {
     );
   }
 
+  /** For `inspect`. An obstacle counts until the run that has met it is confirmed. */
+  describe(group: Group): Facts & { readonly obstacle: string | false | undefined } {
+    const oldest = group.engine?.ownRuns()[0];
+    return {
+      ...this.#factsOf(group),
+      obstacle: oldest && this.#reported.has(oldest) && this.records.of(group).obstacle,
+    };
+  }
+
   #factsOf(group: Group): Facts {
     const { key, engine } = group;
     const { plan } = this.records.of(group);
@@ -291,7 +300,8 @@ export class OwnWrites {
   onRefusal(server: Peer, group: Group, refusal: Refusal): void {
     this.#lastRefusal = refusal;
     if (refusal.epoch !== group.epoch || !group.vector.covers(refusal.actor, refusal.seq)) return;
-    if (refusal.cause === "unavailable") this.uploads.bundles.obstruct(group.key, refusal.reason);
+    if (refusal.cause === "unavailable")
+      this.uploads.bundles.obstruct(group.key, (this.records.of(group).obstacle = refusal.reason));
     if (refusal.cause !== "unavailable") this.plan(server, group, refusal);
     else if (fitsNow(group, this.records.of(group), refusal.bytesMax)) this.plan(server, group, refusal);
     else if (this.#reportWaiting(group, refusal.reason)) this.#link.client.unserved?.(group.domain);

@@ -1,0 +1,175 @@
+import { gCounter, lwwMap, orSet } from "@coppice/crdt";
+import { yjsDoc } from "@coppice/crdt/yjs";
+import { levelStorage } from "@coppice/storage/level";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Application } from "./client/clients.test-support.ts";
+import { type BaseNode, checkEntries, createNode, inspect } from "./index.ts";
+import { silentLogger } from "./logger.ts";
+
+const map = lwwMap<string>();
+const [ID, SERVER] = [["notes", "ann"], "memory:/server-clients"];
+const SILENT = { onNotice: undefined as never };
+const checks = [checkEntries(["notes"], map, ({ after }) => (after === "bad" ? "no bad words" : undefined))];
+const first = (node: BaseNode) => async () => (await inspect(node))[0];
+
+function stored() {
+  const directory = mkdtempSync(join(tmpdir(), "coppice-inspect-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return () => ({ storage: levelStorage(directory) });
+}
+
+function warnings(): () => unknown[] {
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  return () => warn.mock.calls.flat();
+}
+
+test("the unsent writes of a closed group show after a restart, until the server has them", async () => {
+  const storage = stored();
+  await using app = new Application();
+  const server = await app.server({ transport: undefined as never });
+  app.grant("ann", ID, "write");
+  const replica = await (await app.client("ann", storage(), [])).open(ID, map);
+  for (const key of ["a", "b"]) await replica.mutate((m) => m.set(key, "1"));
+  await app.stop("ann");
+  const ann = await app.client("ann", storage(), []);
+  const rows = await inspect(ann);
+  expect(rows).toEqual([
+    {
+      group: "notes/ann",
+      access: "unknown",
+      bytes: expect.any(Number),
+      unsent: 2,
+      setAside: 0,
+      waitingFor: "connection",
+      reason: "no server is connected",
+    },
+  ]);
+  expect(rows[0]?.bytes).toBeGreaterThan(0);
+  await ann.connect(SERVER);
+  await ann.open(ID, map);
+  await expect.poll(first(ann)).toMatchObject({ access: "write", unsent: 0, waitingFor: null, reason: "" });
+  expect(await inspect(server)).toMatchObject([{ group: "notes/ann", unsent: 0, waitingFor: null }]);
+  await app.stop("ann");
+  await expect.poll(first(await app.client("ann", storage()))).toMatchObject({ waitingFor: "open" });
+  await expect(inspect(ann)).rejects.toMatchObject({ code: "CLOSED" });
+});
+
+test("a write waits for the login, and then for the decision", async () => {
+  await using app = new Application();
+  await app.server();
+  app.users.set("ann", undefined);
+  const ann = await app.client("ann", {}, []);
+  (await ann.open(ID, map)).mutate((m) => m.set("a", "1"));
+  await ann.connect(SERVER);
+  await expect
+    .poll(first(ann))
+    .toMatchObject({ unsent: 1, waitingFor: "login", reason: "the server has refused the credential" });
+  app.beforeDecision = () => new Promise(() => {});
+  app.users.delete("ann");
+  ann.renewCredential();
+  await expect.poll(first(ann)).toMatchObject({ unsent: 1, waitingFor: "permission", access: "unknown" });
+});
+
+test("a type that the server lacks is named, and warned of once", async () => {
+  const printed = warnings();
+  await using app = new Application();
+  await app.server();
+  app.grant("ann", ID, "write");
+  const ann = await app.client("ann", SILENT);
+  (await ann.open(ID, orSet<string>())).mutate((set) => set.add("a"));
+  const reason = expect.stringContaining("the server has no code of type orset");
+  await expect.poll(first(ann)).toMatchObject({ unsent: 1, waitingFor: "server", reason });
+  expect(printed()).toEqual([reason]);
+});
+
+test("a document waits for the budget", async () => {
+  await using app = new Application();
+  const types = [yjsDoc()];
+  await app.server({ types });
+  app.users.set("ann", { id: "ann", rules: { write: [ID] }, budget: { bytesMax: 2000 } });
+  const ann = await app.client("ann", { types });
+  (await ann.open(ID, yjsDoc())).mutate(({ doc }) => doc.getText("t").insert(0, "x".repeat(20_000)));
+  await expect.poll(first(ann)).toMatchObject({ unsent: 1, waitingFor: "budget" });
+});
+
+test("the writes of another user wait for that user", async () => {
+  const storage = stored();
+  await using app = new Application();
+  await app.server();
+  for (const user of ["ann", "bob"]) app.grant(user, ID, "write");
+  const ann = await app.client("ann", { ...storage(), user: "ann" });
+  const replica = await ann.open(ID, map);
+  await replica.synced();
+  await ann.disconnect(ann.peers()[0]?.id as never);
+  await replica.mutate((m) => m.set("a", "1"));
+  await app.stop("ann");
+  // The name of the device stays the same.
+  const bob = await app.client("ann", { ...storage(), user: "bob", credential: "bob" });
+  await expect.poll(first(bob)).toMatchObject({ unsent: 1, waitingFor: "another user" });
+});
+
+test("a server that has lost another client's writes", async () => {
+  await using app = new Application();
+  const server = await app.server();
+  await app.server({}, "empty");
+  app.grant("ann", ID, "read");
+  await (await server.open(ID, gCounter)).mutate((counter) => counter.increment());
+  const ann = await app.client("ann");
+  await (await ann.open(ID, gCounter)).synced();
+  await ann.disconnect(ann.peers()[0]?.id as never);
+  await ann.connect("memory:/empty-clients");
+  await expect.poll(first(ann)).toMatchObject({ unsent: 0, waitingFor: "lost writes" });
+});
+
+test("a rate limit shows as a missing confirmation", async () => {
+  await using app = new Application();
+  await app.server({ limits: { clientNewGroupsPerMinuteMax: 1 } });
+  app.users.set("ann", { id: "ann", rules: { write: [["notes"]] } });
+  const ann = await app.client("ann");
+  for (const id of [1, 2, 3]) (await ann.open(["notes", id], map)).mutate((m) => m.set("a", "1"));
+  await expect.poll(() => app.codes()).toContain("LIMIT_EXCEEDED");
+  expect((await inspect(ann)).at(-1)).toMatchObject({
+    waitingFor: "confirmation",
+    reason: expect.stringContaining("rate limit"),
+  });
+});
+
+test("a member's writes wait for a peer", async () => {
+  await using node = await createNode({});
+  await (await node.open(ID, map)).mutate((m) => m.set("a", "1"));
+  expect(await inspect(node)).toMatchObject([{ unsent: 1, waitingFor: "connection" }]);
+});
+
+test.for([
+  { given: "nothing", options: SILENT, count: 1 },
+  { given: "onNotice", options: {}, count: 0 },
+  { given: "a logger", options: { ...SILENT, logger: silentLogger }, count: 0 },
+])("with $given, a refused write prints $count warnings, and is listed", async ({ options, count }) => {
+  const printed = warnings();
+  await using app = new Application();
+  await app.server({ ...SILENT, access: { ...app.access, checks } });
+  app.grant("ann", ID, "write");
+  const ann = await app.client("ann", options);
+  const replica = await ann.open(ID, map);
+  replica.mutate((m) => m.set("a", "bad"));
+  await expect
+    .poll(first(ann))
+    .toMatchObject({ unsent: 0, setAside: 1, waitingFor: null, reason: "set aside: no bad words" });
+  await replica.mutate((m) => m.set("a", "good"), { ack: { replicas: 1 } });
+  expect(printed()).toEqual(Array(count).fill(expect.stringMatching(/WRITE_REFUSED: group notes\/ann.*no bad words/)));
+});
+
+test("a write that has lost its permission prints one warning", async () => {
+  const printed = warnings();
+  await using app = new Application();
+  await app.server();
+  const ann = await app.client("ann", SILENT, []);
+  (await ann.open(ID, map)).mutate((m) => m.set("a", "1"));
+  await ann.connect(SERVER);
+  await expect.poll(first(ann)).toMatchObject({ access: "none", unsent: 0, setAside: 1, waitingFor: "permission" });
+  expect(printed()).toEqual([expect.stringContaining('the level is "none"')]);
+});

@@ -1,0 +1,149 @@
+// `inspect`: how each group of a node stands, in words. Nothing else imports this module.
+import { decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
+import { nextStep } from "./core/client/writes/next-step.ts";
+import type { Level } from "./core/wire/messages.ts";
+import { type BaseNode, openRole } from "./node/base-node.ts";
+import { type GroupFacts, groupFacts } from "./node/group-facts.ts";
+import type { Role, SaveFacts } from "./node/role.ts";
+import { saveFacts } from "./node/unsent-groups.ts";
+import { invalid } from "./option-checks.ts";
+import type { SupersededGroup } from "./replica/superseded.ts";
+import type { TabDriver } from "./tabs/tab-driver.ts";
+
+/** What keeps a group from sending or receiving writes. `docs/reference/nodes.md` has the remedy for each. */
+export type WaitingFor =
+  | "storage"
+  | "connection"
+  | "login"
+  | "another user"
+  | "key"
+  | "permission"
+  | "budget"
+  | "server"
+  | "lost writes"
+  | "rebase"
+  | "confirmation"
+  | "open";
+
+/** A row of the result of {@link inspect}. */
+export interface InspectedGroup {
+  /** The id, as `formatGroupId` writes it. */
+  readonly group: string;
+  /** The user's access level, as the server has last sent it. */
+  readonly access: Level | "unknown";
+  /** The approximate size, in bytes. */
+  readonly bytes: number;
+  /** The writes of this node that no server or peer has confirmed. */
+  readonly unsent: number;
+  /** The writes in `node.superseded()`, which will not be sent. A state without a list of its writes counts as one. */
+  readonly setAside: number;
+  /** Null if the group waits for nothing. */
+  readonly waitingFor: WaitingFor | null;
+  /** Explains `waitingFor`, and gives the reason of the latest write that was set aside. It is for people, and may change. */
+  readonly reason: string;
+}
+
+type Wait = readonly [WaitingFor, string];
+
+const LOGINS = {
+  pending: "the server has not answered the credential yet",
+  refused: "the server has refused the credential",
+  expired: "the credential has expired",
+};
+
+/** The protocol has no code for the cause of a wait, so this matches the server's reasons. */
+const OF_BUDGET = /budget|userGroupBytesMax|short of memory/;
+
+/**
+ * Resolves to a row for each group on this device, for debugging: `console.table(await inspect(node))`. It covers closed
+ * groups and other tabs, and works offline. Rejects with `CLOSED`, and with `INVALID_OPTIONS` if the leader tab runs a
+ * release without this function.
+ */
+export async function inspect(node: BaseNode): Promise<InspectedGroup[]> {
+  const role = openRole(node);
+  const { core, options } = role.driver;
+  const states = new Map<string, SupersededGroup[]>();
+  for (const state of await node.superseded()) {
+    const key = encodeGroupId(state.id);
+    states.set(key, [...(states.get(key) ?? []), state]);
+  }
+  const known = new Map((await factsOf(role)).map((facts) => [facts[0], facts]));
+  const save = saveFacts(role);
+  // A server without other members has nobody to send to.
+  const isAlone = options.clients !== undefined && options.transport === undefined;
+  const owed = new Set(isAlone ? [] : save.unsent);
+  return [...new Set([...known.keys(), ...states.keys(), ...owed])].sort().flatMap((key) => {
+    const facts = known.get(key) ?? [key, 0, false, 0, undefined];
+    const [, bytes, , events, writes] = facts;
+    const aside = states.get(key) ?? [];
+    const isDeleted = core.groups.view(key)?.phase === "deleted";
+    const isOwed = !isAlone && (events > 0 || owed.has(key));
+    if (isDeleted && !isOwed && aside.length === 0) return [];
+    const access = core.levels.get(key) ?? "unknown";
+    const wait =
+      storageWait(save) ?? (isAlone ? undefined : (linkWait(role, save) ?? groupWait(facts, access, isOwed)));
+    return {
+      group: formatGroupId(decodeGroupKey(key)),
+      access,
+      bytes,
+      // A deletion is no event.
+      unsent: isAlone ? 0 : events || Number(isOwed && (isDeleted || writes?.owes === true)),
+      setAside: aside.reduce((sum, state) => sum + (state.writes?.length || 1), 0),
+      waitingFor: wait?.[0] ?? null,
+      reason: [wait?.[1], setAsideReason(aside)].filter(Boolean).join("; "),
+    };
+  });
+}
+
+async function factsOf({ driver }: Role): Promise<readonly GroupFacts[]> {
+  const { link } = driver as Partial<TabDriver>;
+  if (link === undefined) return await groupFacts(driver);
+  try {
+    return (await link.call("facts", [])) as GroupFacts[];
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    throw invalid("the leader tab runs a version without inspect: reload the other tabs");
+  }
+}
+
+function setAsideReason(states: readonly SupersededGroup[]): string | undefined {
+  const latest = states.toSorted((a, b) => a.keptAt - b.keptAt).at(-1);
+  return latest && `set aside: ${latest.writes?.at(-1)?.reason ?? "the group was deleted, restored or replaced"}`;
+}
+
+function storageWait({ hasFailed, isOnline }: SaveFacts): Wait | undefined {
+  // Offline, a storage in memory counts as failed too.
+  return hasFailed && isOnline ? ["storage", "this device's storage refuses writes"] : undefined;
+}
+
+function linkWait({ login }: Role, { isOnline, hasFailed }: SaveFacts): Wait | undefined {
+  if (login !== undefined && login !== "accepted" && login !== "offline") return ["login", LOGINS[login]];
+  if (isOnline) return undefined;
+  const unstored = hasFailed ? ", and writes are not stored on this device" : "";
+  return ["connection", `no ${login === undefined ? "peer" : "server"} is connected${unstored}`];
+}
+
+function groupWait(
+  [, , isReplicated, , writes]: GroupFacts,
+  access: InspectedGroup["access"],
+  isOwed: boolean,
+): Wait | undefined {
+  const step = writes && nextStep(writes);
+  if (step === "wait-for-author") return ["another user", "another user wrote them on this device, and must log in"];
+  if (step === "wait-for-key") return ["key", "the writes must be rebased; open the group with its keys"];
+  if (access === "none" || (access === "read" && writes?.owes === true))
+    return ["permission", `the access level is "${access}"`];
+  if (!isReplicated && !isOwed) return ["open", "a closed group receives nothing until it is opened or pinned"];
+  if (writes?.obstacle) return [OF_BUDGET.test(writes.obstacle) ? "budget" : "server", writes.obstacle];
+  if (writes?.isLacking === true)
+    return ["lost writes", "the server lacks writes that it once had, as after a restore"];
+  if (writes?.isAnswered === false && (isOwed || access === "unknown"))
+    return [
+      "permission",
+      "the server has not sent an access level: decide is slow or fails, or it does not serve the group",
+    ];
+  if (writes !== undefined && writes.plan !== "none")
+    return ["rebase", "the server has refused a write; its state is on the way"];
+  if (!isOwed) return undefined;
+  return ["confirmation", "not confirmed yet; if this lasts, a rate limit or a slow network holds the writes back"];
+}

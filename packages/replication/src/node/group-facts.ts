@@ -1,0 +1,27 @@
+// What only the node that has the store knows about its groups. Every leader tab has this code, so it interprets nothing.
+import type { OwnWrites } from "../core/client/writes/own-writes.ts";
+import type { Driver } from "./driver.ts";
+import { tryToLoad } from "./groups.ts";
+
+/** The key, the size, whether the group is replicated now, the unconfirmed events, and the state of a client's writes. */
+export type GroupFacts = readonly [string, number, boolean, number, ReturnType<OwnWrites["describe"]> | undefined];
+
+/** Loads the groups whose journal has not been read, since only that shows their unsent writes. */
+export async function groupFacts(driver: Driver): Promise<GroupFacts[]> {
+  const { core, serverLink } = driver;
+  const facts: GroupFacts[] = [];
+  for (const group of [...core.groups.values()]) {
+    if (group.hasJournalTail) await tryToLoad(driver, group);
+    const unsent = core.selection.isPartial
+      ? (group.engine?.ownRuns() ?? []).reduce((sum, run) => sum + run.count, 0)
+      : core.unseen.count(group, undefined);
+    facts.push([
+      group.key,
+      group.bytes,
+      core.selection.replicates(group.key),
+      unsent,
+      serverLink?.writes.describe(group),
+    ]);
+  }
+  return facts;
+}
