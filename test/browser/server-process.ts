@@ -8,22 +8,24 @@ export class ServerProcess {
   errors = "";
   readonly #args: readonly string[];
   readonly #cwd: string;
+  readonly #environment: NodeJS.ProcessEnv;
   #child: ChildProcess | undefined;
 
   /** `args`: of Node.js. The program takes its port from `PORT`. */
-  constructor(args: readonly string[], cwd: string) {
+  constructor(args: readonly string[], cwd: string, environment: NodeJS.ProcessEnv = {}) {
     this.#args = args;
     this.#cwd = cwd;
+    this.#environment = environment;
   }
 
   async start(...more: string[]): Promise<void> {
-    const env = { ...process.env, NODE_ENV: "production", PORT: new URL(this.url).port };
+    const env = { ...process.env, NODE_ENV: "production", ...this.#environment, PORT: new URL(this.url).port };
     const child = (this.#child = spawn(process.execPath, [...this.#args, ...more], { cwd: this.#cwd, env }));
     child.stderr.on("data", (bytes) => (this.errors += String(bytes)));
     this.url = await new Promise((resolve, reject) => {
       child.stdout.on("data", (bytes) =>
         String(bytes)
-          .match(/http:\S+/g)
+          .match(/https?:\/\/(?:localhost|127\.0\.0\.1)\S+/g)
           ?.forEach(resolve),
       );
       child.on("close", () => reject(new Error(`the server has ended: ${this.errors}`)));

@@ -1,21 +1,40 @@
-// Follows docs/start/tutorial.md: writes the files of each step, builds them, and does in Chromium what its text says.
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+// Follows docs/start/tutorial.md: writes the files of each step, compiles them, and does in Chromium what its text says.
+import { execFile } from "node:child_process";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { promisify } from "node:util";
 import type { Browser, BrowserContext, Page } from "playwright-core";
-import { build, preview } from "vite";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { freePort } from "../support/attached-server.ts";
 import { findChromium, launchBrowser, newDevice } from "./chromium.ts";
 import { ServerProcess } from "./server-process.ts";
 
 const executable = findChromium();
-const [introduction = "", ...steps] = readFileSync(
-  join(import.meta.dirname, "../../docs/start/tutorial.md"),
-  "utf8",
-).split(/^## /m);
+const repository = join(import.meta.dirname, "../..");
+const tutorial = readFileSync(join(repository, "docs/start/tutorial.md"), "utf8");
+const [introduction = "", ...steps] = tutorial.split(/^## /m);
+const TOKEN = "t".repeat(16);
+const ENVIRONMENT = { NODE_ENV: "development", NO_COLOR: "1", DASHBOARD_TOKEN: TOKEN };
+
+it("the tutorial has no casts", () => {
+  const code = Array.from(tutorial.matchAll(/^```tsx?\n(.*?)^```$/gms), ([, block]) => block).join("");
+  expect(code.replaceAll(/\/\/.*|import \* as/g, "").match(/\bas\b|\bany\b|[\w)\]]!(?!=)/g)).toBeNull();
+  expect(tutorial).not.toContain("@ts-");
+});
 
 describe.skipIf(executable === undefined)("the tutorial", () => {
   let root: string;
+  let port: number;
   let server: ServerProcess;
   let browser: Browser;
   let ann: Page;
@@ -26,29 +45,56 @@ describe.skipIf(executable === undefined)("the tutorial", () => {
     return join(root, name);
   }
 
+  function edit(name: string, from: string | RegExp, to: string): void {
+    writeFileSync(place(name), readFileSync(place(name), "utf8").replace(from, to));
+  }
+
+  async function run(program: string, ...args: string[]): Promise<void> {
+    await promisify(execFile)(program, args, { cwd: root, env: { ...process.env, NODE_ENV: "production" } }).catch(
+      (error: Error & { stdout: string }) => Promise.reject(new Error(error.message + error.stdout)),
+    );
+  }
+
   async function follow(step: number): Promise<void> {
-    for (const [, code = "", add, name = ""] of (steps[step - 1] ?? "").matchAll(
-      /^```\w+\n(\S+ (add to )?(\S+).*?)^```$/gms,
+    const text = (steps[step - 1] ?? "").replaceAll("192.168.1.20", "127.0.0.1").replaceAll(":5173", `:${port}`);
+    for (const [, code = "", verb, name = ""] of text.matchAll(
+      /^```\w+\n((?:\/\/|<!--) (add to |in )?([\w./]+).*?)^```$/gms,
     )) {
-      writeFileSync(place(name), code, { flag: add === undefined ? "w" : "a" });
+      if (verb === "in ") edit(name, /^clients\.attach.*/m, code);
+      else writeFileSync(place(name), code, { flag: verb === undefined ? "w" : "a" });
     }
-    await build({ root, logLevel: "error", build: { minify: false } });
+    await run(process.execPath, "node_modules/typescript/bin/tsc");
+  }
+
+  async function restart(...args: string[]): Promise<void> {
+    await server.kill();
+    await server.start(...args);
   }
 
   const newPage = async (context?: BrowserContext): Promise<Page> =>
     await (context ?? (await newDevice(browser))).newPage();
   const shown = (page: Page, selector: string) => () => page.textContent(selector);
 
+  /** Changes a component, and checks that the page shows it without a reload. */
+  async function reloadHot(page: Page, from: string, to: string): Promise<void> {
+    await page.evaluate("window.isSamePage = true");
+    edit("list.tsx", from, to);
+    await expect.poll(shown(page, "button")).toBe(to);
+    expect(await page.evaluate("window.isSamePage")).toBe(true);
+  }
+
   beforeAll(async () => {
     root = mkdtempSync(join(tmpdir(), "coppice-tutorial-"));
+    port = await freePort();
     writeFileSync(place("package.json"), '{ "type": "module" }');
     for (const name of ["coppice", ...(/npm install (.*?)```/s.exec(introduction)?.[1]?.match(/[^\s\\]+/g) ?? [])]) {
-      symlinkSync(
-        realpathSync(join(import.meta.dirname, "../../examples/notes/node_modules", name)),
-        place(`node_modules/${name}`),
-      );
+      const found = ["examples/notes", "test", "."]
+        .map((folder) => join(repository, folder, "node_modules", name))
+        .find(existsSync);
+      symlinkSync(realpathSync(found ?? name), place(`node_modules/${name}`));
     }
-    server = new ServerProcess(["server.js"], root);
+    server = new ServerProcess(["build/server.js"], root, ENVIRONMENT);
+    server.url = `http://localhost:${port}/`;
     browser = await launchBrowser(executable ?? "");
     [ann, other] = [await newPage(), await newPage()];
   });
@@ -60,65 +106,114 @@ describe.skipIf(executable === undefined)("the tutorial", () => {
 
   it("1: tabs share a list", async ({ onTestFinished }) => {
     await follow(1);
-    const files = await preview({ root, preview: { port: 0 } });
-    onTestFinished(() => files.close());
-    const tab = await newPage(ann.context());
     // The server of the next step gets the same port, and so the same storage in the browser.
-    server.url = files.resolvedUrls?.local[0] ?? "";
-    for (const page of [ann, tab]) await page.goto(server.url);
+    const vite = new ServerProcess(["node_modules/vite/bin/vite.js", "--port", String(port)], root, ENVIRONMENT);
+    onTestFinished(() => vite.kill());
+    await vite.start();
+    const tab = await newPage(ann.context());
+    for (const page of [ann, tab]) await page.goto(vite.url);
     await tab.click("button");
     await tab.fill("input", "Shopping");
     await expect.poll(() => ann.inputValue("input")).toBe("Shopping");
     await tab.close();
     await ann.reload();
     expect([await ann.inputValue("input"), await ann.textContent("output")]).toEqual(["Shopping", "offline"]);
+    await reloadHot(ann, "New note", "Add a note");
+    await ann.goto("about:blank");
   });
 
-  it("2: another browser has the list", async () => {
+  it("2: another browser has the list, and hot reloading still works", async () => {
     await follow(2);
     await server.start();
     for (const page of [ann, other]) await page.goto(server.url);
     await expect.poll(() => other.inputValue("input")).toBe("Shopping");
+    await reloadHot(ann, "Add a note", "New note");
     await ann.fill("input", "Plans");
     await expect.poll(() => other.inputValue("input")).toBe("Plans");
     await expect.poll(shown(ann, "output")).toBe("saved on the server");
   });
 
+  // Vite reloads open pages when it finds new dependencies, and when its server returns, which would interrupt the test's actions.
+  async function leave(): Promise<string> {
+    const url = ann.url();
+    for (const page of [ann, other]) await page.goto("about:blank");
+    return url;
+  }
+
   it("3: text and cursor are in the other editor", async () => {
+    await leave();
     await follow(3);
-    for (const page of [ann, other]) await page.click("a");
-    await ann.click(".tiptap");
+    await restart();
+    for (const page of [ann, other]) {
+      await page.goto(server.url);
+      await page.click("a");
+    }
+    await ann.click(".tiptap[contenteditable=true]");
     await ann.keyboard.type("**Hello** you");
     await expect.poll(shown(other, "strong")).toBe("Hello");
     await expect.poll(shown(other, ".collaboration-carets__label")).toBe("ann");
   });
 
   it("4: a guest edits until his name is removed", async () => {
+    const url = await leave();
     await follow(4);
-    await server.kill();
-    await server.start();
+    await restart();
+    await ann.goto(url);
     await ann.fill("[placeholder=guest]", "bob");
     await expect.poll(shown(ann, "output")).toBe("saved on the server");
-    await other.goto(ann.url().replace(/ann$/, "bob"));
-    await other.click(".tiptap p:has(strong)");
-    await other.keyboard.insertText("two");
+    await other.goto(url.replace(/ann$/, "bob"));
+    await other.click(".tiptap[contenteditable=true] p:has(strong)");
+    await other.keyboard.insertText(" two");
     await expect.poll(shown(ann, "main")).toContain("two");
     await ann.fill("[placeholder=guest]", "");
     await expect.poll(shown(other, "main")).toBe("You may not read this note.");
   });
 
-  it("5: the page starts without the server", async () => {
+  it("5: the dashboard has the rows, and inspect says what a write waits for", async () => {
+    const url = await leave();
     await follow(5);
-    await ann.reload();
+    await restart();
+    // Vite prints its address before the dashboard is mounted.
+    await expect.poll(async () => (await fetch(`${server.url}coppice/`)).text()).toContain("<title>Coppice");
+    await other.goto(`${server.url}coppice/#/group/notes%2Fann`);
+    await other.fill("#token", TOKEN);
+    await other.keyboard.press("Enter");
+    await expect.poll(shown(other, ".rows")).toContain("Plans");
+    await ann.goto(url);
+    await expect.poll(shown(ann, "output")).toBe("saved on the server");
+    await server.kill();
+    await ann.fill("input", "Later");
+    await expect.poll(shown(ann, "output")).toBe("offline");
+    const rows = await ann.evaluate("new Promise((resolve) => { console.table = resolve; showGroups(); })");
+    expect(rows).toContainEqual(expect.objectContaining({ group: "notes/ann", unsent: 1, waitingFor: "connection" }));
+  });
+
+  it("6: the page starts without the server", async () => {
+    const url = await leave();
+    await follow(6);
+    await run(process.execPath, "node_modules/vite/bin/vite.js", "build");
+    await restart("--built");
+    await ann.goto(url);
     await ann.evaluate("navigator.serviceWorker.ready");
     await server.kill();
     await ann.reload();
     await expect.poll(shown(ann, "main")).toContain("Hello");
     await ann.fill("input", "Written offline");
     await expect.poll(shown(ann, "output")).toBe("offline");
-    await server.start();
+    await server.start("--built");
     await other.goto(server.url);
     await expect.poll(() => other.inputValue("input")).toBe("Written offline");
-    expect([steps.length, server.errors]).toEqual([5, ""]);
+  });
+
+  it("7: a page connects over HTTPS", async () => {
+    await leave();
+    await follow(7);
+    const certificate = "req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out cert.pem -subj /CN=127.0.0.1";
+    await run("openssl", ...certificate.split(" "));
+    await restart();
+    const phone = await newPage(await browser.newContext({ ignoreHTTPSErrors: true }));
+    await phone.goto(`https://127.0.0.1:${port}/`);
+    await expect.poll(() => phone.inputValue("input")).toBe("Written offline");
+    expect([steps.length, server.errors]).toEqual([7, ""]);
   });
 });

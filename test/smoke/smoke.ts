@@ -1,14 +1,16 @@
 // `npm run smoke`: the packed package in each supported runtime, bundler and framework. Nothing is skipped.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createNode, gCounter, lwwMap } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";
 import { startGateway, webSocketClients } from "coppice/http";
 import { libp2pTransport } from "coppice/libp2p";
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from "vitest";
+import { WebSocket } from "ws";
 import { NO_CHROMIUM, findChromium, launchBrowser } from "../browser/chromium.ts";
+import { ACCESS, freePort, writeThrough } from "../support/attached-server.ts";
 import { bin, copyExample, environment, install, nodeOf, project, remove, run } from "./project.ts";
 
 const DENO_PERMISSIONS = ["read", "write", "env", "ffi", "sys", "net"].map((name) => `--allow-${name}`);
@@ -108,4 +110,33 @@ test.for(["turbopack", "webpack"])("Next.js with %s", async (bundler) => {
   table.put({ id: "from the server" });
   await expect.poll(() => page.textContent("button")).toBe("2 tasks");
   expect(errors).toEqual([]);
+});
+
+/** Starts a server of docs/guides/frameworks.md in a directory of the project. Resolves to its port once `/` has `text`. */
+async function startOwnServer(file: string, directory: string, text: string): Promise<number> {
+  for (const name of ["sync.js", file]) copyExample("guides/frameworks.md", `// ${name}`, join(directory, name));
+  const [cwd, port] = [join(project, directory), await freePort()];
+  writeFileSync(join(cwd, "access.js"), ACCESS);
+  rmSync(join(cwd, "data"), { recursive: true, force: true });
+  const child = spawn(process.execPath, [file], { cwd, env: { ...environment, PORT: String(port) } });
+  const exited = once(child, "exit");
+  let output = "";
+  onTestFinished(async () => void (child.kill(), await exited));
+  onTestFailed(() => console.error(output));
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += String(chunk)));
+  const page = async (): Promise<string> => await (await fetch(`http://localhost:${port}/`)).text();
+  await expect.poll(page, { timeout: 300_000, interval: 500 }).toContain(text);
+  return port;
+}
+
+test("attach with Express", async () => {
+  expect(await writeThrough(await startOwnServer("express-server.js", ".", "Hello"), "a")).toEqual({ a: true });
+});
+
+test("attach with a custom Next.js server, whose hot reloading keeps working", async () => {
+  const port = await startOwnServer("next-server.js", "custom", "Hello");
+  expect(await writeThrough(port, "a")).toEqual({ a: true });
+  const hot = new WebSocket(`ws://localhost:${port}/_next/hmr`);
+  onTestFinished(() => hot.terminate());
+  expect(JSON.parse(String((await once(hot, "message"))[0]))).toHaveProperty("type");
 });

@@ -1,0 +1,91 @@
+// The README's smallest client and server, and the servers of docs/guides/frameworks.md. The smoke tests have Express and Next.js.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseAst } from "vite";
+import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { WebSocket } from "ws";
+import { ACCESS, freePort, writeThrough } from "../support/attached-server.ts";
+
+const root = join(import.meta.dirname, "../..");
+
+function blocksOf(page: string): string[] {
+  return Array.from(
+    readFileSync(join(root, page), "utf8").matchAll(/^```[jt]s\n(.*?)^```$/gms),
+    ([, code = ""]) => code,
+  );
+}
+
+const readmeBlock = (marker: string): string => blocksOf("README.md").find((code) => code.includes(marker)) ?? "";
+
+function project(): string {
+  const folder = mkdtempSync(join(tmpdir(), "coppice-own-server-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, maxRetries: 3 }));
+  mkdirSync(join(folder, "node_modules"));
+  for (const name of ["coppice", "fastify", "vite"])
+    symlinkSync(realpathSync(join(root, "examples/notes/node_modules", name)), join(folder, "node_modules", name));
+  const files = { "package.json": '{ "type": "module" }', "access.js": ACCESS, "index.html": "Hello" };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  for (const code of blocksOf("docs/guides/frameworks.md")) {
+    const name = /^\/\/ (\S+\.js)\n/.exec(code)?.[1];
+    if (name !== undefined) writeFileSync(join(folder, name), code);
+  }
+  return folder;
+}
+
+/** Resolves, once the server answers, to a function that returns its output. */
+async function start(cwd: string, port: number, ...args: string[]): Promise<() => string> {
+  const child = spawn(process.execPath, args, { cwd, env: { ...process.env, PORT: String(port) } });
+  const exited = once(child, "exit");
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += String(chunk)));
+  onTestFinished(async () => void (child.kill("SIGKILL"), await exited));
+  onTestFailed(() => console.error(output));
+  await expect.poll(async () => (await fetch(`http://localhost:${port}/`)).text()).toContain("Hello");
+  return () => output;
+}
+
+test("the README's client and server have at most 8 statements, imports included", () => {
+  const counts = [".attach(", "connectPage("].map((marker) => parseAst(readmeBlock(marker)).body.length);
+  expect(counts).not.toContain(0);
+  expect(counts.reduce((sum, count) => sum + count)).toBeLessThanOrEqual(8);
+});
+
+test("the README's server takes a write", { tags: "deep" }, async () => {
+  const [folder, port] = [project(), await freePort()];
+  const given = `import { createServer } from "node:http";
+    const httpServer = createServer((_, response) => response.end("Hello")).listen(process.env.PORT, "localhost");
+    const sessions = new Map([["ann", "Ann"]]);`;
+  writeFileSync(join(folder, "server.js"), given + readmeBlock(".attach("));
+  await start(folder, port, "server.js");
+  expect(await writeThrough(port, "a")).toEqual({ a: true });
+});
+
+test("Fastify", { tags: "deep" }, async () => {
+  const port = await freePort();
+  await start(project(), port, "fastify-server.js");
+  expect(await writeThrough(port, "a")).toEqual({ a: true });
+});
+
+test("the plugin for Vite leaves hot reloading alone, and survives a restart", { tags: "deep" }, async () => {
+  const [folder, port] = [project(), await freePort()];
+  const output = await start(folder, port, "node_modules/vite/bin/vite.js", "--port", String(port));
+  expect(await writeThrough(port, "a")).toEqual({ a: true });
+  const hot = new WebSocket(`ws://localhost:${port}/`, "vite-hmr");
+  onTestFinished(() => hot.terminate());
+  expect(String((await once(hot, "message"))[0])).toContain("connected");
+  appendFileSync(join(folder, "vite.config.js"), "\n");
+  await expect.poll(output).toContain("server restarted");
+  expect(await writeThrough(port, "b")).toEqual({ a: true, b: true });
+});
