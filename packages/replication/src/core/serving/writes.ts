@@ -14,8 +14,6 @@ import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import { divideRun, prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
-import type { FreshRun } from "../group/changes.ts";
-import type { GroupEngine } from "../group/engine.ts";
 import { HeldWrites, actorsWith } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { PeerMeter } from "../peers/peer-meter.ts";
@@ -26,7 +24,8 @@ import type { Events, GroupRef, Level, Refusal, Vector } from "../wire/messages.
 import { ClientChecks, type RefusedEvent } from "./checks.ts";
 import type { Client } from "./client.ts";
 import { type User, allows } from "../permissions/rules.ts";
-import { isOrphan, permissionsFrom } from "../group/subdocument-ids.ts";
+import { rejoin, singleEvents } from "./single-events.ts";
+import { compareLife, rootOf } from "../group/subdocument-ids.ts";
 import type { WriteGuard } from "./write-guard.ts";
 import { shortenFrontier } from "./frontier.ts";
 import { type UserRate, userRate } from "./user-rates.ts";
@@ -39,10 +38,12 @@ const ACTORS_PART = 1 / 2;
 const OMITTED_MAX = 2 ** 16;
 /** A request can name any number of actors, and each costs a search of the group's. */
 const SEARCHED_ACTORS_MAX = 256;
-/** Stands for the deletion that precedes an epoch, in a refusal. */
+/** In a refusal, stands for a whole epoch or the deletion that precedes it. */
 const NO_EVENT: Dot = { actor: parseActor("0".repeat(32)), seq: 0 };
 
 type Objection = Pick<Refusal, "cause" | "reason" | "bytesMax">;
+
+const ROOT_DELETED: Objection = { cause: "invalid", reason: "it is a subdocument of a deleted document" };
 
 export interface ClientWritesEnvironment extends SyncParts {
   readonly confirmations: Confirmations;
@@ -64,8 +65,6 @@ export class ClientWrites {
   readonly #environment: ClientWritesEnvironment;
   declare readonly checks: ClientChecks;
   readonly #takeActor: UserRate<Actor>;
-  /** The epochs to which each client's deletions have led, by key. */
-  readonly #deletions = new WeakMap<Client, Map<string, number>>();
 
   constructor(core: CoreEnvironment, environment: ClientWritesEnvironment) {
     this.#core = core;
@@ -105,7 +104,8 @@ export class ClientWrites {
     const user = userOf(client, ref.key, "delete");
     const ended = group?.isEmpty === false ? group.engine : undefined;
     const isDeletion = !isAlive && group?.epoch === ref.epoch - 1;
-    if (!isDeletion && !this.mayCreate(client)) return false;
+    // A known group has its record already. So a shortage of memory never holds up its deletion, which may precede this epoch.
+    if (!isDeletion && !this.mayCreate(client, group ? undefined : ref)) return false;
     // An epoch without events is not stored, so the deletion before it must be: the answer confirms that deletion.
     const skipsDeletion = isAlive && (group?.epoch ?? 0) < ref.epoch - 1;
     if (skipsDeletion && !this.#enter(group, { ...ref, epoch: ref.epoch - 1 })) return false;
@@ -113,20 +113,18 @@ export class ClientWrites {
     const hasEntered = this.#enter(this.#core.groups.get(ref.key), ref, claimed);
     if (group !== undefined && ended !== undefined && group.epoch > ended.epoch)
       this.#environment.guard.recordDeletion(user, group);
-    if (hasEntered && (!isAlive || skipsDeletion)) {
-      this.#deletions.set(client, (this.#deletions.get(client) ?? new Map<string, number>()).set(ref.key, ref.epoch));
-      this.#environment.deleted?.(decodeGroupKey(ref.key));
-    }
+    if (hasEntered && (!isAlive || skipsDeletion)) this.#environment.deleted?.(decodeGroupKey(ref.key));
     return hasEntered;
   }
 
-  /** A subdocument may arrive after the client's deletion of its root. The client cannot delete it, since that deletion may be refused. */
-  #deleteIfOrphan(client: Client, group: Group): void {
-    const deletions = this.#deletions.get(client);
-    if (deletions === undefined) return;
-    const { id } = group;
-    const root = permissionsFrom(id);
-    if (root !== id && isOrphan(id, root, deletions.get(encodeGroupId(root)) ?? 0)) this.#environment.deleted?.(root);
+  /** {@link compareLife} for a subdocument; 0 for other groups. */
+  #lifeOf(group: Group | undefined, { key, type }: GroupRef): number {
+    const id = group?.id ?? decodeGroupKey(key);
+    const root = rootOf(id, type);
+    if (root === undefined) return 0;
+    const { groups, selection } = this.#core;
+    const rootKey = encodeGroupId(root);
+    return selection.replicates(rootKey) ? compareLife(id, root, groups.get(rootKey)?.epoch ?? 1) : 0;
   }
 
   #enter(group: Group | undefined, ref: GroupRef, claimed?: VersionVector): boolean {
@@ -147,16 +145,19 @@ export class ClientWrites {
     if (seq < run.lastSeq) {
       // Other clients would read what may never be stored. This client sends it again.
       if (this.#core.storage.failure !== undefined) return;
+      const life = this.#lifeOf(known, ref);
+      // The creation of its root usually follows at once, so this is no reason for a notice.
+      if (life > 0) return;
+      if (life < 0) return this.refuseEvent(client, ref, NO_EVENT, ROOT_DELETED);
       const objection = this.objection(known, ref, run);
       if (objection !== undefined) return this.refuseEvent(client, ref, { actor: run.actor, seq: seq + 1 }, objection);
       if (seq === 0 && !this.mayAddActor(client, run.actor, known)) return;
       client.events.charge(run.count);
     }
-    const group = known ?? (this.mayCreate(client) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
+    const group = known ?? (this.mayCreate(client, ref) ? this.#core.add(decodeGroupKey(ref.key), ref) : undefined);
     const user = userOf(client, ref.key);
     if (group === undefined) return;
     this.#core.load(group, () => this.#checkInTurn(client, user, group, message, run));
-    if (seq === 0) this.#deleteIfOrphan(client, group);
   }
 
   objection(group: Group | undefined, ref: GroupRef, run: Run): Objection | undefined {
@@ -165,6 +166,9 @@ export class ClientWrites {
       return { cause: "invalid", reason: `it is of type ${group.typeName}, not ${ref.type}` };
     const mistyped = this.#environment.guard.judgeType(ref.key, ref.type, group);
     if (mistyped !== undefined) return mistyped as Objection;
+    const life = this.#lifeOf(group, ref);
+    if (life < 0) return ROOT_DELETED;
+    if (life > 0) return { cause: "unavailable", reason: "it is a subdocument of a document that the server lacks" };
     // Without the code a malformed event would be passed on, and end the links between members.
     if (!this.#environment.isKnownType(ref.type)) return { cause: "unavailable", reason: unknownType(ref) };
     if (group?.vector.get(run.actor) === 0 && group.vector.size >= ACTORS_PART * actorsPerGroupMax) {
@@ -205,19 +209,25 @@ export class ClientWrites {
     if (run.count === 1 || group.handles === 0 || !guard.covers(group.key))
       return this.#check(client, user, group, message, run);
     const { engine } = group;
+    if (engine === undefined) return;
     const unanswered: Events = { ...message, wants: "nothing" };
+    const judge = this.checks.inTurn(client, user, engine, run);
     const applied: Run[] = [];
     let refused: RefusedEvent | undefined;
-    for (const single of divideRun(run, 0)) {
-      if (engine === undefined || group.engine !== engine || client.user === undefined) return;
-      refused = this.checks.judge(client, user, engine, single);
-      if (refused === undefined) this.apply(client, user, group, unanswered, single);
-      if (!engine.vector.covers(single.actor, single.lastSeq)) break;
-      applied.push(single);
-      if (single.lastSeq < run.lastSeq) guard.showAccepted(group.key, group);
+    engine.recent.held = [];
+    try {
+      for (const single of IS_PAGE ? divideRun(run, 0) : singleEvents(run)) {
+        if (group.engine !== engine || client.user === undefined) return;
+        refused = judge(single);
+        if (refused === undefined) this.apply(client, user, group, unanswered, single);
+        if (!engine.vector.covers(single.actor, single.lastSeq)) break;
+        applied.push(single);
+        if (single.lastSeq < run.lastSeq) guard.showAccepted(group.key, group);
+      }
+    } finally {
+      rejoin(engine, applied, run);
     }
     const last = applied.at(-1);
-    if (last !== undefined && engine !== undefined) rejoin(engine, applied, prefixOf(run, last.lastSeq) as Run);
     if (last !== undefined && message.wants !== "nothing")
       confirmations.answer(client, group, last, message.wants === "durable");
     if (refused !== undefined) this.refuseRun(client, group, message.group, run, refused);
@@ -286,12 +296,17 @@ export class ClientWrites {
     this.#environment.guard.refused(userOf(client, key).id, decodeGroupKey(key), reason);
   }
 
-  mayCreate(client: Client): boolean {
+  /** @param unknown the group, if it needs a record */
+  mayCreate(client: Client, unknown: GroupRef | undefined): boolean {
     const { guard, takeNewGroup } = this.#environment;
+    const { rights } = client.login;
     let reason = "creates groups too quickly (clientNewGroupsPerMinuteMax)";
-    if (takeNewGroup(client.login.rights, 1)) {
-      if (IS_PAGE || client.login.rights.every(({ user }) => guard.budgets?.mayCreate(user) !== false)) return true;
+    if (takeNewGroup(rights, 1)) {
+      if (IS_PAGE || !unknown || rights.every(({ user }) => guard.budgets?.mayCreate(user) !== false)) return true;
+      // The retries would use up the rate, which pauses the link and the deletions on it.
+      takeNewGroup(rights, -1);
       reason = "has created many groups, and the server is short of memory";
+      deferCreation(guard, client, unknown, `this account ${reason}`);
     }
     const message = `user ${JSON.stringify(client.user)} ${reason}; the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
@@ -309,12 +324,11 @@ export class ClientWrites {
   }
 }
 
-/** Lets the journal and the readers get one run for its single events, unless a subscriber has written between them. */
-function rejoin(engine: GroupEngine, singles: readonly Run[], run: Run): void {
-  const fresh = engine.takeFresh();
-  const from = fresh.length - singles.length;
-  const isWhole = singles.every((single, index) => fresh[from + index]?.run === single);
-  engine.putBack(isWhole ? [...fresh.slice(0, from), { ...(fresh[from] as FreshRun), run }] : fresh);
+/** Without the message `refused`, for which a client before 0.2.0 would set its writes aside. */
+function deferCreation(guard: WriteGuard, client: Client, { key, epoch }: GroupRef, lack: string): void {
+  const reason = `${lack}; delete data or try again later`;
+  client.reply(encodeAnyMessage({ kind: "refusal", key, epoch, ...NO_EVENT, cause: "unavailable", reason }), key);
+  guard.refused(userOf(client, key).id, decodeGroupKey(key), reason);
 }
 
 /** The author of a write: the user of the first credential that permits it. The gate passes only identified clients. */
