@@ -1,12 +1,18 @@
 // What a node does with its notices when the program does not ask for them.
-import type { NodeOptions } from "./node-options.ts";
 import type { Notice } from "./settings.ts";
+
+/** The part of a node's options that decides where notices go. */
+interface Listeners {
+  readonly onNotice?: (notice: Notice) => void;
+  readonly logger?: object;
+  readonly access?: object;
+}
 
 /** These say that a write was dropped, or does not leave this node. */
 const OF_WRITES = ["WRITE_REFUSED", "MOVED_ASIDE", "EDITS_NOT_SAVED", "NOT_REPLICATED"];
 
 /** The option `onNotice`. By default it prints the notices about the node's own writes, unless a logger gets them. */
-export function noticeListener({ onNotice, logger, access }: NodeOptions): (notice: Notice) => void {
+export function noticeListener({ onNotice, logger, access }: Listeners): (notice: Notice) => void {
   return (
     onNotice ??
     (({ code, message }) => {

@@ -10,18 +10,15 @@ export type GroupFacts = readonly [string, number, boolean, number, ReturnType<O
 export async function groupFacts(driver: Driver): Promise<GroupFacts[]> {
   const { core, serverLink } = driver;
   const facts: GroupFacts[] = [];
-  for (const group of [...core.groups.values()]) {
+  // Groups come and go while one loads.
+  for (const key of Array.from(core.groups.keys())) {
+    const group = core.groups.get(key);
+    if (group === undefined) continue;
     if (group.hasJournalTail) await tryToLoad(driver, group);
     const unsent = core.selection.isPartial
       ? (group.engine?.ownRuns() ?? []).reduce((sum, run) => sum + run.count, 0)
       : core.unseen.count(group, undefined);
-    facts.push([
-      group.key,
-      group.bytes,
-      core.selection.replicates(group.key),
-      unsent,
-      serverLink?.writes.describe(group),
-    ]);
+    facts.push([key, group.bytes, core.selection.replicates(key), unsent, serverLink?.writes.describe(group)]);
   }
   return facts;
 }

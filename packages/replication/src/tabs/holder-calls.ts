@@ -204,7 +204,7 @@ export class HolderCalls {
     return states;
   }
 
-  facts(_: AbortSignal): Promise<GroupFacts[]> {
+  facts(_signal: AbortSignal): Promise<GroupFacts[]> {
     return groupFacts(this.#driver);
   }
 
