@@ -118,7 +118,9 @@ async function startOwnServer(file: string, directory: string, text: string): Pr
   const [cwd, port] = [join(project, directory), await freePort()];
   writeFileSync(join(cwd, "access.js"), ACCESS);
   rmSync(join(cwd, "data"), { recursive: true, force: true });
-  const child = spawn(process.execPath, [file], { cwd, env: { ...environment, PORT: String(port) } });
+  // In development, Next.js asks the registry for its latest version. That request goes to this server instead.
+  const env = { ...environment, PORT: String(port), npm_config_registry: `http://localhost:${port}/` };
+  const child = spawn(process.execPath, [file], { cwd, env });
   const exited = once(child, "exit");
   let output = "";
   onTestFinished(async () => void (child.kill(), await exited));
