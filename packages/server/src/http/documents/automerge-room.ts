@@ -253,8 +253,11 @@ export class AutomergeRoom {
   #withoutChanges(client: AutomergeClient, message: Uint8Array): Uint8Array {
     const automerge = this.#automerge;
     const { heads, need, have, changes } = automerge.decodeSyncMessage(message);
-    const known = heads.filter((hash) => automerge.hasHeads(this.#copy, [hash]));
-    if (changes.length > 0 && known.length < heads.length) client.forbidden?.();
+    const isKnown = (hash: string): boolean => automerge.hasHeads(this.#copy, [hash]);
+    if (changes.length > 0 && !heads.every(isKnown)) client.forbidden?.();
+    // Its own changes cover the heads that it shares. Without those, Automerge answers for ever, even with the whole document.
+    const shared = heads.every(isKnown) ? [] : (have[0]?.lastSync ?? []);
+    const known = (shared.length > 0 ? shared : heads).filter(isKnown);
     return automerge.encodeSyncMessage({ heads: known, need, have, changes: [] });
   }
 
