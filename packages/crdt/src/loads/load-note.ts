@@ -5,11 +5,10 @@
  */
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_EWFLAG, KIND_LWW, KIND_MAP, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP } from "../kernel/kinds.ts";
+import { dotsAt, ownActor, writeOwn } from "../kernel/own-operations.ts";
 import { liveDots, writeRegister } from "../kernel/register.ts";
 import { type RegisterDot, type Store, isLiveRow } from "../kernel/store.ts";
 import type { RowMapView } from "../types/row-map.ts";
-import { dotsAt, ownActor } from "../undo/changes.ts";
-import { writeOwn } from "../undo/own-operations.ts";
 
 /** What a load added to a counter, and the keys that lead from the row to that counter. */
 export type Count = readonly [amount: number, ...path: string[]];

@@ -3,10 +3,10 @@
 import { amountMax } from "../kernel/counter.ts";
 import { type Cursor, noteChange } from "../kernel/cursor.ts";
 import { KIND_MAP, SHAPE_COUNTER, isSigned } from "../kernel/kinds.ts";
+import { ownActor } from "../kernel/own-operations.ts";
 import { type CancelledRow, applyRemoval, reattach, writeCancels, writeRemoval } from "../kernel/removal.ts";
 import { type CounterRow, type MapStore, type Store, prune } from "../kernel/store.ts";
 import { copyChain } from "../kernel/store-copy.ts";
-import { ownActor } from "../undo/changes.ts";
 import { type Load, leavesOf } from "./load-note.ts";
 
 /** The first `amount` of a run of the counter `at`. */

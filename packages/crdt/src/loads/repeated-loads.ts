@@ -1,12 +1,11 @@
 // Of concurrent loads of one source into a row, one stays, as if the others had found the row and written nothing.
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP } from "../kernel/kinds.ts";
+import { dotsAt, isRemovable, remove } from "../kernel/own-operations.ts";
 import { liveDots } from "../kernel/register.ts";
 import { isLiveRow } from "../kernel/store.ts";
 import type { RowMapView } from "../types/row-map.ts";
 import { merge } from "../types/row-version.ts";
-import { dotsAt } from "../undo/changes.ts";
-import { isRemovable, remove } from "../undo/own-operations.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type Load, addShared, leavesOf, loadsOf, noteAt, sharedAt } from "./load-note.ts";
 import { liveCounts, removeInitialValues, removeLoad } from "./remove-load.ts";

@@ -1,9 +1,9 @@
 // Keeps the notes of loads true while a step of a table is undone or redone.
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_EWFLAG, KIND_LWW } from "../kernel/kinds.ts";
+import { dotsAt, writeOwn } from "../kernel/own-operations.ts";
 import type { RegisterDot } from "../kernel/store.ts";
-import { type Change, type ChangeRecorder, dotsAt } from "../undo/changes.ts";
-import { writeOwn } from "../undo/own-operations.ts";
+import type { Change, ChangeRecorder } from "../undo/changes.ts";
 import type { Reverting } from "../undo/revert.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type Count, type Load, addShared, loadsOf, newCounts, ownLoad, sharedAt, sharedSources } from "./load-note.ts";

@@ -5,8 +5,8 @@ import { Cursor } from "../kernel/cursor.ts";
 import { DeltaReader, Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
 import { OP_DELETE } from "../kernel/delta.ts";
 import { appendToLog } from "../kernel/log.ts";
+import { writeOwn } from "../kernel/own-operations.ts";
 import { UNDONE } from "../kernel/recorder.ts";
-import { writeOwn } from "../undo/own-operations.ts";
 import {
   KIND_DWFLAG,
   KIND_EWFLAG,

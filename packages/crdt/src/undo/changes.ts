@@ -3,16 +3,10 @@ import { counterValue, findRow } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_BODY, SHAPE_COUNTER, SHAPE_LOG, SHAPE_REGISTER } from "../kernel/kinds.ts";
 import { visibleEntries } from "../kernel/log.ts";
+import { dotsAt, ownActor } from "../kernel/own-operations.ts";
 import type { Recorder } from "../kernel/recorder.ts";
 import { liveDots } from "../kernel/register.ts";
-import {
-  type CounterRow,
-  type RegisterDot,
-  type RegisterStore,
-  type Store,
-  type Stored,
-  isAlive,
-} from "../kernel/store.ts";
+import { type CounterRow, type RegisterDot, type Store, type Stored, isAlive } from "../kernel/store.ts";
 import type { Transaction } from "../type.ts";
 import { type Grant, readGrant } from "../types/capped-counter.ts";
 import { CAPPED } from "../types/capped-format.ts";
@@ -55,19 +49,9 @@ export interface GrantRemoval {
 
 export type Change = RegisterChange | Increment | CounterRemoval | LogChange | GrantRemoval;
 
-/** The state's index of the actor that writes through a cursor. */
-export function ownActor(at: Cursor): number {
-  return at.state.own(at.transaction as Transaction);
-}
-
 /** Whether a cursor is at the body of a list or of a capped counter, as `key` says. */
 export function isBody(at: Cursor | undefined, key: string): at is Cursor {
   return at?.kind === KIND_BODY && at.key === key;
-}
-
-export function dotsAt(at: Cursor): readonly RegisterDot[] {
-  const register = at.find() as RegisterStore | undefined;
-  return register === undefined ? [] : liveDots(register);
 }
 
 export class ChangeRecorder implements Recorder {

@@ -3,6 +3,7 @@ import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_DWFLAG, KIND_EWFLAG, KIND_LWW, KIND_MVREGISTER, KIND_TREE } from "../kernel/kinds.ts";
 import { liveKeys, mapAt } from "../kernel/map-view.ts";
 import { endPosition } from "../kernel/position.ts";
+import { dotsAt, isRemovable, ownActor, remove, removeOwn, writeOwn } from "../kernel/own-operations.ts";
 import { UNDONE } from "../kernel/recorder.ts";
 import { reveal } from "../kernel/register.ts";
 import type { RegisterDot } from "../kernel/store.ts";
@@ -14,8 +15,7 @@ import { STAMP } from "../types/schema-stamp.ts";
 import { PARENT, VALUE } from "../types/tree-format.ts";
 import type { Value } from "../value.ts";
 import { isEqualValue } from "../value-equality.ts";
-import { type RegisterChange, dotsAt, isBody, ownActor } from "./changes.ts";
-import { isRemovable, remove, removeOwn, writeOwn } from "./own-operations.ts";
+import { type RegisterChange, isBody } from "./changes.ts";
 
 export function isStamp(at: Cursor): boolean {
   return at.key === STAMP && at.kind === KIND_MVREGISTER;

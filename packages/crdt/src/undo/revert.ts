@@ -5,6 +5,7 @@ import type { AnyNestableType } from "../kernel/kernel-type.ts";
 import { KIND_MAP, isSigned } from "../kernel/kinds.ts";
 import { appendToLog, hiding, visibleEntries } from "../kernel/log.ts";
 import { mapAt } from "../kernel/map-view.ts";
+import { isRemovable, ownActor, remove } from "../kernel/own-operations.ts";
 import { reveal } from "../kernel/register.ts";
 import { type CounterRow, type CounterStore, type LogStore, isLiveRow } from "../kernel/store.ts";
 import { uniqueId } from "../kernel/unique-id.ts";
@@ -16,8 +17,7 @@ import { CAPPED } from "../types/capped-format.ts";
 import type { RowMapMutator } from "../types/row-map.ts";
 import { checkStamp, readStamp } from "../types/schema-stamp.ts";
 import { isEqualValue } from "../value-equality.ts";
-import { type Change, type ChangeRecorder, type Increment, type LogChange, isBody, ownActor } from "./changes.ts";
-import { isRemovable, remove } from "./own-operations.ts";
+import { type Change, type ChangeRecorder, type Increment, type LogChange, isBody } from "./changes.ts";
 import { isMarker, isStamp, removeIfUnused, revertRegister, revertRow } from "./revert-register.ts";
 
 /** A cursor of the open event, and the type declared for it, if any. */

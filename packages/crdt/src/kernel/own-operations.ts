@@ -1,10 +1,20 @@
-// Operations that change this actor's part of a register or counter alone. They are in the format of `kernel/delta.ts`,
-// so every node applies them; only undo makes them.
-import { type Cursor, noteChange } from "../kernel/cursor.ts";
-import { keepForRollback, setDots, writeGiven, writeRegister } from "../kernel/register.ts";
-import { removeKey, writeRemoval } from "../kernel/removal.ts";
-import { type MapStore, type RegisterDot, type RegisterStore, isAlive } from "../kernel/store.ts";
-import { dotsAt, ownActor } from "./changes.ts";
+// Operations that change this actor's part of a register or counter alone. They are in the format of `delta.ts`,
+// so every node applies them; only undo, loads and rebases make them.
+import { type Cursor, noteChange } from "./cursor.ts";
+import { keepForRollback, liveDots, setDots, writeGiven, writeRegister } from "./register.ts";
+import { removeKey, writeRemoval } from "./removal.ts";
+import { type MapStore, type RegisterDot, type RegisterStore, isAlive } from "./store.ts";
+import type { Transaction } from "../type.ts";
+
+/** The state's index of the actor that writes through a cursor. */
+export function ownActor(at: Cursor): number {
+  return at.state.own(at.transaction as Transaction);
+}
+
+export function dotsAt(at: Cursor): readonly RegisterDot[] {
+  const register = at.find() as RegisterStore | undefined;
+  return register === undefined ? [] : liveDots(register);
+}
 
 function mapAbove(at: Cursor): MapStore | undefined {
   return at.parent?.find() as MapStore | undefined;
