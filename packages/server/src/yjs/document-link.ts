@@ -30,6 +30,8 @@ export interface DocumentPast {
   provisional?: number | undefined;
   /** Whether it has content that must not reach the group any more. */
   isReplaced?: boolean;
+  /** The mode in which a notice has reported its unsaved edits. */
+  warnedIn?: ProviderMode | undefined;
 }
 
 export interface DocumentLinkEnvironment extends MirrorEnvironment {
@@ -81,7 +83,6 @@ export class DocumentLink {
   #last: Uint8Array | undefined;
   /** Access may have returned for another user, so what was typed meanwhile must not be sent. */
   #hasLostAccess = false;
-  #warnedIn: ProviderMode | undefined;
   /** The epoch in which the group was opened, until the server has answered for it. */
   #assumedEpoch: number | undefined;
   /** Whether the document was given content that the node had stored. */
@@ -395,9 +396,14 @@ export class DocumentLink {
       past.provisional = undefined;
       this.#isAhead = true;
     }
+    // Edits from before the mode was known.
+    if (this.#isAhead && this.mode === "outdated" && past.warnedIn !== this.mode) {
+      this.#isAhead = wouldChange(difference(doc, live), live);
+      if (this.#isAhead) this.#warn();
+    }
     if (!this.#isAhead || !this.#forwards) return;
     this.#isAhead = false;
-    this.#warnedIn = undefined;
+    past.warnedIn = undefined;
     const update = difference(doc, live);
     if (wouldChange(update, live)) this.#push(mirror, update);
   }
@@ -429,7 +435,6 @@ export class DocumentLink {
   }
 
   #edited(update: Uint8Array): void {
-    const { past } = this.#environment;
     this.#releaseInitialContent();
     this.#releaseRoot();
     if (this.#opened === undefined && this.#environment.isWritable()) this.#patience.abort();
@@ -440,12 +445,16 @@ export class DocumentLink {
     // The root may be closed by the time that a loading subdocument stores this edit.
     if (this.mode === "loading") this.#recordOrigin();
     this.#isAhead = true;
-    if (this.mode === "loading" || !this.#isRunning || this.mode === this.#warnedIn) return;
-    this.#warnedIn = this.mode;
-    const { node, version } = this.#environment;
+    if (this.mode !== "loading" && this.#isRunning) this.#warn();
+  }
+
+  #warn(): void {
+    const { node, version, past } = this.#environment;
+    if (past.warnedIn === this.mode) return;
+    past.warnedIn = this.mode;
     const { id } = this;
     past.user ??= lastUserOf(node);
-    const reason = this.mode === "outdated" ? tooOld(mirror?.required ?? 0, version) : "the user has no access";
+    const reason = this.mode === "outdated" ? tooOld(this.#mirror?.required ?? 0, version) : "the user has no access";
     const message = `${formatGroupId(id)}: edits are not saved, because ${reason}. Make the editor read-only unless provider.mode is "write"`;
     internalsOf(node).notice("EDITS_NOT_SAVED", message, id);
   }

@@ -244,6 +244,20 @@ describe("initial content", () => {
   });
 });
 
+it("an older editor that finds itself locked out reports the edits that it made while disconnected", async () => {
+  await using office = await Office.start();
+  const newer = await office.edit("bob", { version: 2, writableFrom: 2 });
+  newer.text.insert(0, "new");
+  await expect.poll(() => office.stored()).toBe("new");
+  await modeOf(await office.edit("ann")).toBe("outdated");
+  expect(office.notices).toEqual([]);
+  const older = await office.edit("ann", { connect: false });
+  older.text.insert(0, "old");
+  older.provider.connect();
+  await modeOf(older).toBe("outdated");
+  expect(codes(office)).toEqual(["ann EDITS_NOT_SAVED"]);
+});
+
 it("an older editor writes until a newer one has, and then cannot delete what it does not understand", async () => {
   await using office = await Office.start();
   const [older, newer] = [await office.edit("ann"), await office.edit("bob", { version: 3, writableFrom: 2 })];
@@ -359,6 +373,18 @@ describe("subdocuments", () => {
     pageOf(ann.doc)?.getText("body").insert(0, "a");
     await office.edit("ann", {}, ann.doc);
     await bodyOf(theirs).toBe("aa");
+  });
+
+  it("keep the text that an earlier listener of the application writes into a successor", async () => {
+    await using office = await Office.start();
+    const doc = new Y.Doc();
+    doc.on("subdocs", ({ loaded }) => loaded.forEach((page) => page.getText("body").insert(0, "a")));
+    const ann = await office.edit("ann", {}, doc);
+    const { guid } = addPage(ann.doc, "a");
+    const theirs = await load((await office.edit("bob")).doc);
+    await bodyOf(theirs).toBe("aa");
+    doc.getMap("others").set("copy", new Y.Doc({ guid }));
+    await bodyOf(theirs).toBe("aaa");
   });
 
   it("count as unsent from their creation on, also while the server stalls", async () => {

@@ -42,7 +42,8 @@ export function followSubdocuments(root: Y.Doc, use: (doc: Y.Doc) => () => void,
     for (const doc of added) add(doc);
     for (const doc of loaded) known.get(doc)?.start();
   };
-  parent.on("subdocs", onChange);
+  // Before the application's listeners, which may edit a subdocument while it still has its parent's client id.
+  parent._observers.set("subdocs", new Set([onChange, ...(parent._observers.get("subdocs") ?? [])]));
   for (const doc of parent.subdocs) add(doc);
   return () => {
     parent.off("subdocs", onChange);
