@@ -59,6 +59,8 @@ interface Desk {
   isOpening: boolean;
   /** Whether the client was told that the document is not here. */
   isRefused: boolean;
+  /** Whether its changes were refused, so that the document rests until the next connection. */
+  isStopped: boolean;
   /** When it was asked for. */
   readonly sinceMs: number;
   /** When a fleet was last asked for it. */
@@ -75,6 +77,8 @@ const [DESK_BYTES, EARLY_BYTES] = [3072, 256];
 const LOOK_MS = 250;
 const PATIENCE_MS = 1500;
 const FIND_AGAIN_MS = 2000;
+/** How long the other documents keep a connection after the changes of one were refused. */
+const AFTER_REFUSAL_MS = 30_000;
 
 /** One connection of an automerge-repo client, with the documents it has opened. */
 export class AutomergeSession {
@@ -85,6 +89,7 @@ export class AutomergeSession {
   readonly #selfId: string;
   readonly #desks = new Map<string, Desk>();
   readonly #looking: NodeJS.Timeout;
+  #closing: NodeJS.Timeout | undefined;
   #earlyBytes = 0;
   /** What it holds of its account's pool. */
   readonly #held: { readonly user: string | undefined; bytes: number };
@@ -113,6 +118,7 @@ export class AutomergeSession {
     });
     await this.#socket.closed;
     clearInterval(this.#looking);
+    clearTimeout(this.#closing);
     for (const desk of this.#desks.values()) desk.leave();
     this.#desks.clear();
     this.#hold(-Infinity);
@@ -136,13 +142,31 @@ export class AutomergeSession {
     }
   }
 
+  /**
+   * Only a new connection makes a client send refused changes again. If this one ended at once, so would each later one, before
+   * the client's other documents are saved.
+   */
+  #writing(documentId: string, act: () => void): void {
+    try {
+      act();
+    } catch (error) {
+      const [desk, { code }] = [this.#desks.get(documentId), toProblem(error)];
+      if (code !== "WRITE_REFUSED" || desk === undefined || this.#desks.size === 1) throw error;
+      desk.isStopped = true;
+      desk.room?.leave(desk.client);
+      this.#send({ type: "doc-unavailable", documentId, reason: code });
+      (this.#closing ??= setTimeout(() => this.#socket.refuse(error), AFTER_REFUSAL_MS)).unref();
+    }
+  }
+
   #receive(message: RepoMessage): void {
     if (message.type === "join") this.#join(message);
     else if (this.#peerId === undefined) throw new ServerError("INVALID_REQUEST", "the first message must be a join");
     else if (message.type === "ephemeral") {
       const desk = this.#desks.get(message.documentId);
       if (desk?.client.mayWrite() === true) desk.room?.relay(desk.client, message);
-    } else if (message.type !== "other") this.#sync(message.documentId, message.data);
+    } else if (message.type !== "other")
+      this.#writing(message.documentId, () => this.#sync(message.documentId, message.data));
   }
 
   #join({ senderId, versions }: RepoMessage & { readonly type: "join" }): void {
@@ -156,6 +180,7 @@ export class AutomergeSession {
   }
 
   #sync(documentId: string, data: Uint8Array): void {
+    if (this.#desks.get(documentId)?.isStopped === true) return;
     const { userWrites } = this.#environment;
     userWrites.checkDecoding(this.#grant.user, this.#environment.groupOf(documentId), "automerge", data);
     if (!this.#desks.has(documentId)) this.#hold(DESK_BYTES);
@@ -262,6 +287,7 @@ export class AutomergeSession {
       hasHeads: false,
       isOpening: false,
       isRefused: false,
+      isStopped: false,
       sinceMs: performance.now(),
       foundMs: performance.now(),
       leave: () => undefined,
@@ -304,7 +330,7 @@ export class AutomergeSession {
       // The connection or the right has ended meanwhile.
       if (this.#desks.get(documentId) !== desk) return desk.leave();
       desk.room = room;
-      this.#guarded(() => room.join(desk.client, this.#takeEarly(desk)));
+      this.#guarded(() => this.#writing(documentId, () => room.join(desk.client, this.#takeEarly(desk))));
     } catch (error) {
       this.#remove(documentId, desk);
       // The document may well exist: the client connects again and asks again.

@@ -201,6 +201,22 @@ test("the exchange with a reader that has a change of its own comes to an end", 
   await expect.poll(() => theirs.doc().from).toBe("writer");
 });
 
+test("a document above its size limit does not keep the client's other documents from being saved", async () => {
+  const access = { identify: (id: string) => ({ id, rules: { write: [[]] } }) };
+  const served = await start({}, { access, limits: { userGroupBytesMax: 1000 }, onNotice: () => {} });
+  const repo = client(served.gateway.url, "ann", "ann");
+  const [large, small] = [repo.create<Note & { photo?: Uint8Array }>({}), repo.create<Note>({ title: "before" })];
+  for (const handle of [large, small]) await stored(served.node, handle);
+  const answers: unknown[] = [];
+  repo.networkSubsystem.on("message", (message) => void answers.push(message));
+  large.change((note) => void (note.photo = crypto.getRandomValues(new Uint8Array(5000))));
+  const refusal = { type: "doc-unavailable", documentId: large.documentId, reason: "WRITE_REFUSED" };
+  await expect.poll(() => answers).toContainEqual(expect.objectContaining(refusal));
+  small.change((note) => void (note.title = "after"));
+  using replica = await served.node.open(["automerge", small.documentId], automergeDoc<Note>());
+  await expect.poll(() => replica.value().title).toBe("after");
+});
+
 test("a token for other domains is told that there is nothing, and a revoked one nothing more", async () => {
   const tokens = TokenStore.of(new Map([[TOKEN, "admin"]]));
   const served = await start({ tokens });
