@@ -7,7 +7,7 @@ import { awarenessMessage } from "../http/documents/yjs-wire.ts";
 import { createMemoryNetwork, createNode } from "../index.ts";
 import { webSocketTransport } from "../websocket/index.ts";
 import { awareness, yjsDoc } from "./index.ts";
-import { Office } from "./office.test-support.ts";
+import { NOTE, Office } from "./office.test-support.ts";
 
 const type = yjsDoc();
 const names = (of: WebsocketProvider["awareness"]) => () =>
@@ -91,6 +91,21 @@ it("a cursor that went while the document was closed is gone when it is opened a
   await (await office.device("ann")).open(["other"], type).catch(() => {});
   bob.provider.destroy();
   await (await office.device("bob")).open(["other"], type).catch(() => {});
+  const again = await office.edit("ann");
+  await again.doc.whenSynced;
+  expect(again.provider.awareness.getStates().size).toBe(1);
+});
+
+it("so is the cursor of an editor on the server, as in a gateway", async () => {
+  await using office = await Office.start();
+  const ann = await office.edit("ann");
+  using replica = await office.server.open(NOTE, type);
+  const theirs = awareness(replica);
+  theirs.setLocalStateField("name", "Bob");
+  await expect.poll(names(ann.provider.awareness)).toContain("Bob");
+  ann.provider.destroy();
+  await (await office.device("ann")).open(["other"], type).catch(() => {});
+  theirs.destroy();
   const again = await office.edit("ann");
   await again.doc.whenSynced;
   expect(again.provider.awareness.getStates().size).toBe(1);

@@ -1,4 +1,5 @@
 import { equals } from "uint8arrays/equals";
+import { IS_PAGE } from "#page";
 import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
@@ -65,6 +66,13 @@ export class PresenceTable {
     if (state !== undefined || own.size > 0) this.own.set(group, own);
     else this.own.delete(group);
     this.#say(group, origin, state ?? GONE);
+    if (!IS_PAGE && state === undefined) {
+      // A client that has closed the group misses the message, and keeps the former state for this long.
+      const entries = this.received.get(group.key)?.entries ?? new Map<PeerId, Entry>();
+      if (entries.size < ORIGINS_MAX)
+        entries.set(origin, { clock: this.#clock, state: GONE, expiresAt: this.#core.now() + EXPIRE_MS });
+      this.received.set(group.key, { topic: group, entries });
+    }
     this.#environment.changed(group);
     this.#environment.wake();
   }
