@@ -103,6 +103,9 @@ const SITUATIONS: Record<string, readonly ((scene: Scene) => unknown)[]> = {
   "A fleet cannot use its database": [],
   "A fleet needs another primary": [],
   "A fleet must return to an earlier time": [],
+  "A server of a fleet has stopped": [],
+  // The tests of the relay bring this about.
+  "Devices cannot use a relay": [],
 };
 
 async function startCluster(): Promise<Scene> {

@@ -73,7 +73,7 @@ export interface AdmittingTransport extends Pick<TransportContext, "readSecret" 
   keep(peer: PeerId, addresses: readonly string[]): void;
   /** Sends addresses of other peers to `Attachment.heard` of a linked peer. Earlier versions receive nothing. */
   share(link: Link, peers: readonly PeerAddresses[]): void;
-  /** Sends less than 256 KiB to `Attachment.received` of a linked peer. Releases up to 0.2.0 receive nothing. */
+  /** Sends less than 256 KiB to `Attachment.received` of a linked peer. */
   send?(link: Link, message: Uint8Array): void;
   /** Reports a notice to the node. */
   notice(code: string, message: string): void;

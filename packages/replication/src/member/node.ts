@@ -80,8 +80,9 @@ export class Node extends BaseNode {
   }
 
   /**
-   * Snapshots what changed, leaves the peers, and closes the storage; idempotent. Rejects when the storage failed: what it
-   * did not take is in peers only. A server of a fleet takes no snapshots, and waits at most ten seconds for its database.
+   * Stores all changes, disconnects, and closes the storage; idempotent. A changed group gets a snapshot, unless its
+   * journal is below an eighth of its state. Rejects if the storage failed, in which case the unstored writes exist only
+   * on peers. A server of a fleet takes no snapshots, and waits at most ten seconds for its database.
    */
   override close(): Promise<void> {
     if (IS_PAGE) return super.close();

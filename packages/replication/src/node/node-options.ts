@@ -78,7 +78,7 @@ export interface Tabs {
 export interface NodeOptions {
   /**
    * The CRDT types that this node can read, in addition to those passed to `open`. Groups of other types are stored and
-   * relayed unchanged. Default: none.
+   * forwarded unchanged. Default: none.
    */
   readonly types?: readonly AnyCrdtType[];
   /**
@@ -138,7 +138,8 @@ export interface NodeOptions {
   /**
    * Replicates only some groups: `"opened"` for those that are open or pinned, or a list of ids to replicate in
    * addition, each with all groups below it. Groups with unsent local writes are replicated too. A closed group stays
-   * on disk, and catches up when it is opened again. Default: all groups of `domains`.
+   * on disk, and catches up when it is opened again. Default: `"opened"` with a `credential`, and otherwise all groups
+   * of `domains`.
    */
   readonly replicate?: "opened" | readonly GroupId[];
   /** Settings for single domains. Default: none. */

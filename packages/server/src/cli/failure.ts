@@ -17,7 +17,7 @@ export const EXIT = {
   conflict: 6,
   /** Applied, but not acknowledged as asked. Repeating it would apply it twice. */
   unacknowledged: 7,
-  /** The node, its storage or its peers cannot do it now. */
+  /** The node, its storage or its peers cannot do it. Only the code tells whether a retry can help. */
   unavailable: 8,
   /** Interrupted: the shell's convention for SIGINT. */
   interrupted: 130,

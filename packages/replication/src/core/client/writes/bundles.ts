@@ -1,4 +1,4 @@
-// Finds what must travel with a part of a transaction. See "Transactions" in `docs/internals/client-protocol.md`.
+// Finds what must travel with a part of a transaction. See "Transactions" in `docs/reference/client-protocol.md`.
 import type { Actor, Dot, VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
 import { RunCollector, eventsOf } from "../../events/run-parts.ts";

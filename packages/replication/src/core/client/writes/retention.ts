@@ -1,4 +1,4 @@
-// Makes a client owe its confirmed writes again when a server lacks them. See "Retention" in `docs/internals/client-protocol.md`.
+// Makes a client owe its confirmed writes again when a server lacks them. See "Retention" in `docs/reference/client-protocol.md`.
 import { VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
 import type { Run } from "../../events/run.ts";
