@@ -19,6 +19,7 @@ const ISOLATED = [
   "test/acknowledgements/unchanged-writes.test.ts",
   "test/client-writes/{client-writes,documents,deletions,restores,undo}.test.ts",
   "test/restores/*.test.ts",
+  "test/docs/docstring-examples.test.ts",
   "packages/replication/src/node/misuse.test.ts",
   "packages/replication/src/libp2p/certificate.test.ts",
   "packages/replication/src/libp2p/dialler.test.ts",

@@ -1,6 +1,8 @@
 // Names the pages after the entry points, removes what only repeats a signature, and requires docstrings.
 import { Converter, ReflectionKind } from "typedoc";
 import { MarkdownPageEvent } from "typedoc-plugin-markdown";
+import { addUnexportedTypes, categorize, sortCategories } from "./categories.mjs";
+import { addContents } from "./contents.mjs";
 
 const NEEDS_DOCSTRING =
   ReflectionKind.Function |
@@ -12,20 +14,25 @@ const OPTIONS = /(Options|Limits|Policy|^Access)$/;
 
 /** The TypeDoc plugin's entry point. */
 export function load(app) {
-  app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
+  app.converter.on(Converter.EVENT_RESOLVE_BEGIN, (context) => {
+    const { project } = context;
     for (const module of project.getChildrenByKind(ReflectionKind.Module)) {
       module.name = module.name === "index" ? "coppice" : `coppice/${module.name.replace(/\/index$/, "")}`;
     }
     project.children.sort((a, b) => (a.name < b.name ? -1 : 1));
+    addUnexportedTypes(context);
+    categorize(project);
   });
   // A low priority runs after inheritance is resolved, and before the members are grouped.
   app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => removeRepeats(project), -50);
+  app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => sortCategories(project), -1000);
   app.on("validateProject", (project) => {
     for (const one of Object.values(project.reflections).filter(lacksDocstring)) {
       app.logger.warn(`${one.getFriendlyFullName()} has no docstring`);
     }
   });
   app.renderer.on(MarkdownPageEvent.END, (page) => (page.contents = compact(page.contents)));
+  app.renderer.postRenderAsyncJobs.push(async ({ outputDirectory }) => addContents(outputDirectory));
 }
 
 /** Removes protocol symbols, and the members that a class inherits from a class on the same page. */

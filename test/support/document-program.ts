@@ -54,14 +54,22 @@ export async function runDocument(
   page: string,
   prepare?: (folder: string) => Promise<void>,
 ): Promise<{ readonly printed: string[]; readonly promised: string[] }> {
-  const program = await programOf(page);
+  return await runProgram(basename(page), await programOf(page), prepare);
+}
+
+/** What a program prints in an empty folder, and what its comments say that it prints. */
+export async function runProgram(
+  name: string,
+  program: string,
+  prepare?: (folder: string) => Promise<void>,
+): Promise<{ readonly printed: string[]; readonly promised: string[] }> {
   const promised = promisedBy(program);
   const printed: string[] = [];
   const log = vi.spyOn(console, "log").mockImplementation((...words: unknown[]) => {
     printed.push(words.map((word) => (typeof word === "string" ? word : inspect(word))).join(" "));
   });
   try {
-    await inFolder(basename(page), async (folder) => {
+    await inFolder(name, async (folder) => {
       const file = join(folder, "program.ts");
       await writeFile(file, program);
       await prepare?.(folder);
@@ -78,10 +86,15 @@ export async function runDocument(
 
 /** What the compiler says of the examples of pages, as of a program of a user. */
 export async function compileDocuments(pages: readonly string[]): Promise<string> {
+  const programs = pages.map(async (page) => [basename(page, ".md"), await programOf(page)] as const);
+  return await compilePrograms(new Map(await Promise.all(programs)));
+}
+
+/** What the compiler says of programs, by their names. */
+export async function compilePrograms(programs: ReadonlyMap<string, string>): Promise<string> {
   return await inFolder("documents", async (folder) => {
-    const files = pages.map((page) => basename(page).replace(/md$/, "ts"));
-    for (const [index, page] of pages.entries())
-      await writeFile(join(folder, files[index] ?? ""), await programOf(page));
+    const files = [...programs.keys()].map((name) => `${name}.ts`);
+    for (const [name, program] of programs) await writeFile(join(folder, `${name}.ts`), program);
     const compilerOptions = {
       target: "es2023",
       module: "nodenext",

@@ -24,6 +24,25 @@ export interface ClientOptions extends Omit<NodeOptions, OfMembers> {
 /**
  * Starts a client of the server that its transport connects to. It behaves and rejects as `createNode` with a
  * `credential` does, but makes a smaller bundle.
+ *
+ * @example
+ * ```ts
+ * import { createClient, createMemoryNetwork, createNode, gCounter, memoryStorage } from "coppice";
+ *
+ * const network = createMemoryNetwork();
+ * const server = await createNode({
+ *   types: [gCounter],
+ *   clients: network.transport("server"),
+ *   access: { identify: (id) => ({ id, rules: { write: [["likes"]] } }) }, // trusts any name
+ * });
+ * const transport = network.transport("phone");
+ * const client = await createClient({ storage: memoryStorage(), transport, credential: "ann" });
+ * await client.connect("memory:/server");
+ * const likes = await client.open(["likes", "post-1"], gCounter);
+ * await likes.mutate((counter) => counter.increment(1), { ack: { replicas: 1 } });
+ * console.log(likes.access); // write
+ * await Promise.all([client.close(), server.close()]);
+ * ```
  */
 export async function createClient(options: ClientOptions, starting: SignalOptions = {}): Promise<BaseNode> {
   checkNames("createClient", options, COMMON_OPTIONS);

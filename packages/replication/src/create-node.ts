@@ -24,6 +24,18 @@ import { type SignalOptions, checkSignal } from "./option-checks.ts";
  * Rejects with `ReplicationError` `INVALID_OPTIONS` or `BAD_ADDRESS`; with `StorageError` `LOCKED` if another process
  * uses the storage, or `IO` or `CORRUPT` if it cannot be read; and on abort with the signal's reason. Nothing stays
  * open after a failure.
+ *
+ * @example
+ * ```ts
+ * import { createNode, lwwMap } from "coppice";
+ *
+ * const settings = lwwMap<string>();
+ * const node = await createNode({ types: [settings] }); // in memory, without peers
+ * const replica = await node.open(["settings", "ann"], settings);
+ * await replica.mutate((map) => map.set("theme", "dark"));
+ * console.log(replica.value().theme); // dark
+ * await node.close();
+ * ```
  */
 export async function createNode(options: NodeOptions, starting: SignalOptions = {}): Promise<Node> {
   checkNodeOptions(options);

@@ -25,6 +25,26 @@ export interface CheckedRow<Row> extends CheckedChange<Row> {
  * Unique indexes are enforced within each group. Throws `INVALID_OPTIONS` for an encrypted table.
  *
  * @param check returns the reason for a refusal. Without it, only the schema is enforced
+ *
+ * @example
+ * ```ts
+ * import { createNode, precheck } from "coppice";
+ * import { checkRows, defineTable, openTable, unchecked } from "coppice/collections";
+ *
+ * const bids = defineTable({ name: "bids", key: "id", schema: unchecked<{ id: string; price: number }>() });
+ * const checks = [checkRows(bids, ({ after }) => (after && after.price < 0 ? "no negative prices" : undefined))];
+ *
+ * // A server takes them as `access.checks`. A page can run them too:
+ * const node = await createNode({ types: [bids.type] });
+ * precheck(node, { user: { id: "ann" }, checks });
+ * const table = await openTable(node, bids);
+ * try {
+ *   table.put({ id: "b1", price: -1 });
+ * } catch (error) {
+ *   console.log(String(error)); // ReplicationError: no negative prices
+ * }
+ * await node.close();
+ * ```
  */
 export function checkRows<Input, Row, Key, Fields extends StructFields, IndexName extends string, Last>(
   table: TableDefinition<Input, Row, Key, Fields, IndexName, Last>,

@@ -146,6 +146,27 @@ const PARTITIONS_MAX = 65_536;
 /**
  * Declares a table. Throws `TypeError` for an unknown option, a missing schema, an invalid key or index, or a field
  * type that cannot be nested. Throws `RangeError` for a number of partitions or a version that is out of range.
+ *
+ * @example
+ * ```ts
+ * import { createNode, pnCounter } from "coppice";
+ * import { defineTable, openTable } from "coppice/collections";
+ * import { z } from "zod";
+ *
+ * const posts = defineTable({
+ *   name: "posts",
+ *   key: "id",
+ *   schema: z.object({ id: z.string(), author: z.string() }),
+ *   fields: { likes: pnCounter }, // concurrent increments add up
+ *   indexes: { author: "author" },
+ * });
+ * const node = await createNode({ types: [posts.type] });
+ * const table = await openTable(node, posts);
+ * table.put({ id: "p1", author: "ann" });
+ * table.change("p1", ({ likes }) => likes.increment());
+ * console.log(table.first({ by: "author", eq: "ann" })?.likes); // 1
+ * await node.close();
+ * ```
  */
 export function defineTable<
   Input,
@@ -238,7 +259,18 @@ function checkVersion(
   return { version, writableFrom };
 }
 
-/** Returns a schema that accepts every row unchanged. */
+/**
+ * Returns a schema that accepts every row unchanged.
+ *
+ * @example
+ * ```ts
+ * import { defineTable, unchecked } from "coppice/collections";
+ *
+ * // The compiler checks the rows; nothing does at run time.
+ * const tags = defineTable({ name: "tags", key: "id", schema: unchecked<{ id: string; color: string }>() });
+ * console.log(tags.name); // tags
+ * ```
+ */
 export function unchecked<Row extends object>(): StandardSchema<Row, Row> {
   return { "~standard": { version: 1, vendor: "coppice", validate: (value) => ({ value: value as Row }) } };
 }

@@ -151,6 +151,20 @@ export type TableHandleOf<Definition> =
  *
  * Rejects as `Node.open` does, including `GROUP_DELETED` unless `recreate` is set; with `LAYOUT_CONFLICT` if the stored
  * rows have other partitions; and on abort with the signal's reason.
+ *
+ * @example
+ * ```ts
+ * import { createNode } from "coppice";
+ * import { defineTable, openTable, unchecked } from "coppice/collections";
+ *
+ * const tasks = defineTable({ name: "tasks", key: "id", schema: unchecked<{ id: string; done: boolean }>() });
+ * const node = await createNode({ types: [tasks.type] });
+ * const table = await openTable(node, tasks);
+ * table.put({ id: "shop", done: false });
+ * await table.update("shop", { done: true });
+ * console.log(table.get("shop")?.done); // true
+ * await node.close();
+ * ```
  */
 export async function openTable<Input, Row, Key, Fields extends StructFields, IndexName extends string, Last>(
   node: BaseNode,

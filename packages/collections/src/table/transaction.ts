@@ -299,6 +299,23 @@ export function writeRows(
  *
  * Awaiting the result waits for the acknowledgement of all writes, and yields what `fn` returned, or the result of a
  * write that `fn` returned. A nested transaction is part of the outer one.
+ *
+ * @example
+ * ```ts
+ * import { createNode } from "coppice";
+ * import { defineTable, openTable, transact, unchecked } from "coppice/collections";
+ *
+ * const seats = defineTable({ name: "seats", key: "id", schema: unchecked<{ id: string; guest: string }>() });
+ * const node = await createNode({ types: [seats.type] });
+ * const table = await openTable(node, seats);
+ * table.put({ id: "a1", guest: "Ann" });
+ * await transact(() => {
+ *   table.delete("a1");
+ *   table.put({ id: "b2", guest: "Ann" });
+ * });
+ * console.log(table.get("a1"), table.get("b2")?.guest); // undefined Ann
+ * await node.close();
+ * ```
  */
 export function transact<Result>(fn: () => TableWrite<Result> | Result, options?: MutateOptions): TableWrite<Result> {
   if (typeof fn !== "function") throw new TypeError(`transact takes a function, not ${typeof fn}`);

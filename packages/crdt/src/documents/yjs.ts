@@ -216,6 +216,18 @@ function watch(
  *
  * @param shape the shared types that `value()` returns; by default all non-empty ones, with their kinds inferred from
  *   the content
+ *
+ * @example
+ * ```ts
+ * import { createNode } from "coppice";
+ * import { yjsDoc } from "coppice/yjs";
+ *
+ * const node = await createNode({});
+ * const note = await node.open(["notes", "a"], yjsDoc({ body: "text" }));
+ * await note.mutate(({ doc }) => doc.getText("body").insert(0, "Hello"));
+ * console.log(note.value().body); // Hello
+ * await node.close();
+ * ```
  */
 export function yjsDoc<const Shape extends YjsShape>(
   shape?: Shape,

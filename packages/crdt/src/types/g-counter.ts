@@ -43,6 +43,17 @@ class GCounterCursor implements GCounterMutator {
  *
  * In a map, removing the key cancels exactly the increments that the remover had seen; concurrent ones survive with
  * their own amounts.
+ *
+ * @example
+ * ```ts
+ * import { createNode, gCounter } from "coppice";
+ *
+ * const node = await createNode({});
+ * const views = await node.open("views", gCounter);
+ * views.mutate((counter) => counter.increment(2));
+ * console.log(views.value()); // 2
+ * await node.close();
+ * ```
  */
 export const gCounter: NestableType<number, GCounterMutator, GCounterView> = kernelType(
   "gcounter",

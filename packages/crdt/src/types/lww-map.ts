@@ -92,6 +92,21 @@ const dynamic: NestableType<LwwMapValue<unknown>, LwwMapMutator<unknown>, LwwMap
 /**
  * Returns the type of a map of values in which the last write of each key wins. It is `orMap(lwwRegister<T>())` with
  * its own `get` and `set`. A write survives a concurrent removal of its key.
+ *
+ * @example
+ * ```ts
+ * import { createNode, lwwMap } from "coppice";
+ *
+ * const node = await createNode({});
+ * const stock = await node.open("stock", lwwMap<number>());
+ * stock.mutate((map) => {
+ *   map.set("apples", 3);
+ *   map.set("pears", 2);
+ * });
+ * stock.mutate((map) => map.delete("pears"));
+ * console.log({ ...stock.value() }); // { apples: 3 }
+ * await node.close();
+ * ```
  */
 export function lwwMap<T extends Value | Storable<T> = Value>(): NestableType<
   LwwMapValue<T>,

@@ -60,6 +60,18 @@ export interface Libp2pTransportOptions extends PeerOptions {
  *
  * Throws `BAD_ADDRESS` for an unusable multiaddr, and `INVALID_OPTIONS` for other invalid options. `start` fails with
  * `BAD_ADDRESS` if it cannot listen.
+ *
+ * @example
+ * ```ts
+ * import { createNode } from "coppice";
+ * import { libp2pTransport } from "coppice/libp2p";
+ *
+ * const b = await createNode({ transport: libp2pTransport() });
+ * const a = await createNode({ transport: libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: [b.id] }) });
+ * await b.connect(a.addresses()[0] ?? "");
+ * console.log(b.peers().length); // 1
+ * await Promise.all([a.close(), b.close()]);
+ * ```
  */
 export function libp2pTransport(options: Libp2pTransportOptions = {}): Transport {
   const checked = checkOptions(options);

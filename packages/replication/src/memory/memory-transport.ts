@@ -72,7 +72,23 @@ const NETWORK_OPTIONS: OptionNames<MemoryNetworkOptions> = {
   redialMs: true,
 };
 
-/** Creates an empty network, which holds nothing open once its transports have stopped. */
+/**
+ * Creates an empty network, which holds nothing open once its transports have stopped.
+ *
+ * @example
+ * ```ts
+ * import { createMemoryNetwork, createNode, gCounter } from "coppice";
+ *
+ * const network = createMemoryNetwork();
+ * const a = await createNode({ types: [gCounter], transport: network.transport("a") });
+ * const b = await createNode({ types: [gCounter], transport: network.transport("b") });
+ * await b.connect("memory:/a");
+ * const views = await a.open("views", gCounter);
+ * await views.mutate((counter) => counter.increment(1), { ack: { replicas: 1 } });
+ * console.log((await b.open("views", gCounter)).value()); // 1
+ * await Promise.all([a.close(), b.close()]);
+ * ```
+ */
 export function createMemoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork {
   checkNames("createMemoryNetwork", options, NETWORK_OPTIONS);
   const { seed = 1, schedule = scheduleReally, faults = {}, halfOpenMs = 5_000, redialMs = [100, 5_000] } = options;

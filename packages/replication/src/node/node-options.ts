@@ -63,7 +63,7 @@ export interface NodeKind<Made extends BaseNode = BaseNode> {
 /** The options of a node, after a storage URI was resolved. */
 export type StartOptions = NodeOptions & { readonly storage: StorageBackend | GroupStorage };
 
-/** What `sharedTabs` returns. */
+/** What `sharedTabs` returns. Pass it as the option `tabs` of a node. */
 export interface Tabs {
   start<Made extends BaseNode>(
     kind: NodeKind<Made>,

@@ -9,7 +9,7 @@ import { storageOf } from "@coppice/storage";
 import type { StorageTarget } from "@coppice/storage/registry";
 import { invalid } from "../option-checks.ts";
 
-/** What a node can store in; a URI or options only where `@coppice/storage/registry` is imported. */
+/** The option `storage` of a node. A URI or an options object needs an import of `coppice/registry`. */
 export type NodeStorage = StorageBackend | GroupStorage | StorageTarget | string;
 
 /** The backend that a URI or options stand for; without any, memory. */

@@ -36,6 +36,21 @@ export interface SaveStateStore {
 /**
  * Returns the save state of a group, a table, or all groups of a node. It covers earlier runs and other tabs, and
  * treats a write as unsent if that is uncertain. Throws `CLOSED`.
+ *
+ * @example
+ * ```ts
+ * import { createClient, gCounter, saveState } from "coppice";
+ * import { levelStorage } from "coppice/level";
+ *
+ * const node = await createClient({ storage: levelStorage("app") });
+ * const state = saveState(node); // `state.subscribe(fn)` reports each change
+ * const likes = await node.open("likes", gCounter);
+ * const write = likes.mutate((counter) => counter.increment(1));
+ * console.log(state.getSnapshot().status); // saving
+ * await write;
+ * console.log(state.getSnapshot().status); // offline
+ * await node.close();
+ * ```
  */
 export function saveState(of: BaseNode | Replica<unknown, unknown> | Layered): SaveStateStore {
   const [role, covers] = scopeOf(of);

@@ -16,6 +16,20 @@ export function createUndoManager<Manager>(table: Layered<Manager>, options?: Un
  *
  * Throws `TypeError` for another type or a handle that already has a manager, and `INVALID_OPTIONS`, `CLOSED` or
  * `GROUP_DELETED`.
+ *
+ * @example
+ * ```ts
+ * import { createNode, createUndoManager, lwwMap } from "coppice";
+ *
+ * const node = await createNode({});
+ * const note = await node.open("note", lwwMap<string>());
+ * const manager = createUndoManager(note);
+ * note.mutate((map) => map.set("title", "Draft"));
+ * note.mutate((map) => map.set("title", "Final"));
+ * await manager.undo();
+ * console.log(note.value().title); // Draft
+ * await node.close();
+ * ```
  */
 export function createUndoManager<Value, Mutator extends View, View>(
   replica: Replica<Value, Mutator, View>,

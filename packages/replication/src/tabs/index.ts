@@ -32,6 +32,25 @@ const OPTIONS: OptionNames<SharedTabsOptions> = { transport: true, formerStores:
 /**
  * Returns the option `tabs` of a node, with which all tabs that name the same storage share it. The leader tab owns the
  * store and the connection, and another tab takes over when it closes, crashes or freezes. Throws `INVALID_OPTIONS`.
+ *
+ * @example
+ * ```ts
+ * import { createClient, gCounter } from "coppice";
+ * import { levelStorage } from "coppice/level";
+ * import { sharedTabs } from "coppice/tabs";
+ *
+ * // Each tab runs this. To reach a server, add a credential and the option `transport` of `sharedTabs`.
+ * const node = await createClient({
+ *   types: [gCounter],
+ *   storage: levelStorage("app"),
+ *   tabs: sharedTabs(),
+ *   credential: [],
+ * });
+ * const visits = await node.open("visits", gCounter);
+ * await visits.mutate((counter) => counter.increment(1));
+ * console.log(visits.value()); // 1
+ * await node.close();
+ * ```
  */
 export function sharedTabs(options: SharedTabsOptions = {}): Tabs {
   checkNames("sharedTabs", options, OPTIONS);

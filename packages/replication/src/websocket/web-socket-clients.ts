@@ -68,6 +68,23 @@ export interface AttachableClients extends WebSocketClients {
 /**
  * Returns the server side of `webSocketTransport`. Pass it to `createNode`, and either to `startGateway` or to your own
  * server with `attach`. Throws `INVALID_OPTIONS`.
+ *
+ * @example
+ * ```ts
+ * import { createServer } from "node:http";
+ * import { createNode, lwwMap } from "coppice";
+ * import { webSocketClients } from "coppice/http";
+ *
+ * const users = new Map([["ann's token", { id: "ann", rules: { write: [["notes", "ann"]] } }]]);
+ * const httpServer = createServer(); // or the server of your framework
+ * const node = await createNode({
+ *   types: [lwwMap()],
+ *   clients: webSocketClients().attach(httpServer, { hosts: ["app.example"] }),
+ *   access: { identify: (token) => users.get(token) },
+ * });
+ * console.log(node.clients().length); // 0
+ * await node.close();
+ * ```
  */
 export function webSocketClients(options: WebSocketClientsOptions = {}): AttachableClients {
   checkNames("webSocketClients", options, { heartbeatMs: true, compression: true });

@@ -26,6 +26,27 @@ export interface WebSocketTransportOptions {
  * `disconnect` removes its address.
  *
  * Throws `BAD_ADDRESS` and `INVALID_OPTIONS`.
+ *
+ * @example
+ * ```ts
+ * import { createClient, createNode, gCounter, memoryStorage } from "coppice";
+ * import { startGateway, webSocketClients } from "coppice/http";
+ * import { webSocketTransport } from "coppice/websocket";
+ *
+ * const [types, clients] = [[gCounter], webSocketClients()];
+ * const access = { identify: (id: string) => ({ id, rules: { write: [["likes"]] } }) }; // trusts any name
+ * const node = await createNode({ types, clients, access });
+ * const gateway = await startGateway({ node, types, clients, port: 0 });
+ *
+ * const transport = webSocketTransport([`${gateway.url.replace("http", "ws")}/v1/link`]);
+ * const client = await createClient({ storage: memoryStorage(), transport, credential: "ann" });
+ * const likes = await client.open(["likes", "post-1"], gCounter);
+ * await likes.mutate((counter) => counter.increment(1), { ack: { replicas: 1 } });
+ * console.log(client.login); // accepted
+ * await client.close();
+ * await gateway.close();
+ * await node.close();
+ * ```
  */
 export function webSocketTransport(addresses: readonly string[], options: WebSocketTransportOptions = {}): Transport {
   checkNames("webSocketTransport", options, { allowInsecure: true, heartbeatMs: true });

@@ -73,7 +73,24 @@ export const rings: WeakMap<object, ChangingKeys> = new WeakMap();
 /** Shared by all rings, because a key function may return one that did not exist before. */
 export const keyWatchers: Set<() => void> = new Set();
 
-/** Returns an empty key ring, for `sealed(type, ring)`. It needs no node yet, so its types can be in the option `types`. */
+/**
+ * Returns an empty key ring, for `sealed(type, ring)`. It needs no node yet, so its types can be in the option `types`.
+ *
+ * @example
+ * ```ts
+ * import { createNode, lwwMap } from "coppice";
+ * import { createKeyRing, sealed } from "coppice/sealed";
+ *
+ * const node = await createNode({});
+ * const keys = createKeyRing();
+ * await keys.attach(node, { store: true });
+ * if (keys.keys().length === 0) await keys.rotate(); // other devices call `add` with the result of `export`
+ * const diary = await node.open("diary", sealed(lwwMap<string>(), keys));
+ * await diary.mutate((map) => map.set("monday", "rain"));
+ * console.log(diary.value().monday); // rain
+ * await node.close();
+ * ```
+ */
 export function createKeyRing(): KeyRing {
   const shared: ChangingKeys = { list: [], types: new Map(), devices: new Set() };
   const subscribers = new Set<() => void>();

@@ -160,7 +160,9 @@ export interface ListedRow extends SharedRow {
 }
 
 /**
- * One server's handle of the journal of a fleet. Calls may overlap. Each call sees all that any handle had committed before
+ * One server's handle of the journal of a fleet, as `postgresFleet` returns it for the option `fleet` of a node.
+ *
+ * Calls may overlap. Each call sees all that any handle had committed before
  * the call began. The journal does not interpret or check the bytes that it stores.
  *
  * Every method rejects with a `StorageError`. `NOT_OPEN`: before `open`, or after `close`. `IO` or `FULL`: the call may or

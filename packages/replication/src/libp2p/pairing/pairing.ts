@@ -67,7 +67,25 @@ export interface Pairing extends Admission {
   renewIdentity(): Promise<void>;
 }
 
-/** Returns the `admission` for one transport. It is stored with the node's data. */
+/**
+ * Returns the `admission` for one transport. It is stored with the node's data.
+ *
+ * @example
+ * ```ts
+ * import { createNode } from "coppice";
+ * import { libp2pTransport, pairing } from "coppice/libp2p";
+ *
+ * const [laptop, phone] = [pairing(), pairing()];
+ * const listen = ["/ip4/127.0.0.1/tcp/0"];
+ * const first = await createNode({ transport: libp2pTransport({ listen, admission: laptop }) });
+ * const second = await createNode({ transport: libp2pTransport({ listen, admission: phone }) });
+ * const linked = new Promise((resolve) => second.onPeer(resolve));
+ * await phone.join(await laptop.invite()); // the user carries this code to the other device
+ * await linked;
+ * console.log(second.peers().length); // 1
+ * await Promise.all([first.close(), second.close()]);
+ * ```
+ */
 export function pairing(): Pairing {
   return new DevicePairing();
 }

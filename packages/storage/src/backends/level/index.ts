@@ -16,6 +16,20 @@ export interface LevelOptions {
  * that name, which cannot guarantee `sync`.
  *
  * Throws `INVALID_OPTIONS`. `open` fails with `LOCKED` if another process has the directory open.
+ *
+ * @example
+ * ```ts
+ * import { createNode, gCounter } from "coppice";
+ * import { levelStorage } from "coppice/level";
+ *
+ * const first = await createNode({ storage: levelStorage("data") });
+ * await (await first.open("starts", gCounter)).mutate((counter) => counter.increment(1));
+ * await first.close();
+ *
+ * const second = await createNode({ storage: levelStorage("data") });
+ * console.log((await second.open("starts", gCounter)).value()); // 1
+ * await second.close();
+ * ```
  */
 export function levelStorage(location: string, options: LevelOptions = {}): StorageBackend {
   if (typeof location !== "string" || location === "") {
