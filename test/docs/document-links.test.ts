@@ -6,22 +6,31 @@ const root = join(import.meta.dirname, "../..");
 const folders = ["packages", "examples", "test", "docs"].flatMap((folder) =>
   readdirSync(join(root, folder)).map((name) => join(folder, name)),
 );
-const pages = [".", "docs", "bench", ...folders]
+const pages = [".", "docs", "docs/reference/api", "bench", ...folders]
   .filter((folder) => statSync(join(root, folder)).isDirectory())
   .flatMap((folder) => readdirSync(join(root, folder)).map((name) => join(folder, name)))
   .filter((path) => path.endsWith(".md"));
 
-/** The headings of a page, as GitHub makes anchors of them. */
+const anchors = new Map<string, Set<string>>();
+
+/** The headings of a page, as GitHub makes anchors of them, and its explicit anchors. */
 function anchorsOf(path: string): Set<string> {
-  const headings = readFileSync(path, "utf8").matchAll(/^#+ (.*)$/gm);
-  return new Set(
-    [...headings].map(([, heading = ""]) =>
-      heading
-        .toLowerCase()
-        .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
-        .replaceAll(" ", "-"),
-    ),
-  );
+  const known = anchors.get(path);
+  if (known !== undefined) return known;
+  const text = readFileSync(path, "utf8");
+  const found = new Set<string>();
+  for (const [, heading = ""] of text.matchAll(/^#+ (.*)$/gm)) {
+    const slug = heading
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
+      .replaceAll(" ", "-");
+    let anchor = slug;
+    for (let count = 1; found.has(anchor); count++) anchor = `${slug}-${count}`;
+    found.add(anchor);
+  }
+  for (const [, id = ""] of text.matchAll(/<a id="([\w-]+)">/g)) found.add(id);
+  anchors.set(path, found);
+  return found;
 }
 
 it("links between the pages lead somewhere", () => {
@@ -48,4 +57,16 @@ it("files and folders that the pages name exist", () => {
     }
   }
   expect(missing).toEqual([]);
+});
+
+it("the index links to every page of the manual", () => {
+  const index = readFileSync(join(root, "docs/README.md"), "utf8");
+  const manual = pages.filter((page) => /^docs\/\w+\/[^/]+$/.test(page));
+  expect(manual.filter((page) => !index.includes(`](${page.slice("docs/".length)})`))).toEqual([]);
+});
+
+it("only the page on upgrading names releases", () => {
+  const release = /fcc2c98|d1668e8|a816b17|(?<![\d.]|Store` )0\.[12]\.0(?!\.?\d)/;
+  const naming = pages.filter((page) => page.startsWith("docs") && release.test(readFileSync(join(root, page), "utf8")));
+  expect(naming).toEqual(["docs/operations/upgrading.md"]);
 });

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, vi } from "vitest";
@@ -62,4 +62,13 @@ it("docs/reference/formats.md names files that exist", async () => {
   for (const file of files) {
     expect(await readFile(join(root, "packages", "storage", "src", file), "utf8")).toMatch(/^\/\*\*/);
   }
+});
+
+it("docs/reference/formats.md names every JSON file of the daemon", async () => {
+  const source = join(root, "packages/server/src");
+  const files = (await readdir(source, { recursive: true })).filter((file) => /(?<!\.test(-support)?)\.ts$/.test(file));
+  const texts = await Promise.all(files.map((file) => readFile(join(source, file), "utf8")));
+  const names = texts.join("").match(/(?<=(FILE = |join\((data|directory), )")\w+\.json(?=")/g) ?? [];
+  expect(names).toContain("listen.json");
+  expect(names.filter((name) => !document.includes(`| \`${name}\` |`))).toEqual([]);
 });
