@@ -20,7 +20,7 @@ export interface SupersededGroup {
   readonly bytes: number;
   /** When it was moved aside, in Unix milliseconds. */
   readonly keptAt: number;
-  /** On a client: its own writes for which the state is kept. Absent if none is known, as for a state of release 0.2.0. */
+  /** On a client: its own writes for which the state is kept. Absent if none is known. */
   readonly writes?: readonly SetAsideWrite[];
 }
 
