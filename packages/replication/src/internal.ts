@@ -3,8 +3,9 @@ import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { isActorOf } from "./core/node-name.ts";
 import { ReplicationError } from "./error.ts";
-import { type ListDemand, knowBelowInTime } from "./keys/timed-listing.ts";
+import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listing.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
+import type { MutateOptions } from "./replica/write.ts";
 import { knowBelow, selectBelow } from "./node/groups-below.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
@@ -135,6 +136,11 @@ class Internals {
     return this.#open.findBelow?.(id, signal);
   }
 
+  /** See {@link listDemand}. */
+  listDemand(id: GroupId, options: MutateOptions, due: ListDemand["due"]): ListDemand | undefined {
+    return listDemand(this.#open, id, options, due);
+  }
+
   /** See {@link knowBelow} and {@link knowBelowInTime}. */
   async knowBelow(id: GroupId, signal: AbortSignal | undefined, demand?: ListDemand): Promise<void> {
     await (demand ? knowBelowInTime(this.#open, id, signal, demand) : knowBelow(this.#open, id, signal));
@@ -180,3 +186,5 @@ export { uniqueValues } from "./core/permissions/unique-values.ts";
 export type { Accounts } from "./member/accounts/accounts.ts";
 export { ringSecrets } from "./keys/ring-list.ts";
 export { USAGE_SECRETS } from "./member/accounts/account.ts";
+export { checkServer, loopbackHosts } from "./websocket/attach.ts";
+export { divert } from "./websocket/divert.ts";

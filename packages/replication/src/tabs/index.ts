@@ -7,6 +7,7 @@ import { abortable, onAbort } from "@coppice/storage/basics";
 import { bytesToHex, randomBytes } from "../bytes.ts";
 import { type NodeKind, type NodeOptions, type Tabs, resolveOptions } from "../node/node-options.ts";
 import { type BaseNode, roleOf } from "../node/base-node.ts";
+import { noticeListener } from "../node/default-notices.ts";
 import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
 import { Candidate } from "./candidate.ts";
@@ -144,26 +145,27 @@ async function start<Made extends BaseNode>(
 /** A tab's node, from the first news. It has the id of the holder's, so that its events count as that one's own. */
 function assemble<Made extends BaseNode>(
   kind: NodeKind<Made>,
-  { types = [], limits = {}, rosters = {}, domains, onNotice = () => {}, now = Date.now }: NodeOptions,
+  given: NodeOptions,
   first: News,
   parts: Pick<TabStorageEnvironment, "link" | "close" | "canSync">,
 ): { readonly node: Made; readonly driver: TabDriver } {
+  const { types = [], limits = {}, rosters = {}, domains, now = Date.now } = given;
   const id = first.welcome?.id as PeerId;
-  let clockOffsetMs = (): number => first.status.clockOffsetMs;
+  let status = (): News["status"] => first.status;
   const options = resolveOptions({
     types,
     limits,
     rosters,
     ...(domains && { domains }),
-    onNotice,
-    now: () => now() + clockOffsetMs(),
+    onNotice: noticeListener(given),
+    now: () => Math.max(now() + status().clockOffsetMs, status().heardAt ?? 0),
     snapshotIntervalMs: false,
   });
   const storage = tabStorage({ ...parts, core: () => driver.core, commit: (commit) => driver.handOver(commit) });
   const own = { id, incarnation: bytesToHex(randomBytes(8)), options, storage, pins: [] };
   const node = kind.ofTab(storage, (hooks) => new TabRole(new TabDriver(own, hooks, parts.link, first.status), hooks));
   const driver = roleOf(node).driver as TabDriver;
-  clockOffsetMs = () => driver.holder.clockOffsetMs;
+  status = () => driver.holder;
   driver.apply(first);
   driver.start();
   return { node, driver };
