@@ -67,6 +67,8 @@ it("the index links to every page of the manual", () => {
 
 it("only the page on upgrading names releases", () => {
   const release = /fcc2c98|d1668e8|a816b17|(?<![\d.]|Store` )0\.[12]\.0(?!\.?\d)/;
-  const naming = pages.filter((page) => page.startsWith("docs") && release.test(readFileSync(join(root, page), "utf8")));
+  const naming = pages.filter(
+    (page) => page.startsWith("docs") && release.test(readFileSync(join(root, page), "utf8")),
+  );
   expect(naming).toEqual(["docs/operations/upgrading.md"]);
 });
