@@ -32,6 +32,6 @@ it("docs/operations/cluster.md says the limits that the code has", async () => {
     10, 40,
   ]);
   expect(await readFile(join(root, "docs/reference/transports.md"), "utf8")).toMatch(
-    /after ten failures, or after forty/,
+    /after\s+ten\s+failures,\s+or\s+after\s+forty/,
   );
 });

@@ -28,7 +28,9 @@ function foreignTypes(file: string, seen = new Set<string>()): Set<string> {
   const found = new Set<string>();
   if (seen.has(file)) return found;
   seen.add(file);
-  for (const [, path = ""] of readFileSync(file, "utf8").matchAll(/\b(?:from|import) ?\(?"([^"]+)"/g)) {
+  // The examples in docstrings have imports too.
+  const code = readFileSync(file, "utf8").replaceAll(/^ *\/?\*.*/gm, "");
+  for (const [, path = ""] of code.matchAll(/\b(?:from|import) ?\(?"([^"]+)"/g)) {
     if (path.startsWith(".")) {
       const next = join(dirname(file), path.replace(/(\.d)?\.[jt]s$/, ".d.ts"));
       for (const name of foreignTypes(next, seen)) found.add(name);
