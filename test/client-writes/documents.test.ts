@@ -296,6 +296,26 @@ describe.for(PLAIN)("a long offline backlog, with tabs: $hasTabs", (setting) => 
   });
 });
 
+// The holder may learn of the new level before it has told the tab of its rebase.
+it.for([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])(
+  "a tab keeps its document if write access ends %s turns after a large paste",
+  async (turns) => {
+    const { body, page, stored, state, grant } = await startEditing({ type: plain, hasTabs: true, limits });
+    await until(state).toMatchObject(SAVED);
+    body.insertEmbed(5, IMAGE);
+    for (let turn = 0; turn < 20; turn++) {
+      body.insert(body.length, "x");
+      if (turn === turns) grant("read");
+      await new Promise(setImmediate);
+    }
+    await until(() => page.access).toBe("read");
+    await until(state).toMatchObject(SAVED);
+    expect(page.read(({ doc }) => doc === body.doc)).toBe(true);
+    grant("write");
+    await until(() => stored.value().body).toBe(`start${"x".repeat(20)}`);
+  },
+);
+
 it("a reader's edits stay in their tab, also when the leader tab closes", async () => {
   const { client, stored, load, grant, connect } = await startEditing({ type: plain, hasTabs: true, level: "read" });
   const second = await load();

@@ -132,7 +132,7 @@ export interface TabRebase extends Packed<WithVector> {
   readonly omitted?: readonly (readonly [number, WriteNote])[];
   readonly renames: readonly Rename[] | undefined;
   readonly shift: TimeShift | undefined;
-  /** See `Replacement.keepsEdits`. Undefined if the holder has not replaced the state. */
+  /** See `Replacement.keepsEdits`. Also undefined if the holder has not replaced the state. */
   readonly keepsEdits?: boolean | undefined;
 }
 

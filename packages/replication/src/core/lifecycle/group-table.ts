@@ -70,8 +70,8 @@ export interface Replacement {
   readonly movesAside: boolean;
   /** The writes for which it is kept. */
   readonly writes?: readonly SetAsideWrite[] | undefined;
-  /** Whether an open document stays the same object, and holds what it has beyond the new state. */
-  readonly keepsEdits?: boolean;
+  /** Whether an open document stays the same object, and holds what it has beyond the new state. Undefined: only a reader's tab does. */
+  readonly keepsEdits?: boolean | undefined;
   readonly tellsWatchers: boolean;
 }
 

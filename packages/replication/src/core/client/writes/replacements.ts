@@ -73,10 +73,10 @@ export class Replacements {
     for (const [index, part] of parts.slice(1).entries())
       this.#core.notes.add(group, part, { needs: [parts[index] as Dot] });
     const former = { epoch: group.epoch, vector: group.vector, kept: theirs };
-    const keepsEdits =
-      level === "read"
-        ? !dropped.some(({ event }) => this.#environment.isForeign(group, event))
-        : !movesAside && levels.entries.get(key)?.isAltered === true;
+    const isOwn = !dropped.some(({ event }) => this.#environment.isForeign(group, event));
+    const holds = level === "read" ? isOwn : !movesAside && levels.entries.get(key)?.isAltered === true;
+    // A tab may hear of a rebase only after the user has lost write access, so it decides by its level then.
+    const keepsEdits = holds || (rebase && isOwn && engine?.keepsEdits !== false ? undefined : false);
     levels.setAltered(key, false);
     const replacement = { state, rebase, movesAside, writes, keepsEdits, tellsWatchers: level !== "none" };
     table.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, then);
