@@ -316,6 +316,19 @@ it.for([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])(
   },
 );
 
+it("a tab hears the last move of a cursor before it hears that its editor has left presence", async () => {
+  const { page, stored } = await startEditing({ type: plain, hasTabs: true });
+  stored.presence.set("here");
+  await until(() => page.presence.states().size).toBe(1);
+  const heard: string[] = [];
+  page.onBroadcast(() => heard.push("move"));
+  page.presence.subscribe(() => heard.push("left"));
+  stored.broadcast(Uint8Array.of(1));
+  stored.presence.clear();
+  await until(() => heard.length).toBe(2);
+  expect(heard).toEqual(["move", "left"]);
+});
+
 it("a reader's edits stay in their tab, also when the leader tab closes", async () => {
   const { client, stored, load, grant, connect } = await startEditing({ type: plain, hasTabs: true, level: "read" });
   const second = await load();

@@ -102,11 +102,10 @@ export class GroupCopy {
       if (this.#mustBeReset()) this.#link.post("write", [[this.describe()], []]);
       this.#tell(this.accessWatchers, level);
     }
-    if (update.presence !== undefined) {
-      this.#presence = update.presence;
-      this.#tell(this.presenceWatchers);
-    }
+    this.#presence = update.presence ?? this.#presence;
+    // First, or the last move of a cursor would bring it back after its editor has left presence.
     for (const [message, origin] of update.broadcasts) this.#tell(this.broadcastWatchers, message, origin);
+    if (update.presence !== undefined) this.#tell(this.presenceWatchers);
   }
 
   #reset(update: Update, state: StateTransfer | undefined): void {
