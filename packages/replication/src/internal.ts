@@ -186,5 +186,4 @@ export { uniqueValues } from "./core/permissions/unique-values.ts";
 export type { Accounts } from "./member/accounts/accounts.ts";
 export { ringSecrets } from "./keys/ring-list.ts";
 export { USAGE_SECRETS } from "./member/accounts/account.ts";
-export { checkServer, loopbackHosts } from "./websocket/attach.ts";
-export { divert } from "./websocket/divert.ts";
+export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";

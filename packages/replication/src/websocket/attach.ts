@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import { checkNames, checkStrings, invalid } from "../option-checks.ts";
-import { divert } from "./divert.ts";
+import { checkServer, divert, loopbackHosts } from "./shared-server.ts";
 
 /** Options of {@link AttachableClients.attach}. */
 export interface AttachOptions {
@@ -25,7 +25,7 @@ export function attachPath(server: Server, options: AttachOptions, upgrade: Upgr
   const hosts = options.hosts === undefined ? undefined : checkStrings("hosts", options.hosts);
   if (typeof path !== "string" || !path.startsWith("/")) throw invalid('path must begin with "/", as in "/v1/link"');
   checkServer("attach", server);
-  const stop = divert(server, "upgrade", (request, socket: Duplex, head: Buffer) => {
+  const stop = divert(server, "upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     if (request.url?.split("?", 1)[0] !== path) return false;
     upgrade(request, socket, head, hosts ?? loopbackHosts(request));
     return true;
@@ -39,21 +39,6 @@ export function attachPath(server: Server, options: AttachOptions, upgrade: Upgr
     stop();
     server.off("upgrade", listener);
   };
-}
-
-/** An Express application has `listen` and `on` too, but emits no requests. Throws `INVALID_OPTIONS`. */
-export function checkServer(caller: string, server: Server): void {
-  if (typeof server?.address !== "function")
-    throw invalid(`${caller} needs an HTTP server: the result of Express's app.listen(), or Fastify's app.server`);
-}
-
-/** The names by which a browser on this machine reaches the server that has got a request. */
-export function loopbackHosts({ socket }: IncomingMessage): string[] {
-  const scheme = "encrypted" in socket ? "wss" : "ws";
-  // A URL omits the default port, as the client's does.
-  return ["localhost", "127.0.0.1", "[::1]"].map(
-    (name) => new URL(`${scheme}://${name}:${socket.localPort ?? 0}`).host,
-  );
 }
 
 function refuse(socket: Duplex): void {
