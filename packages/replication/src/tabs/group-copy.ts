@@ -2,12 +2,13 @@
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
+import { eventsOf } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { StateTransfer } from "../core/group/changes.ts";
 import type { Rebase } from "../core/group/rebase.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
-import { setAsideWrite } from "../core/group/set-aside-writes.ts";
+import { DEPENDS, setAsideWrite } from "../core/group/set-aside-writes.ts";
 import type { Outcome } from "../core/group/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
@@ -16,8 +17,6 @@ import type { PeerId } from "../transport.ts";
 import type { HolderLink } from "./holder-link.ts";
 import { type Copy, type Update, unpack } from "./messages.ts";
 import { renamed } from "./released-renames.ts";
-
-const CAUSE = "it depends on a write that does not count";
 
 export class GroupCopy {
   declare readonly group: Group;
@@ -119,9 +118,16 @@ export class GroupCopy {
     const followsAside = omitted?.some(([number, { omit }]) => omit === "aside" && isNew(number));
     for (const [number, note] of omitted ?? []) notes.set(group, number, note);
     const isKept = own !== undefined && update.epoch === group.epoch && (state?.vector.get(own.actor) ?? 0) >= own.seq;
-    const rebase = this.#rebase(update, state, followsAside);
-    const movesAside = rebase === undefined ? this.hasUnstored && !isKept : rebase.dropped > 0;
-    const writes = engine && rebase?.aside.map(({ event }) => setAsideWrite(engine.type, event, CAUSE));
+    const { hasUnstored } = this;
+    const fresh = engine?.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : [])) ?? [];
+    const runs = [...this.outbox, ...fresh];
+    const rebase = this.#rebase(update, state, runs, followsAside);
+    const movesAside = rebase === undefined ? hasUnstored && !isKept : rebase.dropped > 0;
+    const taken = update.rebase && unpack(update.rebase).vector;
+    const untaken = runs.flatMap((run) => [...eventsOf(run)]).filter(({ actor, seq }) => !taken?.covers(actor, seq));
+    const cause = rebase ? DEPENDS : "its group was deleted or replaced, or the user may not write to it";
+    const aside = rebase?.aside.map(({ event }) => event) ?? untaken;
+    const writes = engine && aside.map((event) => setAsideWrite(engine.type, event, cause));
     for (const { event, note } of isJudged ? (rebase?.omitted ?? []) : []) notes.add(group, event, note);
     this.outbox = [];
     this.#rebased = new Set(rebase?.runs.map(({ actor, lastSeq }) => actor + lastSeq));
@@ -137,7 +143,11 @@ export class GroupCopy {
       tellsWatchers: update.level !== "none",
     });
     if (isJudged && omitted !== undefined && epoch === update.epoch)
-      for (const [settle, event] of this.awaited) settle(notes.outcomeOf(group, event));
+      for (const [settle, event] of this.awaited) {
+        // The state of a forbidden group is empty, so only the holder can tell which of its writes the server has.
+        if (update.level !== "none" || untaken.some((each) => writeNumber(each) === writeNumber(event)))
+          settle(notes.outcomeOf(group, event));
+      }
     if (!movesAside) return;
     const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; its state is set aside`;
     this.#driver.notice("MOVED_ASIDE", message, { group: group.id });
@@ -147,6 +157,7 @@ export class GroupCopy {
   #rebase(
     { epoch, type, level, rebase }: Update,
     base: StateTransfer | undefined,
+    runs: readonly Run[],
     followsAside?: boolean,
   ): Rebase | undefined {
     const { engine } = this.group;
@@ -155,16 +166,20 @@ export class GroupCopy {
       engine?.epoch === 1 && isRestoredEpoch(epoch) && this.#held !== undefined && base?.vector.includes(this.#held);
     if (engine === undefined || (engine.epoch !== epoch && isKept !== true)) return undefined;
     if (engine.typeName !== type || level === "read" || level === "none") return undefined;
-    const fresh = engine.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : []));
-    const runs = [...this.outbox, ...fresh];
     if (runs.length === 0) return undefined;
     const taken = rebase === undefined ? engine.vector : unpack(rebase).vector;
-    const isUnsent = ({ actor, seq }: Dot): boolean => !taken.covers(actor, seq);
+    const input = rebase?.input;
+    const seen = input?.runs
+      .flatMap((bytes) => [...eventsOf(Run.decode(bytes))])
+      .filter(({ actor, seq }) => engine.vector.covers(actor, seq));
+    const isUnsent = (event: Dot): boolean =>
+      seen?.some((each) => each === event) ? input?.isUnsent === true : !taken.covers(event.actor, event.seq);
     return engine.rebase({
       base,
       runs,
       isUnsent,
-      followsAside,
+      seen,
+      followsAside: followsAside && !seen,
       mayWrite: true,
       isExcluded: () => false,
       notes: this.#driver.core.notes.in(this.group),

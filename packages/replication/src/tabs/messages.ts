@@ -13,6 +13,7 @@
 import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
+import type { RebaseInput } from "../core/group/rebase.ts";
 import type { WriteNote } from "../core/group/write-notes.ts";
 import type { Arrival } from "../core/sync/awaited-restores.ts";
 import type { Level } from "../core/wire/messages.ts";
@@ -132,6 +133,8 @@ export interface TabRebase extends Packed<WithVector> {
   readonly omitted?: readonly (readonly [number, WriteNote])[];
   readonly renames: readonly Rename[] | undefined;
   readonly shift: TimeShift | undefined;
+  /** Absent for a document, and if this holder has not made the rebase or has nothing left to send. */
+  readonly input?: RebaseInput<Uint8Array> | undefined;
   /** See `Replacement.keepsEdits`. Undefined if the holder has not replaced the state. */
   readonly keepsEdits?: boolean | undefined;
 }

@@ -116,10 +116,12 @@ export class Subscription {
     const { group } = this;
     const former = this.#vector.clone();
     former.merge(this.#taken);
+    const input = group.engine?.rebased;
     return {
       vector: [...this.#taken],
       omitted: [...this.#core.notes.in(group)].filter(([, { time }]) => time !== undefined),
       renames: renamesIn(group.vector, former),
+      input: input && { ...input, runs: input.runs.map(({ bytes }) => bytes.slice()) },
       shift: group.engine?.shift,
       keepsEdits: group.engine?.keepsEdits,
     };

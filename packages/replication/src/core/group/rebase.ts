@@ -43,7 +43,9 @@ export interface RebaseRequest {
   /** Whether an event is excluded only for its size. A document's difference can then carry all of it but its largest values. */
   isTooLarge?(event: RunEvent): boolean;
   readonly notes?: NotesOfGroup;
-  /** For a tab: its leader has set aside writes that the runs may have seen. The tab no longer has their events. */
+  /** For a tab: the events that its leader has rebased, and that the runs may have seen. The notes say which are omitted. */
+  readonly seen?: readonly RunEvent[] | undefined;
+  /** For a tab: its leader has set aside writes that are not among those. */
   readonly followsAside?: boolean | undefined;
   /** See `WriteNotes.mirrors`. */
   mirrors?(undo: WriteNote, step: WriteNote): boolean;
@@ -79,6 +81,13 @@ export interface Omitted {
   note: WriteNote;
 }
 
+/** What a leader's rebase has started from. A tab needs it for the writes that were still on their way. */
+export interface RebaseInput<Runs = Run> {
+  readonly runs: readonly Runs[];
+  /** Whether it is certain that no member holds a write that was set aside. */
+  readonly isUnsent: boolean;
+}
+
 /** The constructor computes the result on a copy of the base, and changes nothing. */
 export class Rebase {
   /** To be applied on the base, in order. Some are the original events, which keep their ids. */
@@ -106,11 +115,11 @@ export class Rebase {
   readonly #writers = new Map<Actor | undefined, { actor: Actor; time: HybridTime }>();
   readonly #inBase: HeldWrites;
   readonly #inFormer: HeldWrites;
-  /** The copies that this rebase has made, by the number of their write. */
+  /** The events that this rebase has made or kept, by the number of their write. */
   readonly #copies = new Map<number, Dot>();
   /** The numbers of the writes that are still to be taken. */
   readonly #open = new Set<number>();
-  /** The events of the runs that no earlier rebase has omitted. */
+  /** The events that a tab has `seen`, and those of the runs that no earlier rebase has omitted. */
   #events: readonly RunEvent[] = [];
   readonly #places = new Map<RunEvent, ReturnType<NonNullable<Rebaser<unknown>["placesOf"]>>>();
   readonly #refusedTimes = new Set<HybridTime>();
@@ -156,6 +165,11 @@ export class Rebase {
 
   get shift(): TimeShift | undefined {
     return this.#request.shift;
+  }
+
+  get input(): RebaseInput {
+    const request = this.#request;
+    return { runs: [...request.runs], isUnsent: this.aside.every(({ event }) => request.isUnsent(event)) };
   }
 
   /** The omitted writes that are set aside. */
@@ -224,13 +238,21 @@ export class Rebase {
     const all = request.runs
       .flatMap((run) => [...eventsOf(run)])
       .filter((event) => this.#noteOf(event)?.time === undefined);
-    const events = (this.#events = all).filter((event) => !this.#find(event));
+    const { seen = [] } = request;
+    const numbers = new Set(seen.map(writeNumber));
+    this.#events = [...seen, ...all.filter((event) => !numbers.has(writeNumber(event)))];
+    const events = all.filter((event) => !this.#find(event));
     for (const event of events) this.#open.add(writeNumber(event));
     const everywhere = new Set<number>();
     const voided = this.#pairs(all, everywhere);
     for (const undo of all) this.#followTrace(undo, events, voided, everywhere);
     const isLost = this.lacksEarlier ? ({ actor, seq }: Dot) => this.#past.known(actor) < seq : undefined;
     const omissions = this.#rebaser?.omissions?.({ ...request, isLost });
+    for (const event of seen) {
+      const note = this.#noteOf(event);
+      if (note?.omit === "aside") omissions?.setAside(event, note.reason !== undefined, note);
+      else if (!note?.omit) omissions?.counts(event, note);
+    }
     let hasExcluded = false;
     this.#source.type.foresee?.(
       this.#state,
@@ -238,7 +260,7 @@ export class Rebase {
     );
     for (const event of events) {
       const note = this.#noteOf(event);
-      const reason = request.refusalOf?.(event);
+      const [reason, shares] = [request.refusalOf?.(event), voided.get(event)];
       const isUnfit = reason !== undefined || request.isExcluded(event);
       // The server may have refused an encrypted write only for the checkpoint that came with it.
       const delta = isUnfit ? this.#rebaser?.lean?.(event.delta, event) : undefined;
@@ -247,11 +269,13 @@ export class Rebase {
       const refunded = isBarred || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
       hasExcluded ||= isExcluded && request.isTooLarge?.(event) !== true;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
-      else if (voided.has(event))
-        this.#omit(event, { omit: "void", shares: voided.get(event), isNeedless: !everywhere.has(writeNumber(event)) });
+      // A leader lists the void writes that fail with another one, but not those that a tab still holds.
+      else if (voided.has(event) && !(request.seen && shares && this.#isAside(shares)))
+        this.#omit(event, { omit: "void", shares, isNeedless: !everywhere.has(writeNumber(event)) });
       else if (
         !refunded ||
-        (this.omitted.length > 0 && this.#restoredBy(event).some((each) => this.#isAside(each))) ||
+        (note?.undoes && request.followsAside) ||
+        (this.omitted.length + seen.length > 0 && this.#restoredBy(event).some((each) => this.#isAside(each))) ||
         !((!isUnfit && this.#keep(event)) || this.#rewrite(event, { ...context, omissions }, refunded))
       )
         this.#omit(event, { omit: "aside", reason });
@@ -270,7 +294,7 @@ export class Rebase {
   }
 
   #isAside(event: Dot): boolean {
-    return !this.#isCopied(event) && this.#omissionOf(event)?.note.omit === "aside";
+    return !this.#isCopied(event) && (this.#omissionOf(event)?.note ?? this.#noteOf(event))?.omit === "aside";
   }
 
   /** Whether the result has a write, and not only its trace. */
@@ -298,7 +322,8 @@ export class Rebase {
         const undoes = this.#noteOf(event)?.undoes;
         return undoes?.some((each) => this.#find(each)) === false ? undoes : undefined;
       },
-    }).filter((event) => !this.#inBase.find(event));
+      // The base of a tab has unconfirmed writes, too.
+    }).filter((event) => this.#request.seen || !this.#inBase.find(event));
   }
 
   /** A void undo has its effect only if the values that it puts back count. So it and its step share the outcome of their writes. */
@@ -429,7 +454,8 @@ export class Rebase {
   #omit(event: RunEvent, note: WriteNote): void {
     const time = this.#timeOf(event);
     this.#refusedTimes.add(time);
-    this.omitted.push({ event, note: { ...note, time } });
+    const keys = note.omit === "void" ? this.#rebaser?.keysOf?.(event.delta, event) ?? [] : undefined;
+    this.omitted.push({ event, note: { ...note, time, keys } });
   }
 
   #timeOf(event: RunEvent): HybridTime {
@@ -445,6 +471,8 @@ export class Rebase {
     if (this.#rebaser !== undefined) this.#source.type.apply(this.#state, delta, event);
     this.#past.followEvent(actor, seq, dependencies);
     this.#collector.add(event);
+    // It may be a copy, and notes name the original.
+    this.#copies.set(writeNumber(event), { actor, seq });
     return true;
   }
 

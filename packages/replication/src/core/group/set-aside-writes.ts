@@ -20,6 +20,8 @@ export interface SetAsideWrite {
   readonly reason: string;
 }
 
+export const DEPENDS = "it depends on a write that does not count";
+
 export function setAsideWrite(type: AnyCrdtType, event: RunEvent, reason: string): SetAsideWrite {
   const keys = rebaserOf(type)?.keysOf?.(event.delta, event) ?? [];
   return { id: `${actorNode(event.actor)}:${writeNumber(event)}`, time: unixMs(event.time), keys, reason };

@@ -42,6 +42,8 @@ export interface WriteNote {
   readonly shares?: Dot | undefined;
   /** Of a void undo and its step: the writes whose values the undo puts back, the oldest first. They fail with any of them. */
   readonly restores?: readonly Dot[];
+  /** Of a void write, until it fails with another write and is listed as set aside: see `SetAsideWrite`. */
+  readonly keys?: readonly string[] | undefined;
   /** Of an undo that is omitted with its step: the actor of the event that has its id and changes nothing. That event is sent like a write without a note. */
   readonly trace?: Actor | undefined;
   /** Of a void write: so many writes right before it share that outcome, too, and have no note of it. */

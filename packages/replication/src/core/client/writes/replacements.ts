@@ -1,10 +1,10 @@
 // Replaces a client's state with its server's, and tells everyone who needs to know what became of the unconfirmed writes.
-import { type Dot, VersionVector } from "@coppice/crdt";
+import { type Dot, VersionVector, actorNode, unixMs } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../../directory/group.ts";
 import { eventsOf } from "../../events/run-parts.ts";
 import type { Omitted, Rebase } from "../../group/rebase.ts";
-import { setAsideWrite } from "../../group/set-aside-writes.ts";
+import { DEPENDS, type SetAsideWrite, setAsideWrite } from "../../group/set-aside-writes.ts";
 import { HeldWrites, writeNumber } from "../../group/write-ids.ts";
 import type { WriteNote } from "../../group/write-notes.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
@@ -66,6 +66,7 @@ export class Replacements {
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
     for (const { event, note } of omitted) this.#note(group, event, note, rebase !== undefined);
+    writes?.push(...this.#failedWith(group, dropped));
     // A guest's rows do not return with the account's group, so its moves out of them must count.
     if (owes && rebase === undefined && !this.#environment.isGuest(group)) this.#rollBack(group);
     // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
@@ -87,11 +88,31 @@ export class Replacements {
     }
     if (!isRefused) return;
     const what =
-      dropped.length > 0 ? `${dropped.length} of this client's writes, which node.superseded() lists` : "its deletion";
+      dropped.length > 0 ? `${writes?.length} of this client's writes, which node.superseded() lists` : "its deletion";
     const reason = plan?.refusal?.reason ?? writes?.[0]?.reason ?? obstacle;
     const reasons = [...new Set([...(plan?.invalid.values() ?? []), reason])].slice(-REASONS_MAX);
     const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})`;
     this.#core.notice("WRITE_REFUSED", message, { group: id, reason, reasons });
+  }
+
+  /** The void writes that share the outcome of a dropped one. An earlier rebase may have omitted them, so only their notes are left. */
+  #failedWith(group: Group, dropped: readonly Omitted[]): SetAsideWrite[] {
+    const { notes } = this.#core;
+    const failed = new Set(dropped.map(({ event }) => writeNumber(event)));
+    const writes: SetAsideWrite[] = [];
+    for (let size = 0; size < failed.size; ) {
+      size = failed.size;
+      for (const [number, { omit, keys, restores = [], shares, time = 0 }] of notes.in(group)) {
+        const needed = keys && [...restores, shares].find((each) => each && failed.has(writeNumber(each)));
+        if (!needed || omit !== "void") continue;
+        notes.add(group, number, { keys: undefined });
+        // The trace of an undo has its id.
+        if (failed.has(number)) continue;
+        failed.add(number);
+        writes.push({ id: `${actorNode(needed.actor)}:${number}`, time: unixMs(time), keys, reason: DEPENDS });
+      }
+    }
+    return writes;
   }
 
   /** A deletion is refused, so the other parts of a transaction need the part in this group again. */
@@ -107,9 +128,7 @@ export class Replacements {
   #causeOf(group: Group, event: Omitted["event"]): string {
     if (this.#environment.isForeign(group, event)) return "another user has written it";
     const isTooLarge = group.engine?.fits(event, this.#core.peers.of(group)[0]?.sentBytesMax ?? Infinity) === false;
-    return isTooLarge
-      ? "it is larger than the server accepts"
-      : "it depends on a write that does not count, or cannot be rebased safely";
+    return isTooLarge ? "it is larger than the server accepts" : `${DEPENDS}, or cannot be rebased safely`;
   }
 
   /** The other parts of the write's transaction are omitted with it. */
