@@ -33,19 +33,31 @@ const outcomeOf = (write: PromiseLike<unknown>): Promise<string> =>
     () => "no",
   );
 
+/** Browser globals with which the messages between tabs can be held back. */
+function slowChannels() {
+  const globals = browserGlobals() as { BroadcastChannel: typeof BroadcastChannel };
+  const { prototype } = globals.BroadcastChannel;
+  const post = Reflect.get(prototype, "postMessage");
+  let held: (() => void)[] | undefined;
+  prototype.postMessage = function (message) {
+    const copy: unknown = structuredClone(message);
+    if (held) held.push(() => post.call(this, copy));
+    else post.call(this, copy);
+  };
+  return {
+    hold: () => void (held = []),
+    release(): void {
+      for (const send of held ?? []) send();
+      held = undefined;
+    },
+    [Symbol.dispose]: replaceGlobals(globals),
+  };
+}
+
 /** The writes after `|` are made when the tab has not heard of the refusal yet. With `isLate` its leader has. */
 function run(course: string, isLate: boolean) {
   return onSite(async (site) => {
-    const globals = browserGlobals() as { BroadcastChannel: typeof BroadcastChannel };
-    using _ = { [Symbol.dispose]: replaceGlobals(globals) };
-    const { prototype } = globals.BroadcastChannel;
-    const post = Reflect.get(prototype, "postMessage");
-    let held: (() => void)[] | undefined;
-    prototype.postMessage = function (message) {
-      const copy: unknown = structuredClone(message);
-      if (held) held.push(() => post.call(this, copy));
-      else post.call(this, copy);
-    };
+    using channels = slowChannels();
     await site.serve();
     await site.server.cards.putAll([
       { board: "p", id: "x", title: "first", n: 5 },
@@ -65,15 +77,13 @@ function run(course: string, isLate: boolean) {
         outcomes.push(outcomeOf(write));
       } else if (isLate) {
         await leader.node.connect(SERVER);
-        held = [];
+        channels.hold();
       }
       await sleep(5);
     }
     if (!isLate) await leader.node.connect(SERVER);
     await sleep(300);
-    const messages = held ?? [];
-    held = undefined;
-    for (const send of messages) send();
+    channels.release();
     expect(await site.rest()).toBe(true);
     const [stored, shown] = [site.server.cards, cards].map((each) =>
       Array.from(each.rows(), (row) => `${row.board}.${row.id} ${row.title} ${row.n}`),
@@ -127,7 +137,7 @@ it.for(["badOther bad step undo", "bad undo redo", "badOther bad undo redo", "ba
 
 it.for([0, 5, 15, 25])("a tab's promise says whether a write counts that is made %i ms before a revocation", (ms) =>
   onSite(async (site) => {
-    using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
+    using channels = slowChannels();
     let isRevoked = false;
     site.access = { identify: (id) => ({ id, rules: isRevoked ? {} : { write: [["cards"]] } }) };
     await site.serve();
@@ -145,8 +155,12 @@ it.for([0, 5, 15, 25])("a tab's promise says whether a write counts that is made
     isRevoked = true;
     site.server.node.recheckAccess({ user: "ann" });
     await leader.node.connect(SERVER);
+    channels.hold();
+    outcomes.push(put("late"));
+    await sleep(300);
+    channels.release();
     const promises = await Promise.all(outcomes);
-    expect(promises).toEqual(["y", "z"].map((id) => (site.server.cards.has(["p", id]) ? "yes" : "no")));
+    expect(promises).toEqual(["y", "z", "late"].map((id) => (site.server.cards.has(["p", id]) ? "yes" : "no")));
     const listed = (await node.superseded()).flatMap(({ writes = [] }) => writes);
     expect(listed.length).toBe(promises.filter((each) => each === "no").length);
   }),

@@ -9,6 +9,7 @@ import type { StateTransfer } from "../core/group/changes.ts";
 import type { Rebase } from "../core/group/rebase.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 import { DEPENDS, setAsideWrite } from "../core/group/set-aside-writes.ts";
+import { writeNumber } from "../core/group/write-ids.ts";
 import type { Outcome } from "../core/group/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";

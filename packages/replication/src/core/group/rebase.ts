@@ -454,7 +454,7 @@ export class Rebase {
   #omit(event: RunEvent, note: WriteNote): void {
     const time = this.#timeOf(event);
     this.#refusedTimes.add(time);
-    const keys = note.omit === "void" ? this.#rebaser?.keysOf?.(event.delta, event) ?? [] : undefined;
+    const keys = note.omit === "void" ? (this.#rebaser?.keysOf?.(event.delta, event) ?? []) : undefined;
     this.omitted.push({ event, note: { ...note, time, keys } });
   }
 

@@ -100,7 +100,7 @@ export class Replacements {
     const { notes } = this.#core;
     const failed = new Set(dropped.map(({ event }) => writeNumber(event)));
     const writes: SetAsideWrite[] = [];
-    for (let size = 0; size < failed.size; ) {
+    for (let size = 0; size < failed.size;) {
       size = failed.size;
       for (const [number, { omit, keys, restores = [], shares, time = 0 }] of notes.in(group)) {
         const needed = keys && [...restores, shares].find((each) => each && failed.has(writeNumber(each)));
