@@ -333,6 +333,9 @@ export class Rebase {
       const step = this.#stepOf(undo);
       if (step.length === 0 || !step.every(isVoid) || this.#isCopied(undo)) continue;
       if (!isVoid(undo) && !this.#find(undo)) continue;
+      const shared = this.#omissionOf(step[0] as RunEvent)?.note.shares;
+      // A redo fails with the write that it repeats, and for the same reason.
+      if (shared && this.#isAside(shared)) continue;
       const restored = this.#restoredBy(undo);
       const isAside = this.#request.followsAside || restored.some((event) => this.#isAside(event));
       // A restored device has found the trace of the undo.
