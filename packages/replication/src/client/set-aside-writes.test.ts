@@ -137,3 +137,19 @@ test("a client whose first frame is lost learns with its login that the server i
   await expect.poll(() => client.login).toBe("accepted");
   expect([...coreOf(client).peers.values()][0]?.features.has("sole")).toBe(true);
 });
+
+test("watchers hear of a key that is removed in the tick in which the state is replaced", async () => {
+  await using app = new Application();
+  const { ann, here } = await start(app);
+  await here.mutate((each) => each.at("lamp").increment(1));
+  await setTimeout(0);
+  const heard: string[] = [];
+  here.subscribe(({ keys }) => void heard.push(...keys));
+  const { table } = coreOf(ann);
+  void here.mutate((each) => each.delete("lamp"));
+  for (const group of Array.from(table.active)) {
+    const ref = { key: group.key, type: group.typeName, epoch: group.epoch };
+    table.replace(group, ref, { state: undefined, movesAside: false, tellsWatchers: true });
+  }
+  await expect.poll(() => heard).toContain("lamp");
+});

@@ -232,8 +232,10 @@ export class GroupEngine extends GroupState {
   }
 
   /** Takes the place of another engine of its group: watchers hear of every key that the former state had. */
-  succeed(former: GroupSnapshot | undefined): void {
+  succeed(former: GroupSnapshot | undefined, untold?: Changes): void {
     const touched = this.#touchedIfWatched("remote");
+    // A key that was removed in this tick is in neither state.
+    for (const keys of untold?.values() ?? []) for (const key of keys) touched?.add(key);
     if (touched !== undefined && former?.type === this.typeName) {
       this.type.join(this.type.create(), former.body, new VersionVector(), former.vector, touched);
     }

@@ -523,7 +523,7 @@ export class GroupTable {
       next.keepsEdits = replacement.keepsEdits && tellsWatchers && engine?.epoch === epoch && group.handles > 0;
     }
     if (engine?.epoch === epoch || engine?.epoch === 1) next?.keepDocument(engine);
-    if (tellsWatchers) next?.succeed(former);
+    if (tellsWatchers) next?.succeed(former, engine?.takeChanges(false));
     this.#environment.moved(group);
   }
 
