@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { orMap, pnCounter } from "@coppice/crdt";
+import { orMap, orSet, pnCounter } from "@coppice/crdt";
 import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { expect, test } from "vitest";
@@ -140,8 +140,10 @@ test("a client whose first frame is lost learns with its login that the server i
 
 test("watchers hear of a key that is removed in the tick in which the state is replaced", async () => {
   await using app = new Application();
-  const { ann, here } = await start(app);
-  await here.mutate((each) => each.at("lamp").increment(1));
+  const { ann } = await start(app);
+  // A removed counter would leave a record under its key.
+  const here = await ann.open(["names"], orSet<string>());
+  await here.mutate((each) => each.add("lamp"));
   await setTimeout(0);
   const heard: string[] = [];
   here.subscribe(({ keys }) => void heard.push(...keys));
@@ -151,5 +153,5 @@ test("watchers hear of a key that is removed in the tick in which the state is r
     const ref = { key: group.key, type: group.typeName, epoch: group.epoch };
     table.replace(group, ref, { state: undefined, movesAside: false, tellsWatchers: true });
   }
-  await expect.poll(() => heard).toContain("lamp");
+  await expect.poll(() => heard.join()).toContain("lamp");
 });
