@@ -1,0 +1,20 @@
+/**
+ * What a page costs, beside Yjs with y-websocket and y-indexeddb: its download, and the CPU time until it shows its rows.
+ *
+ * Run: `npm run bench -- pages [--only SECTION,…] [--json FILE]`.
+ */
+import { sizes } from "./pages/sizes.ts";
+import { start } from "./pages/start.ts";
+import { loadTools } from "./pages/tools.ts";
+import { installPeers } from "./peers/install.ts";
+import { runSections } from "./replication/sections.ts";
+
+installPeers();
+const tools = await loadTools();
+await runSections(
+  new Map([
+    ["size", () => sizes(tools)],
+    ["first-row", () => start(tools, { rows: 100, rounds: 5, until: "firstRowMs", goal: { ratio: 1.5, of: "yjs" } })],
+    ["tabs", () => start(tools, { rows: 10_000, rounds: 3, until: "allRowsMs", goal: { ratio: 1.1, of: "coppice" } })],
+  ]),
+);
