@@ -14,7 +14,7 @@ const tools = await loadTools();
 await runSections(
   new Map([
     ["size", () => sizes(tools)],
-    ["first-row", () => start(tools, { rows: 100, rounds: 5, until: "firstRowMs", goal: { ratio: 1.5, of: "yjs" } })],
-    ["tabs", () => start(tools, { rows: 10_000, rounds: 3, until: "allRowsMs", goal: { ratio: 1.1, of: "coppice" } })],
+    ["first-row", () => start(tools, { rows: 100, rounds: 5, until: "first row", goal: { ratio: 1.5, of: "yjs" } })],
+    ["tabs", () => start(tools, { rows: 10_000, rounds: 3, until: "all rows", goal: { ratio: 1.1, of: "coppice" } })],
   ]),
 );

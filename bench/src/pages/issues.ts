@@ -1,7 +1,8 @@
 // Rows of an issue tracker: UUID keys and ten fields, about 330 bytes as JSON.
 export type Issue = Readonly<Record<string, string | number | boolean>> & { readonly id: string };
 
-const WORDS = `the a to of in is not when after with on for and error page user fails login export import slow button missing
+const WORDS =
+  `the a to of in is not when after with on for and error page user fails login export import slow button missing
 wrong update cannot open save file list search filter report invoice customer order payment email link mobile layout table
 column date time zone crash timeout upload image preview permission admin settings translation duplicate empty value screen
 dialog keyboard shortcut sync offline cache request response server database migration test build release`.split(/\s+/);

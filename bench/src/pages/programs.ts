@@ -10,7 +10,7 @@ function render(size, newest, stored) {
   if (size < Number(count)) return;
   hasAll = true;
   performance.mark("all rows");
-  setTimeout(() => stored().then(() => console.log("stored")), 50);
+  setTimeout(() => stored().then(() => fetch("/stored")), 50);
 }`;
 
 function coppice(connection: string): string {

@@ -41,7 +41,14 @@ export async function sizes(tools: Tools): Promise<Figure[]> {
   for (const { name, program, goal } of PAGES) {
     const value = await kilobytesOf(program);
     const isMet = value <= goal;
-    figures.push({ name, value, unit: "kB", measures: "system: coppice", other, goal: { text: `<= ${goal} kB`, isMet } });
+    figures.push({
+      name,
+      value,
+      unit: "kB",
+      measures: "system: coppice",
+      other,
+      goal: { text: `<= ${goal} kB`, isMet },
+    });
   }
   return figures;
 }

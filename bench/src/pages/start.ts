@@ -3,22 +3,20 @@ import { webSocketClients } from "@coppice/replication/http";
 import { createNode, memoryStorage } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { type Figure, median } from "../replication/figure.ts";
+import { Chromium, cpuMsUntil } from "./chromium.ts";
 import { type Issue, issues } from "./issues.ts";
 import { PROGRAMS } from "./programs.ts";
-import { type Tools, type Visit, findChromium } from "./tools.ts";
+import type { Tools } from "./tools.ts";
 
 type Page = keyof typeof PROGRAMS;
 
 export interface StartOptions {
   readonly rows: number;
   readonly rounds: number;
-  readonly until: keyof Visit;
+  readonly until: "first row" | "all rows";
   /** The goal of the page with tabs. */
   readonly goal: { readonly ratio: number; readonly of: Page };
 }
@@ -28,24 +26,26 @@ const VISITS = ["first visit", "from IndexedDB"] as const;
 
 export async function start(tools: Tools, { rows, rounds, until, goal }: StartOptions): Promise<Figure[]> {
   const site = await serve(tools, issues(rows));
-  const directory = await mkdtemp(join(tmpdir(), "coppice-bench-"));
-  const browser = await tools.startBrowser(findChromium(), directory);
-  const times = new Map<string, number[]>();
+  const browser = new Chromium();
+  const visits = Array.from({ length: rounds }).flatMap((_, round) =>
+    PAGES.flatMap((page) => VISITS.map((visit) => ({ page, visit, database: `${page}-${round}` }))),
+  );
+  let times: number[];
   try {
-    for (let round = 0; round < rounds; round++)
-      for (const page of PAGES)
-        for (const visit of VISITS) {
-          const url = site.urlOf(page, `${page}-${round}`, visit === "first visit");
-          times.set(page + visit, [...(times.get(page + visit) ?? []), (await browser.visit(url))[until]]);
-        }
+    const events = await browser.trace(async () => {
+      for (const { page, visit, database } of visits)
+        await browser.visit(site.urlOf(page, database, visit === "first visit"), site.stored());
+    });
+    times = cpuMsUntil(events, until);
+    if (times.length !== visits.length) throw new Error(`the trace has ${times.length} of ${visits.length} visits`);
   } finally {
     await browser.close();
     await site.close();
-    await rm(directory, { recursive: true, force: true });
   }
   return VISITS.flatMap((visit) => {
-    const valueOf = (page: Page): number => median(times.get(page + visit) ?? []);
-    const name = `${until === "firstRowMs" ? "the first of" : "all"} ${rows} rows, ${visit}`;
+    const valueOf = (page: Page): number =>
+      median(times.filter((_, index) => visits[index]?.page === page && visits[index].visit === visit));
+    const name = `${until === "first row" ? "the first of" : "all"} ${rows} rows, ${visit}`;
     const other = { name: goal.of, value: valueOf(goal.of) };
     return PAGES.map((page): Figure => {
       const figure = { name, value: valueOf(page), unit: "ms", measures: `system: ${page}` } as const;
@@ -57,6 +57,8 @@ export async function start(tools: Tools, { rows, rounds, until, goal }: StartOp
 
 interface Site {
   urlOf(page: Page, database: string, isOnline: boolean): string;
+  /** Resolves when the next page has shown and stored all rows. */
+  stored(): Promise<unknown>;
   close(): Promise<void>;
 }
 
@@ -65,6 +67,7 @@ async function serve(tools: Tools, rows: readonly Issue[]): Promise<Site> {
   const scripts = new Map<string | undefined, string>();
   for (const page of PAGES) scripts.set(`/${page}.js`, (await tools.bundle(PROGRAMS[page])).join(""));
   const server = createServer(({ url = "" }, response) => {
+    if (url === "/stored") server.emit("stored");
     const script = scripts.get(url);
     response.setHeader("content-type", script === undefined ? "text/html" : "text/javascript");
     response.end(script ?? `<body><script type="module" src="${url.split("?")[0]}.js"></script>`);
@@ -89,6 +92,7 @@ async function serve(tools: Tools, rows: readonly Issue[]): Promise<Site> {
       const query = { server: isOnline ? online : `ws://${host}/away`, database, count: String(rows.length) };
       return `http://${host}/${page}?${new URLSearchParams(query).toString()}`;
     },
+    stored: () => once(server, "stored", { signal: AbortSignal.timeout(120_000) }),
     async close() {
       yjs.close();
       await node.close();
