@@ -122,9 +122,6 @@ importers:
       react:
         specifier: '>=18'
         version: 19.3.1
-      sorted-btree:
-        specifier: ^2.1.0
-        version: 2.1.0
       uint8arrays:
         specifier: ^6.1.1
         version: 6.1.1
@@ -410,9 +407,6 @@ importers:
       papaparse:
         specifier: ^5.7.2
         version: 5.7.2
-      sorted-btree:
-        specifier: ^2.1.0
-        version: 2.1.0
     devDependencies:
       '@types/papaparse':
         specifier: 5.5.2
@@ -4015,9 +4009,6 @@ packages:
 
   sonic-boom@4.2.1:
     resolution: {integrity: sha512-w6AxtubXa2wTXAUsZMMWERrsIRAdrK0Sc+FUytWvYAhBJLyuI4llrMIC1DtlNSdI99EI86KZum2MMq3EAZlF9Q==}
-
-  sorted-btree@2.1.0:
-    resolution: {integrity: sha512-AtYXy3lL+5jrATpbymC2bM8anN/3maLkmVCd94MzypnKjokfCid/zeS3rvXedv7W6ffSfqKIGdz3UaJPWRBZ0g==}
 
   source-map-js@1.2.3:
     resolution: {integrity: sha512-xj+WrAkyv5Qp+t7r9N5HvCBu7g1qOe6CKRNpq22X1GGcPEQADFU54v5qsPVs3/vrUFQ7XivFrcAVKA2stI0kWA==}
@@ -7964,8 +7955,6 @@ snapshots:
   sonic-boom@4.2.1:
     dependencies:
       atomic-sleep: 1.0.0
-
-  sorted-btree@2.1.0: {}
 
   source-map-js@1.2.3: {}
 

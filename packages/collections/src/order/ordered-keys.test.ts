@@ -52,3 +52,29 @@ test("what comes or is read while the rest is put in its place is there, too", a
   await end;
   expect(entries(read)).toEqual(entries(other));
 });
+
+test("scans and searches agree with a sorted array, and a scan does not see later changes", () => {
+  const random = new Random(11);
+  const [keys, model] = [new OrderedKeys(), new Map<string, string>()];
+  const anyText = (): string => String(random.below(3000)).padStart(4, "0");
+  const add = (text: string, key: string): void => (keys.add(text, key), void model.set(text, key));
+  const remove = (text: string): void => (keys.delete(text), void model.delete(text));
+  for (let round = 0; round < 150; round++) {
+    const bounds = { low: round % 3 === 0 ? "" : anyText(), high: round % 4 === 0 ? undefined : anyText() };
+    const isWithin = (text: string): boolean => text >= bounds.low && text < (bounds.high ?? "~");
+    const sorted = [...model].filter(([text]) => isWithin(text)).sort(([a], [b]) => (a < b ? -1 : 1));
+    expect(keys.first(bounds)).toBe(sorted[0]?.[1]);
+    const reverse = random.below(2) === 0;
+    const scan = keys.scan(bounds, reverse);
+    const head = scan.next().value?.join();
+    // Long ranges fill, divide and empty whole blocks.
+    const [from, length] = [random.below(3000), random.below(700)];
+    const range = Array.from({ length }, (_, at) => String(from + at).padStart(4, "0"));
+    if (round % 5 === 0) for (const text of range) add(text, `${text}.${round}`);
+    else if (round % 5 === 1) for (const text of range) remove(text);
+    else for (let left = 60; left > 0; left--) (left % 3 === 0 ? remove : add)(anyText(), `${left}.${round}`);
+    if (round === 100) for (const text of [...model.keys()]) remove(text);
+    const seen = head === undefined ? [] : [head, ...Array.from(scan, (entry) => entry.join())];
+    expect(seen).toEqual((reverse ? sorted.toReversed() : sorted).map((entry) => entry.join()));
+  }
+});
