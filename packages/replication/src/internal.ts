@@ -27,6 +27,7 @@ export { resealGroups } from "./keys/reseal.ts";
 export { KeyStore } from "./keys/key-store.ts";
 export { TabKeys, type TabKeysEnvironment } from "./keys/tab-keys.ts";
 export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";
+export type { CreateHistory } from "./replica/layer.ts";
 export type { ListDemand } from "./keys/timed-listing.ts";
 export { hasUnconfirmed, sharedPresence, unchangedWrite } from "./replica/open-write.ts";
 

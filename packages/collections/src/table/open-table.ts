@@ -1,9 +1,9 @@
 // What programs do with an open table, without its types.
 import "@coppice/storage/dispose-symbols";
-import { type UndoOptions, isEqualValue } from "@coppice/crdt";
+import { isEqualValue } from "@coppice/crdt";
 import { isPromise } from "@coppice/crdt/realm";
 import type { Layered, Level, Presence, SignalOptions } from "@coppice/replication";
-import { type ListDemand, internalsOf, sharedPresence } from "@coppice/replication/internal";
+import { type CreateHistory, type ListDemand, internalsOf, sharedPresence } from "@coppice/replication/internal";
 import { checkAborted, nextTurn, warnOfNames } from "@coppice/storage/basics";
 import { appendKey, dayAhead } from "../order/append-key.ts";
 import { type RowPart, type RowWrite, mergedOf, planPart, planPut, planUpdate } from "./checked-row.ts";
@@ -158,7 +158,7 @@ export class OpenTable {
     return {
       node,
       id: groupIdOf(definition, partition),
-      undoManager: (options) => this.#undoManager(options),
+      undoManager: (createHistory) => this.#undoManager(createHistory),
       replicas: () => this.#store.replicas(),
       countLeftOut: () => this.#store.countLeftOut(),
       countUnopened: () => this.#store.countUnopened(),
@@ -170,13 +170,13 @@ export class OpenTable {
     };
   }
 
-  #undoManager(options: UndoOptions): TableUndo {
+  #undoManager(createHistory: CreateHistory): TableUndo {
     const plain = this.#author;
     if (plain.recording !== undefined) {
       throw new TypeError("this table handle has an undo manager already: close it, or open the table again");
     }
     const close = (): void => manager.close();
-    const manager = new TableUndo(this.#store, options, () => {
+    const manager = new TableUndo(this.#store, createHistory, () => {
       this.#author = plain;
       this.#stops.delete(close);
     });

@@ -1,7 +1,8 @@
 // Undo and redo of what is written through one table handle, across its partitions.
 import "@coppice/storage/dispose-symbols";
-import { type AnyCrdtType, UndoHistory, type UndoOptions, type UndoStep, revertLoads } from "@coppice/crdt";
+import { type AnyCrdtType, type UndoHistory, type UndoStep, revertLoads } from "@coppice/crdt";
 import type { MutateOptions } from "@coppice/replication";
+import type { CreateHistory } from "@coppice/replication/internal";
 import { keyOfText } from "../order/row-key.ts";
 import { notesLoads } from "./load-source.ts";
 import type { TableStore } from "./store.ts";
@@ -45,9 +46,9 @@ export class TableUndo implements TableUndoManager<unknown> {
   readonly #types = new Map<TableGroup, AnyCrdtType>();
   readonly #stops: (() => void)[];
 
-  constructor(store: TableStore, options: UndoOptions, onClose: () => void) {
+  constructor(store: TableStore, createHistory: CreateHistory, onClose: () => void) {
     this.#store = store;
-    this.#history = new UndoHistory(store.definition.type, options, openTransaction);
+    this.#history = createHistory(store.definition.type, openTransaction);
     if (notesLoads(store))
       this.#history.revertPart = (reverting, changes, group) => revertLoads(reverting, changes, group.events);
     this.#stops = [onClose];

@@ -1,7 +1,13 @@
 // Lets `createUndoManager` and `saveState` take an object of a layer above the groups, such as a table.
-import type { UndoOptions } from "@coppice/crdt";
+import type { AnyCrdtType, UndoHistory } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import type { Replica } from "./replica.ts";
+
+/** `createUndoManager` brings the history, so that a page without undo does not load it. */
+export type CreateHistory = <Part>(
+  type: AnyCrdtType,
+  batchOf: () => object | undefined,
+) => UndoHistory<AnyCrdtType, Part>;
 import type { MutateOptions } from "./write.ts";
 
 /** An object that keeps its data in groups, such as a table. */
@@ -12,7 +18,7 @@ export interface Layered<Manager = unknown> {
     readonly node: object;
     /** Its groups are those at or below this id. */
     readonly id: GroupId;
-    undoManager(options: UndoOptions): Manager;
+    undoManager(createHistory: CreateHistory): Manager;
     /** The replicas of its open groups. */
     replicas?(): Replica<unknown, unknown>[];
     /** How many writes are in groups that it could not open, as for lack of a key. */

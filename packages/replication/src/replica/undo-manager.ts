@@ -29,7 +29,8 @@ export function createUndoManager(replica: Layered | Replica<unknown, unknown>, 
   const { mergeMs = 0, stepsMax = 1 } = options;
   if (typeof mergeMs !== "number" || !(mergeMs >= 0)) throw invalid("mergeMs must be a number of milliseconds");
   if (typeof stepsMax !== "number" || !(stepsMax >= 1)) throw invalid("stepsMax must be at least 1");
-  if (!(replica instanceof Replica)) return replica["~layer"].undoManager(options);
+  if (!(replica instanceof Replica))
+    return replica["~layer"].undoManager((type, batchOf) => new UndoHistory(type, options, batchOf));
   return new UndoManager(replica, new UndoHistory(replica.type, options));
 }
 
