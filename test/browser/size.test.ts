@@ -5,18 +5,29 @@ import { gzipSync } from "node:zlib";
 import { build } from "vite";
 import { expect, it } from "vitest";
 
-const PAGE = `
-import { createClient, lwwMap, orSet, pnCounter } from "coppice";
+const CLIENT = `
+import { createClient } from "coppice";
 import { levelStorage } from "coppice/level";
 import { webSocketTransport } from "coppice/websocket";
-console.log(createClient, lwwMap, orSet, pnCounter, levelStorage, webSocketTransport);
+console.log(createClient, levelStorage, webSocketTransport);
 `;
 const TABS = `
 import { saveState } from "coppice";
 import { sharedTabs } from "coppice/tabs";
 console.log(saveState, sharedTabs);
 `;
-
+const MAP = `
+import { lwwMap } from "coppice";
+console.log(lwwMap);
+`;
+const TABLE = `
+import { defineTable, openTable, unchecked } from "coppice/collections";
+console.log(defineTable, openTable, unchecked);
+`;
+const YJS = `
+import { awareness, yjsDoc } from "coppice/yjs";
+console.log(awareness, yjsDoc);
+`;
 const SEALED = `
 import { createKey, createKeyRing, reseal, sealStatus, sealed } from "coppice/sealed";
 console.log(createKey, createKeyRing, reseal, sealStatus, sealed);
@@ -44,16 +55,17 @@ async function downloadOf(program: string): Promise<number> {
 }
 
 it.for([
-  { what: "types, node, IndexedDB and the WebSocket link", program: PAGE, kilobytes: 128 },
-  { what: "these with shared tabs and the save state", program: PAGE + TABS, kilobytes: 138 },
-])("$what are below $kilobytes kB gzipped", async ({ program, kilobytes }, { annotate }) => {
+  { what: "one map", program: CLIENT + MAP, kilobytes: 126.5 },
+  { what: "a table and tabs", program: CLIENT + TABS + TABLE, kilobytes: 170 },
+  { what: "a Yjs document, cursors and tabs", program: CLIENT + TABS + YJS, kilobytes: 169 },
+])("a page with $what is below $kilobytes kB gzipped", async ({ program, kilobytes }, { annotate }) => {
   const bytes = await downloadOf(program);
   await annotate(`${bytes} bytes`);
   expect(bytes).toBeLessThan(kilobytes * 1000);
 });
 
 it("encryption adds less than 13.5 kB", { tags: "deep" }, async ({ annotate }) => {
-  const added = (await downloadOf(PAGE + SEALED)) - (await downloadOf(PAGE));
+  const added = (await downloadOf(CLIENT + MAP + SEALED)) - (await downloadOf(CLIENT + MAP));
   await annotate(`${added} bytes`);
   expect(added).toBeLessThan(13_500);
 });
