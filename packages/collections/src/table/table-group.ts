@@ -27,6 +27,9 @@ import { readRow } from "./read-row.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { TableRows } from "./table-rows.ts";
 
+/** From so many changed rows on, empty indexes sort them at once. */
+const GATHERED_ABOVE = 1000;
+
 /** What changes the rows of a group. */
 export type GroupMutator = RowMapMutator<StoredRow, StructMutator<StructFields>>;
 
@@ -143,7 +146,8 @@ export class TableGroup {
     }
   }
 
-  #changed(keys: Iterable<string>, origin: Origin): void {
+  #changed(keys: ReadonlySet<string>, origin: Origin): void {
+    if (keys.size > GATHERED_ABOVE) this.table.gather();
     for (const key of keys) {
       this.refresh(key, origin);
       this.#repair?.check(key);

@@ -1,9 +1,17 @@
 // Copies parts of one state into another, which numbers its actors differently.
 import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_REGISTER } from "./kinds.ts";
+import { KernelState } from "./state.ts";
 import { CounterStore, LogStore, MapStore, NO_ACTOR, RegisterStore, type Store } from "./store.ts";
 
 /** Returns the index in the copy's state for the index of an actor in the original's. */
 export type ActorMapping = (actor: number) => number;
+
+export function copyState({ root, actors }: KernelState): KernelState {
+  const copy = new KernelState(root.kind);
+  for (const name of actors.names) copy.actors.intern(name);
+  copyContent(root, copy.root, (actor) => actor);
+  return copy;
+}
 
 /** Copies a store and its siblings. Values are shared, because they never change. */
 export function copyChain(store: Store, parent: MapStore, mapping: ActorMapping): Store {

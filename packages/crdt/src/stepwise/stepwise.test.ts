@@ -59,6 +59,21 @@ test("a state is decoded in steps, also within nested maps, and joined", () => {
   expect([...touched].sort()).toEqual(["counts", "log", "names"]);
 });
 
+test("a copy encodes as the original did, and neither sees the other's writes", () => {
+  const { replica } = written();
+  const before = type.encode(replica.state);
+  const copy = steps.copy(replica.state) as typeof replica.state;
+  replica.mutate(({ counts, names, log }) => {
+    counts.at("c599").increment();
+    names.at("n1").set("later");
+    log.append(-1);
+  });
+  expect(Buffer.from(type.encode(copy)).equals(before)).toBe(true);
+  const after = type.encode(replica.state);
+  steps.join(type.create(), copy, new VersionVector(), replica.vector);
+  expect(Buffer.from(type.encode(replica.state)).equals(after)).toBe(true);
+});
+
 test("a state that is cut short, or lacks values that the receiver does not have, is refused", () => {
   const { replica, earlier } = written();
   const body = type.encodeSince?.(replica.state, earlier) as Uint8Array;

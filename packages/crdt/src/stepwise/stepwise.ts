@@ -6,6 +6,7 @@ import { kernelDecoders } from "../kernel/kernel-type.ts";
 import type { KernelState } from "../kernel/state.ts";
 import { StateReader, StateWriter, encodeState, encodeWhole } from "../kernel/state-codec.ts";
 import { Survey, walk } from "../kernel/state-walk.ts";
+import { copyState } from "../kernel/store-copy.ts";
 import type { AnyCrdtType } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
 import { StateCopy } from "./state-copy.ts";
@@ -18,7 +19,9 @@ export interface Stepwise {
   encode(state: unknown, vector?: VersionVector): Generator<void, Uint8Array[]>;
   /** `ours`: the vector of the replica that will join it, whose values may be left out. */
   decode(body: Uint8Array, ours?: VersionVector): Generator<void, unknown>;
-  /** Joins what `decode` has made, which is of no use afterwards. */
+  /** What `decode` would make of the state's encoding, in much less time. The two share their values, which never change. */
+  copy(state: unknown): unknown;
+  /** Joins what `decode` or `copy` has made, which is of no use afterwards. */
   join(state: unknown, decoded: unknown, ours: VersionVector, theirs: VersionVector, touched?: Set<string>): void;
 }
 
@@ -49,6 +52,7 @@ export function stepwise(type: AnyCrdtType, stepBytes: number): Stepwise | undef
       while (!reader.read(stepBytes)) yield;
       return reader.state;
     },
+    copy: copyState,
     join: joinDecoded,
   };
 }

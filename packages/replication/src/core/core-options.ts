@@ -93,6 +93,8 @@ export interface CoreOptions {
   readonly collectsEagerly?: boolean | undefined;
   /** For a tab, whose events leave through a client: the largest message that can be sent. */
   sentBytesMax?(): number;
+  /** False for a tab, whose storage takes only events: snapshots get no body. */
+  readonly storesStates?: false | undefined;
   /** For a storage that other processes write too: returns the runs that it lacks. Only those are encoded for it. */
   readonly unstoredRuns?: ((group: Group, runs: Run[]) => Run[]) | undefined;
   readonly syncIntervalMs: number;

@@ -165,6 +165,7 @@ export class Core {
       earlierRuns: (engine) => this.role.extras?.earlierRuns(engine, options.now()),
       arrivalOf: (engine) => this.role.arrivalOf?.(engine),
       unstoredRuns: options.unstoredRuns,
+      storesStates: options.storesStates,
       publishesAtOnce: (group) =>
         options.publishesAtOnce?.(group.domain, group.key) === true &&
         (IS_PAGE || this.role.storesFirst?.(group) !== true),

@@ -56,7 +56,7 @@ export interface DriverParts {
 }
 
 /** What a role, and the services of `createNode`, add to the driver and its core. The constructor calls only `createRole`. */
-export interface DriverHooks extends Pick<CoreOptions, "sentBytesMax" | "unstoredRuns"> {
+export interface DriverHooks extends Pick<CoreOptions, "sentBytesMax" | "storesStates" | "unstoredRuns"> {
   readonly isClient?: boolean;
   readonly createRole?: (environment: RoleEnvironment) => CoreRole;
   /** Writes a commit in place of the storage. */
@@ -119,6 +119,7 @@ export class Driver {
     const processActor = newActor();
     return {
       unstoredRuns: this.#hooks.unstoredRuns,
+      storesStates: this.#hooks.storesStates,
       self: id,
       effects: this.#effects(),
       now: options.now,

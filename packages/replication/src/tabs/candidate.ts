@@ -9,6 +9,7 @@ import { browser, onPageCache, openChannel, postOnce, takeLock } from "./browser
 import { takeIn } from "./former-stores.ts";
 import { findKeys } from "./holder-keys.ts";
 import { Holder } from "./holder.ts";
+import type { Shelf } from "./shelf.ts";
 
 /** The browser releases the locks of a tab one by one, so the store may be locked a moment longer than the turn. */
 const LOCKED_TRIES = 20;
@@ -21,6 +22,7 @@ export interface CandidateEnvironment {
   readonly options: NodeOptions & { readonly storage: StorageBackend };
   readonly transport: (() => Transport) | undefined;
   readonly formerStores: readonly StorageBackend[];
+  readonly shelf: Shelf;
   /** This tab had its turn, and could not start the node. It lines up again. */
   failed(error: unknown): void;
 }
@@ -28,7 +30,7 @@ export interface CandidateEnvironment {
 export class Candidate {
   readonly #environment: CandidateEnvironment;
   readonly #life = new AbortController();
-  #term = new AbortController();
+  #term: AbortController | undefined;
   #ended: Promise<void> = Promise.resolve();
   #retry: ReturnType<typeof setTimeout> | undefined;
 
@@ -68,7 +70,7 @@ export class Candidate {
 
   #withdraw(): void {
     clearTimeout(this.#retry);
-    this.#term.abort();
+    this.#term?.abort();
   }
 
   #lineUp(): void {
@@ -94,7 +96,7 @@ export class Candidate {
         if ((await this.#hasCredential()) === false && !signal.aborted) this.#lineUp();
       };
       openChannel(`${name} lead`, signal, () => void giveWay());
-      void new Holder(name, node, notices, signal);
+      void new Holder(name, node, notices, this.#environment.shelf, signal);
       await whenAborted(signal);
       await (this.#life.signal.aborted ? node.close() : abandon(node, options.storage, release));
     } finally {

@@ -88,7 +88,7 @@ export class GroupCopy {
     group.engine?.settleType();
     this.#driver.core.levels.set(group.key, level);
     if (update.isReset) this.#reset(update, state);
-    else if (state !== undefined) group.engine?.joinState(state);
+    else if (state !== undefined) group.engine?.joinState(state, state.decoded);
     for (const run of chainRuns(update.runs.map((bytes) => Run.decode(bytes))))
       group.engine?.receive(run, "holder", false);
     this.#held = vector;

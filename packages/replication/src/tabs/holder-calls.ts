@@ -10,6 +10,7 @@ import {
   encodeGroupPrefix,
 } from "@coppice/storage";
 import { whenAborted } from "@coppice/storage/basics";
+import type { LoadedGroup } from "../core/group/changes.ts";
 import type { Issued } from "../core/group/incarnation.ts";
 import { WRITE_NOTE } from "../core/group/write-notes.ts";
 import { unknownType } from "../core/group/unknown-type.ts";
@@ -28,13 +29,15 @@ import type { WaitOptions } from "../waiting.ts";
 import { type Copy, type Forwarded, type Packed, pack, packMeta, unpack } from "./messages.ts";
 import { Subscription } from "./subscription.ts";
 
-export interface PackedGroup extends Omit<StoredGroup, "row" | "snapshot"> {
+export interface PackedGroup extends Omit<LoadedGroup, "row" | "snapshot"> {
   readonly row: Packed<StoredGroup["row"]>;
   readonly snapshot: Packed<GroupSnapshot> | undefined;
 }
 
 export interface HolderCallsEnvironment {
   readonly node: BaseNode;
+  /** Whether the tab is the holder's own, which gets results by reference. */
+  readonly isOwn: boolean;
   /** Those of every tab. */
   all(): Iterable<HolderCalls>;
   /** Has the tabs told a group's row. */
@@ -183,7 +186,10 @@ export class HolderCalls {
   }
 
   async load(_: AbortSignal, id: GroupId): Promise<PackedGroup | undefined> {
-    const stored = await (await this.#driver.committed()).load(id);
+    const storage = await this.#driver.committed();
+    const copied = this.#environment.isOwn ? this.#copy(id) : undefined;
+    if (copied !== undefined) return copied;
+    const stored = await storage.load(id);
     if (stored === undefined) return undefined;
     const { row, snapshot, records, nextPosition, damage } = stored;
     const { key, snapshotBytes, snapshotAt, journalPosition, degraded } = row;
@@ -194,6 +200,21 @@ export class HolderCalls {
       nextPosition,
       damage,
     };
+  }
+
+  /** A loaded group from memory, so that the page reads and decodes it only once. */
+  #copy(id: GroupId): PackedGroup | undefined {
+    const { groups, pipeline } = this.#driver.core;
+    const key = encodeGroupId(id);
+    const engine = groups.get(key)?.engine;
+    if (engine === undefined || engine.degraded || engine.hasPending || pipeline.failure !== undefined)
+      return undefined;
+    // The tab learns of unconfirmed writes from the journal.
+    const decoded = engine.unconfirmedFrom === undefined ? engine.copyState() : undefined;
+    if (decoded === undefined) return undefined;
+    const meta = { ...packMeta(engine.meta()), journalPosition: 0 };
+    const row = { ...meta, key, snapshotBytes: 0, snapshotAt: 0, degraded: false };
+    return { row, snapshot: { ...meta, body: new Uint8Array() }, decoded, records: [], nextPosition: 0, damage: [] };
   }
 
   async superseded(_: AbortSignal, id: GroupId | undefined): Promise<Packed<SupersededState>[]> {

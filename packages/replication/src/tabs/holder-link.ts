@@ -8,6 +8,7 @@ import type { PeerId } from "../transport.ts";
 import { browser, onPageCache, openChannel, postOnce, takeLock } from "./browser.ts";
 import type { HolderCalls } from "./holder-calls.ts";
 import { type Copy, type News, type Request, type SentNews, VERSION, type Welcome, unpackError } from "./messages.ts";
+import { Shelf } from "./shelf.ts";
 import { VectorChanges } from "./vector-changes.ts";
 
 const TICK_MS = 1000;
@@ -24,11 +25,12 @@ interface Call {
 
 export class HolderLink {
   readonly tab: string = bytesToHex(randomBytes(6));
+  readonly shelf: Shelf = new Shelf();
   readonly #life = new AbortController();
   readonly #calls = new Map<number, Call>();
   readonly #user: string | undefined;
   readonly #failed: (error: unknown) => void;
-  #joined = new AbortController();
+  #joined: AbortController | undefined;
   #send: (request: Request) => void = () => {};
   #sent = new VectorChanges();
   #received = new VectorChanges();
@@ -57,11 +59,15 @@ export class HolderLink {
   }
 
   async #join(name: string, tab: string): Promise<void> {
-    this.#joined.abort();
+    this.#joined?.abort();
     const { signal } = (this.#joined = new AbortController());
     this.#term = "";
     onAbort(signal, await takeLock(`${name} ${tab}`, signal));
-    const send = openChannel<SentNews, Request>(`${name} ${tab}`, signal, (news) => this.#receive(news));
+    this.shelf.tab = tab;
+    const send = openChannel<SentNews | number, Request>(`${name} ${tab}`, signal, (message) => {
+      const news = typeof message === "number" ? this.shelf.take(message) : message;
+      if (news !== undefined) this.#receive(news);
+    });
     this.#send = (request) => send(this.#pack(request));
     const greet = (): void => postOnce(`${name} hi`, tab);
     openChannel<null, never>(name, signal, greet);
@@ -94,7 +100,7 @@ export class HolderLink {
 
   close(reason: unknown = closed()): void {
     this.#life.abort(reason);
-    this.#joined.abort(reason);
+    this.#joined?.abort(reason);
     for (const { reject } of this.#calls.values()) reject(reason);
   }
 

@@ -21,6 +21,7 @@ import {
   VERSION,
   packError,
 } from "./messages.ts";
+import type { Shelf } from "./shelf.ts";
 import { rowOf } from "./subscription.ts";
 import { VectorChanges } from "./vector-changes.ts";
 
@@ -29,6 +30,8 @@ const LAST_MESSAGES_MS = 250;
 
 interface Tab {
   readonly calls: HolderCalls;
+  /** Whether it is in this page. */
+  readonly isOwn: boolean;
   readonly send: (news: News) => void;
   readonly life: AbortController;
   /** Calls under way, by number. */
@@ -48,6 +51,7 @@ export class Holder {
   readonly #node: BaseNode;
   readonly #driver: Driver;
   readonly #notices: Notice[];
+  readonly #shelf: Shelf;
   readonly #tabs = new Map<string, Tab>();
   /** Keys of the groups that tabs were told of, and of those that have changed since. */
   readonly #listed: Set<string>;
@@ -59,10 +63,11 @@ export class Holder {
   #isTelling = false;
 
   /** Serves until the signal fires. `notices` is where the node's notices are collected. */
-  constructor(name: string, node: BaseNode, notices: Notice[], signal: AbortSignal) {
+  constructor(name: string, node: BaseNode, notices: Notice[], shelf: Shelf, signal: AbortSignal) {
     this.#name = name;
     this.#node = node;
     this.#notices = notices;
+    this.#shelf = shelf;
     this.#driver = openRole(node).driver;
     this.#listed = new Set(this.#driver.core.groups.keys());
     node.onChange((ids) => {
@@ -81,19 +86,30 @@ export class Holder {
   #serve(id: string): void {
     const life = new AbortController();
     const name = `${this.#name} ${id}`;
+    const isOwn = id === this.#shelf.tab;
     const calls = new HolderCalls({
       node: this.#node,
+      isOwn,
       all: () => Array.from(this.#tabs.values(), (other) => other.calls),
       list: (key) => this.#changed.add(key),
     });
     const [sent, received] = [new VectorChanges(), new VectorChanges()];
-    const post = openChannel<Request, SentNews>(name, life.signal, (request) => {
+    const post = openChannel<Request, SentNews | number>(name, life.signal, (request) => {
       if (request.term !== this.#node.incarnation) return;
       sent.isAllowed = request.readsChanges === true;
       this.#receive(tab, unpackRequest(received, request));
     });
-    const send = (news: News): void => post(packNews(sent, news));
-    const tab: Tab = { calls, send, life, running: new Map(), replies: [], queue: Promise.resolve(), isNew: true };
+    const send = (news: News): void => post(isOwn ? this.#shelf.put(packNews(sent, news)) : packNews(sent, news));
+    const tab: Tab = {
+      calls,
+      isOwn,
+      send,
+      life,
+      running: new Map(),
+      replies: [],
+      queue: Promise.resolve(),
+      isNew: true,
+    };
     this.#tabs.set(id, tab);
     onAbort(life.signal, () => {
       this.#tabs.delete(id);
@@ -165,7 +181,7 @@ export class Holder {
     const isForAll =
       former !== this.#toldStatus || common.rows.length + common.forgotten.length + common.notices.length > 0;
     return [...this.#tabs.values()].flatMap((tab) => {
-      const updates = [...tab.calls.subscriptions.values()].flatMap((subscription) => subscription.next() ?? []);
+      const updates = [...tab.calls.subscriptions.values()].flatMap((each) => each.next(tab.isOwn) ?? []);
       if (!isForAll && !tab.isNew && updates.length + tab.replies.length === 0) return [];
       const { user } = this.#driver.options;
       const welcome = { version: VERSION, id: this.#node.id, user, readsChanges: true } as const;

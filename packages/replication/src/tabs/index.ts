@@ -86,6 +86,7 @@ async function start<Made extends BaseNode>(
     options: { ...options, storage },
     transport: shared.transport,
     formerStores: shared.formerStores ?? [],
+    shelf: link.shelf,
     failed,
   });
   const close = (): Promise<void> => {

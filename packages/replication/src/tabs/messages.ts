@@ -8,6 +8,7 @@
  * | `coppice-tabs STORE TAB` | tab    | {@link Request}                                                 |
  * |                          | holder | {@link News}; the first of each holder has a {@link Welcome}    |
  *
+ * The holder's own tab gets a number of its `Shelf` in place of the news.
  * The holder has the Web Lock of the first name, and each tab that of the last: the browser releases them when a tab ends.
  */
 import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
@@ -117,7 +118,8 @@ export interface Update extends Row {
   /** See `Transaction.unconfirmedFrom`. A released holder does not send it. */
   readonly unconfirmedFrom?: number | undefined;
   readonly runs: readonly Uint8Array[];
-  readonly state: { readonly whole: boolean; readonly body: Uint8Array } | undefined;
+  /** The holder's own tab may get `decoded` with an empty body; see `Stepwise.copy`. */
+  readonly state: { readonly whole: boolean; readonly body: Uint8Array; readonly decoded?: unknown } | undefined;
   /** The holder lacks the type, so the body of the state is that of `stateToKeep`. */
   readonly isOpaque?: boolean;
   readonly presence: ReadonlyMap<PeerId, Uint8Array> | undefined;

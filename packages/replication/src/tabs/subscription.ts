@@ -78,8 +78,8 @@ export class Subscription {
     this.#core.presence.set(this.group, state, user);
   }
 
-  /** What the tab lacks, which counts as sent; undefined when it lacks nothing. */
-  next(): Update | undefined {
+  /** What the tab lacks, which counts as sent; undefined when it lacks nothing. `isOwn`: it is the holder's own tab. */
+  next(isOwn: boolean): Update | undefined {
     const { group } = this;
     // A new epoch has nothing stored, so it is there at once.
     if (group.phase === "stored") this.#core.load(group, () => {});
@@ -90,7 +90,13 @@ export class Subscription {
     const runs = isReset ? undefined : engine?.runsSince(this.#vector);
     const isOpaque = runs === undefined && engine?.hasUnknownType === true;
     const since = isReset ? new VersionVector() : this.#vector;
-    const state = isOpaque ? { ...stateToKeep(engine), whole: true } : runs ? undefined : engine?.stateFor(since);
+    // At a reset, the tab's rebase needs the body.
+    const decoded = isOwn && !isReset && runs === undefined ? engine?.copyState() : undefined;
+    const encode = (): Update["state"] => {
+      const state = isOpaque ? { ...stateToKeep(engine), whole: true } : runs ? undefined : engine?.stateFor(since);
+      return state && { whole: state.whole, body: state.body };
+    };
+    const state = decoded === undefined ? encode() : { whole: true, body: new Uint8Array(), decoded };
     const presence = this.#hasPresence ? this.#core.presence.states(group) : undefined;
     const rebase = isReset ? this.#rebase() : undefined;
     this.#told = rowOf(this.#core, group);
@@ -105,7 +111,7 @@ export class Subscription {
       rebase,
       // Of a view, the whole buffer would be cloned.
       runs: runs?.map(({ bytes }) => bytes.slice()) ?? [],
-      state: state && { whole: state.whole, body: state.body },
+      state,
       isOpaque,
       presence,
       broadcasts: this.broadcasts.splice(0),

@@ -25,6 +25,7 @@ export class TabDriver extends Driver {
     super(parts, {
       ...hooks,
       isClient: holder.sentBytesMax !== undefined,
+      storesStates: false,
       sentBytesMax: () => this.holder.sentBytesMax ?? Number.POSITIVE_INFINITY,
     });
     this.link = link;

@@ -2,9 +2,9 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gCounter, lwwMap, orSet } from "@coppice/crdt";
-import { type StorageBackend, memoryStorage } from "@coppice/storage";
+import { BaseGroupStore, type StorageBackend, memoryStorage } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { abortable } from "@coppice/storage/basics";
 import {
   type Access,
@@ -21,6 +21,8 @@ import {
 import { type SharedTabsOptions, sharedTabs } from "./index.ts";
 import { internalsOf } from "../internal.ts";
 import { agedCounter } from "../client/aged.test-support.ts";
+import { GroupState } from "../core/group/group-state.ts";
+import { roleOf } from "../node/base-node.ts";
 import { takeLock } from "./browser.ts";
 
 const map = lwwMap<number>();
@@ -610,4 +612,46 @@ it("guest tabs give way to a tab with a credential", async () => {
   const login = (): Promise<unknown> => ann.connect("memory:/server").then(() => ann.login);
   await expect.poll(login).toBe("accepted");
   await expect.poll(() => server.group("m")?.events).toBe(1);
+});
+
+describe("a large group in the leader tab", () => {
+  const rows = lwwMap<{ text: string }>();
+  const options = { types: [rows], limits: { stepBytesMax: 1000 } };
+
+  it("is decoded once, and stored as it came", async () => {
+    const { server, transport } = await serve(options);
+    const theirs = await server.open("rows", rows);
+    await theirs.mutate((m) => {
+      for (let key = 0; key < 500; key++) m.set(`k${key}`, { text: `row ${key}` });
+    });
+    // Without recent runs, the server sends its state.
+    roleOf(server).driver.core.active.forEach(({ engine }) => engine?.recent.reset(engine.vector));
+    const encodings = (["snapshot", "encodeInSteps", "stateFor"] as const).map((name) =>
+      vi.spyOn(GroupState.prototype, name),
+    );
+    const reads = vi.spyOn(BaseGroupStore.prototype, "load");
+    onTestFinished(() => [...encodings, reads].forEach((spy) => spy.mockRestore()));
+    const served = [...roleOf(server).driver.core.active].map(({ engine }) => engine as unknown);
+    const encoders = (): unknown[] =>
+      encodings.flatMap(({ mock }) => mock.contexts).filter((it) => !served.includes(it));
+
+    const first = await tab({ ...options, credential: "ann" }, { transport });
+    await first.connect("memory:/server");
+    const ours = await first.open("rows", rows);
+    await ours.synced();
+    await first.sync();
+    expect([ours.value(), encoders()]).toEqual([theirs.value(), []]);
+    await first.close();
+
+    reads.mockClear();
+    const again = await tab({ ...options, credential: "ann" });
+    const stored = await again.open("rows", rows);
+    expect(stored.value()).toEqual(theirs.value());
+    expect(reads).toHaveBeenCalledTimes(1);
+
+    await stored.mutate((m) => m.set("k2", { text: "written" }));
+    const other = await (await tab({ ...options, credential: "ann" })).open("rows", rows);
+    expect(other.value()).toEqual({ ...theirs.value(), k2: { text: "written" } });
+    expect(other.contentHash()).toBe(stored.contentHash());
+  });
 });

@@ -1,5 +1,6 @@
 // What comes into a group and goes out of it: runs, states, and the keys that changed.
 import type { Actor, HybridTime, VersionVector } from "@coppice/crdt";
+import type { StoredGroup } from "@coppice/storage";
 import type { PeerId } from "../../transport.ts";
 import type { Run } from "../events/run.ts";
 
@@ -24,6 +25,11 @@ export interface StateTransfer {
   /** Whether `body` is complete; otherwise it is only what the receiver was thought to lack. */
   readonly whole: boolean;
   readonly body: Uint8Array;
+}
+
+/** What is stored of a group. With `decoded`, the body of its snapshot is empty; see `Stepwise.copy`. */
+export interface LoadedGroup extends StoredGroup {
+  readonly decoded?: unknown;
 }
 
 /** Where a change came from. */

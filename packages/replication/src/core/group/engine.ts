@@ -1,11 +1,18 @@
 // The engine of one active group: orders its events and applies them to its CRDT.
 import type { Actor, AnyCrdtType, Dot, Encryption, HybridTime, TimeShift } from "@coppice/crdt";
 import { hybridTime, rebaserOf, recount, VersionVector } from "@coppice/crdt";
-import { type GroupMeta, type GroupSnapshot, type StoredGroup, formatGroupId } from "@coppice/storage";
+import { type GroupMeta, type GroupSnapshot, formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { Steps } from "../steps.ts";
-import { ChangedKeys, type Changes, type FreshRun, type Origin, type StateTransfer } from "./changes.ts";
+import {
+  ChangedKeys,
+  type Changes,
+  type FreshRun,
+  type LoadedGroup,
+  type Origin,
+  type StateTransfer,
+} from "./changes.ts";
 import { GroupState, type StateEnvironment } from "./group-state.ts";
 import { Incarnation, type Issued } from "./incarnation.ts";
 import { type UnknownState, unknownType, reviveUnknown } from "./unknown-type.ts";
@@ -63,6 +70,7 @@ export class GroupEngine extends GroupState {
   /** From the first write of a tick to its end. */
   #own: OwnEvents | undefined;
   #fresh: FreshRun[] = NO_FRESH;
+  #received: { readonly version: number; readonly body: Uint8Array } | undefined;
   #pending: PendingBuffer = NOTHING_PENDING;
   declare readonly recent: RecentRuns;
   declare readonly unacknowledged: Unacknowledged;
@@ -137,11 +145,11 @@ export class GroupEngine extends GroupState {
   }
 
   /** Loads what is stored, a small group in one step; degraded when not all of it could be applied. */
-  *restore(stored: StoredGroup): Steps {
+  *restore(stored: LoadedGroup): Steps {
     const { snapshot } = stored;
     if (snapshot !== undefined) {
       const decoding = this.decodeInSteps(snapshot.body);
-      this.state = decoding === undefined ? this.type.decode(snapshot.body) : yield* decoding;
+      this.state = stored.decoded ?? (decoding === undefined ? this.type.decode(snapshot.body) : yield* decoding);
       this.bytes = this.appliedBytes = snapshot.body.length;
       this.past.load(snapshot.vector, snapshot.frontier);
       this.clock.observe((this.#latest = snapshot.time));
@@ -594,6 +602,7 @@ export class GroupEngine extends GroupState {
     const { issued } = this;
     if (issued !== undefined) this.#checkIncarnation(issued.actor, theirs.vector.get(issued.actor));
     this.#seal();
+    const isAll = decoded !== undefined && theirs.whole && this.isEmpty;
     if (this.hasUnknownType) {
       if (!theirs.whole || !theirs.vector.includes(this.past.vector)) return false;
       this.state = unknownType.decode(theirs.body.slice());
@@ -610,6 +619,7 @@ export class GroupEngine extends GroupState {
     this.clock.observe(theirs.time);
     this.#latest = Math.max(this.#latest, theirs.time);
     this.#joined();
+    if (isAll) this.#received = { version: this.version, body: theirs.body };
     if (this.hasUnknownType)
       this.unknownBase = { ...this.meta(), journalPosition: this.position, body: theirs.body.slice() };
     this.#applyPending();
@@ -638,6 +648,13 @@ export class GroupEngine extends GroupState {
   }
 
   // For peers and the journal
+
+  /** The encoded state, once, if the group is exactly a large state that it has received. */
+  takeReceived(): Uint8Array | undefined {
+    const received = this.#received;
+    this.#received = undefined;
+    return received?.version === this.version ? received.body : undefined;
+  }
 
   /** The runs that a replica at `vector` lacks; undefined when it needs the state. */
   runsSince(vector: VersionVector): Run[] | undefined {

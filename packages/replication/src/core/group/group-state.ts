@@ -165,6 +165,11 @@ export class GroupState {
     return steps !== undefined && body.length > steps.smallBytesMax ? steps.decode(body, this.past.vector) : undefined;
   }
 
+  /** See `Stepwise.copy`; undefined for a type that has none. */
+  copyState(): unknown {
+    return this.stepwise?.copy(this.state);
+  }
+
   /** The complete state as of now, to store; undefined when there is none that could be read back. */
   snapshot(): GroupSnapshot | undefined {
     if (this.hasUnknownType) return this.unknownBase;

@@ -29,6 +29,7 @@ export interface ContentsEnvironment {
   /** The arrival time to store with a group's new events, if they need one. */
   arrivalOf(engine: GroupEngine): number | undefined;
   readonly unstoredRuns: ((group: Group, runs: Run[]) => Run[]) | undefined;
+  readonly storesStates: false | undefined;
   /** Writes atomically, then calls `CommitPipeline.committed`. */
   commit(commit: GroupCommit, sync: boolean): void;
 }
@@ -97,10 +98,11 @@ export class CommitContents {
 
   /** The state as of now. The body of a large one is filled in before the commit goes to the storage. */
   snapshot(engine: GroupEngine): GroupSnapshot | undefined {
-    const { isLarge, position } = engine;
-    const snapshot = isLarge
-      ? { ...engine.meta(), journalPosition: position, body: new Uint8Array() }
-      : engine.snapshot();
+    const known = this.#environment.storesStates === false ? new Uint8Array() : engine.takeReceived();
+    const isLarge = known === undefined && engine.isLarge;
+    const body = isLarge ? new Uint8Array() : known;
+    const snapshot =
+      body === undefined ? engine.snapshot() : { ...engine.meta(), journalPosition: engine.position, body };
     if (snapshot === undefined) return undefined;
     if (isLarge) this.unencoded.push(fillBody(snapshot, engine.encodeInSteps()));
     const earlier = this.#environment.earlierRuns(engine);

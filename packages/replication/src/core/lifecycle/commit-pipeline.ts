@@ -483,6 +483,8 @@ export class CommitPipeline {
     if (!this.#keepsJournal(group)) {
       if (fresh.length > 0) this.#environment.publish(group, fresh);
       if (takesSnapshot) part.snapshot = this.#contents.snapshot(engine);
+      // The next snapshot may be far off.
+      else engine.takeReceived();
       return part;
     }
     part.fresh = fresh;
