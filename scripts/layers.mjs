@@ -24,7 +24,7 @@ export const LAYERS = {
     types: ["rebase", "columns", "sealed/sealed-log.ts"],
     "undo trial": ["types"],
     loads: ["undo", "trial"],
-    "documents sealed no-op.ts": ["undo"],
+    "documents sealed": ["undo"],
     "index.ts testing": ["*"],
   },
   storage: {

@@ -75,6 +75,6 @@ it("encryption adds less than 13.5 kB", { tags: "deep" }, async ({ annotate }) =
 
 it("only a page that imports inspect loads it", async () => {
   const INSPECT = 'import { inspect } from "coppice"; console.log(inspect);';
-  expect((await chunksOf(PAGE + TABS)).join()).not.toContain("waitingFor:");
-  expect((await chunksOf(PAGE + TABS + INSPECT)).join()).toContain("waitingFor:");
+  expect((await chunksOf(CLIENT + TABS)).join()).not.toContain("waitingFor:");
+  expect((await chunksOf(CLIENT + TABS + INSPECT)).join()).toContain("waitingFor:");
 });

@@ -12,7 +12,7 @@ const LENGTH_BYTES = 5;
 
 export const yjsRebaser: Rebaser<YjsState> = {
   // One update of two bytes: no structs, no deletions.
-  noOp: Uint8Array.of(2, 0, 0),
+  writeNoOp: (_state, { delta }) => delta.raw(Uint8Array.of(2, 0, 0)),
   isRepeatable: () => true,
   rewrite(state, delta, _at, transaction) {
     try {

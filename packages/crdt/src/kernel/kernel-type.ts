@@ -1,13 +1,6 @@
 import type { CrdtType } from "../type.ts";
-import { applyDelta } from "./apply.ts";
-import { applyEvents } from "./apply-events.ts";
-import { writeCanonical } from "./canonical.ts";
-import { Cursor } from "./cursor.ts";
-import { joinState } from "./join.ts";
-import type { Recorder } from "./recorder.ts";
-import { type KernelRules, kernelRules } from "./rules.ts";
-import { decodeState, encodeState, encodeWhole } from "./state-codec.ts";
-import { KernelState } from "./state.ts";
+import type { Cursor } from "./cursor.ts";
+import type { KernelState } from "./state.ts";
 import type { Store } from "./store.ts";
 
 /** How a type reads and writes its store, at the root or inside a map. */
@@ -37,41 +30,6 @@ export interface NestableType<Value, Mutator extends View, View = Mutator> exten
   readonly nesting: Nesting<Value, Mutator>;
   /** For tools that walk through a type. */
   readonly parts?: Parts;
-}
-
-/** The `decode` of each kernel type, to tell it from one that a program has put in its place. */
-export const kernelDecoders: WeakSet<object> = new WeakSet();
-
-/** Makes a type of a name, of how it reads and writes its store, and of its plain-data operations. */
-export function kernelType<Value, Mutator extends View, View = Mutator>(
-  name: string,
-  nesting: Nesting<Value, Mutator>,
-  operations: readonly string[],
-  rules: KernelRules = {},
-): NestableType<Value, Mutator, View> {
-  const { kind } = nesting;
-  const decode = (body: Uint8Array): KernelState => decodeState(kind, body);
-  kernelDecoders.add(decode);
-  kernelRules.set(name, rules);
-  return {
-    name,
-    nesting,
-    operations,
-    create: () => new KernelState(kind),
-    mutator: (state, transaction, recorder?: Recorder) =>
-      nesting.bind(new Cursor(state, transaction, kind, undefined, "", recorder)),
-    view: (state) => nesting.bind(new Cursor(state, undefined, kind)),
-    apply: applyDelta,
-    applyAll: applyEvents,
-    join: joinState,
-    encode: encodeWhole,
-    encodeSince: encodeState,
-    decode,
-    value: (state) => nesting.read(state.root),
-    canonical: writeCanonical,
-    gcInfo: rules.gcInfo ?? (() => ({ collectable: 0, tombstones: 0 })),
-    collect: rules.collect ?? (() => 0),
-  };
 }
 
 /** A nestable type with any parameters. */

@@ -2,7 +2,8 @@ import type { collect, gcInfo } from "./collect.ts";
 import type { addToCounter } from "./counter.ts";
 import type { Decoded, KernelOmissions, Operation, Remains } from "./rebased-operation.ts";
 import type { recountRows } from "./recount.ts";
-import type { OmissionFacts, WrittenEvent } from "../rebase/rebaser.ts";
+import type { OmissionFacts, Trace, WrittenEvent } from "../rebase/rebaser.ts";
+import type { KernelState } from "./state.ts";
 import type { Store } from "./store.ts";
 
 /** What only some built-in types need. Each type brings its own, so that a page loads only those of its types. */
@@ -14,6 +15,8 @@ export interface KernelRules {
   readonly rewriter?: () => (operation: Operation) => boolean;
   /** For types whose root is a counter. */
   readonly add?: typeof addToCounter;
+  /** For types whose root is a register or a log; see `Rebaser.traceOf`. */
+  readonly traceOf?: (state: KernelState) => Trace;
   /** See `Rebaser.omissions`. */
   readonly omissions?: (facts: OmissionFacts, read: (event: WrittenEvent) => Decoded) => KernelOmissions;
   /** Takes the result of `remainsOf`, and its oldest event under each key. Returns false if that cannot be rewritten. */

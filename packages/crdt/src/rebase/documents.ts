@@ -1,6 +1,6 @@
 // The part of a rebase that all documents share. Only pages with a document load it.
 import type { AnyCrdtType } from "../type.ts";
-import { type Rebaser, type Restoring, type ValueId, type WrittenEvent, documentRebasers } from "./rebaser.ts";
+import { type Rebaser, type Restoring, type ValueId, type WrittenEvent, rebasers } from "./rebaser.ts";
 import { sealedMembers } from "./sealed-documents.ts";
 
 /** Uses the rebaser that it is called on, so that an encrypted type can take it from its inner one. */
@@ -42,7 +42,7 @@ export function registerRebaser<State>(apply: object, own: Rebaser<State>): void
     ...(own.difference !== undefined && { restoring, includes, sealedMembers }),
     ...(own.deletions !== undefined && { condensedBytes }),
   };
-  documentRebasers.set(apply, rebaser as Rebaser<never>);
+  rebasers.set(apply, () => rebaser as Rebaser<never>);
 }
 
 function condensedBytes(type: AnyCrdtType, state: unknown): number {

@@ -1,19 +1,12 @@
 // Rebases the events of the built-in types, operation by operation.
 import { Reader } from "../codec.ts";
-import { applyDelta } from "../kernel/apply.ts";
-import { Cursor } from "../kernel/cursor.ts";
+import { Cursor, writeKey } from "../kernel/cursor.ts";
 import { DeltaReader, Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
-import { OP_DELETE } from "../kernel/delta.ts";
-import { appendToLog } from "../kernel/log.ts";
-import { writeOwn } from "../kernel/own-operations.ts";
-import { UNDONE } from "../kernel/recorder.ts";
+import { OP_CHILD, OP_CLEAR, OP_DELETE } from "../kernel/delta.ts";
 import {
-  KIND_DWFLAG,
-  KIND_EWFLAG,
-  KIND_LWW,
-  SHAPE_REGISTER,
   KIND_MVREGISTER,
   KIND_PNCOUNTER,
+  KIND_TWOPSET,
   SHAPE_COUNTER,
   SHAPE_LOG,
   SHAPE_MAP,
@@ -33,29 +26,22 @@ import type {
   RewriteOperations,
   RewriteOptions,
 } from "../kernel/rebased-operation.ts";
-import { dotsOf, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
-import {
-  type RebaseContext,
-  type Rebaser,
-  type RecoveredEvent,
-  type OmissionFacts,
-  type Omissions,
-  type Trace,
-  type WrittenEvent,
-  documentRebasers,
+import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import type {
+  RebaseContext,
+  Rebaser,
+  RecoveredEvent,
+  OmissionFacts,
+  Omissions,
+  Trace,
+  WrittenEvent,
 } from "./rebaser.ts";
 import { ROOT, remainsOf } from "./remains.ts";
 
 const kernelRebasers = new WeakMap<AnyCrdtType, Rebaser<unknown>>();
 
-/**
- * Undefined for a custom type.
- *
- * @internal For the other packages of this project.
- */
-export function rebaserOf(type: AnyCrdtType): Rebaser<unknown> | undefined {
-  const apply: object = Reflect.get(type, "apply");
-  if (apply !== applyDelta) return documentRebasers.get(apply);
+/** Undefined for a type that a program has derived under another name. */
+export function kernelRebaserOf(type: AnyCrdtType): Rebaser<unknown> | undefined {
   if (!kernelRules.has(type.name)) return undefined;
   if (!kernelRebasers.has(type)) kernelRebasers.set(type, new KernelRebaser(type));
   return kernelRebasers.get(type);
@@ -110,16 +96,20 @@ class KernelRebaser implements Rebaser<KernelState> {
   }
 
   traceOf(state: KernelState): Trace | undefined {
-    const { kind, shape } = this.#root;
-    const at = (transaction: Transaction): Cursor => new Cursor(state, transaction, kind);
-    // It hides no entry.
-    if (shape === SHAPE_LOG) return { write: (transaction) => appendToLog(at(transaction), UNDONE) };
-    if (shape !== SHAPE_REGISTER) return undefined;
-    // It replaces no write. At the time of the latest one, it also wins over no further concurrent ones.
-    const [top] = dotsOf(state.root);
-    let value: unknown = kind === KIND_LWW && top ? reveal(top.value) : UNDONE;
-    if (kind === KIND_EWFLAG || kind === KIND_DWFLAG) value = kind === KIND_DWFLAG && top !== undefined;
-    return { time: top?.time ?? 0, write: (transaction) => writeOwn(at(transaction), value) };
+    return kernelRules.get(this.#name)?.traceOf?.(state);
+  }
+
+  writeNoOp(state: KernelState, transaction: Transaction): void {
+    const [{ root }, { delta }] = [state, transaction];
+    if (root.shape === SHAPE_COUNTER) kernelRules.get(this.#name)?.add?.(new Cursor(state, transaction, root.kind), 0);
+    if (root.shape !== SHAPE_MAP) return;
+    // Clears a child without having observed anything. Subscribers are given its key, so that is one which they know.
+    const [key] = root.children.keys();
+    if (key !== undefined) {
+      delta.byte(OP_CHILD + KIND_TWOPSET);
+      writeKey(delta, key);
+    }
+    delta.raw(Uint8Array.of(OP_CLEAR, 0, 0));
   }
 
   omissions(facts: OmissionFacts, open = (event: WrittenEvent) => event): Omissions | undefined {

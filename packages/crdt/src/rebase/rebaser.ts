@@ -139,8 +139,8 @@ export interface Rebaser<State> {
   remains?(former: State, node: string, now: HybridTime): RecoveredEvent<State>[] | undefined;
   /** Whether an event only adds to counters that any actor can also lower. */
   onlyAdds?(delta: Uint8Array, at: Stamp): boolean;
-  /** For documents: the delta of an event that changes nothing; see `writeNoOp`. */
-  readonly noOp?: Uint8Array;
+  /** See the function `writeNoOp`. */
+  writeNoOp?(state: State, transaction: Transaction): void;
   /** For documents, whose changes have ids of their own: a delta with all that `state` lacks of `former`, if anything. */
   difference?(state: State, former: State): Uint8Array | undefined;
   /**
@@ -197,4 +197,13 @@ export interface Rebaser<State> {
 }
 
 /** By the `apply` function of their type, so that a type which a program has derived and changed has none. */
-export const documentRebasers: WeakMap<object, Rebaser<never>> = new WeakMap();
+export const rebasers: WeakMap<object, (type: AnyCrdtType) => Rebaser<never> | undefined> = new WeakMap();
+
+/**
+ * Undefined for a custom type.
+ *
+ * @internal For the other packages of this project.
+ */
+export function rebaserOf(type: AnyCrdtType): Rebaser<unknown> | undefined {
+  return rebasers.get(Reflect.get(type, "apply"))?.(type) as Rebaser<unknown> | undefined;
+}

@@ -2,8 +2,7 @@
 import { equals } from "uint8arrays/equals";
 import { Writer } from "../codec.ts";
 import { CrdtError } from "../error.ts";
-import { rebaserOf } from "../rebase/kernel-rebaser.ts";
-import { type Rebaser, documentRebasers } from "../rebase/rebaser.ts";
+import { type Rebaser, rebaserOf, rebasers } from "../rebase/rebaser.ts";
 import type { AnyCrdtType, CrdtType, Encryption, MessageCipher, Transaction } from "../type.ts";
 import { boxesOf } from "./box-set.ts";
 import { TAIL_BYTES_MIN } from "./box-writer.ts";
@@ -176,9 +175,9 @@ function withKeys(binding: Binding, keys: BoxKeys): Sealed {
     },
   };
   engineTypes.set(keys, type);
-  const rebaser = rebaserOf(binding.inner);
-  if (rebaser !== undefined)
-    documentRebasers.set(Reflect.get(type, "apply"), sealedRebaser(rebaser, keys, openedOf) as Rebaser<never>);
+  const inner = rebaserOf(binding.inner);
+  const rebaser = inner && (sealedRebaser(inner, keys, openedOf) as Rebaser<never>);
+  rebasers.set(Reflect.get(type, "apply"), () => rebaser);
   return type;
 }
 

@@ -1,15 +1,6 @@
 // Encodes and decodes large states in steps, between which the caller can let other work run.
-import type { Actor } from "../actor.ts";
-import { Writer } from "../codec.ts";
-import { joinDecoded, joinState } from "../kernel/join.ts";
-import { kernelDecoders } from "../kernel/kernel-type.ts";
-import type { KernelState } from "../kernel/state.ts";
-import { StateReader, StateWriter, encodeState, encodeWhole } from "../kernel/state-codec.ts";
-import { Survey, walk } from "../kernel/state-walk.ts";
-import { copyState } from "../kernel/store-copy.ts";
 import type { AnyCrdtType } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
-import { StateCopy } from "./state-copy.ts";
 
 /** What `encode`, `decode` and `join` of a type do, with the same bytes and errors. */
 export interface Stepwise {
@@ -25,7 +16,7 @@ export interface Stepwise {
   join(state: unknown, decoded: unknown, ours: VersionVector, theirs: VersionVector, touched?: Set<string>): void;
 }
 
-/** The `decode` of a format that is built on the kernel's, and has steps of its own. */
+/** The `decode` of a format that has steps. */
 export interface SteppedDecoder<State = unknown> {
   (body: Uint8Array): State;
   stepwise?: typeof stepwise;
@@ -38,40 +29,5 @@ export interface SteppedDecoder<State = unknown> {
  */
 export function stepwise(type: AnyCrdtType, stepBytes: number): Stepwise | undefined {
   // Not a member of the type: one that is spread from a kernel type and has a codec of its own would inherit it.
-  if (!kernelDecoders.has(type.decode)) return (type.decode as SteppedDecoder).stepwise?.(type, stepBytes);
-  if (type.encode !== encodeWhole || type.encodeSince !== encodeState || type.join !== joinState) return undefined;
-  return {
-    smallBytesMax: stepBytes,
-    encode(state: KernelState, vector) {
-      const copy = new StateCopy();
-      walk(state.root, copy);
-      return encodeCopy(copy, [...state.actors.names], vector?.clone(), stepBytes);
-    },
-    *decode(body, ours) {
-      const reader = new StateReader((type.create() as KernelState).root.kind, body, ours);
-      while (!reader.read(stepBytes)) yield;
-      return reader.state;
-    },
-    copy: copyState,
-    join: joinDecoded,
-  };
-}
-
-function* encodeCopy(
-  copy: StateCopy,
-  actors: readonly Actor[],
-  vector: VersionVector | undefined,
-  stepBytes: number,
-): Generator<void, Uint8Array[]> {
-  const survey = new Survey();
-  let items = 0;
-  yield* copy.replay(survey, () => ++items % stepBytes === 0);
-  const writer = new Writer();
-  const pieces: Uint8Array[] = [];
-  for (const _ of copy.replay(new StateWriter(writer, actors, survey, vector), () => writer.length >= stepBytes)) {
-    pieces.push(writer.take());
-    writer.reset();
-    yield;
-  }
-  return [...pieces, writer.take()];
+  return (type.decode as SteppedDecoder).stepwise?.(type, stepBytes);
 }

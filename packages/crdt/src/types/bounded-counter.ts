@@ -2,7 +2,6 @@ import { type Actor, parseActor } from "../actor.ts";
 import { CrdtError } from "../error.ts";
 import { addToCounter, checkInteger, findRow } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
-import { kernelType } from "../kernel/kernel-type.ts";
 import { KIND_GCOUNTER, KIND_MAP } from "../kernel/kinds.ts";
 import type { KernelState } from "../kernel/state.ts";
 import { type CounterStore, type MapStore, type Store, inChain } from "../kernel/store.ts";
@@ -10,6 +9,7 @@ import { incrementRewriter } from "../rebase/increments.ts";
 import { takeRights } from "../rebase/rights.ts";
 import type { CrdtType } from "../type.ts";
 import { ADDED, HANDED, RECLAIMED, TAKEN, holdersAt } from "./bounded-rights.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Reads a bounded counter. */
 export interface BoundedCounterView {

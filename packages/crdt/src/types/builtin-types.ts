@@ -5,7 +5,7 @@ import { dwFlag, ewFlag } from "./flag.ts";
 import { gCounter } from "./g-counter.ts";
 import { gSet } from "./g-set.ts";
 import type { Cursor } from "../kernel/cursor.ts";
-import { type AnyNestableType, type NestableType, type Nesting, kernelType } from "../kernel/kernel-type.ts";
+import type { AnyNestableType, NestableType, Nesting } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord, liveChild, liveKeys, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
@@ -26,6 +26,7 @@ import { sealedLog } from "../sealed/sealed-log.ts";
 import { tree } from "./tree.ts";
 import { twoPSet } from "./two-p-set.ts";
 import type { AnyCrdtType } from "../type.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Reads a map whose children's types are not declared here. */
 export interface DynamicMapView {

@@ -8,7 +8,7 @@
 import { type Actor, parseActor } from "../actor.ts";
 import { CrdtError } from "../error.ts";
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_BODY, KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
@@ -18,6 +18,7 @@ import { NESTED_RULES } from "../rebase/nested.ts";
 import { BoundedCounterCursor, checkAmount, readBounded } from "./bounded-counter.ts";
 import { CAPPED, LIMIT } from "./capped-format.ts";
 import { readRegister } from "./lww-register.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Reads a counter with an upper bound. */
 export interface CappedCounterView {

@@ -1,8 +1,10 @@
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_DWFLAG, KIND_EWFLAG } from "../kernel/kinds.ts";
 import { isAnyTrue, isEveryTrue, writeRegister } from "../kernel/register.ts";
 import type { RegisterStore, Store } from "../kernel/store.ts";
+import { REGISTER_RULES } from "../rebase/registers.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Reads a flag. */
 export interface FlagView {
@@ -50,6 +52,7 @@ function flag(
     name,
     { kind, bind: (cursor) => new FlagCursor(cursor, read), read },
     ["enable", "disable", "get"],
+    REGISTER_RULES,
   );
 }
 

@@ -1,8 +1,9 @@
 import { addToCounter, checkInteger, readCounter } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_GCOUNTER } from "../kernel/kinds.ts";
 import { COUNTER_RULES } from "../rebase/increments.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Reads a grow-only counter. */
 export interface GCounterView {

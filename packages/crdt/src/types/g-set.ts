@@ -1,10 +1,11 @@
 import type { Cursor } from "../kernel/cursor.ts";
 import { elementKey } from "../kernel/element.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_GSET, KIND_LWW } from "../kernel/kinds.ts";
 import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
 import type { Storable, Value } from "../value.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Changes a grow-only set. */
 export interface GSetMutator<T> extends SetView<T> {

@@ -1,5 +1,5 @@
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_BODY, KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord, liveChild, liveKeys } from "../kernel/map-view.ts";
 import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
@@ -13,6 +13,7 @@ import { readRegister } from "./lww-register.ts";
 import type { Value } from "../value.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { isPlainObject } from "../realm.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Plain data as a tree of maps: each object is a map, everything else a value. */
 export type JsonMapValue = { readonly [key: string]: Value };

@@ -1,12 +1,6 @@
 // The type `list`: elements of any nestable type in an order that every replica can change.
 import { inColumns } from "../columns/in-columns.ts";
-import {
-  type AnyNestableType,
-  type NestableType,
-  type NestedMutator,
-  checkNestable,
-  kernelType,
-} from "../kernel/kernel-type.ts";
+import { type AnyNestableType, type NestableType, type NestedMutator, checkNestable } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import { inChain } from "../kernel/store.ts";
@@ -24,6 +18,7 @@ import type { ValueOf } from "../type.ts";
 import type { Storable, Value } from "../value.ts";
 import { type LwwRegisterMutator, lwwRegister } from "./lww-register.ts";
 import { fromJSON } from "./plain-data.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** The result of {@link list}. */
 export type List<Element, ElementMutator, Data = Element> = NestableType<

@@ -1,5 +1,5 @@
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { countChildren, freezeRecord, liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
@@ -7,6 +7,7 @@ import { clearMap, removeKey } from "../kernel/removal.ts";
 import type { MapStore, Store } from "../kernel/store.ts";
 import { readRegister } from "./lww-register.ts";
 import type { Storable, Value } from "../value.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Reads a map of values. Keys come in no particular order. */
 export interface LwwMapView<T> {

@@ -1,10 +1,12 @@
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_LWW } from "../kernel/kinds.ts";
 import { UNDONE } from "../kernel/recorder.ts";
 import { reveal, writeRegister } from "../kernel/register.ts";
 import type { RegisterStore, Store } from "../kernel/store.ts";
 import type { Storable, Value } from "../value.ts";
+import { REGISTER_RULES } from "../rebase/registers.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Reads a register. */
 export interface LwwRegisterView<T> {
@@ -48,6 +50,7 @@ const dynamic: NestableType<
   "lww",
   { kind: KIND_LWW, bind: (cursor) => new LwwRegisterCursor(cursor), read: readRegister },
   ["set", "get"],
+  REGISTER_RULES,
 );
 
 /**

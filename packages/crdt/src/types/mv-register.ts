@@ -1,10 +1,12 @@
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { UNDONE } from "../kernel/recorder.ts";
 import { liveDots, reveal, writeRegister } from "../kernel/register.ts";
 import type { RegisterDot, RegisterStore, Store } from "../kernel/store.ts";
 import type { Storable, Value } from "../value.ts";
+import { REGISTER_RULES } from "../rebase/registers.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Reads a register with all its concurrent values. */
 export interface MvRegisterView<T> {
@@ -66,6 +68,7 @@ const dynamic: NestableType<readonly unknown[], MvRegisterMutator<unknown>, MvRe
   "mvregister",
   { kind: KIND_MVREGISTER, bind: (cursor) => new MvRegisterCursor(cursor), read: readValues },
   ["set", "get"],
+  REGISTER_RULES,
 );
 
 /** A register that shows every value written concurrently, for a program or a person to choose from. */

@@ -1,12 +1,13 @@
 import { type HybridTime, unixMs } from "../clock.ts";
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_ORLOG } from "../kernel/kinds.ts";
 import { appendToLog, visibleEntries } from "../kernel/log.ts";
 import { reveal } from "../kernel/register.ts";
 import type { LogEntry, LogStore, Store } from "../kernel/store.ts";
-import { rewriteAppend } from "../rebase/appends.ts";
+import { rewriteAppend, traceOfLog } from "../rebase/appends.ts";
 import type { Storable, Value } from "../value.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** An entry of a log, with the time of its event. */
 export interface OrLogEntry<T> {
@@ -84,7 +85,7 @@ const dynamic: NestableType<readonly unknown[], OrLogMutator<unknown>, OrLogView
   "orlog",
   { kind: KIND_ORLOG, bind: (cursor) => new OrLogCursor(cursor), read: readLog },
   ["append", "at", "range", "tail"],
-  { rewriter: () => rewriteAppend },
+  { rewriter: () => rewriteAppend, traceOf: traceOfLog },
 );
 
 /**

@@ -5,7 +5,6 @@ import {
   type NestedMutator,
   type Nesting,
   checkNestable,
-  kernelType,
 } from "../kernel/kernel-type.ts";
 import { KIND_MAP } from "../kernel/kinds.ts";
 import { countChildren, freezeRecord, liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
@@ -13,6 +12,7 @@ import { clearMap, removeKey } from "../kernel/removal.ts";
 import type { MapStore, Store } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
 import type { ValueOf } from "../type.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Reads an observed-remove map. Keys come in no particular order. */
 export interface OrMapView<ChildValue> {

@@ -1,11 +1,12 @@
 import type { Cursor } from "../kernel/cursor.ts";
 import { elementKey } from "../kernel/element.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_ORSET } from "../kernel/kinds.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
 import type { Storable, Value } from "../value.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Changes an observed-remove set. */
 export interface OrSetMutator<T> extends SetView<T> {

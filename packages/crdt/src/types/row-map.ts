@@ -18,7 +18,7 @@
  * as one row: of each field the latest. Anything else under a key is no row, and not shown.
  */
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestedMutator, type Nesting, type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestedMutator, Nesting, NestableType } from "../kernel/kernel-type.ts";
 import { KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { freezeRecord, mapAt } from "../kernel/map-view.ts";
 import { liveDots, writeChildRegister } from "../kernel/register.ts";
@@ -31,6 +31,7 @@ import { type StructFields, type StructMutator, type StructValue, struct } from 
 import type { Value } from "../value.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type StoredRow, type Version, isRecord, merge, rowOf, timeOf, versionOf } from "./row-version.ts";
+import { kernelType } from "./on-kernel.ts";
 
 export type { StoredRow };
 

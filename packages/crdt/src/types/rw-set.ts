@@ -1,11 +1,12 @@
 import type { Cursor } from "../kernel/cursor.ts";
 import { elementKey } from "../kernel/element.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_DWFLAG, KIND_RWSET } from "../kernel/kinds.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
 import { gcInfo } from "../kernel/collect.ts";
 import type { Storable, Value } from "../value.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Changes a remove-wins set. */
 export interface RwSetMutator<T> extends SetView<T> {

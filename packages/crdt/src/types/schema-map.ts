@@ -1,5 +1,5 @@
 import { Cursor } from "../kernel/cursor.ts";
-import { type AnyNestableType, type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { AnyNestableType, NestableType } from "../kernel/kernel-type.ts";
 import { KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord, mapAt } from "../kernel/map-view.ts";
 import { type MapStore, type Store, inChain, isAlive } from "../kernel/store.ts";
@@ -9,6 +9,7 @@ import { type StandardSchema, isStandardSchema } from "./standard-schema.ts";
 import { type StructMutator, type StructValue, type StructView, checkFields, struct } from "./struct.ts";
 import type { ValueOf } from "../type.ts";
 import { type ValidatedRegister, validatedRegister } from "./validated-register.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** The declared fields: a CRDT type each, or a schema for a last-writer-wins register whose values it checks. */
 export interface SchemaFields {

@@ -5,13 +5,13 @@ import {
   type NestedMutator,
   type NestedView,
   checkNestable,
-  kernelType,
 } from "../kernel/kernel-type.ts";
 import { KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord } from "../kernel/map-view.ts";
 import { type MapStore, type Store, inChain } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
 import type { ValueOf } from "../type.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** The declared fields of a struct. */
 export interface StructFields {

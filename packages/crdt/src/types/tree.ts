@@ -1,6 +1,6 @@
 // The type `tree`: nodes that can be moved without ever closing a cycle.
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP, KIND_TREE } from "../kernel/kinds.ts";
 import { mapAt } from "../kernel/map-view.ts";
 import { endPosition, isPosition, positionBetween } from "../kernel/position.ts";
@@ -11,6 +11,7 @@ import { NESTED_RULES } from "../rebase/nested.ts";
 import type { Transaction } from "../type.ts";
 import type { Storable, Value } from "../value.ts";
 import { PARENT, VALUE } from "./tree-format.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** A node as it is read, with its children in the order in which they were placed. */
 export interface TreeNode<T> {

@@ -1,11 +1,12 @@
 import type { Cursor } from "../kernel/cursor.ts";
 import { elementKey } from "../kernel/element.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_DWFLAG, KIND_TWOPSET } from "../kernel/kinds.ts";
 import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
 import { gcInfo } from "../kernel/collect.ts";
 import type { Storable, Value } from "../value.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Changes a two-phase set. */
 export interface TwoPSetMutator<T> extends SetView<T> {

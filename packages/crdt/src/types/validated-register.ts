@@ -1,8 +1,10 @@
 import type { Cursor } from "../kernel/cursor.ts";
-import { type NestableType, kernelType } from "../kernel/kernel-type.ts";
+import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_LWW } from "../kernel/kinds.ts";
 import { type LwwRegisterMutator, type LwwRegisterView, lwwRegister } from "./lww-register.ts";
 import { type StandardSchema, isStandardSchema, validate } from "./standard-schema.ts";
+import { REGISTER_RULES } from "../rebase/registers.ts";
+import { kernelType } from "./on-kernel.ts";
 
 /** Changes a register whose values a schema checks. */
 export interface ValidatedRegisterMutator<Input, Output> extends LwwRegisterView<Output> {
@@ -57,5 +59,6 @@ export function validatedRegister<Input, Output>(
       read: (store) => nesting.read(store) as Output | undefined,
     },
     ["set", "get"],
+    REGISTER_RULES,
   );
 }
