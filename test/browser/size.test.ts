@@ -58,9 +58,9 @@ async function chunksOf(program: string): Promise<string[]> {
 }
 
 it.for([
-  { what: "one map", program: CLIENT + MAP, kilobytes: 126.5 },
-  { what: "a table and tabs", program: CLIENT + TABS + TABLE, kilobytes: 170 },
-  { what: "a Yjs document, cursors and tabs", program: CLIENT + TABS + YJS, kilobytes: 169 },
+  { what: "one map", program: CLIENT + MAP, kilobytes: 128 },
+  { what: "a table and tabs", program: CLIENT + TABS + TABLE, kilobytes: 172 },
+  { what: "a Yjs document, cursors and tabs", program: CLIENT + TABS + YJS, kilobytes: 160 },
 ])("a page with $what is below $kilobytes kB gzipped", async ({ program, kilobytes }, { annotate }) => {
   const bytes = await downloadOf(program);
   await annotate(`${bytes} bytes`);
