@@ -70,7 +70,7 @@ export interface NodeKind<Made extends BaseNode = BaseNode> {
 /** The options of a node, after a storage URI was resolved. */
 export type StartOptions = NodeOptions & { readonly storage: StorageBackend | GroupStorage };
 
-/** What `sharedTabs` returns. */
+/** What `sharedTabs` returns. Pass it as the option `tabs` of a node. */
 export interface Tabs {
   start<Made extends BaseNode>(
     kind: NodeKind<Made>,
@@ -85,7 +85,7 @@ export interface Tabs {
 export interface NodeOptions<Word extends string = never> {
   /**
    * The CRDT types that this node can read, in addition to those passed to `open`. Groups of other types are stored and
-   * relayed unchanged. Default: none.
+   * forwarded unchanged. Default: none.
    */
   readonly types?: readonly AnyCrdtType[];
   /**
@@ -145,7 +145,8 @@ export interface NodeOptions<Word extends string = never> {
   /**
    * Replicates only some groups: `"opened"` for those that are open or pinned, or a list of ids to replicate in
    * addition, each with all groups below it. Groups with unsent local writes are replicated too. A closed group stays
-   * on disk, and catches up when it is opened again. Default: all groups of `domains`.
+   * on disk, and catches up when it is opened again. Default: `"opened"` with a `credential`, and otherwise all groups
+   * of `domains`.
    */
   readonly replicate?: "opened" | readonly GroupId[];
   /** Settings for single domains. Default: none. */
