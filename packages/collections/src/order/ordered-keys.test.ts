@@ -73,7 +73,7 @@ test("scans and searches agree with a sorted array, and a scan does not see late
     if (round % 5 === 0) for (const text of range) add(text, `${text}.${round}`);
     else if (round % 5 === 1) for (const text of range) remove(text);
     else for (let left = 60; left > 0; left--) (left % 3 === 0 ? remove : add)(anyText(), `${left}.${round}`);
-    if (round === 100) for (const text of [...model.keys()]) remove(text);
+    if (round === 100) for (const text of model.keys()) remove(text);
     const seen = head === undefined ? [] : [head, ...Array.from(scan, (entry) => entry.join())];
     expect(seen).toEqual((reverse ? sorted.toReversed() : sorted).map((entry) => entry.join()));
   }
