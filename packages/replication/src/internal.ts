@@ -27,6 +27,7 @@ export { resealGroups } from "./keys/reseal.ts";
 export { KeyStore } from "./keys/key-store.ts";
 export { TabKeys, type TabKeysEnvironment } from "./keys/tab-keys.ts";
 export { type ChangingKeys, DeviceKeys } from "./keys/device-keys.ts";
+export type { CreateHistory } from "./replica/layer.ts";
 export type { ListDemand } from "./keys/timed-listing.ts";
 export { hasUnconfirmed, sharedPresence, unchangedWrite } from "./replica/open-write.ts";
 
@@ -186,5 +187,4 @@ export { uniqueValues } from "./core/permissions/unique-values.ts";
 export type { Accounts } from "./member/accounts/accounts.ts";
 export { ringSecrets } from "./keys/ring-list.ts";
 export { USAGE_SECRETS } from "./member/accounts/account.ts";
-export { checkServer, loopbackHosts } from "./websocket/attach.ts";
-export { divert } from "./websocket/divert.ts";
+export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";

@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { orMap, pnCounter } from "@coppice/crdt";
+import { orMap, orSet, pnCounter } from "@coppice/crdt";
 import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { expect, test } from "vitest";
@@ -136,4 +136,22 @@ test("a client whose first frame is lost learns with its login that the server i
   const client = await app.client("ann", { types, transport, heartbeatMs: 10 });
   await expect.poll(() => client.login).toBe("accepted");
   expect([...coreOf(client).peers.values()][0]?.features.has("sole")).toBe(true);
+});
+
+test("watchers hear of a key that is removed in the tick in which the state is replaced", async () => {
+  await using app = new Application();
+  const { ann } = await start(app);
+  // A removed counter would leave a record under its key.
+  const here = await ann.open(["names"], orSet<string>());
+  await here.mutate((each) => each.add("lamp"));
+  await setTimeout(0);
+  const heard: string[] = [];
+  here.subscribe(({ keys }) => void heard.push(...keys));
+  const { table } = coreOf(ann);
+  void here.mutate((each) => each.delete("lamp"));
+  for (const group of Array.from(table.active)) {
+    const ref = { key: group.key, type: group.typeName, epoch: group.epoch };
+    table.replace(group, ref, { state: undefined, movesAside: false, tellsWatchers: true });
+  }
+  await expect.poll(() => heard.join()).toContain("lamp");
 });

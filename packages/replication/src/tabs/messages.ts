@@ -8,11 +8,13 @@
  * | `coppice-tabs STORE TAB` | tab    | {@link Request}                                                 |
  * |                          | holder | {@link News}; the first of each holder has a {@link Welcome}    |
  *
+ * The holder's own tab gets a number of its `Shelf` in place of the news.
  * The holder has the Web Lock of the first name, and each tab that of the last: the browser releases them when a tab ends.
  */
 import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
+import type { RebaseInput } from "../core/group/rebase.ts";
 import type { WriteNote } from "../core/group/write-notes.ts";
 import type { Arrival } from "../core/sync/awaited-restores.ts";
 import type { Level } from "../core/wire/messages.ts";
@@ -119,7 +121,8 @@ export interface Update extends Row {
   /** See `Transaction.unconfirmedFrom`. A released holder does not send it. */
   readonly unconfirmedFrom?: number | undefined;
   readonly runs: readonly Uint8Array[];
-  readonly state: { readonly whole: boolean; readonly body: Uint8Array } | undefined;
+  /** The holder's own tab may get `decoded` with an empty body; see `Stepwise.copy`. */
+  readonly state: { readonly whole: boolean; readonly body: Uint8Array; readonly decoded?: unknown } | undefined;
   /** The holder lacks the type, so the body of the state is that of `stateToKeep`. */
   readonly isOpaque?: boolean;
   readonly presence: ReadonlyMap<PeerId, Uint8Array> | undefined;
@@ -132,6 +135,8 @@ export interface TabRebase extends Packed<WithVector> {
   readonly omitted?: readonly (readonly [number, WriteNote])[];
   readonly renames: readonly Rename[] | undefined;
   readonly shift: TimeShift | undefined;
+  /** Absent for a document, and if this holder has not made the rebase or has nothing left to send. */
+  readonly input?: RebaseInput<Uint8Array> | undefined;
   /** See `Replacement.keepsEdits`. Also undefined if the holder has not replaced the state. */
   readonly keepsEdits?: boolean | undefined;
 }
