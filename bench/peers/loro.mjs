@@ -70,6 +70,7 @@ async function host(directory) {
       documents.set(name, document);
       return sharedMap(document);
     },
+    list: async () => [...new Set([...documents.keys(), ...stored.updates.keys()])],
     flush: async () => void (await Promise.all(writes)),
     close: () => database.close(),
   };

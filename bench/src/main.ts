@@ -15,6 +15,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["scale", "a node that knows 100 000 groups: a minute or two"],
   ["peers", "nodes beside y-websocket, Hocuspocus and Loro, which it installs: ten minutes"],
   ["ageing", "old groups and slow links, beside y-websocket, Hocuspocus and automerge-repo: half an hour"],
+  ["editors", "a server's CPU time, memory and pauses with many editors, beside the same systems: four minutes"],
   ["growth", "time at three sizes, up to 100 000 groups, a million keys, 250 MB: two minutes"],
   ["traces", "editing histories beside plain Yjs and Automerge, needs --traces PATH: a minute or two"],
   ["crdt", "the types alone, beside Yjs: ten seconds"],
@@ -47,6 +48,7 @@ const HAVE_FIGURES: ReadonlySet<string> = new Set([
   "growth",
   "traces",
   "ageing",
+  "editors",
   "fleet",
 ]);
 const HAVE_SECTIONS: ReadonlySet<string> = new Set([
@@ -57,6 +59,7 @@ const HAVE_SECTIONS: ReadonlySet<string> = new Set([
   "peers",
   "growth",
   "ageing",
+  "editors",
   "fleet",
 ]);
 
@@ -71,7 +74,7 @@ async function run(name: string, args: readonly string[]): Promise<number> {
 
 /** The command line; an error in it is told in one line. */
 function commandLine(): {
-  values: { json?: string; traces?: string; only?: string; systems?: string; all?: boolean; help?: boolean };
+  values: { json?: string; traces?: string; only?: string; systems?: string; scale?: string; all?: boolean; help?: boolean };
   positionals: string[];
 } {
   try {
@@ -80,6 +83,7 @@ function commandLine(): {
       traces: { type: "string" },
       only: { type: "string" },
       systems: { type: "string" },
+      scale: { type: "string" },
       all: { type: "boolean" },
       help: { type: "boolean", short: "h" },
     } as const;
@@ -92,15 +96,15 @@ function commandLine(): {
 
 const { values, positionals } = commandLine();
 if (values.help) {
-  console.log("npm run bench -- [name…] [--all] [--only SECTION,…] [--systems NAME,…] [--json FILE] [--traces PATH]\n");
+  console.log("npm run bench -- [name…] [--all] [--only SECTION,…] [--systems NAME,…] [--scale FRACTION] [--json FILE] [--traces PATH]\n");
   for (const [name, what] of BENCHMARKS) console.log(`  ${name.padEnd(12)} ${what}`);
   process.exit();
 }
 const all = [...BENCHMARKS.keys()].filter(
   (name) => (name !== "traces" || values.traces !== undefined) && name !== "shared-storage",
 );
-// After `ageing`, a name that is no benchmark is one of its rows.
-const rows = positionals[0] === "ageing" ? positionals.filter((name) => !BENCHMARKS.has(name)) : [];
+// After `ageing` or `editors`, a name that is no benchmark is one of its rows.
+const rows = ["ageing", "editors"].includes(positionals[0] ?? "") ? positionals.filter((name) => !BENCHMARKS.has(name)) : [];
 const named = positionals.filter((name) => !rows.includes(name));
 const names = values.all ? all : named.length > 0 ? named : ["replication"];
 const hasServers = Boolean(process.env["COPPICE_POSTGRES"] || process.env["COPPICE_S3"]);
@@ -116,9 +120,10 @@ if (unknown.length > 0) {
     const args = [
       ...(HAVE_FIGURES.has(name) && values.json !== undefined ? ["--json", values.json] : []),
       ...(name === "traces" && values.traces !== undefined ? ["--traces", values.traces] : []),
-      ...(["peers", "ageing"].includes(name) && values.systems !== undefined ? ["--systems", values.systems] : []),
+      ...(["peers", "ageing", "editors"].includes(name) && values.systems !== undefined ? ["--systems", values.systems] : []),
       ...(HAVE_SECTIONS.has(name) ? (values.only?.split(",") ?? []) : []),
-      ...(name === "ageing" ? rows : []),
+      ...(name === "editors" && values.scale !== undefined ? ["--scale", values.scale] : []),
+      ...(name === positionals[0] ? rows : []),
     ];
     if ((await run(name, args)) !== 0) process.exitCode = 1;
   }

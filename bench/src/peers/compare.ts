@@ -1,6 +1,6 @@
 // Turns the results of all systems into figures, ours as ratios to the best of the others.
-import type { Figure } from "../replication/figure.ts";
-import { type SystemName, isOurs } from "./system.ts";
+import { type Figure, median } from "../replication/figure.ts";
+import { isOurs } from "./system.ts";
 
 export interface Row extends Pick<Figure, "name" | "unit"> {
   /** The goal, as a ratio to the best peer. */
@@ -10,7 +10,7 @@ export interface Row extends Pick<Figure, "name" | "unit"> {
 
 export function compare<Result>(
   { name, unit, ratio, isMoreBetter }: Row,
-  results: ReadonlyMap<SystemName, readonly Result[]>,
+  results: ReadonlyMap<string, readonly Result[]>,
   valueOf: (rounds: readonly Result[]) => number,
 ): Figure[] {
   const sign = isMoreBetter ? -1 : 1;
@@ -22,4 +22,14 @@ export function compare<Result>(
     const goal = { text: `${isMoreBetter ? ">=" : "<="} ${ratio} x`, isMet: sign * (value - ratio * best.value) <= 0 };
     return { ...figure, other: best, goal };
   });
+}
+
+/** Compares the medians of some fields of the results. */
+export function compareFields<Field extends string>(
+  results: ReadonlyMap<string, readonly Record<NoInfer<Field>, number>[]>,
+  rows: Record<Field, Row>,
+): Figure[] {
+  return (Object.entries(rows) as [Field, Row][]).flatMap(([field, row]) =>
+    compare(row, results, (rounds) => median(rounds.map((round) => round[field]))),
+  );
 }

@@ -24,6 +24,7 @@ export async function startHost(directory: string, options: NodeOptions): Promis
   return {
     address: node.addresses()[0] ?? "",
     open: (id) => open(node, id),
+    list: async () => Array.from(node.groups(), ({ id }) => String(id.at(-1))),
     flush: () => node.sync(),
     close: () => node.close(),
   };

@@ -1,6 +1,6 @@
 // Installs the other systems when they are first needed, so that nobody else waits for them.
-import { execSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { execSync, spawnSync } from "node:child_process";
+import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { PEERS_FOLDER } from "./system.ts";
 
@@ -17,4 +17,10 @@ export function installPeers(): void {
     stdio: ["ignore", 2, 2],
   });
   writeFileSync(stamp, manifest);
+}
+
+/** Runs this program again on that Node.js and ends with its status, unless it runs there already. */
+export function runOnPeersNode(): void {
+  if (realpathSync(process.execPath) === realpathSync(NODE)) return;
+  process.exit(spawnSync(NODE, ["--expose-gc", ...process.argv.slice(1)], { stdio: "inherit" }).status ?? 1);
 }

@@ -2,8 +2,9 @@
 import { cp, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { type Figure, median } from "../replication/figure.ts";
+import type { Worker } from "../replication/worker.ts";
 import { inTurns } from "./cluster.ts";
-import { compare } from "./compare.ts";
+import { compare, compareFields } from "./compare.ts";
 import type { SystemName } from "./system.ts";
 
 const STORED = { maps: 10_000, keys: 10 };
@@ -29,27 +30,61 @@ export async function lateJoiner(
   );
 }
 
-/** A start on what a killed host has left: its time, and the memory that it adds to a process with the modules loaded. */
-export async function restart(names: readonly SystemName[]): Promise<Figure[]> {
-  const results = await inTurns(names, 5, async (name, cluster) => {
-    const { host, directory: left, ids, keys } = await cluster.host(name, STORED);
+/** Milliseconds of waiting, and of CPU time on all threads. */
+export interface Times {
+  readonly ms: number;
+  readonly cpuMs: number;
+}
+
+/** Starts hosts in fresh processes, each on a copy of what a killed host has left. */
+function afterKill<Result>(
+  names: readonly SystemName[],
+  maps: number,
+  measure: (worker: Worker, contents: object) => Promise<Result>,
+): Promise<Map<SystemName, Result[]>> {
+  return inTurns(names, 5, async (name, cluster) => {
+    const { host, directory: left, ids, keys } = await cluster.host(name, { ...STORED, maps });
     await host.kill();
     return async () => {
       const [worker, directory] = [await cluster.start(name), await cluster.directory()];
       await cp(left, directory, { recursive: true });
-      const before = await worker.ask<number>("memory");
-      const ms = await worker.ask<number>("restart", { directory, ids, keys });
-      const whole = await worker.ask<number>("memory");
+      const result = await measure(worker, { directory, ids, keys });
       await worker.kill();
-      return { ms, added: (whole - before) / 1e6, whole: whole / 1e6 };
+      return result;
     };
   });
-  const rows = [
-    { name: `${STORED.maps} maps readable after a kill`, unit: "ms", ratio: 0.25, field: "ms" },
-    { name: "memory that they add", unit: "MB", ratio: 0.5, field: "added" },
-    { name: "memory of the whole process", unit: "MB", ratio: 0.5, field: "whole" },
-  ] as const;
-  return rows.flatMap((row) => compare(row, results, (rounds) => median(rounds.map((round) => round[row.field]))));
+}
+
+/** A start after a kill: its time, and the memory that it adds to a process with the modules loaded. */
+export async function restart(names: readonly SystemName[]): Promise<Figure[]> {
+  const results = await afterKill(names, STORED.maps, async (worker, contents) => {
+    const before = await worker.ask<number>("memory");
+    const { ms } = await worker.ask<Times>("restart", contents);
+    const whole = await worker.ask<number>("memory");
+    return { ms, added: (whole - before) / 1e6, whole: whole / 1e6 };
+  });
+  return compareFields(results, {
+    ms: { name: `${STORED.maps} maps readable after a kill`, unit: "ms", ratio: 0.25 },
+    added: { name: "memory that they add", unit: "MB", ratio: 0.5 },
+    whole: { name: "memory of the whole process", unit: "MB", ratio: 0.5 },
+  });
+}
+
+export async function readableAfterKill(names: readonly SystemName[], maps: number): Promise<Figure[]> {
+  const results = await afterKill(names, maps, (worker, contents) => worker.ask<Times>("restart", contents));
+  return compareTimes(results, `${maps} maps readable after a kill`, 0.7);
+}
+
+export async function listing(names: readonly SystemName[], maps: number): Promise<Figure[]> {
+  const results = await afterKill(names, maps, (worker, contents) => worker.ask<Times>("list", contents));
+  return compareTimes(results, `${maps} maps listed after a kill`, 1.5);
+}
+
+function compareTimes(results: Map<SystemName, Times[]>, name: string, ratio: number): Figure[] {
+  return compareFields(results, {
+    ms: { name: `${name}: wait`, unit: "ms", ratio },
+    cpuMs: { name: `${name}: CPU time`, unit: "ms", ratio },
+  });
 }
 
 /** After a stop and one more start, at which LevelDB turns its log into tables. */

@@ -17,6 +17,8 @@ export interface Host {
   newId?(): string;
   /** A stored map, or a new one. */
   open(id: string): Promise<SharedMap>;
+  /** The ids of all stored maps. Only the systems of the row `listing` have it. */
+  list?(): Promise<string[]>;
   /** Resolves when everything written is in the storage. */
   flush(): Promise<void>;
   close(): Promise<void>;
@@ -44,7 +46,7 @@ export const PEERS = ["yjs", "hocuspocus", "loro", "automerge-repo"] as const;
 
 export type SystemName = (typeof OURS | typeof PEERS)[number];
 
-export function isOurs(name: SystemName): name is (typeof OURS)[number] {
+export function isOurs(name: string): name is (typeof OURS)[number] {
   return name.startsWith("coppice");
 }
 

@@ -1,8 +1,9 @@
 // One process of a system that is compared: takes commands from its parent, one at a time; see `worker.ts`.
 import { setTimeout as sleep } from "node:timers/promises";
 import { answerCommands } from "../replication/commands.ts";
-import { nowNs } from "../replication/figure.ts";
+import { cpuNs, nowNs } from "../replication/figure.ts";
 import { PROBE } from "../replication/shared.ts";
+import type { Times } from "./many-maps.ts";
 import { type Client, type Host, type SharedMap, type System, type SystemName, type Value, load } from "./system.ts";
 
 /** In which what a start has set off is over. */
@@ -36,11 +37,11 @@ async function readAll(member: Host | Client, { ids, keys }: Contents): Promise<
   }
 }
 
-async function timed(run: () => Promise<void>): Promise<number> {
+async function timed(run: () => Promise<void>): Promise<Times> {
   await sleep(SETTLE_MS);
-  const startNs = nowNs();
+  const [startNs, startCpuNs] = [nowNs(), cpuNs()];
   await run();
-  return (nowNs() - startNs) / 1e6;
+  return { ms: (nowNs() - startNs) / 1e6, cpuMs: (cpuNs() - startCpuNs) / 1e6 };
 }
 
 answerCommands({
@@ -61,16 +62,22 @@ answerCommands({
     await host.flush();
     return ids;
   },
-  /** Milliseconds until a host that starts on what is stored has read all of it. */
+  /** The time until a host that starts on what is stored has read all of it. */
   restart: ({ directory, ...contents }: Contents & { directory: string }) =>
     timed(async () => await readAll((host = await system.host(directory)), contents)),
+  /** The same until it has listed all ids. */
+  list: ({ directory, ids }: Contents & { directory: string }) =>
+    timed(async () => {
+      const listed = await (host = await system.host(directory)).list?.();
+      if (listed?.length !== ids.length) throw new Error(`${listed?.length} of ${ids.length} maps were listed`);
+    }),
   flush: () => host.flush(),
   close: () => host.close(),
 
   /** Milliseconds from the dial until a new client has read everything. */
   async join({ address, ...contents }: Contents & { address: string }) {
     client = await system.client(address);
-    return await timed(() => client.connect().then(() => readAll(client, contents)));
+    return (await timed(() => client.connect().then(() => readAll(client, contents)))).ms;
   },
   disconnect: () => client.disconnect(),
   /** Milliseconds from the dial until the expected key is there. */
