@@ -131,8 +131,7 @@ class AutomergeState<T> {
   }
 
   /** Keeps the changes that the document has since `heads`; returns them. */
-  took(heads: A.Heads): readonly Uint8Array[] {
-    const changes = A.getChangesSince(this.doc, heads);
+  took(heads: A.Heads, changes: readonly Uint8Array[] = A.getChangesSince(this.doc, heads)): readonly Uint8Array[] {
     for (const bytes of changes) {
       this.#since.push(bytes);
       this.#sinceBytes += bytes.length;
@@ -160,14 +159,15 @@ class AutomergeState<T> {
   advance(
     what: string,
     next: (doc: A.Doc<T>) => A.Doc<T>,
-    check: (doc: A.Doc<T>, heads: A.Heads) => void = () => {},
+    check: (doc: A.Doc<T>, heads: A.Heads, taken: readonly Uint8Array[]) => void = () => {},
   ): readonly Uint8Array[] {
     if (this.#sinceBytes > Math.max(SINCE_BYTES_MIN, 2 * (this.#saved?.length ?? 0))) this.save();
     const heads = A.getHeads(this.doc);
     try {
       this.doc = next(this.doc);
-      check(this.doc, heads);
-      return this.took(heads);
+      const taken = A.getChangesSince(this.doc, heads);
+      check(this.doc, heads, taken);
+      return this.took(heads, taken);
     } catch (cause) {
       const saved = this.#saved === undefined ? A.init<T>() : A.load<T>(this.#saved);
       this.doc = this.#since.length === 0 ? saved : A.applyChanges(saved, this.#since)[0];
@@ -239,7 +239,7 @@ function take<T>(state: AutomergeState<T>, changes: readonly Uint8Array[]): read
   return state.advance(
     "change",
     (doc) => A.applyChanges(doc, [...changes])[0],
-    (doc, heads) => checkTaken(doc, heads, changes),
+    (doc, heads, taken) => checkTaken(doc, heads, taken, changes),
   );
 }
 
@@ -248,16 +248,17 @@ function take<T>(state: AutomergeState<T>, changes: readonly Uint8Array[]): read
  * there, and takes changes in other forms than its own, or with operations numbered below those that they follow: then it
  * cannot load what it has saved.
  */
-function checkTaken<T>(doc: A.Doc<T>, heads: A.Heads, changes: readonly Uint8Array[]): void {
+function checkTaken<T>(doc: A.Doc<T>, heads: A.Heads, taken: readonly Uint8Array[], changes: readonly Uint8Array[]): void {
   if (A.getMissingDeps(doc, []).length > 0) throw malformed("a change of Automerge builds on what is not there");
   const backend = A.getBackend(doc);
-  for (const { startOp, deps } of A.getChangesMetaSince(doc, heads)) {
-    if (deps.some((hash) => (backend.getChangeMetaByHash(hash)?.maxOp ?? 0) >= startOp)) {
+  const metas = new Map(A.getChangesMetaSince(doc, heads).map((meta) => [meta.hash, meta]));
+  for (const { startOp, deps } of metas.values()) {
+    if (deps.some((hash) => ((metas.get(hash) ?? backend.getChangeMetaByHash(hash))?.maxOp ?? 0) >= startOp)) {
       throw malformed("a change of Automerge has numbers that are taken");
     }
   }
   const given = new Set(changes.map((bytes) => LATIN.decode(bytes)));
-  const others = A.getChangesSince(doc, heads).filter((bytes) => !given.has(LATIN.decode(bytes)));
+  const others = taken.filter((bytes) => !given.has(LATIN.decode(bytes)));
   if (others.length === 0) return;
   // The same change may be compressed in another way.
   const hashes = new Set(changes.map((bytes) => A.decodeChange(bytes).hash));
@@ -310,8 +311,8 @@ function joinDifference<T>(state: AutomergeState<T>, body: Uint8Array): void {
   state.advance(
     "difference",
     (doc) => A.applyChanges(doc, changes)[0],
-    (doc, heads) => {
-      checkTaken(doc, heads, changes);
+    (doc, heads, taken) => {
+      checkTaken(doc, heads, taken, changes);
       if (!A.hasHeads(doc, theirs)) throw malformed("a difference of Automerge builds on what is not there");
     },
   );

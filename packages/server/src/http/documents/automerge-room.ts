@@ -28,6 +28,10 @@ export interface AutomergeClient {
   gone(): void;
   /** Its copy has changes from before a restore, or of too old a version. The room ignores it until it has discarded that copy. */
   outdated(refusal: { readonly code: string; readonly message: string }): void;
+  /** Charges the time of the running callback to its account. */
+  work(): void;
+  /** The handling of its message has failed after `receive` has returned. */
+  refuse(error: unknown): void;
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
   /** Calls `write`, which applies changes of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
@@ -39,10 +43,18 @@ export interface AutomergeClient {
 /** Sessions whose ephemeral messages are counted, in all rooms; of more, those longest silent are forgotten. */
 const SESSIONS_MAX = 20_000;
 const RETRY_MS = 5000;
+/** A larger message is handled in several turns of the event loop. It is compressed, and takes 15 ms for each kilobyte. */
+const PROMPT_BYTES_MAX = 4 * 1024;
+/** The changes of one turn. Each call of Automerge also takes time in proportion to the document, so there are few turns. */
+const SLICE_BYTES = 64 * 1024;
+const SLICES_MAX = 16;
+
+/** Work that yields where others may have a turn. */
+type Steps = Generator<void, void>;
 
 /**
  * A document and everyone who edits it through this server. The room has a copy of its own, with which it takes part in
- * Automerge's sync protocol as any peer; what that brings goes into the replica as one event, and what the replica gets
+ * Automerge's sync protocol as any peer; what that brings goes into the replica as one event (a large upload as several), and what the replica gets
  * from elsewhere goes into the copy. The protocol sends differences, so a slow client just gets a larger one later.
  * Ephemeral messages go to the other clients here and, by broadcast, to those of the rooms on other nodes: each once, for
  * a client that is connected to several nodes passes on what it hears.
@@ -64,6 +76,8 @@ export class AutomergeRoom {
   /** Its clients whose copies had nothing that the document lacks. They may also write at heads without the mark. */
   readonly #current = new WeakSet<AutomergeClient>();
   readonly #outdated = new WeakSet<AutomergeClient>();
+  /** The rest of a large message. The copy is ahead of the replica meanwhile, so nobody is sent anything of it. */
+  #unfinished: { readonly client: AutomergeClient; readonly steps: Steps; isRunning: boolean } | undefined;
 
   /** The replica is the room's from now on. `counts` is shared by the rooms of a server. */
   constructor(
@@ -101,18 +115,62 @@ export class AutomergeRoom {
   }
 
   leave(client: AutomergeClient): void {
+    if (this.#unfinished?.client === client) this.#finish();
     this.#clients.delete(client);
   }
 
   /** Throws for what is no sync message, and what `Replica.mutate` throws. */
   receive(client: AutomergeClient, message: Uint8Array): void {
+    this.#finish();
+    const steps = this.#handle(client, message);
+    if (message.length <= PROMPT_BYTES_MAX) {
+      while (steps.next().done !== true);
+      return this.pump(client);
+    }
+    const unfinished = (this.#unfinished = { client, steps, isRunning: false });
+    const advance = (): void => {
+      if (this.#unfinished === unfinished) this.#advance();
+      // Unlike `setImmediate`, this lets other sockets be read first.
+      if (this.#unfinished === unfinished) setTimeout(advance, 1);
+    };
+    setTimeout(advance, 1);
+  }
+
+  /** A step itself may make its client leave. */
+  #finish(): void {
+    while (this.#unfinished?.isRunning === false) this.#advance();
+  }
+
+  #advance(): void {
+    const unfinished = this.#unfinished;
+    if (unfinished === undefined) return;
+    const { client, steps } = unfinished;
+    unfinished.isRunning = true;
+    client.work();
+    try {
+      if (steps.next().done !== true) return void (unfinished.isRunning = false);
+    } catch (error) {
+      client.refuse(error);
+    }
+    this.#unfinished = undefined;
+    try {
+      this.#tell();
+    } catch (error) {
+      client.refuse(error);
+    }
+  }
+
+  *#handle(client: AutomergeClient, message: Uint8Array): Steps {
     if (this.#outdated.has(client) && this.#hasAllOf(message) && this.#outdated.delete(client))
       this.#clients.set(client, this.#automerge.initSyncState());
     const state = this.#clients.get(client);
     if (state === undefined) return;
     if (this.isGone) return client.gone();
     const tooOld = this.#replica.read(({ doc }) => versionRefusal(Object.keys(doc), client.version));
-    const { changes, next } = this.#take(client.mayWrite() ? message : this.#withoutChanges(message), state);
+    const before = this.#automerge.getHeads(this.#copy);
+    const next = this.#take(client.mayWrite() ? message : this.#withoutChanges(message), state);
+    yield;
+    const changes = this.#automerge.getChangesSince(this.#copy, before);
     const refusal = this.#isOutdated(client, message, changes)
       ? outdatedCopy()
       : changes.length > 0
@@ -125,11 +183,20 @@ export class AutomergeRoom {
       return client.outdated(refusal);
     }
     this.#clients.set(client, next);
-    const bytes = changes.reduce((sum, { length }) => sum + length, 0);
-    if (bytes > 0) this.#keep(client, changes, bytes);
+    const bytes = lengthOf(changes);
+    const slices = slicesOf(changes, bytes);
+    yield;
+    if (slices.length > 1) this.#keep(client, changes, bytes, true);
+    for (const slice of slices) {
+      yield;
+      if (this.isGone) return;
+      // The connection is closed when the right returns, and the client then sends the rest again.
+      if (!client.mayWrite()) return void (this.#copy = this.#copied());
+      this.#keep(client, slice, lengthOf(slice));
+    }
+    yield;
     if (this.#automerge.getMissingDeps(this.#copy, []).length === 0) this.#releaseWaiting();
     else if (client.mayWrite()) this.#hold(client, message);
-    this.pump(client);
   }
 
   /** Throws `RATE_LIMITED`. A client that connects again sends its changes again. */
@@ -166,17 +233,12 @@ export class AutomergeRoom {
     return this.#automerge.hasHeads(this.#copy, this.#automerge.decodeSyncMessage(message).heads);
   }
 
-  /** What a sync message brings into the copy. */
-  #take(
-    message: Uint8Array,
-    state: Automerge.SyncState,
-  ): { readonly changes: readonly Uint8Array[]; readonly next: Automerge.SyncState } {
-    const automerge = this.#automerge;
-    const before = automerge.getHeads(this.#copy);
+  /** Brings the changes of a sync message into the copy. */
+  #take(message: Uint8Array, state: Automerge.SyncState): Automerge.SyncState {
     try {
-      const [copy, next] = automerge.receiveSyncMessage(this.#copy, state, message);
+      const [copy, next] = this.#automerge.receiveSyncMessage(this.#copy, state, message);
       this.#copy = copy;
-      return { changes: automerge.getChangesSince(copy, before), next };
+      return next;
     } catch (cause) {
       // It may hold a part of what was refused.
       this.#copy = this.#copied();
@@ -187,7 +249,7 @@ export class AutomergeRoom {
   /** Sends a client the difference that it lacks, if it takes it now. */
   pump(client: AutomergeClient): void {
     const state = this.#clients.get(client);
-    if (state === undefined || !client.isReady()) return;
+    if (state === undefined || !client.isReady() || this.#unfinished !== undefined) return;
     const [next, message] = this.#automerge.generateSyncMessage(this.#copy, state);
     this.#clients.set(client, next);
     if (message !== null) client.sync(message);
@@ -227,12 +289,16 @@ export class AutomergeRoom {
   }
 
   close(): void {
+    this.#finish();
     this.#releaseWaiting();
     this.#replica.close();
   }
 
-  #keep(client: AutomergeClient | undefined, changes: readonly Uint8Array[], bytes: number): void {
-    const write = (): void => void this.#replica.mutate((mutator) => void mutator.applyChanges(changes));
+  /** `onlyJudges`: throws as the write would, so that no part of an upload is kept that has no room as a whole. */
+  #keep(client: AutomergeClient | undefined, changes: readonly Uint8Array[], bytes: number, onlyJudges = false): void {
+    const write = (): void => {
+      if (!onlyJudges) void this.#replica.mutate((mutator) => void mutator.applyChanges(changes));
+    };
     try {
       if (client === undefined) write();
       else client.edit(this.#replica, bytes, write, Buffer.concat(changes));
@@ -256,6 +322,7 @@ export class AutomergeRoom {
   }
 
   #tell(): void {
+    if (this.#unfinished !== undefined) return;
     const automerge = this.#automerge;
     try {
       // The copy is of the former epoch, and none of it may reach the next one.
@@ -273,4 +340,24 @@ export class AutomergeRoom {
     }
     for (const client of this.#clients.keys()) this.pump(client);
   }
+}
+
+function lengthOf(changes: readonly Uint8Array[]): number {
+  return changes.reduce((sum, { length }) => sum + length, 0);
+}
+
+/** The changes are in causal order, so each slice builds only on earlier ones. */
+function slicesOf(changes: readonly Uint8Array[], bytes: number): Uint8Array[][] {
+  const bytesMax = Math.max(SLICE_BYTES, bytes / SLICES_MAX);
+  const slices: Uint8Array[][] = [];
+  let filled = Infinity;
+  for (const change of changes) {
+    if (filled >= bytesMax) {
+      slices.push([]);
+      filled = 0;
+    }
+    slices.at(-1)?.push(change);
+    filled += change.length;
+  }
+  return slices;
 }

@@ -245,6 +245,8 @@ export class AutomergeSession {
         internalsOf(node).notice("WRITE_REFUSED", `group ${formatGroupId(group)}: ${message}`, group);
         this.#send({ type: "doc-unavailable", documentId, reason: code });
       },
+      work: () => this.#grant.user && this.#environment.userWrites.accounts?.work(this.#grant.user),
+      refuse: (error) => this.#socket.refuse(error),
       mayWrite: () => allows(this.#grant.levelOf(group), "write"),
       edit: (...edit) => this.#environment.userWrites.edit(this.#grant.user, ...edit),
       holdWaiting: (...message) => this.#environment.userWrites.holdWaiting(this.#grant.user, ...message),
