@@ -75,7 +75,11 @@ export function hasCollectedContent({ store }: Y.Doc, update: Uint8Array): boole
  * `known` on by the update. Throws `MALFORMED` for what Yjs cannot read, or could not read again.
  */
 export function findGap(update: Uint8Array, known: StateVector): string | undefined {
-  const { structs, ds } = decode(update);
+  return findGapIn(decode(update), known);
+}
+
+/** The same for a decoded update. */
+export function findGapIn({ structs, ds }: ReturnType<typeof Y.decodeUpdate>, known: StateVector): string | undefined {
   let gap: string | undefined;
   for (const struct of structs) {
     const { client, clock } = struct.id;

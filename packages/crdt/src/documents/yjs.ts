@@ -15,6 +15,7 @@
  * state, until what they build on has come; a restart forgets them, and their provider brings them again.
  */
 import * as Y from "yjs";
+import { addSteps } from "#yjs-steps";
 import { Reader, Writer, malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import { registerRebaser } from "../rebase/documents.ts";
@@ -144,6 +145,20 @@ function readBody(body: Uint8Array): Uint8Array {
   return reader.raw(reader.left).slice();
 }
 
+function decoderFor(create: () => YjsState): (body: Uint8Array) => YjsState {
+  const decode = (body: Uint8Array): YjsState => {
+    const state = create();
+    const update = readBody(body);
+    // Throws for what could not be read again.
+    findGap(update, new Map());
+    loadState(state.doc, update, REMOTE);
+    state.drawClientId();
+    return state;
+  };
+  addSteps(decode, create, readBody);
+  return decode;
+}
+
 function shared(doc: Y.Doc, name: string, kind: YjsShared): Y.Text | Y.Map<unknown> | Y.Array<unknown> | Y.XmlFragment {
   switch (kind) {
     case "text":
@@ -250,15 +265,7 @@ export function yjsDoc<const Shape extends YjsShape>(
     },
     summary: ({ replicated }) => Y.encodeStateVector(replicated),
     encodeFor: encodeDifference,
-    decode: (body) => {
-      const state = create();
-      const update = readBody(body);
-      // Throws for what could not be read again.
-      findGap(update, new Map());
-      loadState(state.doc, update, REMOTE);
-      state.drawClientId();
-      return state;
-    },
+    decode: decoderFor(create),
     value: ({ doc }) =>
       (shape === undefined
         ? readUndeclared(doc)

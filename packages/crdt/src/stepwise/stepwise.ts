@@ -22,10 +22,12 @@ export interface Stepwise {
   join(state: unknown, decoded: unknown, ours: VersionVector, theirs: VersionVector, touched?: Set<string>): void;
 }
 
-/** The `decode` of a format that is built on the kernel's, and has steps of its own. */
+/** The `decode` of a format that has steps of its own. */
 export interface SteppedDecoder<State = unknown> {
   (body: Uint8Array): State;
   stepwise?: typeof stepwise;
+  /** Of a format that has no other steps: decodes a stored state. */
+  load?: (body: Uint8Array, stepBytes: number) => Generator<void, State>;
 }
 
 /**

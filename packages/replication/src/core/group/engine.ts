@@ -140,7 +140,7 @@ export class GroupEngine extends GroupState {
   *restore(stored: StoredGroup): Steps {
     const { snapshot } = stored;
     if (snapshot !== undefined) {
-      const decoding = this.decodeInSteps(snapshot.body);
+      const decoding = this.decodeInSteps(snapshot.body, true);
       this.state = decoding === undefined ? this.type.decode(snapshot.body) : yield* decoding;
       this.bytes = this.appliedBytes = snapshot.body.length;
       this.past.load(snapshot.vector, snapshot.frontier);
