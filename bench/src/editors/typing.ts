@@ -6,14 +6,16 @@ import type { SystemName } from "./system.ts";
 
 /** Every editor repeats its cursor once in this time, so each measurement has the same share of that. */
 const SECONDS = 15;
-const WARM_UP_SECONDS = 2;
+/** The compiler has then optimized most of the code, as in a server that has run for a minute. */
+const WARM_UP = { seconds: 3, speed: 10 };
 
 /** All CPU time of the server while editors type, including what it would use without a keystroke. */
 function typing(names: readonly SystemName[], size: { documents: number; editors: number }, perSecond: number) {
   return forEachService(names, 1, async (service) => {
     await service.start();
     await service.clients("join", size);
-    await service.clients("type", { count: perSecond * WARM_UP_SECONDS, perSecond });
+    const warmUp = size.documents > 1 ? perSecond * WARM_UP.speed : perSecond;
+    await service.clients("type", { count: warmUp * WARM_UP.seconds, perSecond: warmUp });
     const count = perSecond * SECONDS;
     const { cpuMs } = await service.measure(() => service.clients("type", { count, perSecond }));
     return { keystroke: cpuMs / count, resident: (await service.server<number>("memory")) / 1e6 };

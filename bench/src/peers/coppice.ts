@@ -1,4 +1,7 @@
 // A node as a host or a client of the comparison, whatever its transport.
+// A node loads its engine when it starts. The other systems have loaded theirs before the time is taken.
+// oxlint-disable-next-line import/no-unassigned-import -- see above
+import "classic-level";
 import { type Node, type NodeOptions, createNode, lwwMap } from "coppice";
 import { levelStorage } from "coppice/level";
 import type { Client, Host, SharedMap, Value } from "./system.ts";
