@@ -78,8 +78,9 @@ export class Peer {
   holdsBack: ((message: Uint8Array, key: string | undefined) => boolean) | undefined;
   /** What it has asked for. */
   readonly responses: PeerResponses = new PeerResponses();
-  /** This node's requests to it, and what it offers. */
-  readonly requests: PeerRequests = new PeerRequests();
+  /** Both are made when they are needed, which for most clients of a server is never. */
+  #requests: PeerRequests | undefined;
+  #progress: PeerProgress | undefined;
   /** Groups of which a response that is not complete yet has brought something new. */
   readonly brought: Set<string> = new Set();
   /** Events from it that were new here, and bytes both ways. */
@@ -87,7 +88,6 @@ export class Peer {
   /** The vector of its last state, until the end of that response; see `expandVector`. */
   lastState: { readonly key: string; readonly vector: VersionVector } | undefined;
   lastSyncAt = 0;
-  readonly progress: PeerProgress = new PeerProgress();
   /** How many groups of a domain it had nothing of at the last comparison. */
   readonly lacked: Map<string, number> = new Map();
   /**
@@ -120,6 +120,15 @@ export class Peer {
 
   /** Of a client: whether a request must wait for memory. */
   defers?(key: string, isResponse: boolean): boolean;
+
+  /** This node's requests to it, and what it offers. */
+  get requests(): PeerRequests {
+    return (this.#requests ??= new PeerRequests());
+  }
+
+  get progress(): PeerProgress {
+    return (this.#progress ??= new PeerProgress());
+  }
 
   get id(): PeerId {
     return this.link.peer;
@@ -190,7 +199,7 @@ export class Peer {
    * delay the others, and the peer gets its later state instead. Messages without a group (questions, which are
    * repeated) have as much room again.
    */
-  post(message: Uint8Array, key?: string): void {
+  post(message: Uint8Array, key?: string, _mayLag?: boolean): void {
     if (this.holdsBack?.(message, key) !== true) this.postNow(message, key);
   }
 
@@ -246,9 +255,9 @@ export class Peer {
   }
 
   /** Queues a message that need not arrive; false when there is no room. */
-  postIfRoom(message: Uint8Array): boolean {
+  postIfRoom(message: Uint8Array, mayLag?: boolean): boolean {
     if (this.#queueBytes + message.length > this.#queueBytesMax) return false;
-    this.post(message);
+    this.post(message, undefined, mayLag);
     return true;
   }
 

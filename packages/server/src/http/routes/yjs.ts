@@ -71,6 +71,7 @@ async function serveEditor(
   const client: YjsClient = {
     version,
     send: (message) => socket.send(message),
+    gather: (isOn) => socket.gather(isOn),
     mayWrite: () => allows(grant.levelOf(id), "write"),
     edit: (...edit) => userWrites.edit(grant.user, ...edit),
     checkDecoding: (...bytes) => userWrites.checkDecoding(grant.user, id, ...bytes),
