@@ -34,6 +34,8 @@ export interface AutomergeClient {
   refuse(error: unknown): void;
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
+  /** Its changes were dropped, because it may only read. */
+  forbidden?(): void;
   /** Calls `write`, which applies changes of so many bytes, as its user. Throws `WRITE_REFUSED` if there is no room. */
   edit(replica: AnyReplica, bytes: number, write: () => void, changes: Uint8Array): void;
   /** See `UserWrites.holdWaiting`. */
@@ -168,7 +170,7 @@ export class AutomergeRoom {
     if (this.isGone) return client.gone();
     const tooOld = this.#replica.read(({ doc }) => versionRefusal(Object.keys(doc), client.version));
     const before = this.#automerge.getHeads(this.#copy);
-    const next = this.#take(client.mayWrite() ? message : this.#withoutChanges(message), state);
+    const next = this.#take(client.mayWrite() ? message : this.#withoutChanges(client, message), state);
     yield;
     const changes = this.#automerge.getChangesSince(this.#copy, before);
     const refusal = this.#isOutdated(client, message, changes)
@@ -314,10 +316,14 @@ export class AutomergeRoom {
   }
 
   /** What a client who may only read says of what it has and lacks, as if it had nothing of its own. */
-  #withoutChanges(message: Uint8Array): Uint8Array {
+  #withoutChanges(client: AutomergeClient, message: Uint8Array): Uint8Array {
     const automerge = this.#automerge;
-    const { heads, need, have } = automerge.decodeSyncMessage(message);
-    const known = heads.filter((hash) => automerge.hasHeads(this.#copy, [hash]));
+    const { heads, need, have, changes } = automerge.decodeSyncMessage(message);
+    const isKnown = (hash: string): boolean => automerge.hasHeads(this.#copy, [hash]);
+    if (changes.length > 0 && !heads.every(isKnown)) client.forbidden?.();
+    // Its own changes cover the heads that it shares. Without those, Automerge answers for ever, even with the whole document.
+    const shared = heads.every(isKnown) ? [] : (have[0]?.lastSync ?? []);
+    const known = (shared.length > 0 ? shared : heads).filter(isKnown);
     return automerge.encodeSyncMessage({ heads: known, need, have, changes: [] });
   }
 
