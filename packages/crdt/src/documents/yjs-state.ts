@@ -69,6 +69,8 @@ export class YjsState {
   isBound = false;
   /** Of the program's editors: 1, or the highest that a provider has declared. */
   version = 1;
+  /** The encoded state from which a large document was loaded, until its first transaction. */
+  declare loaded: Uint8Array | undefined;
   #hasOutdatedEdits = false;
   /** From a reader's first local transaction on. */
   #copy: ReplicatedCopy | undefined;
@@ -141,6 +143,7 @@ export class YjsState {
   }
 
   #beforeChange(change: Y.Transaction): void {
+    this.loaded = undefined;
     if (change.origin === REMOTE || this.#copy !== undefined) return;
     const isReadOnly = this.watcher?.isReadOnly?.() === true;
     if (!isReadOnly && !this.#isOfOldEditor(change)) return;

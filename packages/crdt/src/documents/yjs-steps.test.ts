@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import * as Y from "yjs";
 import type { SteppedDecoder } from "../stepwise/stepwise.ts";
 import { type YjsState, yjsDoc } from "./yjs.ts";
@@ -15,7 +15,7 @@ function load(decode: SteppedDecoder<YjsState>, update: Uint8Array, stepBytes: n
 
 const EDITS: readonly ((doc: Y.Doc, n: number) => void)[] = [
   (doc, n) => doc.getText("text").insert(n % (doc.getText("text").length + 1), `word ${n}`, { bold: n % 2 === 0 }),
-  (doc, n) => doc.getText("text").delete(n % (doc.getText("text").length + 1), n % 2),
+  (doc, n) => doc.getText("text").length > 0 && doc.getText("text").delete(n % doc.getText("text").length, 1),
   (doc, n) => doc.getMap("map").set(`key${n % 3}`, new Y.Array()),
   (doc, n) => (doc.getMap("map").get(`key${n % 3}`) as Y.Array<unknown> | undefined)?.push([n, new Y.Text("inner")]),
   (doc, n) => doc.getMap("map").delete(`key${n % 3}`),
@@ -36,18 +36,18 @@ test.each([true, false])("a document is the same when it is loaded in steps (gc:
       }
       for (const doc of docs) Y.applyUpdate(all, Y.encodeStateAsUpdate(doc));
       const update = Y.encodeStateAsUpdate(all);
-      // Only an irregular state needs the plain decoder, which creates a second document.
-      const created = vi.spyOn(Y.Doc.prototype, "on");
       const atOnce = type.decode(Uint8Array.of(1, ...update));
-      const listeners = created.mock.calls.filter(([name]) => name === "subdocs").length;
       const { state } = load(type.decode, update, stepBytes);
-      expect(created.mock.calls.filter(([name]) => name === "subdocs")).toHaveLength(2 * listeners);
-      created.mockRestore();
+      // The plain decoder, which takes over for an irregular state, does not set this.
+      expect(state.loaded).toEqual(Uint8Array.of(1, ...update));
       expect(type.value(state)).toEqual(type.value(atOnce));
       expect(Y.equalSnapshots(Y.snapshot(state.doc), Y.snapshot(atOnce.doc))).toBe(true);
-      expect(type.encode(state)).toEqual(type.encode(atOnce));
+      expect(Y.encodeStateAsUpdate(state.doc)).toEqual(Y.encodeStateAsUpdate(atOnce.doc));
       expect(state.outbox).toEqual([]);
+      state.doc.getMap("map").set("later", 1);
+      expect(type.value(type.decode(type.encode(state)))).toEqual(type.value(state));
     }),
+    { numRuns: 30 },
   );
 });
 

@@ -26,6 +26,8 @@ export function addSteps(
       return decode(body);
     }
     state.drawClientId();
+    // A document is mostly loaded for a client that asks for all of it.
+    state.loaded = new Uint8Array(body);
     return state;
   };
 }

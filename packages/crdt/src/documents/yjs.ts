@@ -257,7 +257,8 @@ export function yjsDoc<const Shape extends YjsShape>(
     },
     apply: applyDelta,
     join: (state, body, _ours, _theirs, touched) => joinState(state, body, touched),
-    encode: ({ replicated }) => {
+    encode: ({ replicated, loaded }) => {
+      if (loaded !== undefined) return loaded;
       const writer = new Writer();
       writer.byte(VERSION);
       writer.raw(encodeYjsState(replicated));

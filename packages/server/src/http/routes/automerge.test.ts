@@ -7,6 +7,7 @@ import { automergeDoc } from "@coppice/crdt/automerge";
 import { type Node, createMemoryNetwork, createNode } from "@coppice/replication";
 import { createGroupStore, memoryStorage } from "@coppice/storage";
 import { decode, encode } from "cborg";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
@@ -77,6 +78,19 @@ test("two clients edit one document, which the node keeps as a group", async () 
   expect(mine.doc().items).toEqual(theirs.doc().items);
   const { body } = await served.call("GET", `/v1/groups/automerge%2F${mine.documentId}/value`);
   expect(body).toMatchObject({ type: "automerge", value: { title: "Hello", items: mine.doc().items } });
+  expect(served.errors).toEqual([]);
+});
+
+test("a large upload is applied in several turns, and reaches other clients whole", async () => {
+  const served = await start();
+  let doc = A.from<Note>({ items: [] });
+  for (let n = 0; n < 40; n++)
+    doc = A.change(doc, (note) => void Object.assign(note, { [`file${n}`]: new Uint8Array(randomBytes(5000)) }));
+  const mine = client(served.gateway.url, "a").import<Note>(A.save(doc));
+  await stored(served.node, mine);
+  const theirs = await client(served.gateway.url, "b").find<Note>(mine.url);
+  expect(A.getHeads(theirs.doc())).toEqual(A.getHeads(doc));
+  expect(served.node.group(["automerge", mine.documentId])?.events).toBeGreaterThan(2);
   expect(served.errors).toEqual([]);
 });
 
