@@ -29,8 +29,9 @@ export async function manyDocuments(names: readonly SystemName[], documents: num
   });
 }
 
+/** At a higher rate, the clients would need more than one core. */
 export async function crowd(names: readonly SystemName[], editors: number): Promise<Figure[]> {
-  return compareFields(await typing(names, { documents: 1, editors }, 20), {
+  return compareFields(await typing(names, { documents: 1, editors }, 10), {
     keystroke: { name: `${editors} editors in one document: CPU time for a keystroke`, unit: "ms", ratio: 1 },
   });
 }

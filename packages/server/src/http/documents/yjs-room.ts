@@ -32,7 +32,7 @@ export interface YjsClient {
   /** Of its schema; 1 by default. */
   readonly version?: number;
   /** False when its queue is full: it is then sent nothing until it has caught up. */
-  send(message: Uint8Array): boolean;
+  send(message: Uint8Array, compress?: boolean): boolean;
   /** See `GuardedSocket.gather`. */
   gather?(isOn: boolean): void;
   /** Whether its token allows changes, now. */
@@ -396,21 +396,22 @@ export class YjsRoom {
   #sendAwareness(entries: readonly AwarenessEntry[]): void {
     if (entries.length === 0) return;
     for (const seat of this.#clients.values()) seat.echoes = Math.min(seat.echoes + 1, ECHOES_MAX);
-    this.#tell(awarenessMessage(entries), undefined);
+    // Each socket would compress the same cursors again.
+    this.#tell(awarenessMessage(entries), undefined, false);
   }
 
   #question(): Uint8Array {
     return wire(MESSAGE_SYNC, SYNC_STEP_1, this.#yjs.encodeStateVector(this.#doc));
   }
 
-  #tell(message: Uint8Array, except: unknown): void {
+  #tell(message: Uint8Array, except: unknown, compress = true): void {
     for (const [client, seat] of this.#clients) {
-      if (client !== except && seat.behindSince === undefined) this.#send(client, seat, message);
+      if (client !== except && seat.behindSince === undefined) this.#send(client, seat, message, compress);
     }
   }
 
-  #send(client: YjsClient, seat: Seat, message: Uint8Array): void {
-    if (client.send(message)) return;
+  #send(client: YjsClient, seat: Seat, message: Uint8Array, compress = true): void {
+    if (client.send(message, compress)) return;
     seat.behindSince = this.#yjs.encodeStateVector(this.#doc);
     // Entries that are still untold were heard before now.
     seat.behindAt = Math.min(performance.now(), this.#untoldSince);

@@ -83,9 +83,9 @@ test("two clients edit one document, which the node keeps as a group", async () 
 
 test("a large upload is applied in several turns, and reaches other clients whole", async () => {
   const served = await start();
-  let doc = A.from<Note>({ items: [] });
+  let doc = A.init<Record<string, unknown>>();
   for (let n = 0; n < 40; n++)
-    doc = A.change(doc, (note) => void Object.assign(note, { [`file${n}`]: new Uint8Array(randomBytes(5000)) }));
+    doc = A.change(doc, (note) => void (note[`file${n}`] = new Uint8Array(randomBytes(5000))));
   const mine = client(served.gateway.url, "a").import<Note>(A.save(doc));
   await stored(served.node, mine);
   const theirs = await client(served.gateway.url, "b").find<Note>(mine.url);
