@@ -74,7 +74,15 @@ async function run(name: string, args: readonly string[]): Promise<number> {
 
 /** The command line; an error in it is told in one line. */
 function commandLine(): {
-  values: { json?: string; traces?: string; only?: string; systems?: string; scale?: string; all?: boolean; help?: boolean };
+  values: {
+    json?: string;
+    traces?: string;
+    only?: string;
+    systems?: string;
+    scale?: string;
+    all?: boolean;
+    help?: boolean;
+  };
   positionals: string[];
 } {
   try {
@@ -96,7 +104,9 @@ function commandLine(): {
 
 const { values, positionals } = commandLine();
 if (values.help) {
-  console.log("npm run bench -- [name…] [--all] [--only SECTION,…] [--systems NAME,…] [--scale FRACTION] [--json FILE] [--traces PATH]\n");
+  console.log(
+    "npm run bench -- [name…] [--all] [--only SECTION,…] [--systems NAME,…] [--scale FRACTION] [--json FILE] [--traces PATH]\n",
+  );
   for (const [name, what] of BENCHMARKS) console.log(`  ${name.padEnd(12)} ${what}`);
   process.exit();
 }
@@ -104,7 +114,9 @@ const all = [...BENCHMARKS.keys()].filter(
   (name) => (name !== "traces" || values.traces !== undefined) && name !== "shared-storage",
 );
 // After `ageing` or `editors`, a name that is no benchmark is one of its rows.
-const rows = ["ageing", "editors"].includes(positionals[0] ?? "") ? positionals.filter((name) => !BENCHMARKS.has(name)) : [];
+const rows = ["ageing", "editors"].includes(positionals[0] ?? "")
+  ? positionals.filter((name) => !BENCHMARKS.has(name))
+  : [];
 const named = positionals.filter((name) => !rows.includes(name));
 const names = values.all ? all : named.length > 0 ? named : ["replication"];
 const hasServers = Boolean(process.env["COPPICE_POSTGRES"] || process.env["COPPICE_S3"]);
@@ -120,7 +132,9 @@ if (unknown.length > 0) {
     const args = [
       ...(HAVE_FIGURES.has(name) && values.json !== undefined ? ["--json", values.json] : []),
       ...(name === "traces" && values.traces !== undefined ? ["--traces", values.traces] : []),
-      ...(["peers", "ageing", "editors"].includes(name) && values.systems !== undefined ? ["--systems", values.systems] : []),
+      ...(["peers", "ageing", "editors"].includes(name) && values.systems !== undefined
+        ? ["--systems", values.systems]
+        : []),
       ...(HAVE_SECTIONS.has(name) ? (values.only?.split(",") ?? []) : []),
       ...(name === "editors" && values.scale !== undefined ? ["--scale", values.scale] : []),
       ...(name === positionals[0] ? rows : []),

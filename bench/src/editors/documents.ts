@@ -28,7 +28,7 @@ function author(): () => Edit {
 export function yjsBook(bytes: number): Uint8Array {
   const chapters = Math.ceil(bytes / CHAPTER_BYTES);
   const book = new Y.Doc();
-  
+
   for (let index = 0; index < chapters; index++) {
     book.clientID = 0x70_00_00_00 + index;
     const [text, next] = [book.getText(`chapter${index}`), author()];

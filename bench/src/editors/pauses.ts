@@ -35,7 +35,9 @@ export async function automergePause(names: readonly SystemName[], bytes: number
   const results = await forEachService(names, 1, async (service, name) => {
     await service.start(true);
     const url = name === "automerge-repo" ? service.address : `${service.address}/v1/automerge-repo?token=ann`;
-    return { upload: await pauseOf(service, () => service.clients("uploadAutomerge", { url, file: service.file(saved) })) };
+    return {
+      upload: await pauseOf(service, () => service.clients("uploadAutomerge", { url, file: service.file(saved) })),
+    };
   });
   const name = `pause for an Automerge upload of ${Math.round(saved.length / 1e3)} kB`;
   return compareFields(results, { upload: { name, unit: "ms", ratio: 1 } });

@@ -248,7 +248,12 @@ function take<T>(state: AutomergeState<T>, changes: readonly Uint8Array[]): read
  * there, and takes changes in other forms than its own, or with operations numbered below those that they follow: then it
  * cannot load what it has saved.
  */
-function checkTaken<T>(doc: A.Doc<T>, heads: A.Heads, taken: readonly Uint8Array[], changes: readonly Uint8Array[]): void {
+function checkTaken<T>(
+  doc: A.Doc<T>,
+  heads: A.Heads,
+  taken: readonly Uint8Array[],
+  changes: readonly Uint8Array[],
+): void {
   if (A.getMissingDeps(doc, []).length > 0) throw malformed("a change of Automerge builds on what is not there");
   const backend = A.getBackend(doc);
   const metas = new Map(A.getChangesMetaSince(doc, heads).map((meta) => [meta.hash, meta]));

@@ -196,7 +196,12 @@ class Clients implements AttachableClients {
       if (proof === undefined || !isSigned(proof)) socket.close(REFUSED, "the proof of the client's key is wrong");
       else if (!hosts.includes(proof.host)) this.#refuseHost(socket, proof.host, events);
       else
-        this.#link(socket, raw, { peer: peerIdOf(proof.publicKey), incarnation: proof.incarnation, addresses: [] }, events);
+        this.#link(
+          socket,
+          raw,
+          { peer: peerIdOf(proof.publicKey), incarnation: proof.incarnation, addresses: [] },
+          events,
+        );
     };
     this.#handshakes.set(socket, { since: performance.now(), end });
     socket.on("message", check).on("close", end).send(challenge);

@@ -136,11 +136,17 @@ export class GuardedSocket {
    * False when the queue is full: then send nothing more until `drained`. Nothing happens once it has closed. In a fleet the
    * message waits for news of revocations, and is dropped if `isWithdrawn` returns true by then.
    */
-  send(data: string | Uint8Array, isText: boolean = typeof data === "string", isWithdrawn?: () => boolean, compress = true): boolean {
+  send(
+    data: string | Uint8Array,
+    isText: boolean = typeof data === "string",
+    isWithdrawn?: () => boolean,
+    compress = true,
+  ): boolean {
     const socket = this.#socket;
     if (socket.readyState !== socket.OPEN) return true;
     if (this.#output === undefined) this.#sendNow(data, isText, compress);
-    else this.#output.add(data.length, () => (isWithdrawn?.() ? this.#onSent() : this.#sendNow(data, isText, compress)));
+    else
+      this.#output.add(data.length, () => (isWithdrawn?.() ? this.#onSent() : this.#sendNow(data, isText, compress)));
     if (this.#queuedBytes <= this.#limits.queueBytesMax) return true;
     this.#stalled.start();
     socket.pause();
