@@ -129,7 +129,7 @@ export class ClientProtocol {
         if (this.#clientOf(client.link) === client) this.#serve(client);
       },
     });
-    if (!IS_PAGE) this.#pushes = this.#newPushes();
+    if (!IS_PAGE) this.#pushes = newPushes(environment, effects, (client) => this.#due.add(client));
     this.#shared = {
       limits: core.limits,
       heartbeatMs: environment.heartbeatMs,
@@ -169,15 +169,6 @@ export class ClientProtocol {
       holds,
       ready: (client) => void this.#ready.add(client),
     });
-  }
-
-  #newPushes(): Pushes | undefined {
-    const { after } = this.#effects;
-    const due = (client: Client): void => {
-      this.#due.add(client);
-      this.#environment.wake();
-    };
-    return after && new Pushes({ now: this.#core.now, after, due });
   }
 
   get #features(): readonly Feature[] {
@@ -508,4 +499,17 @@ export class ClientProtocol {
   #notice(code: string, message: string, client: Client): void {
     if (this.#notices.take(1, this.#core.now())) this.#core.notice(code, message, { peer: client.id });
   }
+}
+
+/** Not a method, so that a page's bundle can drop it. */
+function newPushes(
+  environment: ClientProtocolEnvironment,
+  { after }: ClientEffects,
+  add: (client: Client) => unknown,
+): Pushes | undefined {
+  const due = (client: Client): void => {
+    add(client);
+    environment.wake();
+  };
+  return after && new Pushes({ now: environment.core.now, after, due });
 }
