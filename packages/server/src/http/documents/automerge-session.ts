@@ -142,21 +142,25 @@ export class AutomergeSession {
     }
   }
 
-  /**
-   * Only a new connection makes a client send refused changes again. If this one ended at once, so would each later one, before
-   * the client's other documents are saved.
-   */
   #writing(documentId: string, act: () => void): void {
     try {
       act();
     } catch (error) {
-      const [desk, { code }] = [this.#desks.get(documentId), toProblem(error)];
-      if (code !== "WRITE_REFUSED" || desk === undefined || this.#desks.size === 1) throw error;
-      desk.isStopped = true;
-      desk.room?.leave(desk.client);
-      this.#send({ type: "doc-unavailable", documentId, reason: code });
-      (this.#closing ??= setTimeout(() => this.#socket.refuse(error), AFTER_REFUSAL_MS)).unref();
+      this.#failed(documentId, error);
     }
+  }
+
+  /**
+   * Only a new connection makes a client send refused changes again. If this one ended at once, so would each later one, before
+   * the client's other documents are saved.
+   */
+  #failed(documentId: string, error: unknown): void {
+    const [desk, { code }] = [this.#desks.get(documentId), toProblem(error)];
+    if (code !== "WRITE_REFUSED" || desk === undefined || this.#desks.size === 1) throw error;
+    desk.isStopped = true;
+    desk.room?.leave(desk.client);
+    this.#send({ type: "doc-unavailable", documentId, reason: code });
+    (this.#closing ??= setTimeout(() => this.#socket.refuse(error), AFTER_REFUSAL_MS)).unref();
   }
 
   #receive(message: RepoMessage): void {
@@ -274,7 +278,7 @@ export class AutomergeSession {
         this.#send({ type: "doc-unavailable", documentId, reason: code });
       },
       work: () => this.#grant.user && this.#environment.userWrites.accounts?.work(this.#grant.user),
-      refuse: (error) => this.#socket.refuse(error),
+      refuse: (error) => this.#guarded(() => this.#failed(documentId, error)),
       mayWrite: () => allows(this.#grant.levelOf(group), "write"),
       edit: (...edit) => this.#environment.userWrites.edit(this.#grant.user, ...edit),
       holdWaiting: (...message) => this.#environment.userWrites.holdWaiting(this.#grant.user, ...message),
