@@ -20,6 +20,8 @@ export interface Stepwise {
 export interface SteppedDecoder<State = unknown> {
   (body: Uint8Array): State;
   stepwise?: typeof stepwise;
+  /** Of a format that has no other steps: decodes a stored state. */
+  load?: (body: Uint8Array, stepBytes: number) => Generator<void, State>;
 }
 
 /**
