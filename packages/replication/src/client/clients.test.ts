@@ -464,27 +464,6 @@ describe("own writes", () => {
   });
 });
 
-test("a crowd gets every write and broadcast in order", async () => {
-  await using app = new Application();
-  const users = Array.from({ length: 20 }, (_, index) => `user${index}`);
-  for (const user of users) app.grant(user, NOTE, "write");
-  await app.server();
-  const [first, ...others] = await Promise.all(
-    users.map(async (user) => await (await app.client(user)).open(NOTE, notes)),
-  );
-  const heard = others.map((note) => {
-    const bytes: unknown[] = [];
-    note.onBroadcast((message) => bytes.push(message[0]));
-    return bytes;
-  });
-  for (const byte of [1, 2, 3]) {
-    first?.broadcast(Uint8Array.of(byte));
-    await first?.mutate((map) => map.set("title", `v${byte}`), TAKEN);
-  }
-  await expect.poll(() => others.map((note) => note.value()), SOON).toEqual(others.map(() => ({ title: "v3" })));
-  expect(heard).toEqual(others.map(() => [1, 2, 3]));
-});
-
 test("presence in an empty group carries the user's name, reaches who comes later, and ends with the right", async () => {
   await using app = new Application();
   for (const user of ["ann", "bob"]) app.grant(user, NOTE, "write");

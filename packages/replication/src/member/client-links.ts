@@ -95,7 +95,6 @@ export async function serveClients(
           traffic.bytesOut += frame.length;
           return transport.send(link, frame);
         },
-        ...(!IS_PAGE && { after: (ms, then) => void driver.startTimer(ms, () => driver.isStopped || then()) }),
         createHash,
         pause: (link) => transport.pause(link),
         resume: (link) => transport.resume(link),

@@ -5,8 +5,10 @@ import { PRESENCE_BYTES_MAX } from "../core/wire/messages.ts";
 import type { Role } from "./role.ts";
 import { encodeGroupId } from "@coppice/storage";
 import type { PeerId } from "../transport.ts";
-import { HIDDEN_MARK } from "../core/peers/presence.ts";
 import { Replica } from "../replica/replica.ts";
+
+/** No value begins with it, so `Presence.states` skips these states, in every release. */
+const MARK = 0xff;
 
 export interface HiddenPresence {
   /** Returns false, and changes nothing, if the state is too large. Throws as `Presence.set` does. */
@@ -28,11 +30,11 @@ export function hiddenPresence(replica: Replica<unknown, unknown>): HiddenPresen
     const former = known.get(origin);
     if (former !== undefined && (former.sent === sent || equals(former.sent, sent))) return former;
     const plain = cipher === undefined ? sent : cipher.open(sent, "presence");
-    return { sent, state: plain?.[0] === HIDDEN_MARK ? plain.subarray(1) : undefined };
+    return { sent, state: plain?.[0] === MARK ? plain.subarray(1) : undefined };
   };
   return {
     set(user, state) {
-      const plain = concatBytes(Uint8Array.of(HIDDEN_MARK), state);
+      const plain = concatBytes(Uint8Array.of(MARK), state);
       const bytes = cipher?.seal(plain, "presence") ?? plain;
       if (bytes.length > PRESENCE_BYTES_MAX) return false;
       presence.set(bytes, user);

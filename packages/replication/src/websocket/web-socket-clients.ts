@@ -9,7 +9,7 @@ import { type SignalOptions, checkNames, checkStrings, invalid } from "../option
 import type { Link, LinkEnd, PeerId, Transport, TransportContext, TransportEvents } from "../transport.ts";
 import { type AttachOptions, attachPath } from "./attach.ts";
 import { Channel, checkFrame, checkHeartbeat } from "./channel.ts";
-import { type Compress, FrameCompressor } from "./frame-compressor.ts";
+import { FrameCompressor } from "./frame-compressor.ts";
 import { loadIdentity, peerIdOf } from "../identity.ts";
 import { SOCKET_OPTIONS, onMessage } from "./socket-node.ts";
 import {
@@ -98,7 +98,6 @@ export function webSocketClients(options: WebSocketClientsOptions = {}): Attacha
 const HANDSHAKES_MAX = 1000;
 /** When there are so many, one of this age gives way to a new one: idle sockets must not keep everybody out. */
 const HANDSHAKE_MS_MIN = 2000;
-const SHORT_FRAME_BYTES_MAX = 8 * 1024;
 /** Anybody can cause a refusal, so the log gets one in this time. */
 const NOTICE_INTERVAL_MS = 60_000;
 
@@ -164,7 +163,7 @@ class Clients implements AttachableClients {
       if (!this.#protocols.includes(socket.protocol)) socket.close(REFUSED, `offer the subprotocol ${PROTOCOL}`);
       else if (this.#running === undefined) socket.close(TRY_LATER, "no running node has this transport as `clients`");
       else if (!this.#makeRoom()) socket.close(TRY_LATER, "too many clients are linking");
-      else this.#challenge(socket, raw, hosts, this.#running);
+      else this.#challenge(socket, hosts, this.#running);
     });
     raw.uncork();
   }
@@ -182,7 +181,7 @@ class Clients implements AttachableClients {
     socket.terminate();
   }
 
-  #challenge(socket: WebSocket, raw: Duplex, hosts: readonly string[], { id, context, events }: Running): void {
+  #challenge(socket: WebSocket, hosts: readonly string[], { id, context, events }: Running): void {
     const challenge = createChallenge(id, context.incarnation);
     const timer = setTimeout(() => this.#abandon(socket), HANDSHAKE_MS_MAX);
     const end = (): void => {
@@ -196,12 +195,7 @@ class Clients implements AttachableClients {
       if (proof === undefined || !isSigned(proof)) socket.close(REFUSED, "the proof of the client's key is wrong");
       else if (!hosts.includes(proof.host)) this.#refuseHost(socket, proof.host, events);
       else
-        this.#link(
-          socket,
-          raw,
-          { peer: peerIdOf(proof.publicKey), incarnation: proof.incarnation, addresses: [] },
-          events,
-        );
+        this.#link(socket, { peer: peerIdOf(proof.publicKey), incarnation: proof.incarnation, addresses: [] }, events);
     };
     this.#handshakes.set(socket, { since: performance.now(), end });
     socket.on("message", check).on("close", end).send(challenge);
@@ -215,10 +209,10 @@ class Clients implements AttachableClients {
     events.notice("NOT_ADMITTED", message);
   }
 
-  #link(socket: WebSocket, raw: Duplex, link: Link, events: TransportEvents): void {
+  #link(socket: WebSocket, link: Link, events: TransportEvents): void {
     this.#channels.get(link.peer)?.end("superseded");
     const channel = new Channel(link, socket, events, this.#remove);
-    if (socket.protocol === COMPRESSING_PROTOCOL) channel.compress = inOneWrite(this.#compressor.forLink(), raw);
+    if (socket.protocol === COMPRESSING_PROTOCOL) channel.compress = this.#compressor.forLink();
     this.#channels.set(link.peer, channel);
     onMessage(socket, (message) => channel.receive(message));
     socket.on("close", (code) => channel.end(code === CLOSED ? "closed" : "reset"));
@@ -275,18 +269,6 @@ class Clients implements AttachableClients {
     this.#running = undefined;
     this.#endAll("stopped");
   }
-}
-
-/** A compressed frame follows a message that says so. A long one does not wait, since the next ones take time to compress. */
-function inOneWrite(compress: Compress, raw: Duplex): Compress {
-  return (frame) => {
-    const compressed = compress(frame);
-    if (compressed !== undefined && frame.length <= SHORT_FRAME_BYTES_MAX) {
-      raw.cork();
-      queueMicrotask(() => raw.uncork());
-    }
-    return compressed;
-  };
 }
 
 function isSigned({ publicKey, signed, signature }: Proof): boolean {

@@ -78,9 +78,8 @@ export class Peer {
   holdsBack: ((message: Uint8Array, key: string | undefined) => boolean) | undefined;
   /** What it has asked for. */
   readonly responses: PeerResponses = new PeerResponses();
-  /** Both are made when they are needed, which for most clients of a server is never. */
-  #requests: PeerRequests | undefined;
-  #progress: PeerProgress | undefined;
+  /** This node's requests to it, and what it offers. */
+  readonly requests: PeerRequests = new PeerRequests();
   /** Groups of which a response that is not complete yet has brought something new. */
   readonly brought: Set<string> = new Set();
   /** Events from it that were new here, and bytes both ways. */
@@ -88,6 +87,7 @@ export class Peer {
   /** The vector of its last state, until the end of that response; see `expandVector`. */
   lastState: { readonly key: string; readonly vector: VersionVector } | undefined;
   lastSyncAt = 0;
+  readonly progress: PeerProgress = new PeerProgress();
   /** How many groups of a domain it had nothing of at the last comparison. */
   readonly lacked: Map<string, number> = new Map();
   /**
@@ -120,15 +120,6 @@ export class Peer {
 
   /** Of a client: whether a request must wait for memory. */
   defers?(key: string, isResponse: boolean): boolean;
-
-  /** This node's requests to it, and what it offers. */
-  get requests(): PeerRequests {
-    return (this.#requests ??= new PeerRequests());
-  }
-
-  get progress(): PeerProgress {
-    return (this.#progress ??= new PeerProgress());
-  }
 
   get id(): PeerId {
     return this.link.peer;
@@ -199,7 +190,7 @@ export class Peer {
    * delay the others, and the peer gets its later state instead. Messages without a group (questions, which are
    * repeated) have as much room again.
    */
-  post(message: Uint8Array, key?: string, _mayLag?: boolean): void {
+  post(message: Uint8Array, key?: string): void {
     if (this.holdsBack?.(message, key) !== true) this.postNow(message, key);
   }
 
@@ -255,9 +246,9 @@ export class Peer {
   }
 
   /** Queues a message that need not arrive; false when there is no room. */
-  postIfRoom(message: Uint8Array, mayLag?: boolean): boolean {
+  postIfRoom(message: Uint8Array): boolean {
     if (this.#queueBytes + message.length > this.#queueBytesMax) return false;
-    this.post(message, undefined, mayLag);
+    this.post(message);
     return true;
   }
 

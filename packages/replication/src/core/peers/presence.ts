@@ -11,7 +11,7 @@ import { type Topic, relay, topicOf } from "./relay.ts";
 
 /** How often a node repeats its own states, and how long one lives that is not repeated, in milliseconds. */
 const REPEAT_MS = 5000;
-export const EXPIRE_MS = 15_000;
+const EXPIRE_MS = 15_000;
 /** How long the clock of a state that expired is remembered, so that a peer that still has it does not bring it back. */
 const REMEMBER_MS = 60_000;
 /** States in one group, such as a cursor and a state of the program for each of 256 nodes; further ones are ignored. */
@@ -167,8 +167,6 @@ export class PresenceTable {
   }
 }
 
-/** The first byte of a state of `hidden-presence.ts`. No value begins with it, so `Presence.states` skips these states, in every release. */
-export const HIDDEN_MARK = 0xff;
 /** Between a node and its user in an origin; no id of a node has it. */
 const USER_MARK = "/";
 const GONE = new Uint8Array(0);

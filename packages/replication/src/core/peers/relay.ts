@@ -24,8 +24,7 @@ export function relay(core: CoreEnvironment, group: Topic, message: Presence | B
   const encode = core.peers.encoderFor?.(core, via, encodeVia) ?? ((): Uint8Array => encodeVia());
   let dropped = 0;
   core.peers.onRelay?.(message, from);
-  for (const peer of peers)
-    if (!peer.isOriginOf(message.origin) && !peer.postIfRoom(encode(peer), (message as Presence).mayLag)) dropped++;
+  for (const peer of peers) if (!peer.isOriginOf(message.origin) && !peer.postIfRoom(encode(peer))) dropped++;
   return dropped;
 }
 

@@ -31,8 +31,8 @@ export interface ClientEnvironment {
   identify(peer: PeerId, credential: string, done: (identity: Identity) => void): void;
   readonly decide: RightsEnvironment["decide"];
   answered(client: Client, keys: readonly string[] | undefined): void;
-  /** Something is queued for the client. A `message` may wait for further ones; see `Pushes`. */
-  queued(client: Client, message?: Uint8Array, mayLag?: boolean): void;
+  /** Something is queued for the client. */
+  queued(client: Client): void;
   defers(client: Client, key: string, isResponse: boolean): boolean;
 }
 
@@ -107,8 +107,6 @@ export class Client extends Peer {
   endsAt: number = Number.POSITIVE_INFINITY;
   heartbeatAt = 0;
   recheckAt = 0;
-  /** When it last sent a presence state. */
-  declare presentAt: number | undefined;
   #waiting: WaitingMessage[] = [];
   #waitingBytes = 0;
   /** The keys of the groups in waiting bundles. Later messages about them wait too, or they would overtake a write. */
@@ -181,10 +179,10 @@ export class Client extends Peer {
     return this.#environment.defers(this, key, isResponse);
   }
 
-  override post(message: Uint8Array, key?: string, mayLag?: boolean): void {
+  override post(message: Uint8Array, key?: string): void {
     if (key !== undefined && !this.replicates({ key })) return;
     super.post(message, key);
-    this.#environment.queued(this, message, mayLag);
+    this.#environment.queued(this);
   }
 
   override answer(message: Uint8Array, key: string): void {

@@ -1,8 +1,6 @@
 // Presence and broadcasts of clients, under names that they cannot choose.
-import { equals } from "uint8arrays/equals";
 import { IS_PAGE } from "#page";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
-import { EXPIRE_MS, HIDDEN_MARK } from "../peers/presence.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import type { Broadcast, Presence } from "../wire/messages.ts";
 import type { Client } from "./client.ts";
@@ -46,16 +44,7 @@ export class ClientPresence {
     }
     if (message.state.length === 0) origins.delete(origin);
     else client.present.set(message.key, origins.add(origin));
-    const { presence } = this.#parts;
-    if (!IS_PAGE) client.presentAt = this.#core.now();
-    const mayLag = !IS_PAGE && isNoNews(presence.received.get(message.key)?.entries.get(origin)?.state, message.state);
-    presence.onPresence(client, { ...message, origin, clock, mayLag });
-  }
-
-  /** Removes a silent client in time. The other clients have had its last repeat late, and would keep it for that much longer. */
-  expire(client: Client, now: number): void {
-    if (client.present.size === 0 || now < (client.presentAt ?? now) + EXPIRE_MS) return;
-    for (const key of client.present.keys()) this.leave(client, key);
+    this.#parts.presence.onPresence(client, { ...message, origin, clock });
   }
 
   /** Removes a client from a group at once: it has lost its link or its right. */
@@ -71,10 +60,4 @@ export class ClientPresence {
     // A thousand steps a millisecond: a busy member must not run ahead of the one that a client goes to next.
     return (this.#clock = Math.max(this.#clock + 1, Math.floor(this.#core.now()) * 1000));
   }
-}
-
-/** A state that is only repeated, or a cursor whose move a broadcast has told. */
-function isNoNews(former: Uint8Array | undefined, state: Uint8Array): boolean {
-  if (former === undefined || state.length === 0) return false;
-  return (former[0] === HIDDEN_MARK && state[0] === HIDDEN_MARK) || equals(former, state);
 }

@@ -24,7 +24,6 @@ import { ClientGate } from "./gate.ts";
 import { ClientLevels, type ClientLookups } from "./levels.ts";
 import { Pacing } from "./pacing.ts";
 import { ClientPresence } from "./presence.ts";
-import { Pushes } from "./pushes.ts";
 import { ClientWrites } from "./writes.ts";
 import { Client, type ClientEnvironment } from "./client.ts";
 import { InterruptedUploads } from "./interrupted-uploads.ts";
@@ -44,8 +43,6 @@ export interface ClientEffects extends Pick<ClientEnvironment, "identify" | "dec
   pause(link: Link): void;
   resume(link: Link): void;
   drop(peer: PeerId): void;
-  /** Starts a timer. Without it, no message waits for further ones. */
-  readonly after?: (ms: number, then: () => void) => void;
   /** SHA-256, for the ids of messages that a client can resume. */
   createHash(): Hash;
 }
@@ -96,7 +93,6 @@ export class ClientProtocol {
   readonly #pacing: Pacing;
   readonly #levels: ClientLevels;
   readonly #presence: ClientPresence;
-  readonly #pushes: Pushes | undefined;
   readonly #clients = new Map<PeerId, Client>();
   /** Those of which no credential was accepted yet, the oldest first. */
   readonly #unidentified = new Set<Client>();
@@ -129,16 +125,13 @@ export class ClientProtocol {
         if (this.#clientOf(client.link) === client) this.#serve(client);
       },
     });
-    if (!IS_PAGE) this.#pushes = newPushes(environment, effects, (client) => this.#due.add(client));
     this.#shared = {
       limits: core.limits,
       heartbeatMs: environment.heartbeatMs,
       identify: (...question) => effects.identify(...question),
       decide: effects.decide,
       answered: (client, keys) => this.#answered(client, keys),
-      queued: (client, message, mayLag = false) => {
-        if (IS_PAGE || message === undefined || !this.#pushes?.waits(client, message, mayLag)) this.#due.add(client);
-      },
+      queued: (client) => void this.#due.add(client),
       defers: (client, key, isResponse) => this.#defers(client, key, isResponse),
     };
     const clientPresence = (this.#presence = new ClientPresence(core, environment, effects.guard));
@@ -216,7 +209,6 @@ export class ClientProtocol {
   #remove(client: Client): void {
     this.#clients.delete(client.id);
     for (const set of [this.#unidentified, this.#paused, this.#deferred]) set.delete(client);
-    if (!IS_PAGE) this.#pushes?.forget(client);
     this.#levels.former.keep(client.id, client.selections);
     this.downloads.left(client);
     this.uploads.left(client, this.#core.now());
@@ -275,7 +267,6 @@ export class ClientProtocol {
   pace(): void {
     for (const client of [...this.#pacing.clients, ...this.#deferred]) this.#ready.add(client);
     this.#deferred.clear();
-    if (!IS_PAGE) this.#pushes?.tick();
   }
 
   #defers(client: Client, key: string, isResponse: boolean): boolean {
@@ -446,7 +437,6 @@ export class ClientProtocol {
       client.heartbeatAt = now + share * HEARTBEAT_EVERY * this.#environment.heartbeatMs;
       this.#levels.heartbeat(client);
     }
-    if (!IS_PAGE) this.#presence.expire(client, now);
     if (client.user === undefined) return;
     if (now >= client.recheckAt) {
       client.recheckAt = now + this.#effects.recheckIntervalMs;
@@ -466,13 +456,11 @@ export class ClientProtocol {
   /** Sends what is queued, and asks the application what is due. */
   send(): void {
     if (this.#rechecked.size > 0) this.#beginRechecks();
-    if (!IS_PAGE) this.#pushes?.schedule();
     if (this.#due.size === 0) return;
     const { antiEntropy, responder } = this.#environment;
     const due = this.#due;
     this.#due = new Set();
     for (const client of due) {
-      if (!IS_PAGE) this.#pushes?.forget(client);
       if (this.#clientOf(client.link) !== client) continue;
       this.#checkExpiry(client);
       for (const rights of client.login.rights) rights.ask();
@@ -499,17 +487,4 @@ export class ClientProtocol {
   #notice(code: string, message: string, client: Client): void {
     if (this.#notices.take(1, this.#core.now())) this.#core.notice(code, message, { peer: client.id });
   }
-}
-
-/** Not a method, so that a page's bundle can drop it. */
-function newPushes(
-  environment: ClientProtocolEnvironment,
-  { after }: ClientEffects,
-  add: (client: Client) => unknown,
-): Pushes | undefined {
-  const due = (client: Client): void => {
-    add(client);
-    environment.wake();
-  };
-  return after && new Pushes({ now: environment.core.now, after, due });
 }

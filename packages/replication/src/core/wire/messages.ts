@@ -234,8 +234,6 @@ export interface Check {
 
 export interface Presence extends Relayed {
   readonly kind: "presence";
-  /** Never sent: clients may get this message a few seconds late. */
-  readonly mayLag?: boolean;
   readonly key: string;
   readonly origin: string;
   readonly clock: number;

@@ -12,8 +12,6 @@ const DEBT_MS_MAX = 1000;
 const ACTIVE_MS = 10_000;
 /** Shorter work is not checked against the CPU time, which takes a system call. */
 const BRIEF_MS = 1;
-/** One reading of it serves all work that begins within this time, so work that is interrupted may pay this much more. */
-const READING_MS = 10;
 const SPEED_WINDOW_MS = 1000;
 const SPEED_MIN = 1 / 32;
 const LOOK_MS = 50;
@@ -46,7 +44,6 @@ export class TimeShares {
   #work: Work | undefined;
   /** The part of a core that the process has got lately. Credit is CPU time, so a busy machine does not shorten the burst. */
   #speed = 1;
-  #reading: { readonly at: number; readonly usage: NodeJS.CpuUsage } | undefined;
 
   #creditOf(user: User, account: Account): Credit {
     const now = performance.now();
@@ -71,10 +68,7 @@ export class TimeShares {
   beginTask(user: User, account: Account): void {
     if (this.#work?.account === account) return;
     this.end();
-    const startedAt = performance.now();
-    if (this.#reading === undefined || startedAt - this.#reading.at > READING_MS)
-      this.#reading = { at: startedAt, usage: process.cpuUsage() };
-    const work = (this.#work = { user, account, startedAt, usage: this.#reading.usage });
+    const work = (this.#work = { user, account, startedAt: performance.now(), usage: process.cpuUsage() });
     queueMicrotask(() => process.nextTick(() => this.#work === work && this.end()));
   }
 
@@ -84,7 +78,6 @@ export class TimeShares {
     this.#work = undefined;
     const ms = performance.now() - startedAt;
     if (ms <= BRIEF_MS) return this.#charge(user, account, ms * this.#speed);
-    this.#reading = undefined;
     const cpuMs = Math.min(ms, millisecondsOf(process.cpuUsage(usage)));
     this.#speed += (Math.max(SPEED_MIN, cpuMs / ms) - this.#speed) * Math.min(1, ms / SPEED_WINDOW_MS);
     this.#charge(user, account, cpuMs);

@@ -4,7 +4,6 @@ import { SUBDOCUMENT_MARK } from "@coppice/storage/basics";
 import type * as Yjs from "yjs";
 import { ServerError } from "../../error.ts";
 import type { AnyReplica } from "../groups/context.ts";
-import { everySecond } from "../server/every-second.ts";
 import { CursorChannel } from "./cursor-channel.ts";
 import { AwarenessTable } from "./yjs-awareness.ts";
 import type { YjsLibrary } from "./document-formats.ts";
@@ -14,7 +13,6 @@ import { versionRefusal } from "./refusals.ts";
 import { followEnd } from "./rooms.ts";
 import {
   type AwarenessEntry,
-  GONE,
   MESSAGE_AWARENESS,
   MESSAGE_QUERY_AWARENESS,
   MESSAGE_SYNC,
@@ -32,9 +30,7 @@ export interface YjsClient {
   /** Of its schema; 1 by default. */
   readonly version?: number;
   /** False when its queue is full: it is then sent nothing until it has caught up. */
-  send(message: Uint8Array, compress?: boolean): boolean;
-  /** See `GuardedSocket.gather`. */
-  gather?(isOn: boolean): void;
+  send(message: Uint8Array): boolean;
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
   /** Its edit was dropped, because it may only read. */
@@ -53,10 +49,7 @@ export interface YjsClient {
   gone(): void;
 }
 
-/** In a room with more editors, all messages wait for further ones. In a smaller one, an update waits for its cursor. */
-const FEW_EDITORS = 16;
-const GATHER_MS_EACH = 0.125;
-const GATHER_MS_MAX = 25;
+const SWEEP_MS = 1000;
 /** Bounds the burst that an editor can save up by not repeating. */
 const ECHOES_MAX = 50_000;
 
@@ -86,16 +79,10 @@ export class YjsRoom {
   readonly #awareness = new AwarenessTable<YjsClient>();
   readonly #channel: CursorChannel;
   readonly #members: () => readonly PeerId[];
-  readonly #stopSweeping: () => void;
-  #isGathering = false;
-  /** In a crowd: the awareness entries for the next message, by client. y-websocket answers each message. */
-  #untold: Map<number, AwarenessEntry> | undefined;
-  #untoldSince = Infinity;
-  /** The states that a crowd was told last, by client. */
-  #told: Map<number, string> | undefined;
+  readonly #sweeping: NodeJS.Timeout;
   /** The last answer, good until the document changes: those who come back after a cut mostly ask the same. */
   #answer: { readonly since: Uint8Array; readonly message: Uint8Array } | undefined;
-  #met: readonly PeerId[];
+  #met: ReadonlySet<PeerId>;
   /** Each ends the count of a user's update that waits in the document for others. */
   readonly #holds: (() => void)[] = [];
   /** While an update of a client is applied: what it has changed. */
@@ -112,7 +99,7 @@ export class YjsRoom {
     this.#yjs = yjs;
     this.#replica = replica;
     this.#members = members;
-    this.#met = members();
+    this.#met = new Set(members());
     this.#doc = replica.read(({ doc }) => doc);
     if (restoredIn !== undefined && !this.#doc.store.clients.has(restoredIn))
       void replica.mutate(({ doc }) => yjs.applyYjsUpdate(doc, yjsMark(restoredIn)));
@@ -120,7 +107,6 @@ export class YjsRoom {
     this.#onUpdate = (update, origin) => {
       this.#answer = undefined;
       this.#news?.push(update);
-      this.#gather();
       this.#tell(wire(MESSAGE_SYNC, SYNC_UPDATE, update), origin);
     };
     this.#doc.on("update", this.#onUpdate);
@@ -128,14 +114,12 @@ export class YjsRoom {
       own: () => this.#awareness.own(),
       // y-websocket ignores an editor that returns with its former clock, so the table asks for a new one.
       heard: (entries) => void this.#take(entries, undefined),
-      lost: (clients) => {
-        const now = performance.now();
-        this.#tellAwareness(this.#awareness.lose(clients, now), now);
-      },
+      lost: (clients) => this.#tellAwareness(this.#awareness.lose(clients, performance.now())),
       asked: (entries) => this.#channel.tell(entries),
     });
     this.#channel.greet();
-    this.#stopSweeping = everySecond(() => this.#sweep());
+    this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
+    this.#sweeping.unref();
   }
 
   /** Whether the group was deleted, on whatever node. One that was created anew has another document. */
@@ -188,9 +172,8 @@ export class YjsRoom {
 
   leave(client: YjsClient): void {
     this.#clients.delete(client);
-    const now = performance.now();
-    const gone = this.#awareness.leave(client, now);
-    this.#tellAwareness(gone, now);
+    const gone = this.#awareness.leave(client, performance.now());
+    this.#tellAwareness(gone);
     this.#channel.tell(gone);
   }
 
@@ -203,7 +186,7 @@ export class YjsRoom {
   }
 
   close(): void {
-    this.#stopSweeping();
+    clearInterval(this.#sweeping);
     this.#channel.close();
     this.#doc.off("update", this.#onUpdate);
     if (this.#holds.length > 0) this.#dropWaiting();
@@ -313,22 +296,20 @@ export class YjsRoom {
     const entries = readAwareness(bytes);
     const seat = this.#clients.get(client);
     if (seat === undefined) return;
-    const mayWrite = client.mayWrite();
-    const news = mayWrite ? this.#take(entries, client) : [];
+    const news = client.mayWrite() ? this.#take(entries, client) : [];
     this.#channel.tell(news);
     if (news.length === 0 && seat.echoes > 0) {
       seat.echoes--;
       client.excuse();
     }
     // A client that hears nothing for 30 seconds, not even its own words, takes the connection for dead.
-    if (!mayWrite) client.send(awarenessMessage([]));
+    if (!client.mayWrite()) client.send(awarenessMessage([]));
   }
 
   /** Tells the editors here what is news, and returns it. */
   #take(entries: readonly AwarenessEntry[], from: YjsClient | undefined): readonly AwarenessEntry[] {
-    const now = performance.now();
-    const { news, replies } = this.#awareness.take(entries, from, now, from?.mayBePresent);
-    this.#tellAwareness(news, now);
+    const { news, replies } = this.#awareness.take(entries, from, performance.now(), from?.mayBePresent);
+    this.#tellAwareness(news);
     for (const { to, entry } of replies) {
       if (to === undefined) this.#channel.tell([entry]);
       else to.send(awarenessMessage([entry]));
@@ -340,80 +321,36 @@ export class YjsRoom {
     if (this.isGone) for (const client of this.#clients.keys()) client.gone();
     this.#releaseWaiting();
     const members = this.#members();
-    const isJoined = members.some((member) => !this.#met.includes(member));
-    this.#met = members;
+    const isJoined = members.some((member) => !this.#met.has(member));
+    this.#met = new Set(members);
     if (isJoined) {
       // y-websocket shows an editor again, after a partition, only under a new clock.
       this.#channel.greet(true);
       this.#channel.tell(this.#awareness.own());
     }
-    const now = performance.now();
-    const gone = this.#awareness.expire(now, (client) => this.#channel.has(client));
-    this.#tellAwareness(gone, now);
-    this.#tellUntold();
-    if (gone.length > 0 || this.#awareness.own().some(({ client }) => !this.#channel.has(client))) this.#channel.list();
+    this.#tellAwareness(this.#awareness.expire(performance.now(), (client) => this.#channel.has(client)));
+    this.#channel.list();
   }
 
-  /** Lets what is sent in the next milliseconds leave in one write to each socket, which costs more than all else. */
-  #gather(): void {
-    if (this.#isGathering || this.#clients.size < 2) return;
-    this.#isGathering = true;
-    const clients = [...this.#clients.keys()];
-    for (const client of clients) client.gather?.(true);
-    const release = (): void => {
-      this.#tellUntold();
-      this.#isGathering = false;
-      for (const client of clients) client.gather?.(false);
-    };
-    setTimeout(release, Math.min(GATHER_MS_MAX, Math.ceil(GATHER_MS_EACH * clients.length)));
-  }
-
-  #tellAwareness(entries: readonly AwarenessEntry[], heardAt: number): void {
-    if (this.#clients.size <= FEW_EDITORS) {
-      this.#tellUntold();
-      this.#told = undefined;
-      return this.#sendAwareness(entries);
-    }
-    const told = (this.#told ??= new Map<number, string>());
-    for (const entry of entries) {
-      const { client, state } = entry;
-      (this.#untold ??= new Map()).set(client, entry);
-      this.#untoldSince = Math.min(this.#untoldSince, heardAt);
-      // A state that is only renewed can wait for the next sweep.
-      if (told.get(client) !== state) this.#gather();
-      if (state === GONE) told.delete(client);
-      else told.set(client, state);
-    }
-  }
-
-  #tellUntold(): void {
-    const untold = this.#untold;
-    this.#untold = undefined;
-    if (untold !== undefined) this.#sendAwareness([...untold.values()]);
-    this.#untoldSince = Infinity;
-  }
-
-  #sendAwareness(entries: readonly AwarenessEntry[]): void {
+  #tellAwareness(entries: readonly AwarenessEntry[]): void {
     if (entries.length === 0) return;
     for (const seat of this.#clients.values()) seat.echoes = Math.min(seat.echoes + 1, ECHOES_MAX);
-    // Each socket would compress the same cursors again.
-    this.#tell(awarenessMessage(entries), undefined, false);
+    this.#tell(awarenessMessage(entries), undefined);
   }
 
   #question(): Uint8Array {
     return wire(MESSAGE_SYNC, SYNC_STEP_1, this.#yjs.encodeStateVector(this.#doc));
   }
 
-  #tell(message: Uint8Array, except: unknown, compress = true): void {
+  #tell(message: Uint8Array, except: unknown): void {
     for (const [client, seat] of this.#clients) {
-      if (client !== except && seat.behindSince === undefined) this.#send(client, seat, message, compress);
+      if (client !== except && seat.behindSince === undefined) this.#send(client, seat, message);
     }
   }
 
-  #send(client: YjsClient, seat: Seat, message: Uint8Array, compress = true): void {
-    if (client.send(message, compress)) return;
+  #send(client: YjsClient, seat: Seat, message: Uint8Array): void {
+    if (client.send(message)) return;
     seat.behindSince = this.#yjs.encodeStateVector(this.#doc);
-    // Entries that are still untold were heard before now.
-    seat.behindAt = Math.min(performance.now(), this.#untoldSince);
+    seat.behindAt = performance.now();
   }
 }

@@ -29,8 +29,6 @@ export const ENTRIES_MAX = 10_000;
 
 const CONTINUES = 0x80;
 const LOW_BITS = 0x7f;
-const ENCODER = new TextEncoder();
-const DECODER = new TextDecoder();
 
 /** Reads a message. Every method throws `INVALID_REQUEST` at its end. */
 export class WireReader {
@@ -59,7 +57,7 @@ export class WireReader {
   }
 
   text(): string {
-    return DECODER.decode(this.bytes());
+    return new TextDecoder().decode(this.bytes());
   }
 }
 
@@ -67,7 +65,7 @@ export class WireReader {
 export function wire(...parts: readonly (number | Uint8Array | string)[]): Uint8Array {
   const chunks = parts.flatMap((part) => {
     if (typeof part === "number") return [uint(part)];
-    const bytes = typeof part === "string" ? ENCODER.encode(part) : part;
+    const bytes = typeof part === "string" ? new TextEncoder().encode(part) : part;
     return [uint(bytes.length), bytes];
   });
   return concat(chunks);

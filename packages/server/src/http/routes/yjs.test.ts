@@ -101,28 +101,6 @@ test("presence is passed on, and goes with the connection", async () => {
   await expect.poll(seen).toBeUndefined();
 });
 
-test("a crowd gets keystrokes, renewed states and departures, and many cursors in one message", async () => {
-  const served = await serve({ types }, { types });
-  const crowd = Array.from({ length: 20 }, () => edit(served, "n"));
-  const [first, last] = [crowd[0] as Editor, crowd[19] as Editor];
-  await expect.poll(() => crowd.every(({ provider }) => provider.synced)).toBe(true);
-  const { awareness: seen } = last.provider;
-  const sizes: number[] = [];
-  seen.on("update", ({ added, updated }: Record<string, number[]>) => sizes.push([added, updated].flat().length));
-  for (const { provider, text } of crowd) {
-    text.insert(0, "x");
-    provider.awareness.setLocalStateField("cursor", 1);
-  }
-  await expect.poll(() => crowd.map(({ text }) => text.length)).toEqual(crowd.map(() => 20));
-  await expect.poll(() => [...seen.getStates().values()]).toEqual(crowd.map(() => ({ cursor: 1 })));
-  expect(Math.max(...sizes)).toBeGreaterThan(1);
-  first.provider.awareness.setLocalStateField("cursor", 1);
-  const clockAt = ({ provider }: Editor): unknown => provider.awareness.meta.get(first.doc.clientID)?.clock;
-  await expect.poll(() => clockAt(last)).toBe(clockAt(first));
-  first.provider.destroy();
-  await expect.poll(() => seen.getStates().size).toBe(19);
-});
-
 test("presence reaches the editors at other nodes, and goes with the connection there, too", async () => {
   const network = createMemoryNetwork();
   const [one, two] = await Promise.all(

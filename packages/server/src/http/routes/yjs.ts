@@ -71,8 +71,7 @@ async function serveEditor(
   const isReloaded = (): boolean => fleet !== undefined && node.group(id)?.epoch === epoch;
   const client: YjsClient = {
     version,
-    send: (message, compress) => socket.send(message, false, undefined, compress),
-    gather: (isOn) => socket.gather(isOn),
+    send: (message) => socket.send(message),
     mayWrite: () => allows(grant.levelOf(id), "write"),
     forbidden: () => listRefusal({ userWrites }, grant, id, forbidden("write").message),
     edit: (...edit) => userWrites.edit(grant.user, ...edit),

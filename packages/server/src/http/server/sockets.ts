@@ -1,7 +1,6 @@
 /** What all WebSockets of the server have in common. */
 import type { WebSocket } from "@fastify/websocket";
 import type { UserWrites } from "@coppice/replication/internal";
-import type { Socket } from "node:net";
 import type { FastifyRequest } from "fastify";
 import type { FleetServer } from "./fleet-server.ts";
 import { HeldOutput } from "./held-output.ts";
@@ -50,7 +49,6 @@ export interface SocketHandler {
  */
 export class GuardedSocket {
   readonly #socket: WebSocket;
-  readonly #raw: Socket;
   readonly #limits: HttpLimits;
   readonly #heartbeat: NodeJS.Timeout;
   /** What had arrived already when reading paused: as much as the operating system hands over at a time. */
@@ -64,7 +62,6 @@ export class GuardedSocket {
   /** Runs while the peer is ahead of its rate, or of its account's time. */
   #slowing: NodeJS.Timeout | undefined;
   #isExcused = false;
-  #hasSent = false;
   /** Whether this side has closed it. */
   #isEnded = false;
   #heardAt = performance.now();
@@ -76,7 +73,6 @@ export class GuardedSocket {
     closeCodeOf: CloseCodeOf = () => undefined,
   ) {
     this.#socket = socket;
-    this.#raw = raw.socket;
     this.#limits = limits;
     this.#closeCodeOf = closeCodeOf;
     this.#stalled = new StallTimer(raw.socket, limits.stalledMs, () => socket.terminate());
@@ -86,9 +82,6 @@ export class GuardedSocket {
     const stop = grant.onEnd(() => this.refuse(grant.endReason));
     socket.on("message", (data: Buffer, isBinary: boolean) => {
       this.#heardAt = performance.now();
-      // While messages go both ways, neither end needs a ping.
-      if (this.#hasSent) this.#heartbeat.refresh();
-      this.#hasSent = false;
       freeZlib(socket, "_inflate");
       if (!grant.isValid) this.refuse(grant.endReason);
       else if (!this.#isEnded) {
@@ -136,33 +129,20 @@ export class GuardedSocket {
    * False when the queue is full: then send nothing more until `drained`. Nothing happens once it has closed. In a fleet the
    * message waits for news of revocations, and is dropped if `isWithdrawn` returns true by then.
    */
-  send(
-    data: string | Uint8Array,
-    isText: boolean = typeof data === "string",
-    isWithdrawn?: () => boolean,
-    compress = true,
-  ): boolean {
+  send(data: string | Uint8Array, isText: boolean = typeof data === "string", isWithdrawn?: () => boolean): boolean {
     const socket = this.#socket;
     if (socket.readyState !== socket.OPEN) return true;
-    if (this.#output === undefined) this.#sendNow(data, isText, compress);
-    else
-      this.#output.add(data.length, () => (isWithdrawn?.() ? this.#onSent() : this.#sendNow(data, isText, compress)));
+    if (this.#output === undefined) this.#sendNow(data, isText);
+    else this.#output.add(data.length, () => (isWithdrawn?.() ? this.#onSent() : this.#sendNow(data, isText)));
     if (this.#queuedBytes <= this.#limits.queueBytesMax) return true;
     this.#stalled.start();
     socket.pause();
     return false;
   }
 
-  #sendNow(data: string | Uint8Array, isText: boolean, compress: boolean): void {
+  #sendNow(data: string | Uint8Array, isText: boolean): void {
     const socket = this.#socket;
-    this.#hasSent = true;
-    if (socket.readyState === socket.OPEN) socket.send(data, { binary: !isText, compress }, () => this.#onSent());
-  }
-
-  /** From `gather(true)` to `gather(false)`, messages wait, to leave in one write. */
-  gather(isOn: boolean): void {
-    if (isOn) this.#raw.cork();
-    else this.#raw.uncork();
+    if (socket.readyState === socket.OPEN) socket.send(data, { binary: !isText }, () => this.#onSent());
   }
 
   get #queuedBytes(): number {
