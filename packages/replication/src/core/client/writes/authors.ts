@@ -8,6 +8,8 @@ import type { Outbox } from "./outbox.ts";
 /** Begin the hash of an opaque credential: one that the application may replace for the same user, and one that it cannot. */
 export const CHANGING = "~";
 export const CONSTANT = "!";
+/** The label of a guest's writes until the first login. */
+const GUEST = "?";
 const NAMELESS: readonly string[] = [];
 
 /**
@@ -86,9 +88,15 @@ export class Authors {
     this.#setPending(isLastUser ? undefined : claim, isFirst);
   }
 
+  /** A tab with a credential takes over from this guest. An opaque one may change or be refused, and a first login needs none. */
+  passTo(claim: string | undefined, isFirst: boolean): void {
+    if (claim && !(isFirst ? isOpaque(claim) : claim[0] === CHANGING) && !this.hasUnknownClaim)
+      this.claim(claim, isFirst);
+  }
+
   /** An opaque credential that the server refuses names nobody, so the writes made with it count as made without one. */
   refused(): void {
-    if (this.#claim?.[0] === CHANGING || this.#claim?.[0] === CONSTANT) this.#setPending(undefined);
+    if (isOpaque(this.#claim)) this.#setPending(undefined);
   }
 
   #setPending(pending: string | undefined, isFirst?: boolean): void {
@@ -97,7 +105,11 @@ export class Authors {
     const owner = record.pending ?? record.user;
     for (const group of this.#groups())
       if (owner !== undefined) this.#label(group, owner);
-      else if (isFirst) this.#outbox.edit(group).isGuest = true;
+      else if (isFirst) {
+        this.#outbox.edit(group).isGuest = true;
+        // They would wait for ever for a credential that is refused or replaced.
+        if (isOpaque(pending)) this.#label(group, GUEST);
+      }
     record.pending = pending;
     // After a crash, later writes would count as the former owner's.
     this.#outbox.changedVitally();
@@ -115,7 +127,7 @@ export class Authors {
     record.pending = undefined;
     const claim = (record.claim = isSame(this.#claim, this.#ambiguous) ? undefined : this.#claim);
     record.expires = expires && claim?.[0] === CHANGING;
-    if (record.user !== undefined) this.#rename(claim, record.user);
+    if (record.user !== undefined) for (const name of [claim, GUEST]) this.#rename(name, record.user);
     if (hasChanged) this.#outbox.changedVitally();
     else if (before !== [record.user, undefined, record.claim].join()) this.#outbox.changed();
     // A server that names no users cannot tell whose a claim was.
@@ -193,6 +205,10 @@ export class Authors {
       delete this.#outbox.edit(group).isGuest;
     if (authors !== undefined && group.engine === undefined) delete this.#outbox.edit(group).authors;
   }
+}
+
+function isOpaque(claim: string | undefined): boolean {
+  return claim?.[0] === CHANGING || claim?.[0] === CONSTANT;
 }
 
 /** Compares the option `user` if both claims have it, and otherwise the credential. */
