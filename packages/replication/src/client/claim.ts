@@ -4,8 +4,10 @@ import { CHANGING, CONSTANT } from "../core/client/writes/authors.ts";
 import { nodeDigits } from "../core/node-name.ts";
 import type { ResolvedNodeOptions } from "../node/settings.ts";
 
+type Login = Partial<Pick<ResolvedNodeOptions, "user" | "credential">>;
+
 /** Made of hashes, because it is stored. `fetched`: what the function `credential` has just returned. */
-export function claimOf({ user, credential }: ResolvedNodeOptions, fetched?: readonly string[]): string | undefined {
+export function claimOf({ user, credential }: Login, fetched?: readonly string[]): string | undefined {
   const isFunction = typeof credential === "function";
   const [first] = isFunction ? (fetched ?? []) : [credential].flat();
   const subject = subjectOf(first);

@@ -1,7 +1,8 @@
 // Waits in line for the store, and holds it when this tab's turn has come.
 import { type StorageBackend, StorageError } from "@coppice/storage";
 import { whenAborted } from "@coppice/storage/basics";
-import { type BaseNode, openRole } from "../node/base-node.ts";
+import { claimOf } from "../client/claim.ts";
+import { type BaseNode, openRole, roleOf } from "../node/base-node.ts";
 import type { NodeKind, NodeOptions } from "../node/node-options.ts";
 import type { Notice } from "../node/settings.ts";
 import type { Transport } from "../transport.ts";
@@ -29,6 +30,8 @@ export class Candidate {
   readonly #environment: CandidateEnvironment;
   readonly #life = new AbortController();
   #term = new AbortController();
+  /** That of the last term in which this tab has led. */
+  #led: AbortSignal | undefined;
   #ended: Promise<void> = Promise.resolve();
   #retry: ReturnType<typeof setTimeout> | undefined;
 
@@ -49,18 +52,19 @@ export class Candidate {
     await this.#ended;
   }
 
-  /** Asks a leader without a credential to give way, if this tab has one. */
-  async claim(): Promise<void> {
-    if (await this.#hasCredential()) postOnce(`${this.#environment.name} lead`, null);
+  /** Asks a leader without a credential to give way, if this tab has one. With `isNamed`, the option `user` is proof of that. */
+  async claim(isNamed?: boolean): Promise<void> {
+    if (this.#led?.aborted === false) return;
+    const { name, options } = this.#environment;
+    const fetched = isNamed ? [] : await this.#credentials();
+    if (isNamed || fetched?.length) postOnce(`${name} lead`, claimOf(options, fetched));
   }
 
   /** Undefined if the application's function fails. */
-  async #hasCredential(): Promise<boolean | undefined> {
+  async #credentials(): Promise<readonly string[] | undefined> {
     const { credential = [] } = this.#environment.options;
     try {
-      return (
-        (typeof credential === "function" ? await credential({ signal: this.#life.signal }) : credential).length > 0
-      );
+      return [typeof credential === "function" ? await credential({ signal: this.#life.signal }) : credential].flat();
     } catch {
       return undefined;
     }
@@ -90,11 +94,18 @@ export class Candidate {
       const notices: Notice[] = [];
       const node = await this.#start(notices, signal);
       await takeIn(node, formerStores, this.#environment.kind);
-      const giveWay = async (): Promise<void> => {
-        if ((await this.#hasCredential()) === false && !signal.aborted) this.#lineUp();
+      const giveWay = (): void => void (signal.aborted || this.#lineUp());
+      const onClaim = async (claim: string | undefined): Promise<void> => {
+        if ((await this.#credentials())?.length !== 0 || signal.aborted) return;
+        const link = roleOf(node).driver.serverLink;
+        // The other tab has been writing through this one. To the next leader, those writes would look like the last user's.
+        link?.writes.authors.passTo(claim, link.isBeforeFirstLogin);
+        await new Promise((resolve) => link?.outbox.whenSaved(resolve));
+        giveWay();
       };
-      openChannel(`${name} lead`, signal, () => void giveWay());
-      void new Holder(name, node, notices, signal);
+      openChannel<string | undefined, never>(`${name} lead`, signal, (claim) => void onClaim(claim));
+      this.#led = signal;
+      void new Holder(name, node, notices, signal, giveWay);
       await whenAborted(signal);
       await (this.#life.signal.aborted ? node.close() : abandon(node, options.storage, release));
     } finally {

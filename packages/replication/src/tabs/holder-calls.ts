@@ -13,7 +13,7 @@ import { whenAborted } from "@coppice/storage/basics";
 import type { Issued } from "../core/group/incarnation.ts";
 import { WRITE_NOTE } from "../core/group/write-notes.ts";
 import { unknownType } from "../core/group/unknown-type.ts";
-import { ReplicationError } from "../error.ts";
+import { ReplicationError, closed } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import { type GroupFacts, groupFacts } from "../node/group-facts.ts";
@@ -40,6 +40,8 @@ export interface HolderCallsEnvironment {
   all(): Iterable<HolderCalls>;
   /** Has the tabs told a group's row. */
   list(key: string): void;
+  /** Ends this term at once. */
+  giveWay(): void;
 }
 
 /** The first argument of each call fires when the tab no longer waits for it. */
@@ -93,8 +95,11 @@ export class HolderCalls {
 
   async #subscribe(copy: Copy, signal: AbortSignal): Promise<Subscription> {
     const { core } = this.#driver;
-    if (copy.readsOpaque !== true && core.type(copy.type) === undefined)
-      throw invalid(`the leader tab lacks the type ${copy.type}: reload the other tabs`);
+    if (copy.readsOpaque !== true && core.type(copy.type) === undefined) {
+      // A released tab cannot read a state that this one has stored unread. It repeats its call to the next holder.
+      this.#environment.giveWay();
+      throw closed();
+    }
     const type = this.#type(copy.type);
     const known = core.groups.get(encodeGroupId(copy.id));
     const isOther = known !== undefined && (known.phase === "deleted" || known.typeName !== type.name);

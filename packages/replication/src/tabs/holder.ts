@@ -48,6 +48,7 @@ export class Holder {
   readonly #node: BaseNode;
   readonly #driver: Driver;
   readonly #notices: Notice[];
+  readonly #giveWay: () => void;
   readonly #tabs = new Map<string, Tab>();
   /** Keys of the groups that tabs were told of, and of those that have changed since. */
   readonly #listed: Set<string>;
@@ -59,8 +60,9 @@ export class Holder {
   #isTelling = false;
 
   /** Serves until the signal fires. `notices` is where the node's notices are collected. */
-  constructor(name: string, node: BaseNode, notices: Notice[], signal: AbortSignal) {
+  constructor(name: string, node: BaseNode, notices: Notice[], signal: AbortSignal, giveWay: () => void) {
     this.#name = name;
+    this.#giveWay = giveWay;
     this.#node = node;
     this.#notices = notices;
     this.#driver = openRole(node).driver;
@@ -85,6 +87,7 @@ export class Holder {
       node: this.#node,
       all: () => Array.from(this.#tabs.values(), (other) => other.calls),
       list: (key) => this.#changed.add(key),
+      giveWay: this.#giveWay,
     });
     const [sent, received] = [new VectorChanges(), new VectorChanges()];
     const post = openChannel<Request, SentNews>(name, life.signal, (request) => {

@@ -119,16 +119,15 @@ async function start<Made extends BaseNode>(
     link.onNews = (news) => {
       const tab = assemble(kind, options, news, { link, close, canSync: storage.capabilities.sync });
       driver = tab.driver;
-      // Only until its first login: after that, a leader without a credential has signed out.
-      let wasAccepted = false;
-      const claim = (login: string | undefined): void => {
-        wasAccepted ||= login === "accepted";
-        if (login === "refused" && !wasAccepted) void candidate.claim();
-      };
       const role = roleOf(tab.node) as TabRole;
-      role.loginWatchers.add(claim);
-      role.onRenewal = () => claim(role.login);
-      role.onRenewal();
+      // A leader that was accepted and has no credential now has signed out, and stays.
+      // The others are also asked offline: this tab's writes need their user before a server has answered.
+      const claim = (isNamed?: boolean): void => {
+        if (role.login && !role.wasAccepted) void candidate.claim(isNamed);
+      };
+      role.loginWatchers.add((login) => login === "refused" && claim());
+      role.onRenewal = claim;
+      claim(options.user !== undefined);
       closeOnRequest(name, tab.node, link.signal);
       resolve(tab.node);
     };

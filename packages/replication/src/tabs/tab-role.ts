@@ -20,9 +20,12 @@ export class TabRole extends LocalRole implements TabCalls {
   declare readonly driver: TabDriver;
   /** The application has another credential. */
   declare onRenewal?: () => void;
+  /** Whether a login of the present leader has been accepted. */
+  declare wasAccepted: boolean;
 
   constructor(driver: TabDriver, hooks: NodeHooks) {
     super(driver, [], hooks);
+    this.wasAccepted = this.login === "accepted";
     driver.link.onNews = (news) => this.#apply(news);
   }
 
@@ -32,6 +35,7 @@ export class TabRole extends LocalRole implements TabCalls {
     const former = driver.holder;
     driver.apply(news);
     const { peers, login } = driver.holder;
+    this.wasAccepted = login === "accepted" || (this.wasAccepted && !news.welcome);
     for (const { id } of former.peers) if (!peers.some((peer) => peer.id === id)) driver.tellPeers("leave", id);
     for (const { id } of peers) if (!former.peers.some((peer) => peer.id === id)) driver.tellPeers("join", id);
     if (login === undefined || login === former.login) return;

@@ -1,0 +1,101 @@
+// Whose writes a storage holds when guests, users and refused credentials take turns.
+import { checkRows } from "coppice/collections";
+import { expect, it } from "vitest";
+import { sleep, within } from "../simulation/fleet/virtual-time.ts";
+import { browserGlobals, replaceGlobals } from "./browser.ts";
+import { CARDS, type Device, SERVER, type Site, onSite } from "./site.ts";
+
+/** Starts the server, and returns a list that gets each accepted row with its user. */
+async function serve(site: Site): Promise<string[]> {
+  const written: string[] = [];
+  site.isOffline = true;
+  site.access = {
+    identify: (token) =>
+      token === "typo" ? undefined : { id: token.replace(/@.*/, ""), rules: { write: [["cards"]] } },
+    checks: [checkRows(CARDS, ({ user, after }) => void written.push(`${after?.id} by ${user.id}`))],
+  };
+  await site.serve();
+  return written;
+}
+
+/** A takeover forgets `connect`. */
+async function stayOnline({ node }: Device): Promise<void> {
+  for (let tries = 0; tries < 10; tries++, await sleep(300))
+    if (node.peers().length === 0) await within(500, node.connect(SERVER));
+}
+
+const slowly = (token: string) => () => sleep(200).then(() => token);
+
+it.for([
+  ["offline", { user: "ann", credential: "ann" }],
+  ["offline", { credential: "ann" }],
+  ["offline", { user: "ann", credential: () => new Promise<string>(() => {}) }],
+  ["online", { user: "ann", credential: slowly("ann") }],
+] as const)("writes through a signed-out leader that is %s are not the last user's: %o", ([link, options]) =>
+  onSite(async (site) => {
+    using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
+    const written = await serve(site);
+    const visit = async (user: string): Promise<void> => {
+      const tab = await site.openTab("device", { user, credential: user });
+      await stayOnline(tab);
+      await tab.node.close();
+    };
+    await visit("bob");
+    const guest = await site.openTab("device", { credential: [] });
+    if (link === "online") await stayOnline(guest);
+    const ann = await site.openTab("device", options);
+    await ann.cards.put({ board: "p", id: "x" });
+    await sleep(1000);
+    await ann.node.close();
+    await guest.node.close();
+    await visit("bob");
+    expect(written).toEqual([]);
+    await visit("ann");
+    expect(written).toEqual(["x by ann"]);
+  }),
+);
+
+it("a guest's writes follow a tab whose credential changes at each call", () =>
+  onSite(async (site) => {
+    using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
+    const written = await serve(site);
+    await (await site.openTab("device", { credential: [] })).cards.put({ board: "p", id: "x" });
+    let calls = 0;
+    await stayOnline(await site.openTab("device", { credential: () => `ann@${calls++}` }));
+    expect(written).toEqual(["x by ann"]);
+  }));
+
+it("a guest's tab that becomes the leader again gives way again", () =>
+  onSite(async (site) => {
+    using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
+    const written = await serve(site);
+    await site.openTab("device", { credential: [] });
+    const first = await site.openTab("device", { credential: "ann" });
+    await stayOnline(first);
+    const second = await site.openTab("device", { credential: "ann" });
+    await first.node.close();
+    await second.cards.put({ board: "p", id: "x" });
+    await stayOnline(second);
+    expect(written).toEqual(["x by ann"]);
+  }));
+
+it("a guest's writes outlast a credential that no server has answered", () =>
+  onSite(async (site) => {
+    const written = await serve(site);
+    await (await site.open("device", { credential: [] })).cards.put({ board: "p", id: "x" });
+    await site.open("device", { credential: "ann@1" });
+    await stayOnline(await site.open("device", { credential: "ann@2" }));
+    expect(written).toEqual(["x by ann"]);
+  }));
+
+it.for(["typo", () => "typo"])(
+  "a guest's writes outlast a sign-up with a credential that is refused: %o",
+  (credential) =>
+    onSite(async (site) => {
+      const written = await serve(site);
+      await (await site.open("device", { credential: [] })).cards.put({ board: "p", id: "x" });
+      await stayOnline(await site.open("device", { credential }));
+      await stayOnline(await site.open("device", { credential: "ann" }));
+      expect(written).toEqual(["x by ann"]);
+    }),
+);
