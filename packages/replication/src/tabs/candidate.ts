@@ -10,6 +10,7 @@ import { browser, onPageCache, openChannel, postOnce, takeLock } from "./browser
 import { takeIn } from "./former-stores.ts";
 import { findKeys } from "./holder-keys.ts";
 import { Holder } from "./holder.ts";
+import type { Shelf } from "./shelf.ts";
 
 /** The browser releases the locks of a tab one by one, so the store may be locked a moment longer than the turn. */
 const LOCKED_TRIES = 20;
@@ -22,6 +23,7 @@ export interface CandidateEnvironment {
   readonly options: NodeOptions & { readonly storage: StorageBackend };
   readonly transport: (() => Transport) | undefined;
   readonly formerStores: readonly StorageBackend[];
+  readonly shelf: Shelf;
   /** This tab had its turn, and could not start the node. It lines up again. */
   failed(error: unknown): void;
 }
@@ -29,7 +31,7 @@ export interface CandidateEnvironment {
 export class Candidate {
   readonly #environment: CandidateEnvironment;
   readonly #life = new AbortController();
-  #term = new AbortController();
+  #term: AbortController | undefined;
   /** That of the last term in which this tab has led. */
   #led: AbortSignal | undefined;
   #ended: Promise<void> = Promise.resolve();
@@ -72,7 +74,7 @@ export class Candidate {
 
   #withdraw(): void {
     clearTimeout(this.#retry);
-    this.#term.abort();
+    this.#term?.abort();
   }
 
   #lineUp(): void {
@@ -105,7 +107,7 @@ export class Candidate {
       };
       openChannel<string | undefined, never>(`${name} lead`, signal, (claim) => void onClaim(claim));
       this.#led = signal;
-      void new Holder(name, node, notices, signal, giveWay);
+      void new Holder(name, node, notices, this.#environment.shelf, signal, giveWay);
       await whenAborted(signal);
       await (this.#life.signal.aborted ? node.close() : abandon(node, options.storage, release));
     } finally {

@@ -181,6 +181,7 @@ export class Authors {
     if (event === undefined && this.isGuest(group)) return true;
     const user = this.#userOf(group, event);
     const { record } = this.#outbox;
+    if (user === GUEST) return false;
     if (user === undefined || user === (record.pending ?? record.user) || this.#users === NAMELESS) return false;
     return this.#users?.includes(user) !== true;
   }
