@@ -65,6 +65,19 @@ it("a guest's writes follow a tab whose credential changes at each call", () =>
     expect(written).toEqual(["x by ann"]);
   }));
 
+it("two guests give way in turn while offline", () =>
+  onSite(async (site) => {
+    using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
+    const written = await serve(site);
+    const tabs: Device[] = [];
+    for (const credential of [[], [], "ann"]) tabs.push(await site.openTab("device", { credential }));
+    await sleep(1000);
+    await tabs[2]?.cards.put({ board: "p", id: "x" });
+    for (const { node } of tabs) await node.close();
+    for (const credential of ["bob", "ann"]) await stayOnline(await site.open("device", { credential }));
+    expect(written).toEqual(["x by ann"]);
+  }));
+
 it("a guest's tab that becomes the leader again gives way again", () =>
   onSite(async (site) => {
     using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };

@@ -18,7 +18,7 @@ import type { TabDriver } from "./tab-driver.ts";
 
 export class TabRole extends LocalRole implements TabCalls {
   declare readonly driver: TabDriver;
-  /** The application has another credential. */
+  /** The application has another credential, or the tabs another leader. */
   declare onRenewal?: () => void;
   /** Whether a login of the present leader has been accepted. */
   declare wasAccepted: boolean;
@@ -35,6 +35,8 @@ export class TabRole extends LocalRole implements TabCalls {
     const former = driver.holder;
     driver.apply(news);
     const { peers, login } = driver.holder;
+    // One guest may have given way to another.
+    if (news.welcome && !this.wasAccepted) this.onRenewal?.();
     this.wasAccepted = login === "accepted" || (this.wasAccepted && !news.welcome);
     for (const { id } of former.peers) if (!peers.some((peer) => peer.id === id)) driver.tellPeers("leave", id);
     for (const { id } of peers) if (!former.peers.some((peer) => peer.id === id)) driver.tellPeers("join", id);
