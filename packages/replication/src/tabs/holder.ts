@@ -52,6 +52,7 @@ export class Holder {
   readonly #driver: Driver;
   readonly #notices: Notice[];
   readonly #shelf: Shelf;
+  readonly #giveWay: () => void;
   readonly #tabs = new Map<string, Tab>();
   /** Keys of the groups that tabs were told of, and of those that have changed since. */
   readonly #listed: Set<string>;
@@ -63,8 +64,9 @@ export class Holder {
   #isTelling = false;
 
   /** Serves until the signal fires. `notices` is where the node's notices are collected. */
-  constructor(name: string, node: BaseNode, notices: Notice[], shelf: Shelf, signal: AbortSignal) {
+  constructor(name: string, node: BaseNode, notices: Notice[], shelf: Shelf, signal: AbortSignal, giveWay: () => void) {
     this.#name = name;
+    this.#giveWay = giveWay;
     this.#node = node;
     this.#notices = notices;
     this.#shelf = shelf;
@@ -92,6 +94,7 @@ export class Holder {
       isOwn,
       all: () => Array.from(this.#tabs.values(), (other) => other.calls),
       list: (key) => this.#changed.add(key),
+      giveWay: this.#giveWay,
     });
     const [sent, received] = [new VectorChanges(), new VectorChanges()];
     const post = openChannel<Request, SentNews | number>(name, life.signal, (request) => {
