@@ -16,6 +16,7 @@ import { reveal } from "../kernel/register.ts";
 import { kernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
 import { type MapStore, type Store, inChain, isChainAlive } from "../kernel/store.ts";
+import type { Dot } from "../dotted-version-vector.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
 import { versionOf } from "../types/row-version.ts";
 import { STAMP } from "../types/schema-stamp.ts";
@@ -26,7 +27,7 @@ import type {
   RewriteOperations,
   RewriteOptions,
 } from "../kernel/rebased-operation.ts";
-import { rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { namedBy, placeOf, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import type {
   RebaseContext,
   Rebaser,
@@ -92,6 +93,15 @@ class KernelRebaser implements Rebaser<KernelState> {
       // The empty key separates the plain fields of a row from its merged ones.
       if (row.base >= at.time) return [[[...path, ""]]];
       return [...row.times].flatMap(([field, time]) => (time < at.time ? [] : [[[...path, "", field]]]));
+    });
+  }
+
+  targetsOf(delta: Uint8Array, at: Stamp): [Dot, string[]][] {
+    const { operations, actors } = this.#read(delta, at);
+    return operations.keys.flatMap((key, index) => {
+      const [details, path] = [operations.details[index] ?? PLAIN, operations.paths[index] as Path];
+      const place = placeOf({ path, key, details });
+      return Array.from(namedBy({ details, actors }), ([actor, seq]): [Dot, string[]] => [{ actor, seq }, place]);
     });
   }
 

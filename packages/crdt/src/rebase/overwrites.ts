@@ -1,7 +1,7 @@
 // Rebases register writes and removals. Each replaces only what the original had seen, so concurrent values survive.
 import type { Actor } from "../actor.ts";
 import { type Cursor, noteChange, writeKey } from "../kernel/cursor.ts";
-import { OP_DELETE } from "../kernel/delta.ts";
+import { OP_CLEAR, OP_DELETE } from "../kernel/delta.ts";
 import { SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "../kernel/kinds.ts";
 import { keepForRollback, liveDots, setDots, writeGiven } from "../kernel/register.ts";
 import { type Cancels, applyRemoval, reattach, writeCancels, writeRemoval } from "../kernel/removal.ts";
@@ -23,29 +23,35 @@ export function dotsOf(store: Store | undefined): readonly RegisterDot[] {
 }
 
 /** For each actor, the highest event that an operation names. */
-function namedBy({ details, actors }: Operation): Map<Actor, number> {
+export function namedBy({ details, actors }: Pick<Operation, "details" | "actors">): Map<Actor, number> {
   return new Map(details.actors.map((actor, index) => [actors[actor] as Actor, details.seqs[index] as number]));
+}
+
+/** The keys that lead to what an operation replaces or removes. */
+export function placeOf({ path, key, details }: Pick<Operation, "path" | "key" | "details">): string[] {
+  return details.code === OP_CLEAR ? [...path.keys] : [...path.keys, key];
 }
 
 /**
  * The dots of a store that the original had seen: those that it names, and older ones that are gone from the former state.
- * The original could not name the latter if an event that is now lost had already replaced them. They may also be concurrent,
- * and replaced by a later write that is omitted. The result is then that of the two writes in the order of their times.
+ * The original could not name the latter if an event that is now lost had already replaced them. One that a later write
+ * has still found there was concurrent, and must survive if that write is omitted.
  */
 function seenDots(
-  { cursor, at, context }: Operation,
+  operation: Operation,
   named: ReadonlyMap<Actor, number>,
   store: Store | undefined,
   former: Store | undefined,
   onlyNamed = false,
 ): RegisterDot[] {
+  const { cursor, at, context } = operation;
   let alive: Set<string> | undefined;
   return dotsOf(store).filter((dot) => {
     const { actor, seq } = context.originOf({ actor: cursor.state.actors.name(dot.actor), seq: dot.seq });
     if (seq <= (named.get(actor) ?? 0)) return true;
     if (onlyNamed || dot.time >= at.time || !context.formerVector.covers(actor, seq)) return false;
     alive ??= new Set(dotsOf(former).map((other) => context.former.actors.name(other.actor) + other.seq));
-    return !alive.has(actor + seq);
+    return !alive.has(actor + seq) && !context.isReplacedLater?.({ actor, seq }, placeOf(operation));
   });
 }
 

@@ -47,6 +47,10 @@ export function sealedRebaser(
       const open = openBox(bytes, at);
       return (open && inner.placesOf?.(open.delta, { ...at, time: open.time })) ?? [];
     },
+    targetsOf(bytes, at) {
+      const open = openBox(bytes, at);
+      return (open && inner.targetsOf?.(open.delta, at)) ?? [];
+    },
     traceOf: (state) => ({
       write(transaction) {
         const { writer } = openedOf(state);
