@@ -5,12 +5,21 @@ import type { OutboxRecord } from "../core/client/writes/outbox.ts";
 
 const FILE = "outbox";
 
+/**
+ * Release 0.2.0 ignores `pending`, and takes writes without a label for those of `user`. So the stored `user` is their owner, which
+ * may be a claim, and that release labels them with it at its login. `last` is the user of the last accepted login, or null.
+ */
+type StoredRecord = OutboxRecord & { last?: string | null };
+
 /** `starts`: how often a node has started on the storage before. */
 export async function readOutbox(storage: BaseGroupStorage, starts: number): Promise<OutboxRecord | undefined> {
   const bytes = await storage.readSecret(FILE);
   if (bytes === undefined) return undefined;
   try {
-    const record = decodeJson(bytes) as OutboxRecord;
+    const { last, ...record } = decodeJson(bytes) as StoredRecord;
+    if (last !== undefined && record.user === (record.pending ?? last ?? undefined)) record.user = last ?? undefined;
+    // That release has had a login since, to which these do not belong.
+    else if (last !== undefined) Object.assign(record, { pending: undefined, claim: undefined, expires: false });
     // A released version has used the store since, and sends events without updating the record.
     for (const notes of Object.values(record.groups)) if (record.start !== starts) delete notes.neverSentAfter;
     return record;
@@ -20,5 +29,6 @@ export async function readOutbox(storage: BaseGroupStorage, starts: number): Pro
 }
 
 export function writeOutbox(storage: BaseGroupStorage, record: OutboxRecord, start: number): Promise<void> {
-  return storage.writeSecret(FILE, encodeJson({ ...record, start }));
+  const { pending, user } = record;
+  return storage.writeSecret(FILE, encodeJson({ ...record, start, user: pending ?? user, last: user ?? null }));
 }
