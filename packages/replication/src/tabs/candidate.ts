@@ -2,6 +2,8 @@
 import { type StorageBackend, StorageError } from "@coppice/storage";
 import { whenAborted } from "@coppice/storage/basics";
 import { claimOf } from "../client/claim.ts";
+import type { ServerLink } from "../core/client/link.ts";
+import { CHANGING } from "../core/client/writes/authors.ts";
 import { type BaseNode, openRole, roleOf } from "../node/base-node.ts";
 import type { NodeKind, NodeOptions } from "../node/node-options.ts";
 import type { Notice } from "../node/settings.ts";
@@ -16,6 +18,11 @@ import type { Shelf } from "./shelf.ts";
 const LOCKED_TRIES = 20;
 const LOCKED_PAUSE_MS = 25;
 const FAILED_PAUSE_MS = 1000;
+
+/** A tab sends its number when it begins to fetch its credentials, and again with the result. */
+type Claim = readonly [id: number, fetched?: readonly string[], claim?: string | undefined];
+/** A credential from a function, to which a guest has passed writes. The next leader's own call may return another one. */
+type Passed = readonly [claim: string, credentials: readonly string[]];
 
 export interface CandidateEnvironment {
   readonly name: string;
@@ -34,6 +41,8 @@ export class Candidate {
   #term: AbortController | undefined;
   /** That of the last term in which this tab has led. */
   #led: AbortSignal | undefined;
+  /** Kept in memory only, until a leader has learned its user. */
+  #passed: Passed | undefined;
   #ended: Promise<void> = Promise.resolve();
   #retry: ReturnType<typeof setTimeout> | undefined;
 
@@ -58,8 +67,33 @@ export class Candidate {
   async claim(isNamed?: boolean): Promise<void> {
     if (this.#led?.aborted === false) return;
     const { name, options } = this.#environment;
-    const fetched = isNamed ? [] : await this.#credentials();
-    if (isNamed || fetched?.length) postOnce(`${name} lead`, claimOf(options, fetched));
+    const id = Math.random();
+    postOnce(`${name} lead`, [id] satisfies Claim);
+    const fetched = isNamed ? [] : ((await this.#credentials()) ?? []);
+    const claim = isNamed || fetched.length > 0 ? claimOf(options, fetched) : undefined;
+    postOnce(`${name} lead`, [id, fetched, claim] satisfies Claim);
+  }
+
+  #answerClaims(link: ServerLink | undefined, signal: AbortSignal, giveWay: () => void): void {
+    if (link === undefined) return;
+    const [{ name }, { authors }] = [this.#environment, link.writes];
+    /** For each tab that is fetching its credentials, the writes from before it began. */
+    const earlier = new Map<number, typeof authors.unclaimed>();
+    const onClaim = async ([id, fetched, claim]: Claim): Promise<void> => {
+      if (fetched === undefined) return void earlier.set(id, authors.unclaimed);
+      if (!claim || (await this.#credentials())?.length !== 0 || signal.aborted) return void earlier.delete(id);
+      // The other tab has been writing through this one. To the next leader, those writes would look like the last user's.
+      if (!authors.hasUnknownClaim) {
+        const passed = this.#passed?.[0] === link.outbox.record.pending ? this.#passed : undefined;
+        // A function may return another credential each time, so a second guest keeps the claim that the first has taken.
+        const [taken, credentials] = passed && claim[0] === CHANGING ? passed : [claim, fetched];
+        authors.passTo(taken, link.isBeforeFirstLogin, earlier.values().next().value ?? []);
+        if (authors.hasUnknownClaim) postOnce(`${name} passed`, (this.#passed = [taken, credentials]));
+      }
+      await new Promise((resolve) => link.outbox.whenSaved(resolve));
+      giveWay();
+    };
+    openChannel<Claim, never>(`${name} lead`, signal, (claim) => void onClaim(claim));
   }
 
   /** Undefined if the application's function fails. */
@@ -91,21 +125,15 @@ export class Candidate {
 
   async #hold(signal: AbortSignal): Promise<void> {
     const { name, options, formerStores } = this.#environment;
+    openChannel<Passed | null, never>(`${name} passed`, signal, (passed) => (this.#passed = passed ?? undefined));
     const release = await takeLock(name, signal);
     try {
       const notices: Notice[] = [];
       const node = await this.#start(notices, signal);
+      if (this.#passed) roleOf(node).driver.serverLink?.inherit(...this.#passed, () => postOnce(`${name} passed`, null));
       await takeIn(node, formerStores, this.#environment.kind);
       const giveWay = (): void => void (signal.aborted || this.#lineUp());
-      const onClaim = async (claim: string | undefined): Promise<void> => {
-        if ((await this.#credentials())?.length !== 0 || signal.aborted) return;
-        const link = roleOf(node).driver.serverLink;
-        // The other tab has been writing through this one. To the next leader, those writes would look like the last user's.
-        link?.writes.authors.passTo(claim, link.isBeforeFirstLogin);
-        await new Promise((resolve) => link?.outbox.whenSaved(resolve));
-        giveWay();
-      };
-      openChannel<string | undefined, never>(`${name} lead`, signal, (claim) => void onClaim(claim));
+      this.#answerClaims(roleOf(node).driver.serverLink, signal, giveWay);
       this.#led = signal;
       void new Holder(name, node, notices, this.#environment.shelf, signal, giveWay);
       await whenAborted(signal);

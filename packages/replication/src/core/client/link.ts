@@ -238,6 +238,15 @@ export class ServerLink implements CoreRole {
     if (claim !== undefined) this.writes.authors.claim(claim, this.isBeforeFirstLogin);
   }
 
+  /** The former leader tab has passed writes to a claim. Only its credentials can tell whose they are. */
+  inherit(claim: string, credentials: readonly string[], done: () => void): void {
+    this.credentials.inherit(credentials, (isAccepted) => {
+      this.#hadOtherLogin ||= isAccepted;
+      this.writes.authors.identified(claim, isAccepted ? this.#users?.[0] : undefined);
+      this.outbox.whenSaved(done);
+    });
+  }
+
   /** The application has another credential, which may be another user's. */
   renewCredential(): void {
     const name = this.writes.authors.expectLogin();

@@ -53,6 +53,8 @@ export class OwnCredentials {
   #trial = 0;
   /** Credentials that the application has replaced before a server named their user. They are presented first. */
   readonly #replaced = new Set<Replaced>();
+  /** Another tab's, which join them once this one has credentials too. */
+  #inherited: Replaced | undefined;
   /** Those of them that were presented last, unless the newest ones have followed. */
   #presented: Replaced | undefined;
   #isFetching = false;
@@ -128,6 +130,10 @@ export class OwnCredentials {
         if (this.#status !== "pending") return this.#environment.wake();
       } else {
         [this.#credentials, this.#serial] = [credentials, serial];
+        if (this.#inherited && credentials.length > 0) {
+          this.#replaced.add(this.#inherited);
+          this.#inherited = undefined;
+        }
         this.#environment.fetched(credentials);
       }
       this.present();
@@ -139,6 +145,12 @@ export class OwnCredentials {
   /** The newest credentials are about to be replaced. Calls back once the server has answered them. */
   keepUntilAnswered(done: Replaced["done"]): void {
     this.#replaced.add({ serial: this.#serial, credentials: this.#credentials, tries: REPLACED_TRIES, done });
+  }
+
+  /** Like `keepUntilAnswered`, for credentials that this node has not fetched. */
+  inherit(credentials: readonly string[], done: Replaced["done"]): void {
+    this.#inherited = { serial: ++this.#fetches, credentials, tries: REPLACED_TRIES, done };
+    this.renew();
   }
 
   /** Asks the application, unless that was done before. */

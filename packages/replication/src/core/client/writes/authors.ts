@@ -88,10 +88,23 @@ export class Authors {
     this.#setPending(isLastUser ? undefined : claim, isFirst);
   }
 
-  /** A tab with a credential takes over from this guest. An opaque one may change or be refused, and a first login needs none. */
-  passTo(claim: string | undefined, isFirst: boolean): void {
-    if (claim && !(isFirst ? isOpaque(claim) : claim[0] === CHANGING) && !this.hasUnknownClaim)
-      this.claim(claim, isFirst);
+  /** The writes since a login is expected, for `passTo`. */
+  get unclaimed(): readonly (Run | string)[] {
+    return [...(this.#ofNextLogin ?? [])];
+  }
+
+  /** A tab with a credential takes over from this guest. `earlier`: what was `unclaimed` when that tab began to write. */
+  passTo(claim: string, isFirst: boolean, earlier: readonly (Run | string)[]): void {
+    // An opaque credential may be refused or replaced, and the guest's own writes need none for a first login.
+    if (isFirst && isOpaque(claim)) for (const write of earlier) this.#ofNextLogin?.delete(write);
+    this.claim(claim, isFirst);
+    // This node stops before a login, and the tab need not be the last user's.
+    if (this.hasUnknownClaim) this.#setPending(claim, isFirst);
+  }
+
+  /** A server has named the user of a claim. If it has refused the credential, the writes pass to the latest one. */
+  identified(claim: string, user: string | undefined = this.#claim): void {
+    if (user !== undefined) this.#rename(claim, user);
   }
 
   /** An opaque credential that the server refuses names nobody, so the writes made with it count as made without one. */
