@@ -61,29 +61,31 @@ it.for([
   [2, false, "stay"],
   [1, true, "close"],
   [1, false, "close"],
-] as const)("a tab with an opaque credential keeps its writes: %i guests, a last user %s, tabs %s", ([guests, hasLast, end]) =>
-  onSite(async (site) => {
-    using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
-    const written = await serve(site);
-    const visit = async (credential: string): Promise<void> => {
-      await stayOnline(await site.open("device", { credential }));
-      await site.close("device");
-    };
-    if (hasLast) await visit("bob");
-    const tabs: Device[] = [];
-    while (tabs.length < guests) tabs.push(await site.openTab("device", { credential: [] }));
-    if (!hasLast) await tabs[0]?.cards.put({ board: "q", id: "guest" });
-    let calls = 0;
-    const ann = await site.openTab("device", { credential: () => slowly(`ann@${end === "stay" ? calls++ : 0}`)() });
-    await ann.cards.put({ board: "p", id: "x" });
-    await sleep(2000);
-    if (end === "stay") await stayOnline(ann);
-    for (const { node } of [...tabs, ann]) await node.close();
-    await visit("bob");
-    await stayOnline(await site.open("device", { credential: () => "ann@0" }));
-    const guest = hasLast ? [] : [`guest by ${end === "stay" ? "ann" : "bob"}`];
-    expect(written.toSorted()).toEqual([...guest, "x by ann"]);
-  }),
+] as const)(
+  "a tab with an opaque credential keeps its writes: %i guests, a last user %s, tabs %s",
+  ([guests, hasLast, end]) =>
+    onSite(async (site) => {
+      using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
+      const written = await serve(site);
+      const visit = async (credential: string): Promise<void> => {
+        await stayOnline(await site.open("device", { credential }));
+        await site.close("device");
+      };
+      if (hasLast) await visit("bob");
+      const tabs: Device[] = [];
+      while (tabs.length < guests) tabs.push(await site.openTab("device", { credential: [] }));
+      if (!hasLast) await tabs[0]?.cards.put({ board: "q", id: "guest" });
+      let calls = 0;
+      const ann = await site.openTab("device", { credential: () => slowly(`ann@${end === "stay" ? calls++ : 0}`)() });
+      await ann.cards.put({ board: "p", id: "x" });
+      await sleep(2000);
+      if (end === "stay") await stayOnline(ann);
+      for (const { node } of [...tabs, ann]) await node.close();
+      await visit("bob");
+      await stayOnline(await site.open("device", { credential: () => "ann@0" }));
+      const guest = hasLast ? [] : [`guest by ${end === "stay" ? "ann" : "bob"}`];
+      expect(written.toSorted()).toEqual([...guest, "x by ann"]);
+    }),
 );
 
 it("a guest's writes follow a tab whose credential changes at each call", () =>

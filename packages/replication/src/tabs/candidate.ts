@@ -125,15 +125,22 @@ export class Candidate {
 
   async #hold(signal: AbortSignal): Promise<void> {
     const { name, options, formerStores } = this.#environment;
-    openChannel<Passed | null, never>(`${name} passed`, signal, (passed) => (this.#passed = passed ?? undefined));
+    let link: ServerLink | undefined;
+    const inherit = (): void => this.#passed && link?.inherit(...this.#passed, () => postOnce(`${name} passed`, null));
+    // The message may arrive before or after the lock.
+    openChannel<Passed | null, never>(`${name} passed`, signal, (passed) => {
+      this.#passed = passed ?? undefined;
+      inherit();
+    });
     const release = await takeLock(name, signal);
     try {
       const notices: Notice[] = [];
       const node = await this.#start(notices, signal);
-      if (this.#passed) roleOf(node).driver.serverLink?.inherit(...this.#passed, () => postOnce(`${name} passed`, null));
+      link = roleOf(node).driver.serverLink;
+      inherit();
       await takeIn(node, formerStores, this.#environment.kind);
       const giveWay = (): void => void (signal.aborted || this.#lineUp());
-      this.#answerClaims(roleOf(node).driver.serverLink, signal, giveWay);
+      this.#answerClaims(link, signal, giveWay);
       this.#led = signal;
       void new Holder(name, node, notices, this.#environment.shelf, signal, giveWay);
       await whenAborted(signal);
