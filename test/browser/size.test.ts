@@ -5,6 +5,12 @@ import { gzipSync } from "node:zlib";
 import { build } from "vite";
 import { expect, it } from "vitest";
 
+const PAGE = `
+import { createClient, lwwMap, orSet, pnCounter } from "coppice";
+import { levelStorage } from "coppice/level";
+import { webSocketTransport } from "coppice/websocket";
+console.log(createClient, lwwMap, orSet, pnCounter, levelStorage, webSocketTransport);
+`;
 const CLIENT = `
 import { createClient } from "coppice";
 import { levelStorage } from "coppice/level";
@@ -58,6 +64,15 @@ async function chunksOf(program: string): Promise<string[]> {
 }
 
 it.for([
+  { what: "types, node, IndexedDB and the WebSocket link", program: PAGE, kilobytes: 128 },
+  { what: "these with shared tabs and the save state", program: PAGE + TABS, kilobytes: 138 },
+])("$what are below $kilobytes kB gzipped", async ({ program, kilobytes }, { annotate }) => {
+  const bytes = await downloadOf(program);
+  await annotate(`${bytes} bytes`);
+  expect(bytes).toBeLessThan(kilobytes * 1000);
+});
+
+it.for([
   { what: "one map", program: CLIENT + MAP, kilobytes: 128 },
   { what: "a table and tabs", program: CLIENT + TABS + TABLE, kilobytes: 172 },
   { what: "a Yjs document, cursors and tabs", program: CLIENT + TABS + YJS, kilobytes: 160 },
@@ -68,7 +83,7 @@ it.for([
 });
 
 it("encryption adds less than 13.5 kB", { tags: "deep" }, async ({ annotate }) => {
-  const added = (await downloadOf(CLIENT + MAP + SEALED)) - (await downloadOf(CLIENT + MAP));
+  const added = (await downloadOf(PAGE + SEALED)) - (await downloadOf(PAGE));
   await annotate(`${added} bytes`);
   expect(added).toBeLessThan(13_500);
 });
