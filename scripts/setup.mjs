@@ -6,6 +6,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { writeForwarders } from "./bundle.mjs";
 import { discardTrimmed, removeStaleFiles } from "./dist.mjs";
+import { inlinePackages } from "./inline-constants.mjs";
 import { pnpm } from "./pnpm.mjs";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -25,6 +26,7 @@ const compilerOptions = digest(["tsconfig.base.json"]);
 discardTrimmed(root);
 build(done.options !== compilerOptions);
 removeStaleFiles(root);
+await inlinePackages(root);
 record({ options: compilerOptions });
 writeForwarders(root);
 
