@@ -4,7 +4,8 @@
  */
 import { Writer } from "@coppice/crdt";
 import { IS_PAGE, crc32 } from "#platform";
-import { crcOf, crcOfText } from "./platform/crc.ts";
+import { crcOf } from "./platform/crc-slices.ts";
+import { crcOfText } from "./platform/crc.ts";
 import { StorageError } from "./error.ts";
 import { putUint32 } from "./little-endian.ts";
 
@@ -48,7 +49,7 @@ export function seal(writer: Writer, place: string, start = 0): Uint8Array {
 /** Seals a record of which the last bytes are left for that. */
 export function writeSeal(record: Uint8Array, seed: number): void {
   const end = record.length - SEAL_BYTES;
-  const crc = end > SHORT_BYTES_MAX ? crc32(record.subarray(0, end), seed) : crcOf(record, end, seed);
+  const crc = IS_PAGE || end > SHORT_BYTES_MAX ? crc32(record.subarray(0, end), seed) : crcOf(record, end, seed);
   putUint32(record, end, crc);
 }
 
@@ -65,7 +66,7 @@ export function checkSeal(bytes: Uint8Array, place: string): number {
 
 /** Whether `bytes` end with the seal for a place. */
 export function isSealed(bytes: Uint8Array, seed: number): boolean {
-  const crc = bytes.length > SHORT_BYTES_MAX ? crc32(bytes, seed) : crcOf(bytes, bytes.length, seed);
+  const crc = IS_PAGE || bytes.length > SHORT_BYTES_MAX ? crc32(bytes, seed) : crcOf(bytes, bytes.length, seed);
   return crc === RESIDUE;
 }
 

@@ -1,49 +1,22 @@
-/**
- * CRC-32 (ISO-HDLC) in plain code, eight bytes at a time ("slicing-by-8": M. E. Kounavis and F. L. Berry, "A Systematic
- * Approach to Building High Performance Software-based CRC Generators", ISCC 2005). For few bytes this beats a call of
- * native code.
- */
-import { getInt32 } from "../little-endian.ts";
+// CRC-32 (ISO-HDLC) in plain code, one byte at a time. This is all that a page needs; servers add `crc-slices.ts`.
 
-/** Table `n` (from `256 * n` on) holds what a byte makes of the remainder that is followed by `n` more bytes. */
-const TABLES = new Int32Array(8 * 256);
-for (let byte = 0; byte < 256; byte++) {
+/** What each byte makes of the remainder. */
+export const CRC_TABLE: Int32Array = Int32Array.from({ length: 256 }, (_, byte) => {
   let crc = byte;
   for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0xedb88320 : crc >>> 1;
-  TABLES[byte] = crc;
-}
-for (let index = 256; index < TABLES.length; index++) {
-  const crc = TABLES[index - 256] as number;
-  TABLES[index] = (crc >>> 8) ^ (TABLES[crc & 255] as number);
-}
+  return crc;
+});
 
-/** The CRC-32 of the first `end` bytes, continued from `seed`. */
-export function crcOf(bytes: Uint8Array, end: number, seed: number): number {
+/** The CRC-32 of the bytes from `start` to `end`, continued from `seed`. */
+export function crcOfBytes(bytes: Uint8Array, end: number, seed: number, start = 0): number {
   let crc = ~seed;
-  let at = 0;
-  for (; at + 8 <= end; at += 8) {
-    crc ^= getInt32(bytes, at);
-    crc =
-      tabled(7, crc & 255) ^
-      tabled(6, (crc >>> 8) & 255) ^
-      tabled(5, (crc >>> 16) & 255) ^
-      tabled(4, crc >>> 24) ^
-      tabled(3, bytes[at + 4] as number) ^
-      tabled(2, bytes[at + 5] as number) ^
-      tabled(1, bytes[at + 6] as number) ^
-      tabled(0, bytes[at + 7] as number);
-  }
-  for (; at < end; at++) crc = (crc >>> 8) ^ tabled(0, (crc ^ (bytes[at] as number)) & 255);
+  for (let at = start; at < end; at++) crc = (crc >>> 8) ^ (CRC_TABLE[(crc ^ (bytes[at] as number)) & 255] as number);
   return ~crc >>> 0;
 }
 
 /** The CRC-32 of an ASCII text. */
 export function crcOfText(text: string): number {
   let crc = -1;
-  for (let at = 0; at < text.length; at++) crc = (crc >>> 8) ^ tabled(0, (crc ^ text.charCodeAt(at)) & 255);
+  for (let at = 0; at < text.length; at++) crc = (crc >>> 8) ^ (CRC_TABLE[(crc ^ text.charCodeAt(at)) & 255] as number);
   return ~crc >>> 0;
-}
-
-function tabled(table: number, byte: number): number {
-  return TABLES[256 * table + byte] as number;
 }

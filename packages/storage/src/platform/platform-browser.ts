@@ -1,6 +1,6 @@
 /** What browsers offer. Same names as `platform-node.ts`, but for those about LevelDB. */
 import { Writer } from "@coppice/crdt";
-import { crcOf } from "./crc.ts";
+import { crcOfBytes } from "./crc.ts";
 
 /** Ways to store bytes smaller; the numbers are part of the disk format. */
 export type Codec = 0 | 1 | 2;
@@ -25,7 +25,7 @@ const textEncoder = new TextEncoder();
 /** CRC-32 (ISO-HDLC) of `bytes`, continued from `seed`. */
 export function crc32(bytes: Uint8Array | string, seed = 0): number {
   const input = typeof bytes === "string" ? textEncoder.encode(bytes) : bytes;
-  return crcOf(input, input.length, seed);
+  return crcOfBytes(input, input.length, seed);
 }
 
 /** Whether this runtime reads and writes `codec`. */
