@@ -313,7 +313,7 @@ export class GroupDirectory implements Groups {
       this.#order?.remove(row);
       this.#rows.remove(row);
     }
-    if (this.#rows.size < rows) this.#rows.trim();
+    if (!IS_PAGE && this.#rows.size < rows) this.#rows.trim();
     for (const group of this.#awake.values()) {
       if (!group.canRest) continue;
       const { key, row } = group;

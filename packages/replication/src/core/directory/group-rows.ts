@@ -41,9 +41,10 @@ export class GroupRows {
   readonly records: Omit<RestingRecords, "add" | "remove" | "trim">;
   readonly #records: RestingRecords;
   #size = 0;
-  #domains = new Uint32Array(16);
-  #digests = new Uint32Array(32);
-  #flags = new Uint16Array(16);
+  // In a page the columns are arrays, which grow by themselves.
+  #domains: Uint32Array | number[] = IS_PAGE ? [] : new Uint32Array(16);
+  #digests: Uint32Array | number[] = IS_PAGE ? [] : new Uint32Array(32);
+  #flags: Uint16Array | number[] = IS_PAGE ? [] : new Uint16Array(16);
   #journalTails = 0;
   #tombstones = 0;
   /** Rows that were removed. */
@@ -79,7 +80,7 @@ export class GroupRows {
 
   add(resting: RestingGroup, domain: number): RowNumber {
     const free = this.#free.pop();
-    if (free === undefined && this.#size === this.#flags.length) this.#resize();
+    if (!IS_PAGE && free === undefined && this.#size === this.#flags.length) this.#resize();
     const row = free ?? this.#size++;
     this.#flags[row] = 0;
     this.#domains[row] = domain;
@@ -118,8 +119,8 @@ export class GroupRows {
   }
 
   setDigest(row: RowNumber, digest: Digest): void {
-    this.#digests[2 * row] = digest[0];
-    this.#digests[2 * row + 1] = digest[1];
+    this.#digests[2 * row] = digest[0] >>> 0;
+    this.#digests[2 * row + 1] = digest[1] >>> 0;
   }
 
   has(row: RowNumber, flag: RowFlag): boolean {
@@ -135,9 +136,9 @@ export class GroupRows {
 
   #resize(): void {
     const length = roomFor(this.#size);
-    this.#domains = copied(this.#domains, new Uint32Array(length));
-    this.#digests = copied(this.#digests, new Uint32Array(2 * length));
-    this.#flags = copied(this.#flags, new Uint16Array(length));
+    this.#domains = copied(this.#domains as Uint32Array, new Uint32Array(length));
+    this.#digests = copied(this.#digests as Uint32Array, new Uint32Array(2 * length));
+    this.#flags = copied(this.#flags as Uint16Array, new Uint16Array(length));
   }
 }
 
