@@ -1,4 +1,7 @@
 // A node as a host or a client of the comparison, whatever its transport.
+// A node loads its engine when it starts. The other systems have loaded theirs before the time is taken.
+// oxlint-disable-next-line import/no-unassigned-import -- see above
+import "classic-level";
 import { type Node, type NodeOptions, createNode, lwwMap } from "coppice";
 import { levelStorage } from "coppice/level";
 import type { Client, Host, SharedMap, Value } from "./system.ts";
@@ -24,6 +27,7 @@ export async function startHost(directory: string, options: NodeOptions): Promis
   return {
     address: node.addresses()[0] ?? "",
     open: (id) => open(node, id),
+    list: async () => Array.from(node.groups(), ({ id }) => String(id.at(-1))),
     flush: () => node.sync(),
     close: () => node.close(),
   };

@@ -137,7 +137,7 @@ export interface TabRebase extends Packed<WithVector> {
   readonly shift: TimeShift | undefined;
   /** Absent for a document, and if this holder has not made the rebase or has nothing left to send. */
   readonly input?: RebaseInput<Uint8Array> | undefined;
-  /** See `Replacement.keepsEdits`. Undefined if the holder has not replaced the state. */
+  /** See `Replacement.keepsEdits`. Also undefined if the holder has not replaced the state. */
   readonly keepsEdits?: boolean | undefined;
 }
 
