@@ -1,10 +1,11 @@
 // Bundlers order modules by their first import. Beginning with these keeps related ones together, which compresses better.
-import {} from "./clock.ts";
+import {} from "./realm.ts";
 import {} from "./kernel/open-delta.ts";
 import {} from "./value.ts";
+import {} from "./clock.ts";
 import {} from "./kernel/removal.ts";
-import {} from "./stepwise/state-copy.ts";
-import {} from "./rebase/no-op.ts";
+import {} from "./kernel/state-walk.ts";
+import {} from "./kernel/canonical.ts";
 export {
   ACTOR_BYTES,
   type Actor,

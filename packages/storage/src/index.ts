@@ -2,12 +2,11 @@
 import {} from "./store/formats/packed-body.ts";
 import {} from "./backends/flat-keys.ts";
 import {} from "./store/journals/journal-end.ts";
+import {} from "./store/journals/journal-tails.ts";
 import {} from "./waiting.ts";
 import {} from "./store/parts/loose-parts.ts";
 import {} from "./store/group-reader.ts";
 import {} from "./store/commit-planner.ts";
-import {} from "./hash-text.ts";
-import {} from "./store/journals/journal-tails.ts";
 export {
   type BackendStatus,
   type Capabilities,
