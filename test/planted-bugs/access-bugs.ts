@@ -79,8 +79,8 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     bug(
       "a batch above the size limit is not divided",
       "client/writes/uploads",
-      "Math.min(RUN_BYTES_MAX, bytesMax)",
-      "Infinity",
+      "unacknowledged.divide(index, ",
+      "unacknowledged.divide(index, Infinity, ",
     ),
     bug(
       "the times of a fast clock are not corrected",
@@ -116,8 +116,8 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     bug(
       "closed groups are not compared after a restore",
       "client/writes/retention",
-      "COMPARED_MAX = 32",
-      "COMPARED_MAX = 0",
+      "this.#held.size < ",
+      "false && this.#held.size < ",
     ),
     bug("a write is in doubt with a sole server", "client/writes/sent-events", 'dropper.features.has("sole")', "false"),
     bug("one of two members is sole", "serving/protocol", "this.#effects.isSole?.() === true", "true"),
