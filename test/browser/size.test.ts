@@ -73,9 +73,9 @@ it.for([
 });
 
 it.for([
-  { what: "one map", program: CLIENT + MAP, kilobytes: 128 },
-  { what: "a table and tabs", program: CLIENT + TABS + TABLE, kilobytes: 172 },
-  { what: "a Yjs document, cursors and tabs", program: CLIENT + TABS + YJS, kilobytes: 160 },
+  { what: "one map", program: CLIENT + MAP, kilobytes: 125.5 },
+  { what: "a table and tabs", program: CLIENT + TABS + TABLE, kilobytes: 169.5 },
+  { what: "a Yjs document, cursors and tabs", program: CLIENT + TABS + YJS, kilobytes: 157.5 },
 ])("a page with $what is below $kilobytes kB gzipped", async ({ program, kilobytes }, { annotate }) => {
   const bytes = await downloadOf(program);
   await annotate(`${bytes} bytes`);
