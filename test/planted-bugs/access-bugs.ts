@@ -47,7 +47,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     'if (client.levels.get(key) === "delete")',
     "if (true)",
   ),
-  bug("any epoch counts", "serving/writes", "EPOCH_STEP_MAX = 64", "EPOCH_STEP_MAX = Infinity"),
+  bug("any epoch counts", "serving/writes", "const isFar = ", "const isFar = false && "),
   bug("any actor counts", "serving/writes", "actorNode(run.actor) !== client.node", "false"),
   bug("any time counts", "serving/writes", "run.timeOf(run.count - 1)", "0"),
   bug("any type counts", "serving/writes", "if (!this.#environment.isKnownType(ref.type))", "if (false)"),
@@ -172,5 +172,5 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   bug("a selection outlives its link", "serving/protocol", "this.#core.peers.selectors?.deselect(client);", ""),
   bug("a tombstone is in a section", "directory/group-directory", " || rows.has(row, DELETED)", ""),
   bug("any number of selections", "serving/levels", "this.#core.limits.clientSelectionsMax", "Infinity"),
-  bug("any number of messages wait", "serving/client", "WAITING_MAX = 256", "WAITING_MAX = Infinity"),
+  bug("any number of messages wait", "serving/client", "countMax = Math.max(", "countMax = Math.max(Infinity, "),
 ];
