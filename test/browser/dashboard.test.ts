@@ -141,7 +141,7 @@ describe.skipIf(executable === undefined)(name, () => {
     const cards = defineTable({ name: "cards", key: ["project", "id"], partitionBy: "project", schema });
     const [types, token, markup] = [[cards.type], "t".repeat(16), "<img src=x onerror=alert(1)>"];
     const server = createServer((_request, response) => response.end()).listen(0, "127.0.0.1");
-    onTestFinished(() => void (server.close(), server.closeAllConnections()));
+    onTestFinished(() => server.close().closeAllConnections());
     const checks = [checkRows(cards, ({ after }) => (after?.done === true ? `${after.title} is not done` : undefined))];
     const access = { identify: (id: string) => ({ id, rules: { write: [["cards"]] } }), checks };
     await using node = await createNode({ types, access, clients: webSocketClients().attach(server) });

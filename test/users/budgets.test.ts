@@ -208,7 +208,7 @@ test("an account that may create no more groups learns why a transaction waits, 
   const hasManyRecords = vi.spyOn(accounts.memory, "hasManyRecords").mockReturnValue(true);
   const table = (name: string) => openTable(bob, defineTable({ name, key: "id", schema: unchecked<{ id: number }>() }));
   const tables = [await table("a"), await table("b")];
-  const saved = transact(() => tables.forEach((each) => each.put({ id: 1 })), { ...STORED, timeoutMs: 60_000 });
+  const saved = transact(() => tables.forEach((each) => void each.put({ id: 1 })), { ...STORED, timeoutMs: 60_000 });
   await expect.poll(() => notices.join(), SOON).toContain("stay on this device for now: this account has created");
   await first.mutate((map) => map.delete("k"), STORED);
   await bob.delete(["m", "2"]);

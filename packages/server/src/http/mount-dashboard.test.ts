@@ -14,7 +14,10 @@ async function start(options: Partial<DashboardOptions> = {}) {
   await once(server, "listening");
   const access = { identify: (id: string) => ({ id, rules: { delete: [[]] } }) };
   const node = await createNode({ types: [gCounter], access, clients: createMemoryNetwork().transport("clients") });
-  onTestFinished(async () => void (await node.close(), server.close(), server.closeAllConnections()));
+  onTestFinished(async () => {
+    await node.close();
+    server.close().closeAllConnections();
+  });
   await (await node.open(["c", "1"], gCounter)).mutate((counter) => counter.increment(7));
   const dashboard = await mountDashboard(server, { node, token, ...options });
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
