@@ -19,8 +19,8 @@ const PASSES_MAX = 10;
 /**
  * With `ack.replicas`, every peer that is linked at the start, or links during the call, is *due* in the next pass, even if its
  * link ends. The pass gives that set to each of its steps, which reject unless all of them answer. After that the peer may leave:
- * what it had is here. The call resolves only after a pass that has left no peer due, and has found nothing under an old key.
- * Without `ack.replicas`, there is one pass.
+ * what it had is here. While it stays, each pass reads it again. The call resolves only after a pass that has left no peer due, and
+ * has found nothing under an old key. Without `ack.replicas`, there is one pass.
  *
  * @param replicas returns those that `source` has open
  * @param countOld returns `sealStatus(source).underOldKeys`

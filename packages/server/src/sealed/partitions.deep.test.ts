@@ -281,6 +281,31 @@ describe("reseal", () => {
     await until(() => locked(keeper.node)).toBe(0);
   });
 
+  it.for(["stays", "leaves"])("of a group asks a slow peer again in the next pass, where it %s", async (how) => {
+    await using keeper = await Keeper.start(CALM);
+    const [old, ring] = [createKeyRing(), createKeyRing()];
+    await ring.add(await old.rotate());
+    const [node, phone] = [await keeper.member("a", CALM), await keeper.member("phone", CALM)];
+    await keeper.unlink(phone);
+    await node.connect("memory:/phone");
+    const here = await node.open("notes", sealed(lwwMap<number>(), ring));
+    await here.mutate((map) => map.set("first", 1), sentTo(2));
+    const there = await phone.open("notes", sealed(lwwMap<number>(), old));
+    await ring.rotate();
+    const mutate = here.mutate.bind(here);
+    // The first pass writes its checkpoint once the phone has answered.
+    vi.spyOn(here, "mutate").mockImplementationOnce((...args) => {
+      const delayMs = how === "stays" ? 500 : 60_000;
+      keeper.network.setFaults({ delayMs: [delayMs, delayMs] }, "phone", "a");
+      if (how === "stays") void there.mutate((map) => map.set("late", 1));
+      else void delay(200).then(() => phone.close());
+      return mutate(...args);
+    });
+    await reseal(here, { ...sentTo(1), timeoutMs: 20_000 });
+    const value = how === "stays" ? { first: 1, late: 1 } : { first: 1 };
+    expect([here.value(), sealStatus(here).underOldKeys]).toEqual([value, 0]);
+  });
+
   it("covers partitions that are created meanwhile, and gives up if that never ends", async () => {
     await using keeper = await Keeper.start(CALM);
     const { table, write, locked } = await rotation();

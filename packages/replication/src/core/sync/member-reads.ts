@@ -13,7 +13,10 @@ export interface ReadLevel {
   readonly replicas: number;
   /** The peers that count; undefined means all. */
   readonly among: ReadonlySet<PeerId> | undefined;
-  /** Peers that must be heard in any case: linked or not, and even if they do not count or do not replicate the group. */
+  /**
+   * Peers that must be heard in any case: linked or not, and even if they do not count or do not replicate the group. With this
+   * list, so must the other linked peers, unless they leave before they answer.
+   */
   readonly due?: readonly PeerId[] | undefined;
 }
 
@@ -33,7 +36,7 @@ interface Question extends ReadLevel {
   readonly answered: Map<PeerId, number>;
   /** Counts down for each that has answered and knows nothing more than is known here. */
   replicas: number;
-  /** Those of `due` that have yet to be heard. */
+  /** The peers that `due` demands, and that have yet to be heard. */
   readonly awaited: Set<PeerId>;
   readonly stops: (() => void)[];
   readonly done: () => void;
@@ -56,7 +59,7 @@ export class MemberReads {
 
   /** Calls `done` once everything is here that `replicas` of the peers had when they were asked. */
   ask(group: Group, level: ReadLevel, done: () => void): ReadHandle {
-    const awaited = new Set(level.due);
+    const awaited = new Set(level.due && [...level.due, ...this.#core.peers.members.keys()]);
     const question: Question = { ...level, group, answered: new Map(), awaited, stops: [], done };
     const id = this.#catchUp.nextQuestion();
     if (level.replicas + awaited.size === 0) {
@@ -78,9 +81,15 @@ export class MemberReads {
     for (const [id, question] of this.#questions) this.#post(peer, id, question);
   }
 
-  /** Repeats the question to peers that have not answered: it or the answer may have been lost. */
+  /** Repeats the question to peers that have not answered: it or the answer may have been lost. Excuses those that may leave. */
   tick(): void {
-    for (const peer of this.#core.peers.members.values()) this.greet(peer);
+    const { members } = this.#core.peers;
+    for (const peer of members.values()) this.greet(peer);
+    for (const [id, question] of this.#questions) {
+      for (const peer of question.awaited)
+        if (!members.has(peer) && !question.answered.has(peer) && !question.due?.includes(peer))
+          this.#settle(peer, id, question);
+    }
   }
 
   #post(peer: Peer, id: number, { group, among, answered, awaited }: Question): void {
@@ -97,19 +106,19 @@ export class MemberReads {
     if (question.answered.has(peer.id)) return;
     if (question.due && !peer.replicates(question.group)) {
       // If its hello was lost, it is asked again.
-      if (peer.hello) this.#settle(peer, message.id, question);
+      if (peer.hello) this.#settle(peer.id, message.id, question);
       return;
     }
     question.answered.set(peer.id, message.epoch);
     const done = (): void => {
       if (question.among?.has(peer.id) !== false) question.replicas--;
-      this.#settle(peer, message.id, question);
+      this.#settle(peer.id, message.id, question);
     };
     question.stops.push(this.#catchUp.reach(question.group, message, done, peer.id));
   }
 
-  #settle(peer: Peer, id: number, question: Question): void {
-    question.awaited.delete(peer.id);
+  #settle(peer: PeerId, id: number, question: Question): void {
+    question.awaited.delete(peer);
     if (question.awaited.size > 0 || question.replicas > 0 || !this.#questions.has(id)) return;
     this.#end(id);
     question.done();
