@@ -157,9 +157,11 @@ export class UserWrites {
     }
   }
 
-  /** Reports the stored deletion of a group to `onWrite`. */
+  /** Reports the stored deletion of a group to the user's account and to `onWrite`. */
   deleted(user: User | undefined, id: GroupId): void {
     const group = this.#driver.core.groups.get(encodeGroupId(id));
+    // The group may have been created again while its deletion was stored.
+    if (user !== undefined && group?.phase === "deleted") this.accounts?.deleted(user, group.key);
     if (user !== undefined && group !== undefined && this.#driver.options.access?.onWrite !== undefined)
       reportWhenStored(this.#driver, group, { user, group: group.id, keys: [], isDeletion: true });
   }

@@ -203,6 +203,7 @@ export class Accounts implements Budgets {
     }
     this.ledger.touch(account, true);
     if (lack() === undefined) return undefined;
+    this.ledger.searchDeleted(account);
     const reason = `the account would exceed its budget of ${lack()}; delete data to make room`;
     // A write that waited would hold up the deletions behind it. Only built-in types can set it aside.
     if (isBuiltIn(engine.type)) return { cause: "invalid", reason };

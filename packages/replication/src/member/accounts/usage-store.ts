@@ -15,6 +15,8 @@ export interface UsageStore {
   readAll(): Promise<Stored>;
   /** Stores the changes of some accounts, and takes those of other servers. */
   sync(due: readonly Account[], all: Iterable<Account>): Promise<void>;
+  /** In a fleet: which of these groups are deleted. A server's directory has only the groups that it follows. */
+  findDeleted?(keys: readonly string[]): Promise<string[]>;
 }
 
 function encode(accounts: Stored): Uint8Array {
@@ -89,6 +91,11 @@ export function usageInFleet(journal: SharedJournal): UsageStore {
   };
   return {
     readAll: () => Promise.resolve([]),
+    async findDeleted(keys) {
+      // No entry follows this position, so only the rows are read.
+      const rows = await journal.read(keys.map((key) => ({ key, after: Number.MAX_SAFE_INTEGER })));
+      return rows.filter(({ epoch }) => epoch % 2 === 0).map(({ key }) => key);
+    },
     async sync(due) {
       const waiting = due.values();
       const work = async (): Promise<void> => {
