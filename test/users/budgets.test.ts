@@ -174,6 +174,25 @@ test.each(["bob", "ann", undefined])("a deletion by %s over HTTP makes room on a
   expect(await write("4")).toBe(422);
 });
 
+test("a write that waits for a slow commit still counts after the usage is saved", { tags: "deep" }, async () => {
+  const journal = memoryFleet().journal();
+  const { post, usage } = await start({ bytesMax: 10_000 }, { fleet: journal });
+  await post("bob", "1", "set", ["k", 1]);
+  const append = journal.append.bind(journal);
+  let resume = (): void => {};
+  const resumed = new Promise<void>((resolve) => (resume = resolve));
+  const stalled = vi.spyOn(journal, "append").mockImplementation((each) => resumed.then(() => append(each)));
+  const writes = [post("bob", "1", "set", ["a", text("a")])];
+  await expect.poll(() => stalled.mock.calls.length, SOON).toBeGreaterThan(0);
+  writes.push(post("bob", "1", "set", ["b", text("b")]));
+  await expect.poll(usage, SOON).toSatisfy(({ bytes }) => bytes > 8000);
+  const keep = vi.spyOn(journal, "keep");
+  await expect.poll(() => keep.mock.calls.length, SOON).toBeGreaterThan(0);
+  resume();
+  expect(await Promise.all(writes)).toEqual([200, 200]);
+  expect(await post("bob", "2", "set", ["k", text("c")])).toBe(422);
+});
+
 test("an editor is not read while its account has had its time, and loses nothing", async () => {
   const network = createMemoryNetwork();
   const types = [...builtinTypes, yjsDoc()];

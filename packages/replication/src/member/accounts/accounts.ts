@@ -225,6 +225,8 @@ export class Accounts implements Budgets {
       return account.add(key, -share);
     const engine = phase === "active" ? groups.get(key)?.engine : undefined;
     if (engine === undefined) return;
+    // The size lacks writes over HTTP and from editors until they are taken for a commit, which may wait for an earlier one.
+    if (GROUP_BYTES + engine.bytes < share) engine.putBack(engine.takeFresh());
     const isMeasured = isExact && engine.bytes < 4 * share;
     let size = engine.bytes;
     if (!isAutomerge(engine.typeName)) size = isMeasured ? this.#environment.guard.sizes.measure(engine) : size;

@@ -105,7 +105,7 @@ export class Ledger {
     for (const account of this.#recent) {
       if (due.has(account) || (!isLast && now - account.savedAt < UNSAVED_MS)) continue;
       if (account.unsaved.size > 0) due.add(account);
-      else if (account.connections + account.watchers === 0) {
+      else if (account.connections + account.watchers === 0 && !this.#searches.has(account)) {
         this.#recent.delete(account);
         if (this.#isShared || account.shares.size + account.created === 0) this.accounts.delete(account.id);
       }
