@@ -158,21 +158,25 @@ test("a server of a fleet knows the usage at a user's first write", async () => 
   await expect(map.mutate((each) => each.set("k", text("b")), STORED)).rejects.toThrow("budget");
 });
 
-test.each(["bob", "ann", undefined])("a deletion by %s over HTTP makes room on all servers of a fleet", { tags: "deep" }, async (token) => {
-  const database = memoryFleet();
-  const server = () => start({ bytesMax: 10_000 }, { fleet: database.journal() });
-  const first = await server();
-  for (const group of "12") await first.post("bob", group, "set", ["k", text("a")]);
-  await first.close();
-  const second = await server();
-  await second.call("DELETE", "/v1/groups/m%2F1", { ...(token !== undefined && { token }) });
-  await second.close();
-  const { post } = await server();
-  const write = (group: string) => post("bob", group, "set", ["k", text("b")]);
-  if (token === "bob") expect(await write("3")).toBe(200);
-  else await expect.poll(() => write("3"), { interval: 200 }).toBe(200);
-  expect(await write("4")).toBe(422);
-});
+test.each(["bob", "ann", undefined])(
+  "a deletion by %s over HTTP makes room on all servers of a fleet",
+  { tags: "deep" },
+  async (token) => {
+    const database = memoryFleet();
+    const server = () => start({ bytesMax: 10_000 }, { fleet: database.journal() });
+    const first = await server();
+    for (const group of "12") await first.post("bob", group, "set", ["k", text("a")]);
+    await first.close();
+    const second = await server();
+    await second.call("DELETE", "/v1/groups/m%2F1", { ...(token !== undefined && { token }) });
+    await second.close();
+    const { post } = await server();
+    const write = (group: string) => post("bob", group, "set", ["k", text("b")]);
+    if (token === "bob") expect(await write("3")).toBe(200);
+    else await expect.poll(() => write("3"), { interval: 200 }).toBe(200);
+    expect(await write("4")).toBe(422);
+  },
+);
 
 test("a write that waits for a slow commit still counts after the usage is saved", { tags: "deep" }, async () => {
   const journal = memoryFleet().journal();
