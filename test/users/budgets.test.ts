@@ -172,8 +172,9 @@ test.each(["bob", "ann", undefined])(
     await second.close();
     const { post } = await server();
     const write = (group: string) => post("bob", group, "set", ["k", text("b")]);
-    if (token === "bob") expect(await write("3")).toBe(200);
-    else await expect.poll(() => write("3"), { interval: 200 }).toBe(200);
+    // A server finds the deletions of others only after a refusal.
+    expect(await write("3")).toBe(token === "bob" ? 200 : 422);
+    await expect.poll(() => write("3"), { interval: 200 }).toBe(200);
     expect(await write("4")).toBe(422);
   },
 );
