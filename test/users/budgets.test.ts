@@ -158,6 +158,46 @@ test("a server of a fleet knows the usage at a user's first write", async () => 
   await expect(map.mutate((each) => each.set("k", text("b")), STORED)).rejects.toThrow("budget");
 });
 
+test.each(["bob", "ann", undefined])(
+  "a deletion by %s over HTTP makes room on all servers of a fleet",
+  { tags: "deep" },
+  async (token) => {
+    const database = memoryFleet();
+    const server = () => start({ bytesMax: 10_000 }, { fleet: database.journal() });
+    const first = await server();
+    for (const group of "12") await first.post("bob", group, "set", ["k", text("a")]);
+    await first.close();
+    const second = await server();
+    await second.call("DELETE", "/v1/groups/m%2F1", { ...(token !== undefined && { token }) });
+    await second.close();
+    const { post } = await server();
+    const write = (group: string) => post("bob", group, "set", ["k", text("b")]);
+    // A server finds the deletions of others only after a refusal.
+    expect(await write("3")).toBe(token === "bob" ? 200 : 422);
+    await expect.poll(() => write("3"), { interval: 200 }).toBe(200);
+    expect(await write("4")).toBe(422);
+  },
+);
+
+test("a write that waits for a slow commit still counts after the usage is saved", { tags: "deep" }, async () => {
+  const journal = memoryFleet().journal();
+  const { post, usage } = await start({ bytesMax: 10_000 }, { fleet: journal });
+  await post("bob", "1", "set", ["k", 1]);
+  const append = journal.append.bind(journal);
+  let resume = (): void => {};
+  const resumed = new Promise<void>((resolve) => (resume = resolve));
+  const stalled = vi.spyOn(journal, "append").mockImplementation((each) => resumed.then(() => append(each)));
+  const writes = [post("bob", "1", "set", ["a", text("a")])];
+  await expect.poll(() => stalled.mock.calls.length, SOON).toBeGreaterThan(0);
+  writes.push(post("bob", "1", "set", ["b", text("b")]));
+  await expect.poll(usage, SOON).toSatisfy(({ bytes }) => bytes > 8000);
+  const keep = vi.spyOn(journal, "keep");
+  await expect.poll(() => keep.mock.calls.length, SOON).toBeGreaterThan(0);
+  resume();
+  expect(await Promise.all(writes)).toEqual([200, 200]);
+  expect(await post("bob", "2", "set", ["k", text("c")])).toBe(422);
+});
+
 test("an editor is not read while its account has had its time, and loses nothing", async () => {
   const network = createMemoryNetwork();
   const types = [...builtinTypes, yjsDoc()];
