@@ -47,7 +47,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     'if (client.levels.get(key) === "delete")',
     "if (true)",
   ),
-  bug("any epoch counts", "serving/writes", "EPOCH_STEP_MAX = 64", "EPOCH_STEP_MAX = Infinity"),
+  bug("any epoch counts", "serving/writes", "const isFar = ", "const isFar = false && "),
   bug("any actor counts", "serving/writes", "actorNode(run.actor) !== client.node", "false"),
   bug("any time counts", "serving/writes", "run.timeOf(run.count - 1)", "0"),
   bug("any type counts", "serving/writes", "if (!this.#environment.isKnownType(ref.type))", "if (false)"),
@@ -79,8 +79,8 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     bug(
       "a batch above the size limit is not divided",
       "client/writes/uploads",
-      "Math.min(RUN_BYTES_MAX, bytesMax)",
-      "Infinity",
+      "unacknowledged.divide(index, ",
+      "unacknowledged.divide(index, Infinity, ",
     ),
     bug(
       "the times of a fast clock are not corrected",
@@ -116,8 +116,8 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     bug(
       "closed groups are not compared after a restore",
       "client/writes/retention",
-      "COMPARED_MAX = 32",
-      "COMPARED_MAX = 0",
+      "this.#held.size < ",
+      "false && this.#held.size < ",
     ),
     bug("a write is in doubt with a sole server", "client/writes/sent-events", 'dropper.features.has("sole")', "false"),
     bug("one of two members is sole", "serving/protocol", "this.#effects.isSole?.() === true", "true"),
@@ -172,5 +172,5 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   bug("a selection outlives its link", "serving/protocol", "this.#core.peers.selectors?.deselect(client);", ""),
   bug("a tombstone is in a section", "directory/group-directory", " || rows.has(row, DELETED)", ""),
   bug("any number of selections", "serving/levels", "this.#core.limits.clientSelectionsMax", "Infinity"),
-  bug("any number of messages wait", "serving/client", "WAITING_MAX = 256", "WAITING_MAX = Infinity"),
+  bug("any number of messages wait", "serving/client", "countMax = Math.max(", "countMax = Math.max(Infinity, "),
 ];
