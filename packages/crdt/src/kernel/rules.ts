@@ -21,6 +21,8 @@ export interface KernelRules {
   readonly omissions?: (facts: OmissionFacts, read: (event: WrittenEvent) => Decoded) => KernelOmissions;
   /** Takes the result of `remainsOf`, and its oldest event under each key. Returns false if that cannot be rewritten. */
   readonly completeRemains?: (events: readonly Remains[], oldest: ReadonlyMap<string, Remains>, root: Store) => boolean;
+  /** For types that can hold rows: the places that the write of a row sets; see `Rebaser.placesOf`. Undefined for other values. */
+  readonly rowPlaces?: (path: readonly string[], value: unknown, time: number) => [string[]][] | undefined;
   readonly gcInfo?: typeof gcInfo;
   /** These two are for types in which a counter can be removed. */
   readonly collect?: typeof collect;

@@ -18,7 +18,6 @@ import type { KernelState } from "../kernel/state.ts";
 import { type MapStore, type Store, inChain, isChainAlive } from "../kernel/store.ts";
 import type { Dot } from "../dotted-version-vector.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
-import { versionOf } from "../types/row-version.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import type {
   Decoded,
@@ -83,16 +82,14 @@ class KernelRebaser implements Rebaser<KernelState> {
 
   placesOf(delta: Uint8Array, at: Stamp): [string[], boolean?][] {
     const { keys, kinds, paths, values, details } = this.#read(delta, at).operations;
+    const rowPlaces = kernelRules.get(this.#name)?.rowPlaces;
     return keys.flatMap((key, index): [string[], boolean?][] => {
       const [kind, path] = [kinds[index] as number, [...(paths[index] as Path).keys]];
       if (key === STAMP) return [];
       if (kind >= 0 || details[index]?.code === OP_DELETE) path.push(key);
       const shape = shapeOf(kind < 0 ? this.#root.kind : kind);
-      const row = kind === KIND_MVREGISTER ? versionOf(reveal(values[index]), at.time) : undefined;
-      if (row === undefined) return [[path, shape === SHAPE_COUNTER || shape === SHAPE_LOG]];
-      // The empty key separates the plain fields of a row from its merged ones.
-      if (row.base >= at.time) return [[[...path, ""]]];
-      return [...row.times].flatMap(([field, time]) => (time < at.time ? [] : [[[...path, "", field]]]));
+      const fields = kind === KIND_MVREGISTER ? rowPlaces?.(path, reveal(values[index]), at.time) : undefined;
+      return fields ?? [[path, shape === SHAPE_COUNTER || shape === SHAPE_LOG]];
     });
   }
 

@@ -7,7 +7,7 @@ import type { CancelledRow, Cancels } from "../kernel/removal.ts";
 import type { KernelRules } from "../kernel/rules.ts";
 import { type CounterRow, type CounterStore, type MapStore, inChain, isLiveRow } from "../kernel/store.ts";
 import { CAPPED } from "../types/capped-format.ts";
-import { rowOf } from "../types/row-version.ts";
+import { rowOf, versionOf } from "../types/row-version.ts";
 import { rewriteAppend } from "./appends.ts";
 import { carryListStructure, lacksTarget } from "./dependencies.ts";
 import { incrementRewriter } from "./increments.ts";
@@ -22,10 +22,19 @@ export const NESTED_RULES: KernelRules = {
   rewriter: nestedRewriter,
   completeRemains: hasNoRights,
   omissions: (facts, read) => new NestedOmissions(facts, read, false),
+  rowPlaces,
   gcInfo,
   collect,
   recount: recountRows,
 };
+
+function rowPlaces(path: readonly string[], value: unknown, writtenAt: number): [string[]][] | undefined {
+  const row = versionOf(value, writtenAt);
+  if (row === undefined) return undefined;
+  // The empty key separates the plain fields of a row from its merged ones.
+  if (row.base >= writtenAt) return [[[...path, ""]]];
+  return [...row.times].flatMap(([field, time]): [string[]][] => (time < writtenAt ? [] : [[[...path, "", field]]]));
+}
 
 /** @param valueOf for a map of rows: what the write of a row stores; undefined if the write must be omitted */
 export function nestedRewriter(valueOf?: (operation: Operation) => unknown): (operation: Operation) => boolean {
