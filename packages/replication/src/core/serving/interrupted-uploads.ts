@@ -1,6 +1,7 @@
 import type { Peer } from "../peers/peer.ts";
 import { BudgetMap } from "./budget-map.ts";
 import { KEPT_MS } from "./downloads.ts";
+import { reservedBytes } from "../wire/frames.ts";
 import { PartialMessages } from "../wire/partial-messages.ts";
 
 /**
@@ -25,7 +26,7 @@ export class InterruptedUploads {
     const parts = this.kept.get(client.id);
     if (parts === undefined) return;
     parts.onFragment(client, id);
-    this.kept.resize(client.id, parts.bytes);
+    this.kept.resize(client.id, bytesOf(parts));
   }
 
   /** The client's link has ended. */
@@ -33,6 +34,14 @@ export class InterruptedUploads {
     if (client.reassembly.fragments === 0) return;
     const parts = this.kept.take(client.id) ?? new PartialMessages();
     parts.linkDown(client);
-    if (parts.bytes > 0) this.kept.set(client.id, parts, parts.bytes, now + KEPT_MS);
+    const bytes = bytesOf(parts);
+    if (bytes > 0) this.kept.set(client.id, parts, bytes, now + KEPT_MS);
   }
+}
+
+/** The memory that the messages may use. */
+function bytesOf({ parts }: PartialMessages): number {
+  let bytes = 0;
+  for (const part of parts.values()) bytes += reservedBytes(part);
+  return bytes;
 }

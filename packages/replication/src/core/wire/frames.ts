@@ -161,61 +161,57 @@ export function unpackFrame(frame: Uint8Array): Uint8Array[] {
 
 /** Puts one peer's fragments together again, one message at a time, under a byte limit. */
 export class Reassembly {
-  readonly #bytesMax: number;
-  #id = -1;
-  #count = 0;
+  declare readonly bytesMax: number;
+  /** The id of the message that is being received, and the number of its fragments. */
+  id = -1;
+  count = 0;
   #next = 0;
-  #whole: Writer | undefined;
+  /** What has arrived of it. */
+  whole: Writer | undefined;
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
-  }
-
-  /** The id of the message that is being received. */
-  get id(): number {
-    return this.#id;
+    this.bytesMax = bytesMax;
   }
 
   /** How many of its fragments have arrived; 0 between messages. */
   get fragments(): number {
-    return this.#whole === undefined ? 0 : this.#next;
-  }
-
-  /** The most memory that the message can use before its next fragment. A short one still takes an entry in a table. */
-  get bytes(): number {
-    if (this.#whole === undefined) return 0;
-    const { length } = this.#whole;
-    const isProven = this.#next >= Math.ceil(PROVEN_PART * this.#count);
-    const reserved = isProven ? Math.min(Math.ceil(length / this.#next) * this.#count, this.#bytesMax) : 2 * length;
-    return reserved + FRAGMENT_BYTES_MIN;
+    return this.whole === undefined ? 0 : this.#next;
   }
 
   /** The whole message once its last fragment is here. A hole drops it: anti-entropy sends it again. */
   add(fragment: Fragment): Uint8Array | undefined {
-    const countMax = Math.ceil(this.#bytesMax / FRAGMENT_BYTES_MIN);
+    const countMax = Math.ceil(this.bytesMax / FRAGMENT_BYTES_MIN);
     if (fragment.count > countMax)
-      throw malformed(`a message of ${fragment.count} fragments, for ${this.#bytesMax} bytes at most`);
+      throw malformed(`a message of ${fragment.count} fragments, for ${this.bytesMax} bytes at most`);
     const { id, index, count, bytes } = fragment;
     if (index === 0) {
-      this.#id = id;
-      this.#count = count;
+      this.id = id;
+      this.count = count;
       this.#next = 0;
-      this.#whole = new Writer(bytes.length);
+      this.whole = new Writer(bytes.length);
     }
-    if (this.#whole === undefined || id !== this.#id || index !== this.#next) return undefined;
-    if (this.#whole.length + bytes.length > this.#bytesMax)
-      throw malformed(`a message of more than ${this.#bytesMax} bytes`);
-    this.#whole.raw(bytes);
-    const message = this.#whole.peek();
+    if (this.whole === undefined || id !== this.id || index !== this.#next) return undefined;
+    if (this.whole.length + bytes.length > this.bytesMax)
+      throw malformed(`a message of more than ${this.bytesMax} bytes`);
+    this.whole.raw(bytes);
+    const message = this.whole.peek();
     if (++this.#next >= count) {
-      this.#whole = undefined;
+      this.whole = undefined;
       return message;
     }
-    if (this.#next === Math.ceil(PROVEN_PART * this.#count)) {
+    if (this.#next === Math.ceil(PROVEN_PART * this.count)) {
       // From here on each fragment is copied as it comes, and not all of them in one turn.
-      this.#whole = new Writer(Math.min(Math.ceil(message.length / this.#next) * this.#count, this.#bytesMax));
-      this.#whole.raw(message);
+      this.whole = new Writer(Math.min(Math.ceil(message.length / this.#next) * this.count, this.bytesMax));
+      this.whole.raw(message);
     }
     return undefined;
   }
+}
+
+/** The most memory that a message can use before its next fragment. A short one still takes an entry in a table. */
+export function reservedBytes({ whole, fragments, count, bytesMax }: Reassembly): number {
+  if (whole === undefined) return 0;
+  const isProven = fragments >= Math.ceil(PROVEN_PART * count);
+  const reserved = isProven ? Math.min(Math.ceil(whole.length / fragments) * count, bytesMax) : 2 * whole.length;
+  return reserved + FRAGMENT_BYTES_MIN;
 }

@@ -15,35 +15,28 @@ interface Sender {
  */
 export class PartialMessages {
   /** By message id, oldest first. */
-  readonly #parts = new Map<number, Reassembly>();
+  readonly parts: Map<number, Reassembly> = new Map();
   #until = 0;
 
-  /** The memory that the messages may use. */
-  get bytes(): number {
-    let bytes = 0;
-    for (const part of this.#parts.values()) bytes += part.bytes;
-    return bytes;
-  }
-
   linkDown({ reassembly }: Sender): void {
-    if (reassembly.fragments > 0 && reassembly.id >= RESUMABLE_ID_MIN) this.#parts.set(reassembly.id, reassembly);
-    for (const oldest of this.#parts.keys()) if (this.#parts.size > RESUMED_MAX) this.#parts.delete(oldest);
+    if (reassembly.fragments > 0 && reassembly.id >= RESUMABLE_ID_MIN) this.parts.set(reassembly.id, reassembly);
+    for (const oldest of this.parts.keys()) if (this.parts.size > RESUMED_MAX) this.parts.delete(oldest);
     this.#until = Number.POSITIVE_INFINITY;
   }
 
   /** Call before the sender has a reason to send one of the messages again. */
   linkUp(sender: Sender, now: number): void {
-    for (const [id, { fragments }] of this.#parts) sender.post(encodeMessage({ kind: "resume", id, fragments }));
+    for (const [id, { fragments }] of this.parts) sender.post(encodeMessage({ kind: "resume", id, fragments }));
     this.#until = now + KEPT_MS;
   }
 
   /** Call before a fragment is added. */
   onFragment(sender: Sender, id: number): void {
-    sender.reassembly = this.#parts.get(id) ?? sender.reassembly;
-    this.#parts.delete(id);
+    sender.reassembly = this.parts.get(id) ?? sender.reassembly;
+    this.parts.delete(id);
   }
 
   tick(now: number): void {
-    if (now > this.#until) this.#parts.clear();
+    if (now > this.#until) this.parts.clear();
   }
 }

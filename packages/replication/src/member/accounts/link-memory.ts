@@ -1,5 +1,6 @@
 // Bounds what the links of one account hold in memory together. The limits of a single link multiply by their number.
 import type { Client, WaitingMessage } from "../../core/serving/client.ts";
+import { reservedBytes } from "../../core/wire/frames.ts";
 import type { PeerId } from "../../transport.ts";
 import type { Account } from "./account.ts";
 import { heapBytesMax } from "./heap.ts";
@@ -69,7 +70,8 @@ function presenceBytes({ present }: Client): number {
 
 function bytesOf(client: Client, held: readonly WaitingMessage[]): number {
   const { selections, listed, responses, reassembly, waiting } = client;
-  let sum = reassembly.bytes + SELECTION_BYTES * Math.max(selections.size, listed.length, responses.waiting.size);
+  let sum =
+    reservedBytes(reassembly) + SELECTION_BYTES * Math.max(selections.size, listed.length, responses.waiting.size);
   sum += presenceBytes(client);
   for (const list of [held, waiting]) for (const each of list) sum += messageBytes(each);
   return sum;
