@@ -21,14 +21,14 @@ import { keepKnownMembers } from "./stored-members.ts";
 
 /** How long `open` waits for the peers' answers. */
 const PROBE_MS = 500;
+const ASK_AGAIN_MS = 500;
 
 export class MemberRole extends LocalRole {
   readonly #services: NodeServices;
-  readonly #clientEvents: EarlyEvents;
+  readonly #clientEvents: EarlyEvents | undefined;
   readonly #known: KnownPeers;
   readonly #probes: Probes;
   #nextTurn: Promise<void> | undefined;
-  readonly pollsForUnsent: boolean = true;
   #saveMembers: (() => Promise<void>) | undefined;
 
   constructor(parts: NodeParts, hooks: NodeHooks, services: NodeServices) {
@@ -38,6 +38,20 @@ export class MemberRole extends LocalRole {
     this.#clientEvents = parts.clientEvents;
     this.#known = known;
     this.#probes = new Probes(this.driver, PROBE_MS);
+  }
+
+  /** A node that replicates whole domains asks for no acknowledgements, and would learn it only at the next comparison. */
+  pollForUnsent(): void {
+    const { core, subscriptions } = this.driver;
+    let askedAt = 0;
+    subscriptions.ticks.add(() => {
+      if (core.peers.size === 0 || performance.now() - askedAt < ASK_AGAIN_MS) return;
+      askedAt = performance.now();
+      for (const group of core.active) {
+        // Only the vectors in the answers matter, so nothing waits for them.
+        if (core.hasUnsent(group)) core.probe(group.key, group.typeName, () => {})();
+      }
+    });
   }
 
   override async start(former: NodeRecord | undefined, signal: AbortSignal | undefined): Promise<void> {

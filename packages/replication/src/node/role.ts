@@ -77,8 +77,8 @@ export interface Role extends HostEnvironment, LinkConditions {
   connect(address: string, options: SignalOptions): Promise<PeerId>;
   disconnect(peer: PeerId): Promise<void>;
   renewCredential(): void;
-  /** Whether writes ask for no acknowledgements unless the node is partial, so that a save state must ask the peers. */
-  readonly pollsForUnsent?: boolean;
+  /** From now on asks the peers whether they have the local writes, for the save state of a node that is not partial. */
+  pollForUnsent?(): void;
   /** These three replace the functions of the same names, which only the pages that use them load. Call those. */
   saveFacts?(): SaveFacts;
   selectBelow?(id: GroupId): () => void;

@@ -6,7 +6,6 @@ import type { Role, SaveFacts } from "./role.ts";
 
 /** A group that the server has confirmed gets a checkpoint when nobody has written to it for so long. */
 const QUIET_MS = 1000;
-const ASK_AGAIN_MS = 500;
 
 const trackers = new WeakMap<Role, UnsentGroups>();
 
@@ -24,9 +23,9 @@ class UnsentGroups {
   readonly #candidates: Set<string>;
   /** When each group was last seen with unsent writes. */
   readonly #unsentAt = new Map<Group, number>();
-  #askedAt = 0;
 
-  constructor({ driver, pollsForUnsent }: Role) {
+  constructor(role: Role) {
+    const { driver } = role;
     this.#driver = driver;
     this.#candidates = new Set(driver.core.groups.keys());
     // A client has read them at its start. A failure of the storage shows in the status.
@@ -38,18 +37,7 @@ class UnsentGroups {
       for (const id of ids) this.#candidates.add(encodeGroupId(id));
     });
     if (driver.core.selection.isPartial) driver.subscriptions.ticks.add(() => this.#storeConfirmed());
-    else if (pollsForUnsent === true) driver.subscriptions.ticks.add(() => this.#askPeers());
-  }
-
-  /** A node that replicates whole domains asks for no acknowledgements, and would learn it only at the next comparison. */
-  #askPeers(): void {
-    const { core } = this.#driver;
-    if (core.peers.size === 0 || performance.now() - this.#askedAt < ASK_AGAIN_MS) return;
-    this.#askedAt = performance.now();
-    for (const group of core.active) {
-      // Only the vectors in the answers matter, so nothing waits for them.
-      if (core.hasUnsent(group)) core.probe(group.key, group.typeName, () => {})();
-    }
+    else role.pollForUnsent?.();
   }
 
   facts(): SaveFacts {
