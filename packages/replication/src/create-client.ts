@@ -7,7 +7,7 @@ import { BaseNode } from "./node/base-node.ts";
 import { Driver } from "./node/driver.ts";
 import { LocalRole } from "./node/local-role.ts";
 import { COMMON_OPTIONS, type NodeKind, type NodeOptions, type OfMembers, type Widened } from "./node/node-options.ts";
-import { type NodeParts, startAnywhere, startNode } from "./node/start-node.ts";
+import { type NodeParts, startAnywhere, startWithStore } from "./node/start-node.ts";
 import { type SignalOptions, checkNames, checkSignal, invalid } from "./option-checks.ts";
 
 /** Options of `createClient`: those of `createNode` that concern a client. */
@@ -56,7 +56,7 @@ export async function createClient<const Word = never>(
 
 const KIND: NodeKind = {
   start: (options, signal, findKeys) =>
-    startNode(
+    startWithStore(
       options,
       (...args) => new BaseGroupStore(...args),
       (parts) => assemble({ ...parts, findKeys }),

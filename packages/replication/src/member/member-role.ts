@@ -68,7 +68,7 @@ export class MemberRole extends LocalRole {
     this.driver.core.table.changeListeners.add((key) => this.#watchRoot(key));
     if (options.clients !== undefined) {
       const events = await serveClients(this.driver, this.#services, options.clients, (id) => this.startDeleting(id));
-      this.#clientEvents.attach({ ...events, damaged: () => {} });
+      this.#clientEvents?.attach({ ...events, damaged: () => {} });
     }
     if (options.redialKnownPeers ?? true) options.transport?.discovered(toDial(former?.peers ?? []), "record");
     const { known } = members.collection;

@@ -19,8 +19,8 @@ export interface NodeParts<Store extends BaseGroupStorage = BaseGroupStorage> ex
   readonly storage: Store | GroupStorage;
   /** How often a node has started on the storage before. */
   readonly starts: number;
-  /** The events of the transport in the option `clients`. */
-  readonly clientEvents: EarlyEvents;
+  /** The events of the transport in the option `clients`, which `createClient` does not have. */
+  readonly clientEvents?: EarlyEvents;
   readonly findKeys?: FindKeys | undefined;
 }
 
@@ -46,13 +46,40 @@ export async function startAnywhere<Made extends BaseNode>(
   return node;
 }
 
-/** Starts a node that has the store itself. Rejects as `createNode` does, and nothing stays open then. */
-export async function startNode<Store extends BaseGroupStorage, Made>(
+/** Starts the transport in the option `clients`, under the id of the other transport if there is one. Resolves to its id. */
+type StartClients = (
+  context: TransportContext,
+  id: string | undefined,
+  starting: { signal?: AbortSignal },
+) => Promise<string> | undefined;
+
+/** Starts a node of `createNode` that has the store itself. Rejects as `createNode` does, and nothing stays open then. */
+export function startNode<Store extends BaseGroupStorage, Made>(
   options: StartOptions,
   createStore: StoreFactory<Store>,
   assemble: Assemble<Store, Made>,
   signal: AbortSignal | undefined,
-  isClient: boolean = options.credential !== undefined,
+): Promise<Made> {
+  const clientEvents = new EarlyEvents();
+  return startWithStore(
+    options,
+    createStore,
+    (parts) => assemble({ ...parts, clientEvents }),
+    signal,
+    options.credential !== undefined,
+    (context, id, starting) =>
+      options.clients?.start({ ...context, events: clientEvents.events, ...(id !== undefined && { id }) }, starting),
+  );
+}
+
+/** What {@link startNode} and `createClient` have in common. */
+export async function startWithStore<Store extends BaseGroupStorage, Made>(
+  options: StartOptions,
+  createStore: StoreFactory<Store>,
+  assemble: Assemble<Store, Made>,
+  signal: AbortSignal | undefined,
+  isClient: boolean,
+  startClients?: StartClients,
 ): Promise<Made> {
   const resolved = resolveOptions(options);
   const early = new EarlyEvents();
@@ -62,7 +89,7 @@ export async function startNode<Store extends BaseGroupStorage, Made>(
     const store = groupStorage(options.storage, createStore, early.events.damaged);
     await store.open(signal === undefined ? {} : { signal });
     storage = store;
-    return await startOn(storage, assemble, resolved, early, signal, isClient);
+    return await startOn(storage, assemble, resolved, early, signal, isClient, startClients);
   } catch (error) {
     await storage?.close().catch(() => {});
     throw signal?.aborted === true ? signal.reason : error;
@@ -76,6 +103,7 @@ async function startOn<Store extends BaseGroupStorage, Made>(
   early: EarlyEvents,
   signal: AbortSignal | undefined,
   isClient: boolean,
+  startClients: StartClients | undefined,
 ): Promise<Made> {
   const record = await storage.readNode();
   const pins = options.replicate === undefined ? [] : await readPins(storage);
@@ -88,17 +116,13 @@ async function startOn<Store extends BaseGroupStorage, Made>(
   };
   const starting = signal === undefined ? {} : { signal };
   const starts = record?.starts ?? 0;
-  const clientEvents = new EarlyEvents();
   const started = await options.transport?.start(context, starting);
   try {
-    const served = await options.clients?.start(
-      { ...context, events: clientEvents.events, ...(started !== undefined && { id: started }) },
-      starting,
-    );
+    const served = await startClients?.(context, started, starting);
     const known = started ?? served ?? record?.nodeId;
     const writer = isClient && isFree(known, options) ? await laterId(context) : undefined;
     const id = known ?? writer ?? bytesToHex(randomBytes(16));
-    const { node, role } = await assemble({ id, writer, incarnation, options, storage, pins, starts, clientEvents });
+    const { node, role } = await assemble({ id, writer, incarnation, options, storage, pins, starts });
     const write = (nodeId: string): Promise<void> =>
       storage.writeNode({ nodeId, starts: starts + 1, clean: false, peers: record?.peers ?? [] });
     // A client keeps a former id until its role has marked the writes that were made under it.
