@@ -167,11 +167,6 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     );
   }
 
-  /** Whether nothing was written since `quiet` was read. */
-  protected isQuietSince(before: number | undefined): boolean {
-    return before !== undefined && this.queue.quiet === before;
-  }
-
   async #loadAlone({ key, id, slots, signal, reading: own }: Load): Promise<StoredGroup | undefined> {
     let reading = await readGroup(this.engine, key, id, { snapshot: true, slots, signal });
     if (reading !== undefined && (reading.repairs.length > 0 || own.isOverlapped)) {
@@ -199,7 +194,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     this.checkOpen();
     const { journals } = this.engine;
     const before = this.queue.quiet;
-    const areNone = (): boolean => this.engine.tails?.areNone === true && this.isQuietSince(before);
+    const areNone = (): boolean => this.engine.tails?.areNone === true && isQuietSince(this.queue, before);
     let tailed = 0;
     let groups = 0;
     let sum = 0;
@@ -222,23 +217,23 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
         if (row.isJournalled !== true) continue;
         if (!IS_PAGE) tailed++;
         if (row.isApart) large.push(row);
-        else if (!IS_PAGE && whole !== undefined && this.isQuietSince(before))
+        else if (!IS_PAGE && whole !== undefined && isQuietSince(this.queue, before))
           this.#loader?.keepListed(slots.key, whole);
       }
       await Promise.all(large.map(async (row) => (row.journalEnd = await readJournalEnd(this.engine, row, true))));
       if (rows.length > 0) yield rows;
     }
     filter?.complete();
-    if (IS_PAGE || options.prefix !== undefined || !this.isQuietSince(before)) return;
-    this.listed(groups, sum);
+    if (IS_PAGE || options.prefix !== undefined || !isQuietSince(this.queue, before)) return;
+    this.listed?.(groups, sum);
     if (journalled) this.engine.tails?.counted(tailed);
   }
 
   /** All groups were listed while nothing was written. */
-  protected listed(_groups: number, _epochSum: number): void {}
+  protected listed?(groups: number, epochSum: number): void;
 
   /** Ends what runs in the background. */
-  protected async closing(): Promise<void> {}
+  protected closing?(): Promise<void>;
 
   /** The slots of the groups, page by page. Keys that are no group's are moved aside. */
   protected async *scan(options: { prefix?: GroupId; signal?: AbortSignal }): AsyncGenerator<readonly SlotValues[]> {
@@ -305,7 +300,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 
   async close(): Promise<void> {
     await this.#lifecycle.close(async () => {
-      await this.closing();
+      await this.closing?.();
       await this.queue.alone(() => this.#stop());
     });
   }
@@ -479,4 +474,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     await this.queue.alone(() => this.engine.write(moveAside(key, value), { sync: true }));
     this.onDamage({ id: undefined, record: "catalogue", action: "quarantined", reason });
   }
+}
+
+/** Whether nothing was written since `quiet` was read. */
+export function isQuietSince(queue: { readonly quiet: number | undefined }, before: number | undefined): boolean {
+  return before !== undefined && queue.quiet === before;
 }

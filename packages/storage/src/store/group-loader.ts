@@ -96,7 +96,7 @@ export class GroupLoader {
 
   #findTail(load: JointLoad): LogRange | undefined {
     const { journals } = this.#environment.engine;
-    if (!journals.isReady) return undefined;
+    if (journals.ends === undefined) return undefined;
     load.records ??= unlessFailing(() => load.slots && wholeRecords(load.slots));
     const newest = load.records?.newest;
     if (newest === undefined || newest.isApart || newest.epoch % 2 === 0) return undefined;

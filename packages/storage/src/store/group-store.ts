@@ -19,7 +19,7 @@ import type {
 } from "./storage-types.ts";
 import { checkStoreOptions, type GroupStoreOptions } from "./group-store-options.ts";
 import { type Found, settled, tombstone, wholeGroup } from "./load-group.ts";
-import { BaseGroupStore } from "./base-group-store.ts";
+import { BaseGroupStore, isQuietSince } from "./base-group-store.ts";
 import { Inventory } from "./inventory.ts";
 import { LostGroups } from "./lost-groups.ts";
 import { type LookupsEnvironment, StoreLookups } from "./store-lookups.ts";
@@ -153,7 +153,7 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
       let bytes = 0;
       for (const slots of page) {
         // What was written since the scan began may be in the journal, of which the scan shows nothing. A page has few groups, and loads each.
-        const record = this.isQuietSince(before) ? wholeRecords(slots)?.newest : undefined;
+        const record = isQuietSince(this.queue, before) ? wholeRecords(slots)?.newest : undefined;
         const group = !IS_PAGE && record !== undefined ? wholeGroup(this.engine, record) : undefined;
         const isThere = group !== undefined && !(group instanceof Promise);
         found.push(isThere ? group : this.#loadSlots(slots, group, options));

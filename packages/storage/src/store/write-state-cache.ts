@@ -131,7 +131,7 @@ function wholeState(
   const last = journals.last(log);
   const state = stateOf(newest, other);
   if (last < newest.seq) return state;
-  const end = journals.end(log);
+  const end = journals.ends?.position?.(log) ?? 0;
   if (groups.length !== 1 || !groups.every((group) => isSnapshotAt(group, newest.epoch, end))) return undefined;
   // The snapshot takes the place of the journal's tail, so the positions in that do not matter.
   state.nextSeq = last + 1;

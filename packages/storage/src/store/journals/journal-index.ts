@@ -9,7 +9,8 @@ import { createLogEnds, type LogEnds } from "./log-ends.ts";
  */
 export class JournalIndex {
   readonly #backend: StorageBackend;
-  #last: LogEnds | undefined;
+  /** Undefined until {@link ready} has resolved. */
+  ends: LogEnds | undefined;
   #filling: Promise<void> | undefined;
   /** Changes that were written while the listing ran: it may have seen them or not. */
   #meanwhile: (readonly Op[])[] = [];
@@ -24,39 +25,30 @@ export class JournalIndex {
     this.#stop.abort();
     await this.#filling?.catch(() => undefined);
     this.#stop = new AbortController();
-    this.#last = undefined;
+    this.ends = undefined;
     this.#meanwhile = [];
   }
 
   /** Nothing is stored yet, so there is nothing to list. */
   begin(): void {
-    this.#last = createLogEnds();
-  }
-
-  get isReady(): boolean {
-    return this.#last !== undefined;
+    this.ends = createLogEnds();
   }
 
   /** Resolves once {@link last} can be asked. */
   async ready(): Promise<void> {
-    if (this.#last !== undefined) return;
+    if (this.ends !== undefined) return;
     this.#filling ??= this.#fill().finally(() => (this.#filling = undefined));
     await this.#filling;
   }
 
   /** The sequence number of a log's last entry; -1 for a log without entries. */
   last(log: string): number {
-    return this.#last?.get(log) ?? -1;
-  }
-
-  /** The position behind a log's last entry; 0 when it was not written by this store, and in a page. */
-  end(log: string): number {
-    return this.#last?.position(log) ?? 0;
+    return this.ends?.get(log) ?? -1;
   }
 
   /** Whether a log has entries from `from` on. Looks up this one log while the list of all is still being made. */
   async reaches(log: string, from: number): Promise<boolean> {
-    if (this.#last !== undefined) return this.last(log) >= from;
+    if (this.ends !== undefined) return this.last(log) >= from;
     this.ready().catch(() => undefined);
     for await (const page of this.#backend.readLog(log, from)) return page.length > 0;
     return false;
@@ -64,7 +56,7 @@ export class JournalIndex {
 
   /** Takes note of a write that succeeded. */
   written(ops: readonly Op[]): void {
-    if (this.#last !== undefined) this.#apply(this.#last, ops);
+    if (this.ends !== undefined) this.#apply(this.ends, ops);
     else if (this.#filling !== undefined) this.#meanwhile.push(ops);
   }
 
@@ -72,7 +64,7 @@ export class JournalIndex {
   attempted(ops: readonly Op[]): void {
     const appended = ops.filter((op) => op.op === "append");
     this.written(appended);
-    for (const { log } of appended) this.#last?.set(log, this.last(log));
+    if (!IS_PAGE) for (const { log } of appended) this.ends?.set(log, this.last(log));
   }
 
   async #fill(): Promise<void> {
@@ -84,7 +76,7 @@ export class JournalIndex {
     }
     for (const ops of this.#meanwhile) this.#apply(last, ops);
     this.#meanwhile = [];
-    this.#last = last;
+    this.ends = last;
   }
 
   #apply(last: LogEnds, ops: readonly Op[]): void {
@@ -92,7 +84,7 @@ export class JournalIndex {
       if (op.op === "append") {
         const former = last.get(op.log);
         if (op.seq > former) last.set(op.log, op.seq, IS_PAGE ? 0 : endOfEntry(op.value));
-        else last.set(op.log, former);
+        else if (!IS_PAGE) last.set(op.log, former);
       } else if (op.op === "truncate") {
         const end = last.get(op.log);
         if (end < 0 || op.upto <= end || op.from > end) continue;

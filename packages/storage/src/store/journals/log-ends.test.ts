@@ -19,7 +19,7 @@ describe.for([
     for (let index = 0; index < 9000; index++) {
       const log = `tswords!sgroup-${index}!!11`;
       expect(ends.get(log)).toBe(model.get(log) ?? -1);
-      expect(model.has(log) ? ends.position(log) : 6).toBe(ends.get(log) + 7);
+      if (ends.position !== undefined && model.has(log)) expect(ends.position(log)).toBe(ends.get(log) + 7);
     }
   });
 

@@ -9,8 +9,8 @@ const LOAD_MAX = 0.75;
 export interface LogEnds {
   /** -1 for a log that is not known. */
   get(log: string): number;
-  /** What was set with the log's last entry; 0 when that is not known. */
-  position(log: string): number;
+  /** What was set with the log's last entry; 0 when that is not known. A page keeps no positions. */
+  position?(log: string): number;
   /** @param last -1 when the log has no entries any more */
   set(log: string, last: number, position?: number): void;
 }
@@ -20,11 +20,10 @@ export function createLogEnds(): LogEnds {
 }
 
 export function plainLogEnds(): LogEnds {
-  const ends = new Map<string, readonly [last: number, position: number]>();
+  const ends = new Map<string, number>();
   return {
-    get: (log) => ends.get(log)?.[0] ?? -1,
-    position: (log) => ends.get(log)?.[1] ?? 0,
-    set: (log, last, position = 0) => void (last < 0 ? ends.delete(log) : ends.set(log, [last, position])),
+    get: (log) => ends.get(log) ?? -1,
+    set: (log, last) => void (last < 0 ? ends.delete(log) : ends.set(log, last)),
   };
 }
 
