@@ -90,23 +90,23 @@ export function packCommit(
   const notes = each(commit.notes, encodeNote);
   const snapshots = eachOrLater(commit.snapshots, (group) => packSnapshot(group, codec));
   const records = eachOrLater(commit.records, (record) => packEntry(record, codec));
-  if (snapshots instanceof Promise || records instanceof Promise) {
-    return Promise.all([snapshots, records]).then(([packed, entries]) => {
-      return {
-        created,
-        deletions,
-        ends,
-        repaired,
-        forgotten,
-        superseded,
-        receipts,
-        notes,
-        snapshots: packed,
-        records: entries,
-      };
-    });
-  }
-  return { created, deletions, ends, repaired, forgotten, superseded, receipts, notes, snapshots, records };
+  const whole = (packed: PackedCommit["snapshots"], entries: PackedCommit["records"]): PackedCommit => {
+    return {
+      created,
+      deletions,
+      ends,
+      repaired,
+      forgotten,
+      superseded,
+      receipts,
+      notes,
+      snapshots: packed,
+      records: entries,
+    };
+  };
+  if (snapshots instanceof Promise || records instanceof Promise)
+    return Promise.all([snapshots, records]).then((lists) => whole(...lists));
+  return whole(snapshots, records);
 }
 
 /** All groups that commits write to, in lists: an iterator over all of them costs more than what is done with each. */
