@@ -3,7 +3,7 @@ import { onAbort } from "@coppice/storage/basics";
 import { encodeGroupId } from "@coppice/storage";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole, roleOf } from "../node/base-node.ts";
-import { lagsOf } from "../node/node-reports.ts";
+import type { Lag } from "../node/node-reports.ts";
 import { isFetchingGroups } from "../node/groups-below.ts";
 import { saveFacts } from "../node/unsent-groups.ts";
 import type { Notice } from "../node/settings.ts";
@@ -216,12 +216,13 @@ export class Holder {
   }
 
   #status(): HolderStatus {
-    const node = this.#node;
+    // Only a node of `createNode` keeps track of lags.
+    const node: BaseNode & { lags?(): readonly Lag[] } = this.#node;
     const { isOnline, hasFailed, unsent, setAside } = saveFacts(roleOf(node));
     return {
       peers: node.peers(),
       addresses: node.addresses(),
-      lags: lagsOf(this.#driver.core),
+      lags: node.lags?.() ?? [],
       login: node.login,
       clockOffsetMs: this.#driver.serverLink?.clock.offsetMs ?? 0,
       heardAt: this.#driver.serverLink?.outbox.record.heardAt,
