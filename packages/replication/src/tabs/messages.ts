@@ -18,6 +18,7 @@ import type { RebaseInput } from "../core/group/rebase.ts";
 import type { WriteNote } from "../core/group/write-notes.ts";
 import type { Arrival } from "../core/sync/awaited-restores.ts";
 import type { Level } from "../core/wire/messages.ts";
+import { copyMeta } from "../core/group/copy-meta.ts";
 import { ReplicationError } from "../error.ts";
 import type { Notice } from "../node/settings.ts";
 import type { Lag, PeerStatus } from "../node/node-reports.ts";
@@ -171,11 +172,6 @@ export function pack<Value extends WithVector>(value: Value): Packed<Value> {
 
 export function unpack<Value extends Packed<WithVector>>(value: Value): Omit<Value, "vector"> & WithVector {
   return { ...value, vector: new VersionVector(value.vector) };
-}
-
-/** By name, for what is stored decodes some of these only when they are read. */
-export function copyMeta({ id, type, epoch, vector, frontier, time, digest }: GroupMeta): GroupMeta {
-  return { id, type, epoch, vector: vector.clone(), frontier: [...frontier], time, digest };
 }
 
 export function packMeta(meta: GroupMeta): Packed<GroupMeta> {

@@ -1,5 +1,6 @@
 // The holder's side of one group that one tab has open.
 import { VersionVector } from "@coppice/crdt";
+import { copyMeta } from "../core/group/copy-meta.ts";
 import type { Core } from "../core/core.ts";
 import type { Group, GroupView } from "../core/directory/group.ts";
 import { Run } from "../core/events/run.ts";
@@ -10,7 +11,7 @@ import { stateToKeep } from "../core/group/kept-state.ts";
 import type { Driver } from "../node/driver.ts";
 import type { GroupHost } from "../replica/group-host.ts";
 import type { PeerId } from "../transport.ts";
-import { type Copy, type Row, type TabRebase, type Update, copyMeta } from "./messages.ts";
+import { type Copy, type Row, type TabRebase, type Update } from "./messages.ts";
 import { renamesIn } from "./released-renames.ts";
 
 export function rowOf(core: Core, group: GroupView): Row {

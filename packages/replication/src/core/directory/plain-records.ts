@@ -1,5 +1,6 @@
 import type { Digest } from "@coppice/storage";
 import { groupHash } from "../group/digest.ts";
+import { copyMeta } from "../group/copy-meta.ts";
 import type { RestingGroup, RestingRecords, RowNumber } from "./resting-group.ts";
 
 /** Resting groups as objects, for pages. */
@@ -16,9 +17,7 @@ export class PlainRecords implements RestingRecords {
 
   replace(row: RowNumber, resting: RestingGroup): void {
     // A row of the catalogue refers to the bytes of its snapshot, so only its facts are kept.
-    const { id, type, epoch, time, digest, vector, frontier } = resting.meta;
-    const meta = { id, type, epoch, time, digest, vector: vector.clone(), frontier: [...frontier] };
-    this.#groups[row] = { ...resting, meta };
+    this.#groups[row] = { ...resting, meta: copyMeta(resting.meta) };
   }
 
   remove(row: RowNumber): void {
@@ -27,10 +26,6 @@ export class PlainRecords implements RestingRecords {
     if (others.length > 0) this.#rows.set(hash, others);
     else this.#rows.delete(hash);
     this.#groups[row] = undefined;
-  }
-
-  trim(size: number): void {
-    this.#groups.length = this.#hashes.length = size;
   }
 
   read(row: RowNumber, digest: Digest): RestingGroup {
