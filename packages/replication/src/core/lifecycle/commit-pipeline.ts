@@ -196,6 +196,11 @@ export class CommitPipeline {
   }
 
   dirty(group: Group): void {
+    if (this.failure !== undefined) this.#unstored?.failed.add(group);
+    this.#enqueue(group);
+  }
+
+  #enqueue(group: Group): void {
     const { engine } = group;
     if (engine !== undefined) {
       engine.ticket = this.#lastTicket + 1;
@@ -203,7 +208,6 @@ export class CommitPipeline {
     }
     this.#dirty.add(group);
     if (!IS_PAGE) this.#published.delete(group);
-    if (this.failure !== undefined) this.#unstored?.failed.add(group);
     if (!this.#keepsJournal(group)) this.#unjournalled.add(group);
     else if (this.#environment.publishesAtOnce(group)) this.#unpublished.add(group);
   }
@@ -488,10 +492,7 @@ export class CommitPipeline {
       return part;
     }
     part.fresh = fresh;
-    part.hasNews =
-      this.failure === undefined
-        ? fresh.length > 0 || engine.snapshotRequired
-        : this.#unstored?.failed.has(group) === true;
+    this.#unstored?.prepared(part, this.failure !== undefined);
     if (this.#contents.journal(part, engine, takesSnapshot, isCheckpoint)) this.#due.add(group);
     for (const prepare of this.#deferred.get(group) ?? []) part.afterwards.push(prepare());
     this.#deferred.delete(group);
@@ -562,15 +563,12 @@ export class CommitPipeline {
       this.#environment.notice("STORAGE_FAILED", message);
     }
     for (const part of commit.parts.values()) {
-      const { group, engine, snapshot, hasNews } = part;
-      if (hasNews && this.#unstored !== undefined) part.afterwards.length = 0;
+      const { group, engine, snapshot } = part;
+      this.#unstored?.refused(part);
       if (engine === undefined || group.engine !== engine) continue;
       engine.snapshotRequired = true;
       if (snapshot !== undefined) this.#due.add(group);
-      const isStored = !hasNews && !this.#unstored?.failed.has(group);
-      this.dirty(group);
-      if (isStored) this.#unstored?.failed.delete(group);
-      if (hasNews) this.#unstored?.conceal(group);
+      this.#enqueue(group);
       this.#unlocated.set(group, { part, isAsked: false });
     }
     this.#wantsSync = true;

@@ -2,7 +2,7 @@ import type { Digest } from "@coppice/storage";
 import type { GroupDirectory } from "../directory/group-directory.ts";
 import type { Group } from "../directory/group.ts";
 import { addDigest, groupSeed } from "../group/digest.ts";
-import type { Commit } from "./commit-contents.ts";
+import type { Commit, Part } from "./commit-contents.ts";
 
 /**
  * Keeps a member from confirming events that it has not stored. In sums, their group counts with a digest that no peer can have:
@@ -23,6 +23,21 @@ export class UnstoredGroups {
   constructor(groups: GroupDirectory, self: string) {
     this.#groups = groups;
     this.#salt = groupSeed(self, "", 0);
+  }
+
+  /** Notes whether the part of a journalled group has anything that is not stored yet. A retry may have nothing. */
+  prepared(part: Part, isFailing: boolean): void {
+    const { group, engine, fresh } = part;
+    part.hasNews = isFailing ? this.failed.has(group) : fresh.length > 0 || engine?.snapshotRequired === true;
+  }
+
+  /** The commit of a part has failed: what waited to be sent after it would confirm its news. */
+  refused({ group, engine, hasNews, afterwards }: Part): void {
+    if (!hasNews) return;
+    afterwards.length = 0;
+    if (engine === undefined || group.engine !== engine) return;
+    this.failed.add(group);
+    this.conceal(group);
   }
 
   concealAll(inFlight: Commit | undefined): void {
