@@ -49,11 +49,6 @@ export class Unacknowledged {
     return runs;
   }
 
-  has({ actor, lastSeq }: Run): boolean {
-    // Mostly it is the newest.
-    return this.#runs.findLastIndex((run) => run.actor === actor && run.lastSeq === lastSeq) >= 0;
-  }
-
   /** Takes back runs that were acknowledged, and precede all that are kept. */
   putBack(runs: readonly Run[]): void {
     this.#runs = [...runs, ...this.#runs];

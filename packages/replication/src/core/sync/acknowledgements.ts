@@ -314,7 +314,10 @@ export function encodeEvents(
 
 /** What a member asks of the peers that get this run. */
 export function wantedFor(acknowledgements: Acknowledgements, group: Group, run: Run): Events["wants"] {
-  return (
-    acknowledgements.awaited(group, run) ?? (group.engine?.unacknowledged.has(run) === true ? "applied" : "nothing")
-  );
+  return acknowledgements.awaited(group, run) ?? (isUnacknowledged(group, run) ? "applied" : "nothing");
+}
+
+function isUnacknowledged({ engine }: Group, { actor, lastSeq }: Run): boolean {
+  // Mostly it is the newest.
+  return engine?.unacknowledged.runs.findLast((run) => run.actor === actor && run.lastSeq === lastSeq) !== undefined;
 }
