@@ -1,6 +1,7 @@
 // An operator's questions about a group, put to the linked peers.
 import { type Actor, type VersionVector, deadRows } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
+import { collectGarbage } from "../core/group/collect-garbage.ts";
 import type { Group } from "../core/directory/group.ts";
 import { formatDigest } from "../core/group/digest.ts";
 import type { CensusReport } from "../core/sync/census.ts";
@@ -52,7 +53,10 @@ export class MemberInquiries implements Inquiries {
     // A type that collects by itself cannot spare an actor, so it needs a roster, and all must be accounted for.
     const mayCollect =
       dead !== undefined || (usesRoster && (force || [...group.vector].every(([actor]) => isAccounted(actor))));
-    const collected = mayCollect ? (engine?.collect(stable, dead && (() => dead.drop(stable, mayDrop))) ?? 0) : 0;
+    const collected =
+      mayCollect && engine !== undefined
+        ? collectGarbage(engine, stable, dead && (() => dead.drop(stable, mayDrop)))
+        : 0;
     return { collected, before, after: garbageOf(group, stable), stable: stable.toJSON() };
   }
 

@@ -368,18 +368,10 @@ export class GroupEngine extends GroupState {
     if (this.#isSettlingReader()) this.#settleRemote();
   }
 
-  /**
-   * Frees what no replica needs, given that every one knows `stable`; returns how many items. Makes no event.
-   *
-   * @param drop frees them in place of the type
-   */
-  collect(stable: VersionVector, drop?: () => number): number {
-    const collected = drop?.() ?? this.type.collect?.(this.state, stable) ?? 0;
-    if (collected > 0) {
-      this.#changed("local");
-      this.unjournalledVersion = this.version;
-    }
-    return collected;
+  /** Items of the state were freed without an event; see `collectGarbage`. */
+  collected(): void {
+    this.#changed("local");
+    this.unjournalledVersion = this.version;
   }
 
   // Writing
