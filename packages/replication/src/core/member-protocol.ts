@@ -120,7 +120,7 @@ export class MemberProtocol implements CoreRole {
     environment.gossip.onKnown = (...known) => conflicts.check(...known);
     environment.table.changeListeners.add((key) => this.changes.note(key));
     antiEntropy.requests.onIdle = (peer, since) => stealRequests(core, antiEntropy.requests, peer, since);
-    antiEntropy.missing.onIdle = (peer, since) => stealWanted(core, antiEntropy.missing, peer, since);
+    antiEntropy.missing.onTick = (now) => stealWanted(core, antiEntropy.missing, now);
     this.#quiet = new QuietComparisons(environment.syncIntervalMs);
     environment.table.changeListeners.add(() => this.#quiet.changed());
     this.#warnings = new ActorWarnings(core);

@@ -29,7 +29,7 @@ class Bench {
   readonly wants: MissingGroups = new MissingGroups(this.#core, (peer) => this.compared.push(peer.id));
 
   constructor() {
-    this.wants.onIdle = (peer, since) => stealWanted(this.#core, this.wants, peer, since);
+    this.wants.onTick = (now) => stealWanted(this.#core, this.wants, now);
   }
 
   link(name: string): Peer {

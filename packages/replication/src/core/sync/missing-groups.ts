@@ -3,7 +3,7 @@ import { groupHash } from "../group/digest.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { PeerRequests } from "../peers/peer-requests.ts";
-import { RETRY_TIMEOUT_MS, hasTimedOut, requestsMax } from "./requests.ts";
+import { hasTimedOut, requestsMax } from "./requests.ts";
 import type { Section } from "../directory/section.ts";
 
 /** Fewer requests than this are not sent on their own while others are open. */
@@ -18,8 +18,8 @@ export const LISTED_MAX: number = 2 ** 18;
  * from all peers in parallel.
  */
 export class MissingGroups {
-  /** A peer has nothing to answer; see `work-stealing.ts`. */
-  onIdle: ((peer: Peer, since: number) => void) | undefined;
+  /** Timed-out requests were sent again; see `work-stealing.ts`. */
+  onTick: ((now: number) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #compare: (peer: Peer) => void;
 
@@ -65,9 +65,7 @@ export class MissingGroups {
       }
     }
     this.#fillAll();
-    for (const peer of this.#core.peers.members.values()) {
-      if (peer.requests.open === 0) this.onIdle?.(peer, now - RETRY_TIMEOUT_MS);
-    }
+    this.onTick?.(now);
   }
 
   #fillAll(): void {

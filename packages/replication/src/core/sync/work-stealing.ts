@@ -2,7 +2,7 @@
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { MissingGroups } from "./missing-groups.ts";
-import { REQUESTS_MAX, type Requests, requestsMax } from "./requests.ts";
+import { REQUESTS_MAX, RETRY_TIMEOUT_MS, type Requests, requestsMax } from "./requests.ts";
 
 export function stealRequests(core: CoreEnvironment, requests: Requests, idle: Peer, since: number): void {
   if (idle.requests.offers.size === 0) return;
@@ -17,7 +17,12 @@ export function stealRequests(core: CoreEnvironment, requests: Requests, idle: P
   }
 }
 
-export function stealWanted(core: CoreEnvironment, missing: MissingGroups, idle: Peer, since: number): void {
+export function stealWanted(core: CoreEnvironment, missing: MissingGroups, now: number): void {
+  for (const peer of core.peers.members.values())
+    if (peer.requests.open === 0) stealHashes(core, missing, peer, now - RETRY_TIMEOUT_MS);
+}
+
+function stealHashes(core: CoreEnvironment, missing: MissingGroups, idle: Peer, since: number): void {
   if (idle.requests.listed.size === 0) return;
   const hashes = lastHalf(core, ({ requests }) =>
     [...requests.wanted].filter(([hash, at]) => at <= since && idle.requests.listed.has(hash)).map(([hash]) => hash),
