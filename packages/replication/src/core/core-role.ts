@@ -17,6 +17,8 @@ import type { MemberMessages, PeerRole } from "./sync/peer-protocol.ts";
 /** What `createNode` gives to both roles, and `createClient` does not load. */
 export interface Extras extends MemberMessages {
   readonly differences: PeerDifferences;
+  /** Counts committed runs, for the metrics. */
+  countEvents(fresh: readonly FreshRun[]): void;
   earlierRuns(engine: GroupEngine, now: number): EarlierEvents | undefined;
   restoreEarlierRuns(engine: GroupEngine, stored: StoredGroup): void;
 }

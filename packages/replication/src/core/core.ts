@@ -184,7 +184,9 @@ export class Core {
         else this.role.beforeCommit(write);
       },
       publish: (group, fresh) => {
-        this.#sync.gossip.count(group, fresh);
+        for (const { run, source, repaired } of fresh)
+          if (source === undefined && !repaired) this.unseen.wrote(group, run);
+        this.role.extras?.countEvents(fresh);
         this.role.published?.(group, fresh);
       },
       superseded: (state) => this.#effects.superseded?.(state),

@@ -192,6 +192,15 @@ export class MemberProtocol implements CoreRole {
     return !peers.of(group).some(keepsAll);
   }
 
+  countEvents(fresh: readonly FreshRun[]): void {
+    const { counts } = this.#environment.core;
+    for (const { run, source, repaired } of fresh) {
+      if (repaired) counts.eventsRepaired += run.count;
+      else if (source === undefined) counts.eventsWritten += run.count;
+      else counts.eventsReceived += run.count;
+    }
+  }
+
   /** Sends committed runs to the peers that the gossip rule selects. */
   published(group: Group, fresh: readonly FreshRun[]): void {
     const { core, acknowledgements } = this.#environment;

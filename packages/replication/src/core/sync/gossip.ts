@@ -7,7 +7,6 @@ import type { Group } from "../directory/group.ts";
 import type { Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
 import { Run } from "../events/run.ts";
-import type { FreshRun } from "../group/changes.ts";
 import type { GroupEngine } from "../group/engine.ts";
 
 /** Takes the events that peers push. Anti-entropy repairs what is lost. */
@@ -29,18 +28,6 @@ export class Gossip {
     this.#antiEntropy = antiEntropy;
     this.#admission = admission;
     this.#confirmations = confirmations;
-  }
-
-  /** Counts committed runs. A member sends them with `MemberProtocol.published`, a client with `Uploads`. */
-  count(group: Group, fresh: readonly FreshRun[]): void {
-    const { counts } = this.#core;
-    for (const { run, source, repaired } of fresh) {
-      if (source === undefined && !repaired) {
-        counts.eventsWritten += run.count;
-        this.#core.unseen.wrote(group, run);
-      } else if (repaired) counts.eventsRepaired += run.count;
-      else counts.eventsReceived += run.count;
-    }
   }
 
   onEvents(peer: Peer, message: Events): void {
