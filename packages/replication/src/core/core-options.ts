@@ -56,7 +56,7 @@ export interface CoreEffects {
   /** This node or another member has said that rights may have changed; see `Recheck`. */
   rechecked?(user: string, prefix: string): void;
   /** A peer that this node should dial may be reached at these addresses. */
-  discovered(addresses: readonly string[], teller: Link): void;
+  discovered?(addresses: readonly string[], teller: Link): void;
   notice(code: string, message: string, about?: NoticeSubject): void;
 }
 

@@ -98,7 +98,7 @@ export class MemberProtocol implements CoreRole {
     this.router = new Router(core, this.neighbours, self, environment.fewLinks);
     this.exchange = new PeerExchange(core, this.neighbours, {
       ...environment,
-      discovered: (...what) => effects.discovered(...what),
+      discovered: (...what) => effects.discovered?.(...what),
     });
     this.rechecks = new Rechecks(core, self, (user, prefix) => {
       this.clients?.recheck(user, prefix);

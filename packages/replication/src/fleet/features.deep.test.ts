@@ -70,7 +70,7 @@ test.each([
     await edit(ann, kind, "offline", 1);
     await ann.connect("memory:/b-clients");
     await expect.poll(() => kind.keys(second.value()), SOON).toContain("missed4");
-    expect(roleOf(ann).driver.traffic.bytesIn).toBeLessThan(3500);
+    expect(ann.peers()[0]?.bytesIn).toBeLessThan(3500);
     await expect.poll(() => keysOf(a, kind), SOON).toContain("offline0");
     expect(lab.codes()).toEqual([]);
   },
@@ -97,12 +97,11 @@ test("a client moves to another server without sending or receiving a vector of 
   await expect.poll(() => copy.value(), SOON).toBe(1000);
   await ann.disconnect("a-clients");
   await (await a.open(ID, gCounter)).mutate((count) => count.increment());
-  const { traffic } = roleOf(ann).driver;
-  const [before, offline] = [traffic.bytesIn + traffic.bytesOut, copy.mutate((count) => count.increment(), CONFIRMED)];
+  const offline = copy.mutate((count) => count.increment(), CONFIRMED);
   await ann.connect("memory:/b-clients");
   await offline;
   await expect.poll(() => copy.value(), SOON).toBe(1002);
-  expect(traffic.bytesIn + traffic.bytesOut - before).toBeLessThan(4000);
+  expect(ann.peers().map(({ bytesIn, bytesOut }) => bytesIn + bytesOut)[0]).toBeLessThan(4000);
 });
 
 test("a server collects no deleted counters, whereas a single node does", async () => {

@@ -52,8 +52,8 @@ export async function serveClients(
   transport: Transport,
   deleted: (id: GroupId) => void,
 ): Promise<TransportEvents> {
-  const { core, traffic } = driver;
-  const { access, members, fleet, guard, accounts } = services;
+  const { core } = driver;
+  const { access, members, fleet, guard, accounts, traffic } = services;
   access.shares = await Shares.open({
     storage: driver.storage,
     ...(!IS_PAGE && { rows: fleet?.shareRows }),

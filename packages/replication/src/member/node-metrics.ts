@@ -11,10 +11,19 @@ const EVENTS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 5000, 20_000];
 
 type Read = (source: Source) => Iterable<MetricSample>;
 
+/** Of all links since the start. */
+export interface Traffic {
+  framesIn: number;
+  framesOut: number;
+  bytesIn: number;
+  bytesOut: number;
+}
+
 /** What the figures are read from. */
 interface Source {
   readonly driver: Driver;
   readonly loads: () => number;
+  readonly traffic: Traffic;
   /** All groups, as of at most a moment ago. */
   groups(): Walk;
 }
@@ -52,10 +61,10 @@ const COUNTERS: readonly [Metric, Read][] = [
     metric("coppice_acks_received_total", "Acknowledgements received"),
     ({ driver }) => one(driver.core.counts.acksReceived),
   ],
-  [metric("coppice_frames_received_total", "Frames received"), ({ driver }) => one(driver.traffic.framesIn)],
-  [metric("coppice_frames_sent_total", "Frames sent"), ({ driver }) => one(driver.traffic.framesOut)],
-  [metric("coppice_received_bytes_total", "Bytes received from peers"), ({ driver }) => one(driver.traffic.bytesIn)],
-  [metric("coppice_sent_bytes_total", "Bytes sent to peers"), ({ driver }) => one(driver.traffic.bytesOut)],
+  [metric("coppice_frames_received_total", "Frames received"), ({ traffic }) => one(traffic.framesIn)],
+  [metric("coppice_frames_sent_total", "Frames sent"), ({ traffic }) => one(traffic.framesOut)],
+  [metric("coppice_received_bytes_total", "Bytes received from peers"), ({ traffic }) => one(traffic.bytesIn)],
+  [metric("coppice_sent_bytes_total", "Bytes sent to peers"), ({ traffic }) => one(traffic.bytesOut)],
   [
     metric("coppice_frames_rejected_total", "Frames that broke the protocol"),
     ({ driver }) => one(driver.core.counts.framesRejected),
@@ -141,7 +150,12 @@ export interface Recorder {
 }
 
 /** Registers every figure of a node; returns what the histograms are to be told. */
-export function exportMetrics(driver: Driver, loads: () => number, registry: MetricsRegistry): Recorder {
+export function exportMetrics(
+  driver: Driver,
+  loads: () => number,
+  traffic: Traffic,
+  registry: MetricsRegistry,
+): Recorder {
   let walk: Walk | undefined;
   let walkedAt = 0;
   const groups = (): Walk => {
@@ -151,7 +165,7 @@ export function exportMetrics(driver: Driver, loads: () => number, registry: Met
     }
     return walk;
   };
-  const source = { driver, loads, groups };
+  const source = { driver, loads, traffic, groups };
   const distribution = (name: string, help: string, buckets: readonly number[]): ((value: number) => void) => {
     const tell = registry.histogram({ ...metric(name, help), buckets });
     return (value) => {

@@ -22,7 +22,7 @@ import type { NodeHooks, Role } from "../node/role.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { createGuard } from "./node-guard.ts";
-import { type Recorder, exportMetrics } from "./node-metrics.ts";
+import { type Recorder, type Traffic, exportMetrics } from "./node-metrics.ts";
 import type { UserRate } from "../core/serving/user-rates.ts";
 import type { Receipts } from "./receipts.ts";
 import { checkDomain, checkMember } from "./rosters.ts";
@@ -50,6 +50,7 @@ export class NodeServices<OwnRole extends Role = Role> {
   readonly #driver: Driver;
   readonly #recorders: Recorder[] = [];
   #loads = 0;
+  readonly traffic: Traffic = { framesIn: 0, framesOut: 0, bytesIn: 0, bytesOut: 0 };
   /** Groups taken for loaded since there was last looked for room. */
   #adopted = 0;
 
@@ -81,6 +82,14 @@ export class NodeServices<OwnRole extends Role = Role> {
         this.#loads++;
         for (const recorder of this.#recorders) recorder.loadSeconds(ms / 1000);
       },
+      sent: (bytes) => {
+        this.traffic.framesOut++;
+        this.traffic.bytesOut += bytes;
+      },
+      received: (bytes) => {
+        this.traffic.framesIn++;
+        this.traffic.bytesIn += bytes;
+      },
       effects: {
         checksums: (peer, message) => this.checksums.onMessage(peer, message),
         rechecked: (user, prefix) => this.access.rechecked(user, prefix),
@@ -98,7 +107,7 @@ export class NodeServices<OwnRole extends Role = Role> {
 
   /** Tells every figure of this node to a registry, from now on. */
   exportMetrics(registry: MetricsRegistry): void {
-    this.#recorders.push(exportMetrics(this.#driver, () => this.#loads, registry));
+    this.#recorders.push(exportMetrics(this.#driver, () => this.#loads, this.traffic, registry));
   }
 
   /** Activates the resting groups of a page of a scan; returns their keys. */

@@ -45,7 +45,7 @@ class Pair extends Application {
     await reader.connect(this.#role === "client" ? "memory:/server-clients" : "memory:/server");
     // oxlint-disable-next-line vitest/no-standalone-expect -- called from tests only
     await expect.poll(() => this.#kind.keys(replica.value()).includes(key), { interval: 5 }).toBe(true);
-    return roleOf(reader).driver.traffic.bytesIn;
+    return reader.peers()[0]?.bytesIn ?? Number.NaN;
   }
 
   /** The reader gets the group, and stops. */

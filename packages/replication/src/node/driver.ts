@@ -65,6 +65,9 @@ export interface DriverHooks extends Pick<CoreOptions, "sentBytesMax" | "storesS
   readonly effects?: Partial<Pick<CoreEffects, "checksums" | "rechecked" | "discovered" | "load">>;
   /** Reading a group took this long. */
   loaded?(ms: number): void;
+  /** A frame of so many bytes is sent, or has arrived. */
+  sent?(bytes: number): void;
+  received?(bytes: number): void;
   /** Called before the core gets the link. */
   linkUp?(link: Link): void;
 }
@@ -79,13 +82,6 @@ export class Driver {
   readonly serverLink: ServerLink | undefined;
   declare readonly setAside: SetAside;
   readonly subscriptions: Subscriptions = new Subscriptions(this);
-  /** Since the start. */
-  readonly traffic: { framesIn: number; framesOut: number; bytesIn: number; bytesOut: number } = {
-    framesIn: 0,
-    framesOut: 0,
-    bytesIn: 0,
-    bytesOut: 0,
-  };
   /** Notices since the start, by code. */
   readonly noticed: Map<string, number> = new Map();
   readonly interruptions: Interruptions = new Interruptions();
@@ -151,8 +147,7 @@ export class Driver {
     return {
       ...this.subscriptions.effects(),
       send: (link, frame) => {
-        this.traffic.framesOut++;
-        this.traffic.bytesOut += frame.length;
+        this.#hooks.sent?.(frame.length);
         return this.transport().send(link, frame);
       },
       pause: (link) => this.transport().pause(link),
@@ -184,7 +179,6 @@ export class Driver {
       superseded: (state) => this.setAside.addNew(state),
       // After a failure the states stay, which loses nothing.
       resent: (group, held) => void removeResent(this, group, held).catch(() => {}),
-      discovered: () => {},
       notice: (code, message, about) => this.notice(code, message, about),
       ...this.#hooks.effects,
     };
@@ -335,8 +329,7 @@ export class Driver {
         if (peer !== undefined && !this.core.peers.has(link.peer)) this.tellPeers("leave", link.peer);
       },
       frame: (link, bytes) => {
-        this.traffic.framesIn++;
-        this.traffic.bytesIn += bytes.length;
+        this.#hooks.received?.(bytes.length);
         this.core.frame(link, bytes);
       },
       delivered: () => this.core.endTick(),
