@@ -107,7 +107,7 @@ export class GroupRows {
     this.#free = this.#free.slice(this.#size - size);
     this.#size = size;
     this.#resize();
-    this.#records.trim?.(size);
+    this.#records.trim(size);
   }
 
   domain(row: RowNumber): number {

@@ -28,6 +28,10 @@ export class PlainRecords implements RestingRecords {
     this.#groups[row] = undefined;
   }
 
+  trim(size: number): void {
+    this.#groups.length = this.#hashes.length = size;
+  }
+
   read(row: RowNumber, digest: Digest): RestingGroup {
     const resting = this.#groups[row] as RestingGroup;
     return { ...resting, meta: { ...resting.meta, digest } };

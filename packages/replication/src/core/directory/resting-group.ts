@@ -24,7 +24,7 @@ export interface RestingRecords {
   replace(row: RowNumber, resting: RestingGroup): void;
   remove(row: RowNumber): void;
   /** Frees the memory of the rows from `size` on, which are all removed. */
-  trim?(size: number): void;
+  trim(size: number): void;
   read(row: RowNumber, digest: Digest): RestingGroup;
   key(row: RowNumber): string;
   hash(row: RowNumber): number;
