@@ -4,7 +4,7 @@ import { PackedLogEnds, plainLogEnds } from "./log-ends.ts";
 describe.for([
   { form: "packed", create: () => new PackedLogEnds() },
   { form: "plain", create: plainLogEnds },
-])("the ends of logs, $form,", ({ create }) => {
+])("the ends of logs, $form,", ({ form, create }) => {
   it("are what a Map would hold, however many there are and whatever was done to them", () => {
     const [ends, model] = [create(), new Map<string, number>()];
     let state = 1;
@@ -19,7 +19,8 @@ describe.for([
     for (let index = 0; index < 9000; index++) {
       const log = `tswords!sgroup-${index}!!11`;
       expect(ends.get(log)).toBe(model.get(log) ?? -1);
-      if (ends.position !== undefined && model.has(log)) expect(ends.position(log)).toBe(ends.get(log) + 7);
+      const position = model.has(log) ? ends.position?.(log) : undefined;
+      expect(position).toBe(form === "packed" && model.has(log) ? ends.get(log) + 7 : undefined);
     }
   });
 
