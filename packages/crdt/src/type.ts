@@ -226,6 +226,9 @@ export interface CrdtType<State, Value, Mutator extends View, View = Mutator> {
 
   /** @internal Of `sealedLog`, which cannot read the events that it stores. */
   readonly isKeyless?: boolean;
+
+  /** @internal Whether the state has replaced events that a replica at `vector` lacks. It then gets the state, never those events. */
+  hasReplaced?(state: State, vector: VersionVector): boolean;
 }
 
 /** See {@link CrdtType.messages}. */

@@ -55,6 +55,8 @@ export const sealedLog: CrdtType<SealedState, SealedSummary, object> = {
   },
   encode: (state) => encodeBoxes(state),
   encodeSince: encodeBoxes,
+  // A retired key may open the replaced boxes, which stay among the recent events of a node.
+  hasReplaced: (state, vector) => state.checkpoints.some(({ covers }) => !vector.includes(covers)),
   decode: (body) => take(create(), decodeBoxes(new Uint8Array(body))),
   canonical: (state, writer) => writer.raw(encodeBoxes(state)),
   mutator: () => ({}),

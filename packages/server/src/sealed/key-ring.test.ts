@@ -146,6 +146,28 @@ describe("a key ring", () => {
     expect([heard, lost.presence.states().size, lost.value()]).toEqual([["b"], 0, { before: "1" }]);
   });
 
+  it.for(["client", "member"] as const)(
+    "sends no resealed write to a %s that comes later with the old key",
+    async (role) => {
+      await using keeper = await Keeper.start();
+      const ring = await ringOf(K1);
+      const a = await (await keeper.client("a")).open(ID, sealed(map, ring));
+      await a.mutate((m) => m.set("before", "1"), SENT);
+      const node = await keeper[role]("late");
+      await keeper.unlink(node);
+      await a.mutate((m) => m.set("secret", "1"), SENT);
+      const key = await ring.rotate();
+      await reseal(a, SENT);
+      const old = await ringOf(K1);
+      const late = await node.open(ID, sealed(map, old));
+      await (role === "client" ? keeper.link(node) : node.connect("memory:/keeper-members"));
+      await until(() => sealStatus(late).locked).toBe(1);
+      expect(late.value()["secret"]).toBeUndefined();
+      await old.add(key);
+      expect(late.value()).toEqual({ before: "1", secret: "1" });
+    },
+  );
+
   it("reaches a group that is being opened, and one that is deleted under its handle", async () => {
     await using keeper = await Keeper.start();
     const [ring, node] = [await ringOf(K1), await keeper.member("a")];

@@ -49,7 +49,7 @@ const RESTORED_RUN_BYTES_MAX = 8 * 1024;
 function runsFor(engine: GroupEngine, { vector, needsState }: WaitingRequest): Run[] | undefined {
   const isRestore = vector.size === 0 && isRestoredEpoch(engine.epoch) && !engine.hasUnknownType;
   if (needsState === true || (isRestore && engine.recentBytes > RESTORED_RUN_BYTES_MAX)) return undefined;
-  return engine.runsSince(vector);
+  return engine.type.hasReplaced?.(engine.state, vector) ? undefined : engine.runsSince(vector);
 }
 
 /** Lets a peer continue a large response on its next link. */
