@@ -10,6 +10,7 @@ import {
   SHAPE_COUNTER,
   SHAPE_LOG,
   SHAPE_MAP,
+  SHAPE_REGISTER,
   shapeOf,
 } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
@@ -101,7 +102,10 @@ class KernelRebaser implements Rebaser<KernelState> {
     return operations.keys.flatMap((key, index) => {
       const [details, path] = [operations.details[index] ?? PLAIN, operations.paths[index] as Path];
       const place = placeOf({ path, key, details });
-      return Array.from(namedBy({ details, actors }), ([actor, seq]): [Dot, string[]] => [{ actor, seq }, place]);
+      const [named, kind] = [namedBy({ details, actors }), operations.kinds[index] as number];
+      // A write to a register replaces its actor's former one without naming it.
+      if (shapeOf(kind < 0 ? this.#root.kind : kind) === SHAPE_REGISTER) named.set(at.actor, at.seq - 1);
+      return Array.from(named, ([actor, seq]): [Dot, string[]] => [{ actor, seq }, place]);
     });
   }
 

@@ -34,24 +34,24 @@ export function placeOf({ path, key, details }: Pick<Operation, "path" | "key" |
 
 /**
  * The dots of a store that the original had seen: those that it names, and older ones that are gone from the former state.
- * The original could not name the latter if an event that is now lost had already replaced them. One that a later write
- * has still found there was concurrent, and must survive if that write is omitted.
+ * The original could not name the latter if an event that is now lost had already replaced them. One that only writes
+ * unknown to the original have replaced was concurrent, and must survive if those are omitted.
  */
 function seenDots(
-  operation: Operation,
+  { cursor, at, context }: Operation,
+  place: readonly string[],
   named: ReadonlyMap<Actor, number>,
   store: Store | undefined,
   former: Store | undefined,
   onlyNamed = false,
 ): RegisterDot[] {
-  const { cursor, at, context } = operation;
   let alive: Set<string> | undefined;
   return dotsOf(store).filter((dot) => {
     const { actor, seq } = context.originOf({ actor: cursor.state.actors.name(dot.actor), seq: dot.seq });
     if (seq <= (named.get(actor) ?? 0)) return true;
     if (onlyNamed || dot.time >= at.time || !context.formerVector.covers(actor, seq)) return false;
     alive ??= new Set(dotsOf(former).map((other) => context.former.actors.name(other.actor) + other.seq));
-    return !alive.has(actor + seq) && !context.isReplacedLater?.({ actor, seq }, placeOf(operation));
+    return !alive.has(actor + seq) && !context.isConcurrent?.({ actor, seq }, place);
   });
 }
 
@@ -63,7 +63,7 @@ export function isRepetition({ at }: Operation): boolean {
 /** The live writes that a register write replaces in the new state. */
 export function replacedDots(operation: Operation, onlyNamed = false): RegisterDot[] {
   const { cursor, former, at } = operation;
-  return seenDots(operation, namedBy(operation).set(at.actor, at.seq), cursor.find(), former.find(), onlyNamed);
+  return seenDots(operation, placeOf(operation), namedBy(operation).set(at.actor, at.seq), cursor.find(), former.find(), onlyNamed);
 }
 
 /** @param merges for the update of a row, which lacks the fields of concurrent writes: only named writes are replaced */
@@ -107,13 +107,13 @@ export function rewriteRemoval(operation: Operation, seenCounters: SeenCounters 
   const map = cursor.find() as MapStore | undefined;
   const [formerMap, cancels] = [former.find() as MapStore | undefined, new Map(details.cancels)];
   const [named, vector] = [namedBy(operation), new Map<number, number>()];
-  const observe = (first: Store | undefined, formerFirst: Store | undefined): void => {
+  const observe = (first: Store | undefined, formerFirst: Store | undefined, place: string[]): void => {
     for (let store = first; store !== undefined; store = store.sibling) {
       const twin = inChain(formerFirst, store.kind);
-      for (const { actor, seq } of seenDots(operation, named, store, twin))
+      for (const { actor, seq } of seenDots(operation, place, named, store, twin))
         vector.set(actor, Math.max(seq, vector.get(actor) ?? 0));
       for (const [name, child] of store.shape === SHAPE_MAP ? store.children : [])
-        observe(child, (twin as MapStore | undefined)?.children.get(name));
+        observe(child, (twin as MapStore | undefined)?.children.get(name), [...place, name]);
     }
   };
   const found: [string, Cancels[]][] = [];
@@ -123,7 +123,7 @@ export function rewriteRemoval(operation: Operation, seenCounters: SeenCounters 
     if (seen === undefined) return false;
     // Under a key that the former state has, a missing value may have been merged into a later one. Entries of a log never are.
     const isLog = first?.shape === SHAPE_LOG && first.sibling === undefined;
-    if (!isRepetition(operation) || isLog || !twin || !isChainAlive(twin)) observe(first, twin);
+    if (!isRepetition(operation) || isLog || !twin || !isChainAlive(twin)) observe(first, twin, [...operation.path.keys, name]);
     if (isRepetition(operation) && vector.size + seen.length === 0) return true;
     found.push([name, seen]);
   }

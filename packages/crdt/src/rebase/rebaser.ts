@@ -39,8 +39,8 @@ export interface RebaseContext<State> {
   isLost(event: Dot): boolean;
   /** Of an actor and the actors of its rebased events, those of which no further event can ever reach a member. */
   retired(actor: Actor): readonly Actor[];
-  /** Whether an event after the one at hand has found a write of `event` at or below `path`, and replaced it. */
-  isReplacedLater?(event: Dot, path: readonly string[]): boolean;
+  /** Whether the write of `event` at `path` was replaced only by events that the one at hand had not seen. */
+  isConcurrent?(event: Dot, path: readonly string[]): boolean;
   /** Asks to add the initial values of a row's omitted insertion to this event. Returns false if there are none to add. */
   carries?(key: string): boolean;
   readonly omissions?: Omissions | undefined;
@@ -133,7 +133,7 @@ export interface Rebaser<State> {
   traceOf?(state: State): Trace | undefined;
   /** The registers, fields of rows, keys, counters and logs that an event changes. */
   placesOf?(delta: Uint8Array, at: Stamp): Place[];
-  /** The events that an event names as replaced or removed, each with the keys that lead to that place. */
+  /** For each place that an event replaces or removes, and each actor, the last write there that it may have found. */
   targetsOf?(delta: Uint8Array, at: Stamp): [event: Dot, path: readonly string[]][];
   /** Removes the values under these keys that `former` had removed. It writes nothing if there are none. */
   removeAgain?(state: State, keys: Set<string>, transaction: Transaction, context: RebaseContext<State>): boolean;

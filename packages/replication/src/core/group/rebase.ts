@@ -21,6 +21,7 @@ import type { Run } from "../events/run.ts";
 import { copyActor, heirActor } from "./actor-layout.ts";
 import { CausalPast } from "./causal-past.ts";
 import type { StateTransfer } from "./changes.ts";
+import { concurrencyOf } from "./concurrent-writes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
 import { replacedBy } from "./restored-writes.ts";
 import { affectedBy, undonePairs } from "./undone-pairs.ts";
@@ -122,8 +123,7 @@ export class Rebase {
   /** The events that a tab has `seen`, and those of the runs that no earlier rebase has omitted. */
   #events: readonly RunEvent[] = [];
   readonly #places = new Map<RunEvent, ReturnType<NonNullable<Rebaser<unknown>["placesOf"]>>>();
-  /** By the number of a write: the numbers of the events that name it as replaced, and where. */
-  #replacers: Map<number, [number, readonly string[]][]> | undefined;
+  #concurrency: ReturnType<typeof concurrencyOf> | undefined;
   readonly #refusedTimes = new Set<HybridTime>();
   /** The event that is being rewritten; its operations may refer to each other. */
   #current: Dot | undefined;
@@ -203,7 +203,10 @@ export class Rebase {
       originOf: (event) => this.#inFormer.find(event) ?? renamed?.(event, true) ?? event,
       successorOf: (event) => (isSame(event, this.#current) ? this.#transaction : this.#find(event)),
       isLost: (event) => !this.#find(event) && !this.#open.has(writeNumber(event)),
-      isReplacedLater: (event, path) => this.#events.length > 0 && this.#isReplacedLater(event, path),
+      isConcurrent: (event, path) =>
+        this.#events.length > 0 &&
+        this.#current !== undefined &&
+        (this.#concurrency ??= concurrencyOf(this.#events, this.#rebaser, base?.vector))(this.#current, event, path),
       retired: (actor) =>
         actorsWith(this.#past.vector, actorNode(actor)).filter((other) => {
           const isRelated = other !== this.#transaction.actor && Math.abs(seqUnder(other, { actor, seq: 0 })) < SEQ_MAX;
@@ -213,23 +216,6 @@ export class Rebase {
           );
         }),
     };
-  }
-
-  #isReplacedLater(target: Dot, path: readonly string[]): boolean {
-    if (this.#replacers === undefined) {
-      this.#replacers = new Map();
-      for (const event of this.#events)
-        for (const [named, place] of this.#rebaser?.targetsOf?.(event.delta, event) ?? []) {
-          const found = this.#replacers.get(writeNumber(named)) ?? [];
-          found.push([writeNumber(event), place]);
-          this.#replacers.set(writeNumber(named), found);
-        }
-    }
-    const current = this.#current && writeNumber(this.#current);
-    return (this.#replacers.get(writeNumber(target)) ?? []).some(
-      ([number, place]) =>
-        number !== current && this.#open.has(number) && path.every((key, index) => key === place[index]),
-    );
   }
 
   /** Returns whether all that the guest has left is written. */
