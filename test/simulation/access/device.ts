@@ -67,7 +67,7 @@ export class Device {
     this.#accounts = accounts;
     this.#ledger = ledger;
     this.login = new Login(stage, name, accounts);
-    this.#outbox = new OutboxFile(stage, (key) => this.fates.released(key));
+    this.#outbox = new OutboxFile(stage, (key, remaining) => this.fates.released(key, remaining));
     this.host = new Host(stage, name, {
       options: () => ({
         // Only the server knows its limit.

@@ -83,9 +83,11 @@ export class Fates {
     return `${this.#host.incarnation} ${this.#server?.incarnation}`;
   }
 
-  /** The client removes the marks of a group before it sends. It knows what has left since, but its next process does not. */
-  released(key: string): void {
-    if (this.#ledger.verdicts !== undefined) for (const fate of this.#of(key)) fate.isUnmarked = true;
+  /** The client removes or advances a group's marks before it sends. It knows what has left since, but its next process does not. */
+  released(key: string, remaining?: Readonly<Record<string, number>>): void {
+    if (this.#ledger.verdicts === undefined) return;
+    for (const fate of this.#of(key))
+      if (!remaining || fate.write.events.some(({ actor, seq }) => seq <= (remaining[actor] ?? 0))) fate.isUnmarked = true;
   }
 
   /** Returns the unconfirmed writes in a message of the client, and notes the events that a rebase has made of them. */

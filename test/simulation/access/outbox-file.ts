@@ -4,21 +4,23 @@ import type { Stage } from "./stage.ts";
 
 type Environment = NonNullable<CoreOptions["client"]>;
 
+type Unmarked = (key: string, remaining?: Readonly<Record<string, number>>) => void;
+
 export class OutboxFile {
   /** Whether the process has heard the server's size limit, or has read a record that was saved after that. */
   knowsLimit = false;
   /** Whether the last write has failed. */
   hasFailed = false;
   readonly #stage: Stage;
-  readonly #unmarked: (key: string) => void;
+  readonly #unmarked: Unmarked;
   #marked: readonly string[] = [];
   #saved: { readonly json: string; readonly knowsLimit: boolean } | undefined;
   /** The writes under way, the oldest first. */
   #writes: (() => void)[] = [];
   #doneAt = 0;
 
-  /** @param unmarked called with the key of a group whose marks on unsent writes are being withdrawn */
-  constructor(stage: Stage, unmarked: (key: string) => void = () => {}) {
+  /** @param unmarked called with the key of a group whose marks on unsent writes are being withdrawn, and with those that remain */
+  constructor(stage: Stage, unmarked: Unmarked = () => {}) {
     this.#unmarked = unmarked;
     this.#stage = stage;
   }
@@ -29,7 +31,7 @@ export class OutboxFile {
       ...(this.#saved !== undefined && { outbox: JSON.parse(this.#saved.json) as NonNullable<Environment["outbox"]> }),
       saveOutbox: (record, done) => {
         const marked = Object.keys(record.groups).filter((key) => record.groups[key]?.neverSentAfter !== undefined);
-        for (const key of this.#marked) if (!marked.includes(key)) this.#unmarked(key);
+        for (const key of this.#marked) this.#unmarked(key, record.groups[key]?.neverSentAfter);
         this.#marked = marked;
         this.#save(JSON.stringify(record), done);
       },
