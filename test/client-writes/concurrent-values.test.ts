@@ -30,7 +30,9 @@ const ID = ["values", "map"];
 it.for([1, 2])("a rebased deletion spares a value that a refused `clear` has removed with %i keys", (count) =>
   onSite(async (site) => {
     site.types.push(MAP);
-    site.access = { checks: [checkValue(ID, MAP, ({ after }) => (JSON.stringify(after).includes("bad") ? "bad" : undefined))] };
+    site.access = {
+      checks: [checkValue(ID, MAP, ({ after }) => (JSON.stringify(after).includes("bad") ? "bad" : undefined))],
+    };
     await site.serve();
     const stored = await site.server.node.open(ID, MAP);
     const map = await (await site.open("ann")).node.open(ID, MAP);
@@ -57,10 +59,10 @@ it.for([
   ["b bad, |, a delete, b bad", undefined],
   ["b other, a good, a bad, b delete", "good"],
   ["a other, b good, b bad, a delete", "good"],
-["b bad, a bad, b delete", undefined],
-["a bad, b bad, a delete", undefined],
-["b other, a bad, a delete, b bad", undefined],
-["a other, b bad, b delete, a bad", undefined],
+  ["b bad, a bad, b delete", undefined],
+  ["a bad, b bad, a delete", undefined],
+  ["b other, a bad, a delete, b bad", undefined],
+  ["a other, b bad, b delete, a bad", undefined],
 ] as const)("a rebased deletion removes what its tab had seen: %s", ([course, title]) =>
   onSite(async (site) => {
     const globals = browserGlobals() as { BroadcastChannel: typeof BroadcastChannel };
@@ -80,7 +82,10 @@ it.for([
       for (const step of steps.split(", ")) {
         const { cards } = step[0] === "a" ? a : b;
         if (step.endsWith("other")) void cards.put({ board: "p", id: "y", title: "bad" });
- else void (step.endsWith("delete") ? cards.delete(["p", "x"]) : cards.put({ board: "p", id: "x", title: step.slice(2) }));
+        else
+          void (step.endsWith("delete")
+            ? cards.delete(["p", "x"])
+            : cards.put({ board: "p", id: "x", title: step.slice(2) }));
         await sleep(5);
       }
       prototype.postMessage = post;

@@ -87,7 +87,8 @@ export class Fates {
   released(key: string, remaining?: Readonly<Record<string, number>>): void {
     if (this.#ledger.verdicts === undefined) return;
     for (const fate of this.#of(key))
-      if (!remaining || fate.write.events.some(({ actor, seq }) => seq <= (remaining[actor] ?? 0))) fate.isUnmarked = true;
+      if (!remaining || fate.write.events.some(({ actor, seq }) => seq <= (remaining[actor] ?? 0)))
+        fate.isUnmarked = true;
   }
 
   /** Returns the unconfirmed writes in a message of the client, and notes the events that a rebase has made of them. */

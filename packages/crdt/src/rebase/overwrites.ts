@@ -63,7 +63,14 @@ export function isRepetition({ at }: Operation): boolean {
 /** The live writes that a register write replaces in the new state. */
 export function replacedDots(operation: Operation, onlyNamed = false): RegisterDot[] {
   const { cursor, former, at } = operation;
-  return seenDots(operation, placeOf(operation), namedBy(operation).set(at.actor, at.seq), cursor.find(), former.find(), onlyNamed);
+  return seenDots(
+    operation,
+    placeOf(operation),
+    namedBy(operation).set(at.actor, at.seq),
+    cursor.find(),
+    former.find(),
+    onlyNamed,
+  );
 }
 
 /** @param merges for the update of a row, which lacks the fields of concurrent writes: only named writes are replaced */
@@ -123,7 +130,8 @@ export function rewriteRemoval(operation: Operation, seenCounters: SeenCounters 
     if (seen === undefined) return false;
     // Under a key that the former state has, a missing value may have been merged into a later one. Entries of a log never are.
     const isLog = first?.shape === SHAPE_LOG && first.sibling === undefined;
-    if (!isRepetition(operation) || isLog || !twin || !isChainAlive(twin)) observe(first, twin, [...operation.path.keys, name]);
+    if (!isRepetition(operation) || isLog || !twin || !isChainAlive(twin))
+      observe(first, twin, [...operation.path.keys, name]);
     if (isRepetition(operation) && vector.size + seen.length === 0) return true;
     found.push([name, seen]);
   }

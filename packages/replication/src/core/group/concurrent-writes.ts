@@ -39,7 +39,8 @@ export function concurrencyOf(
     for (let depth = 0; depth <= path.length; depth++)
       for (const [{ actor, seq }, last] of replacers.get(JSON.stringify([target.actor, path.slice(0, depth)])) ?? []) {
         if (last < target.seq) continue;
-        if (actor === current.actor ? seq <= current.seq : pasts.get(writeNumber(current))?.covers(actor, seq)) return false;
+        if (actor === current.actor ? seq <= current.seq : pasts.get(writeNumber(current))?.covers(actor, seq))
+          return false;
         isReplaced = true;
       }
     return isReplaced;
