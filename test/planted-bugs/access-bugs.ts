@@ -126,7 +126,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     bug("a store learns its user only from the server", "client/link", "this.#client.claim?.(fetched)", "undefined"),
   ]),
   ...noticedBy("confirmation", [
-    bug("a failed commit is acknowledged", "lifecycle/commit-pipeline", "part.afterwards.length = 0;", ";"),
+    bug("a failed commit is acknowledged", "lifecycle/unstored-groups", "afterwards.length = 0;", ";"),
     bug(
       "a member answers while its storage fails",
       "lifecycle/commit-pipeline",

@@ -192,7 +192,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     hasOpaque: true,
     kinds: ["write-error", "full-disk", "kill"],
   }),
-  core("what a failed commit held is confirmed", "lifecycle/commit-pipeline", "part.afterwards.length = 0;", ";", {
+  core("what a failed commit held is confirmed", "lifecycle/unstored-groups", "afterwards.length = 0;", ";", {
     kinds: ["write-error", "full-disk"],
   }),
   core("a joined state is not stored", "group/engine", "this.snapshotRequired = true;", ";"),
