@@ -63,6 +63,14 @@ it.for([
   ["a bad, b bad, a delete", undefined],
   ["b other, a bad, a delete, b bad", undefined],
   ["a other, b bad, b delete, a bad", undefined],
+  // The first refusal puts the copies of both tabs in sequence.
+  ["a other, b other, a good, a bad, b delete", "good"],
+  ["a other, b other, b good, b bad, a delete", "good"],
+  ["b other, a good, a other, a bad, b delete", "good"],
+  ["a other, b other, a bad, b delete", undefined],
+  ["a other, b other, a bad, b bad, b delete", undefined],
+  ["a other, b other, a good, |, a bad, b delete", undefined],
+  ["a other, b other, a good, a bad, |, b delete", undefined],
 ] as const)("a rebased deletion removes what its tab had seen: %s", ([course, title]) =>
   onSite(async (site) => {
     const globals = browserGlobals() as { BroadcastChannel: typeof BroadcastChannel };

@@ -95,6 +95,8 @@ export class Rebase {
   declare readonly runs: readonly Run[];
   /** In the order in which they were made. */
   readonly omitted: Omitted[] = [];
+  /** What a later rebase must know of the writes that were concurrent before they were copied. */
+  readonly notes: [Dot, WriteNote][] = [];
   /** The events that bring back what a document had lost. */
   readonly difference: Dot[] = [];
   /** Whether the base lacks events from before the runs. */
@@ -124,6 +126,8 @@ export class Rebase {
   #events: readonly RunEvent[] = [];
   readonly #places = new Map<RunEvent, ReturnType<NonNullable<Rebaser<unknown>["placesOf"]>>>();
   #concurrency: ReturnType<typeof concurrencyOf> | undefined;
+  /** The notes that events need if they are copied. */
+  readonly #pasts = new Map<Dot, WriteNote>();
   readonly #refusedTimes = new Set<HybridTime>();
   /** The event that is being rewritten; its operations may refer to each other. */
   #current: Dot | undefined;
@@ -203,10 +207,7 @@ export class Rebase {
       originOf: (event) => this.#inFormer.find(event) ?? renamed?.(event, true) ?? event,
       successorOf: (event) => (isSame(event, this.#current) ? this.#transaction : this.#find(event)),
       isLost: (event) => !this.#find(event) && !this.#open.has(writeNumber(event)),
-      isConcurrent: (event, path) =>
-        this.#events.length > 0 &&
-        this.#current !== undefined &&
-        (this.#concurrency ??= concurrencyOf(this.#events, this.#rebaser, base?.vector))(this.#current, event, path),
+      isConcurrent: (event, path) => !!(this.#current && this.#concurrency?.(this.#current, event, path)),
       retired: (actor) =>
         actorsWith(this.#past.vector, actorNode(actor)).filter((other) => {
           const isRelated = other !== this.#transaction.actor && Math.abs(seqUnder(other, { actor, seq: 0 })) < SEQ_MAX;
@@ -247,6 +248,13 @@ export class Rebase {
     const { seen = [] } = request;
     const numbers = new Set(seen.map(writeNumber));
     this.#events = [...seen, ...all.filter((event) => !numbers.has(writeNumber(event)))];
+    this.#concurrency = concurrencyOf(
+      this.#events,
+      this.#rebaser,
+      request.base?.vector,
+      (each) => this.#noteOf(each),
+      this.#pasts,
+    );
     const events = all.filter((event) => !this.#find(event));
     for (const event of events) this.#open.add(writeNumber(event));
     const everywhere = new Set<number>();
@@ -489,6 +497,8 @@ export class Rebase {
     const rebaser = this.#rebaser;
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
+    const note = this.#pasts.get(event);
+    if (note) this.notes.push([event, note]);
     const transaction = this.#begin(event, retime(this.#timeOf(event), context.shift));
     return this.#write(event, transaction, () =>
       [...refunded.map((each) => each.event), event].every((each) =>

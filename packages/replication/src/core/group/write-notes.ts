@@ -35,6 +35,8 @@ export interface WriteNote {
   readonly wasLost?: boolean;
   /** Of the oldest unconfirmed write in a snapshot, which hides the time that it followed; see `Run.follows`. */
   readonly follows?: HybridTime | undefined;
+  /** Of a copy that follows writes of other tabs which its original had not seen: the last event of each actor that it had seen. */
+  readonly seen?: readonly (readonly [Actor, number])[];
   /** The write is never sent. It is set aside, or it is `void`: the result is the same without it. */
   readonly omit?: "aside" | "void";
   readonly reason?: string | undefined;
