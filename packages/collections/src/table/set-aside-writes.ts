@@ -5,7 +5,7 @@ import type { TableDefinition } from "./definition.ts";
 
 /** A write to a table that is set aside. */
 export interface SetAsideTableWrite<Key> extends Omit<SetAsideWrite, "keys"> {
-  /** The keys of the rows that it has changed. Empty for an encrypted table. */
+  /** The keys of the rows that it has changed. For an encrypted table, only the result of `node.readSuperseded` has them. */
   readonly keys: readonly Key[];
 }
 

@@ -2,7 +2,7 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, type BaseGroupStorage, type SupersededState } from "@coppice/storage";
 import { decodeJson } from "../bytes.ts";
 import { keptBody, keptType } from "../core/group/kept-state.ts";
-import { type SetAsideWrite, roundPrefix } from "../core/group/set-aside-writes.ts";
+import { type SetAsideWrite, openWrite, roundPrefix } from "../core/group/set-aside-writes.ts";
 import { ReplicationError } from "../error.ts";
 
 /**
@@ -80,7 +80,7 @@ export async function findSuperseded(
 }
 
 export function contentOf(state: KeptState, type: AnyCrdtType | undefined): SupersededContent {
-  const about = describe(state);
+  const about = describe(state, type);
   if (type !== undefined && type.name !== about.type)
     throw new ReplicationError("TYPE_CONFLICT", `that state is of type ${about.type}, not ${type.name}`);
   const body = keptBody(state, type);
@@ -89,7 +89,10 @@ export function contentOf(state: KeptState, type: AnyCrdtType | undefined): Supe
   return { ...about, body, value: type?.isKeyless === true ? undefined : type?.value(decoded) };
 }
 
-export function describe({ id, type, epoch, vector, keptAt, body, rounds, ...state }: KeptState): SupersededGroup {
+export function describe(
+  { id, type, epoch, vector, keptAt, body, rounds, ...state }: KeptState,
+  code?: AnyCrdtType,
+): SupersededGroup {
   const serial = rounds?.at(-1)?.serial ?? state.serial;
   return {
     id,
@@ -99,6 +102,8 @@ export function describe({ id, type, epoch, vector, keptAt, body, rounds, ...sta
     events: vector.total(),
     bytes: body.length,
     keptAt,
-    ...(rounds !== undefined && { writes: rounds.flatMap(({ writes }) => writes) }),
+    ...(rounds !== undefined && {
+      writes: rounds.flatMap(({ writes }) => writes.map((write) => openWrite(write, code))),
+    }),
   };
 }

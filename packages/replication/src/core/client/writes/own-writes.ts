@@ -424,7 +424,9 @@ export class OwnWrites {
 
   /** Returns false if the answer must be ignored, because the retained runs are still being read. */
   #takeBack(group: Group, theirs: VersionVector): boolean {
-    const runs = this.#link.retention.takeBack(group, theirs, this.#mayWrite(group), () => {
+    // A reader waits for another member to supply its lost writes. Once its state is to be replaced, they are set aside and listed.
+    const isOwed = this.#mayWrite(group) || !keepsState(nextStep(this.#factsOf(group)));
+    const runs = this.#link.retention.takeBack(group, theirs, isOwed, () => {
       const server = this.#link.answering(group.key);
       if (server !== undefined && this.#core.groups.get(group.key) === group) this.advance(server, group);
     });
