@@ -168,6 +168,24 @@ describe("a key ring", () => {
     },
   );
 
+  it("repeats no resealed write that still waits for acknowledgements", { tags: "deep" }, async () => {
+    await using keeper = await Keeper.start();
+    const [ring, writer, node] = [await ringOf(K1), await keeper.member("a"), await keeper.member("late")];
+    await keeper.unlink(node);
+    await until(() => writer.peers().length).toBe(1);
+    const a = await writer.open(ID, sealed(map, ring));
+    const late = await node.open(ID, sealed(map, await ringOf(K1)));
+    const waiting = a.mutate((m) => m.set("secret", "1"), { ...SENT, ack: { replicas: 2 } });
+    await ring.rotate();
+    await reseal(a, SENT);
+    // The write is repeated before the request for the state arrives.
+    keeper.network.setFaults({ delayMs: [700, 700] }, "late", "a");
+    await node.connect("memory:/a");
+    await waiting;
+    await until(() => sealStatus(late).locked).toBe(1);
+    expect(late.value()).toEqual({});
+  });
+
   it("reaches a group that is being opened, and one that is deleted under its handle", async () => {
     await using keeper = await Keeper.start();
     const [ring, node] = [await ringOf(K1), await keeper.member("a")];

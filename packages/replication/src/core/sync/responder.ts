@@ -154,7 +154,8 @@ export class Responder {
           encodeAnyMessage({ kind: "vector", group: refOf(group), intent: "tell", vector: new VersionVector() }),
         );
       });
-    const [run] = omitsRun ? [] : (group.engine?.runsSince(before) ?? []);
+    const { engine } = group;
+    const [run] = omitsRun || engine?.type.hasReplaced?.(engine.state, before) ? [] : (engine?.runsSince(before) ?? []);
     return run && encodeEvents(group, run, true, durable ? "durable" : "applied");
   }
 
