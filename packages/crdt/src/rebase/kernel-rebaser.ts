@@ -10,6 +10,7 @@ import {
   SHAPE_COUNTER,
   SHAPE_LOG,
   SHAPE_MAP,
+  SHAPE_REGISTER,
   shapeOf,
 } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
@@ -18,7 +19,6 @@ import type { KernelState } from "../kernel/state.ts";
 import { type MapStore, type Store, inChain, isChainAlive } from "../kernel/store.ts";
 import type { Dot } from "../dotted-version-vector.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
-import { versionOf } from "../types/row-version.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import type {
   Decoded,
@@ -83,16 +83,14 @@ class KernelRebaser implements Rebaser<KernelState> {
 
   placesOf(delta: Uint8Array, at: Stamp): [string[], boolean?][] {
     const { keys, kinds, paths, values, details } = this.#read(delta, at).operations;
+    const rowPlaces = kernelRules.get(this.#name)?.rowPlaces;
     return keys.flatMap((key, index): [string[], boolean?][] => {
       const [kind, path] = [kinds[index] as number, [...(paths[index] as Path).keys]];
       if (key === STAMP) return [];
       if (kind >= 0 || details[index]?.code === OP_DELETE) path.push(key);
       const shape = shapeOf(kind < 0 ? this.#root.kind : kind);
-      const row = kind === KIND_MVREGISTER ? versionOf(reveal(values[index]), at.time) : undefined;
-      if (row === undefined) return [[path, shape === SHAPE_COUNTER || shape === SHAPE_LOG]];
-      // The empty key separates the plain fields of a row from its merged ones.
-      if (row.base >= at.time) return [[[...path, ""]]];
-      return [...row.times].flatMap(([field, time]) => (time < at.time ? [] : [[[...path, "", field]]]));
+      const fields = kind === KIND_MVREGISTER ? rowPlaces?.(path, reveal(values[index]), at.time) : undefined;
+      return fields ?? [[path, shape === SHAPE_COUNTER || shape === SHAPE_LOG]];
     });
   }
 
@@ -101,7 +99,10 @@ class KernelRebaser implements Rebaser<KernelState> {
     return operations.keys.flatMap((key, index) => {
       const [details, path] = [operations.details[index] ?? PLAIN, operations.paths[index] as Path];
       const place = placeOf({ path, key, details });
-      return Array.from(namedBy({ details, actors }), ([actor, seq]): [Dot, string[]] => [{ actor, seq }, place]);
+      const [named, kind] = [namedBy({ details, actors }), operations.kinds[index] as number];
+      // A write to a register replaces its actor's former one without naming it.
+      if (shapeOf(kind < 0 ? this.#root.kind : kind) === SHAPE_REGISTER) named.set(at.actor, at.seq - 1);
+      return Array.from(named, ([actor, seq]): [Dot, string[]] => [{ actor, seq }, place]);
     });
   }
 

@@ -98,7 +98,7 @@ export class MemberProtocol implements CoreRole {
     this.router = new Router(core, this.neighbours, self, environment.fewLinks);
     this.exchange = new PeerExchange(core, this.neighbours, {
       ...environment,
-      discovered: (...what) => effects.discovered(...what),
+      discovered: (...what) => effects.discovered?.(...what),
     });
     this.rechecks = new Rechecks(core, self, (user, prefix) => {
       this.clients?.recheck(user, prefix);
@@ -120,7 +120,7 @@ export class MemberProtocol implements CoreRole {
     environment.gossip.onKnown = (...known) => conflicts.check(...known);
     environment.table.changeListeners.add((key) => this.changes.note(key));
     antiEntropy.requests.onIdle = (peer, since) => stealRequests(core, antiEntropy.requests, peer, since);
-    antiEntropy.missing.onIdle = (peer, since) => stealWanted(core, antiEntropy.missing, peer, since);
+    antiEntropy.missing.onTick = (now) => stealWanted(core, antiEntropy.missing, now);
     this.#quiet = new QuietComparisons(environment.syncIntervalMs);
     environment.table.changeListeners.add(() => this.#quiet.changed());
     this.#warnings = new ActorWarnings(core);
@@ -190,6 +190,15 @@ export class MemberProtocol implements CoreRole {
     };
     if (!spansRestore(group.epoch, epoch)) return this.isProtected?.(group) === true;
     return !peers.of(group).some(keepsAll);
+  }
+
+  countEvents(fresh: readonly FreshRun[]): void {
+    const { counts } = this.#environment.core;
+    for (const { run, source, repaired } of fresh) {
+      if (repaired) counts.eventsRepaired += run.count;
+      else if (source === undefined) counts.eventsWritten += run.count;
+      else counts.eventsReceived += run.count;
+    }
   }
 
   /** Sends committed runs to the peers that the gossip rule selects. */
