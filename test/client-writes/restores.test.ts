@@ -1,6 +1,6 @@
 // Restores of the server with authors who return late or share a storage, and restores of a device.
 import { checkValue, createUndoManager, orSet, list } from "coppice";
-import { defineTable, openTable, transact, unchecked } from "coppice/collections";
+import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { type Cards, LOG, SERVER, type Site, onSite, rowsOf } from "./site.ts";
@@ -111,6 +111,62 @@ it.for([
     }
   }),
 );
+
+it.for([false, true])("an update corrects the refused update of a lost row; device restored: %s", (isRestored) =>
+  onSite(async (site) => {
+    const notes = defineTable({ name: "values", key: "id", schema: unchecked<{ id: string; title: string }>() });
+    site.types.push(notes.type);
+    site.access = { checks: [checkRows(notes, ({ after }) => (after?.title === "bad" ? "bad" : undefined))] };
+    await site.serve();
+    const empty = await site.backup("server");
+    await (await openTable(site.server.node, notes)).put({ id: "y", title: "lost" });
+    let { node } = await site.open("ann");
+    let table = await openTable(node, notes);
+    await site.rest();
+    await node.disconnect("server");
+    await table.update("y", { title: "bad" });
+    await table.put({ id: "x", title: "later" });
+    const backup = await site.backup("ann");
+    await site.serve(empty);
+    if (isRestored) {
+      await node.connect(SERVER);
+      await site.rest();
+      site.disks.set("ann", backup);
+      site.isOffline = true;
+      ({ node } = await site.open("ann"));
+      table = await openTable(node, notes);
+    }
+    await table.update("y", { title: "good" });
+    await node.connect(SERVER);
+    expect(await site.rest()).toBe(true);
+    const stored = await openTable(site.server.node, notes);
+    expect(["x", "y"].map((id) => stored.get(id)?.title)).toEqual(["later", "good"]);
+  }),
+);
+
+it("an update on a restored device does not insert a row whose move is lost", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "q", id: "y", title: "first" });
+    const unmoved = await site.backup("server");
+    await transact(() => [site.server.cards.delete(["q", "y"]), site.server.cards.put({ board: "p", id: "y" })]);
+    let ann = await site.open("ann");
+    await site.rest();
+    await ann.node.disconnect("server");
+    await ann.cards.update(["p", "y"], { title: "one" });
+    await ann.cards.put({ board: "p", id: "x" });
+    const backup = await site.backup("ann");
+    await site.serve(unmoved);
+    await ann.node.connect(SERVER);
+    await site.rest();
+    site.disks.set("ann", backup);
+    site.isOffline = true;
+    ann = await site.open("ann");
+    await ann.cards.update(["p", "y"], { title: "two" });
+    await ann.node.connect(SERVER);
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server)).toEqual(["p.x", "q.y"]);
+  }));
 
 it("sends no confirmed write under the next user, although a restart has made it owed again", () =>
   onSite(async (site) => {

@@ -1,7 +1,7 @@
 // Tells a rebase which of the values that a client no longer shows were concurrent with one of its events.
 import { type Dot, type Rebaser, VersionVector } from "@coppice/crdt";
 import type { RunEvent } from "../events/run-parts.ts";
-import { seqUnder, writeNumber } from "./write-ids.ts";
+import { isSame, seqUnder, writeNumber } from "./write-ids.ts";
 import type { WriteNote } from "./write-notes.ts";
 
 /**
@@ -20,29 +20,38 @@ export function concurrencyOf(
   const replacers = new Map<string, [Dot, number][]>();
   /** By the number of a write: what it is known to follow. */
   const pasts = new Map<number, VersionVector>();
-  const earlier = new VersionVector();
-  for (const event of events) {
-    const past = pasts.get(writeNumber(event) - 1)?.clone() ?? new VersionVector();
-    const follow = ({ actor, seq }: Dot): unknown => past.set(actor, Math.max(seq, past.get(actor)));
-    for (const dependency of event.dependencies) {
-      // A lost event of another node may follow any earlier one.
-      const isKnown = pasts.has(writeNumber(dependency)) || base?.covers(dependency.actor, dependency.seq);
-      const inherited = isKnown ? pasts.get(writeNumber(dependency)) : earlier;
-      if (inherited) past.merge(inherited);
-      follow(dependency);
+  const index = (): void => {
+    const earlier = new VersionVector();
+    for (const event of events) {
+      const past = pasts.get(writeNumber(event) - 1)?.clone() ?? new VersionVector();
+      const follow = ({ actor, seq }: Dot): unknown => past.set(actor, Math.max(seq, past.get(actor)));
+      for (const dependency of event.dependencies) {
+        // A lost event of another node may follow any earlier one.
+        const isKnown = pasts.has(writeNumber(dependency)) || base?.covers(dependency.actor, dependency.seq);
+        const inherited = isKnown ? pasts.get(writeNumber(dependency)) : earlier;
+        if (inherited) past.merge(inherited);
+        follow(dependency);
+      }
+      for (const [target, place] of rebaser?.targetsOf?.(event.delta, event) ?? []) {
+        const key = JSON.stringify([target.actor, place]);
+        if (!replacers.get(key)?.push([event, target.seq])) replacers.set(key, [[event, target.seq]]);
+        follow(target);
+      }
+      follow(event);
+      pasts.set(writeNumber(event), past);
+      earlier.set(event.actor, event.seq);
+      const isBehind = earlier.aheadOf(past).some((actor) => !base?.covers(actor, earlier.get(actor)));
+      if (isBehind && replacers.size > 0 && !noteOf(event)?.seen) notes.set(event, { seen: [...past] });
     }
-    for (const [target, place] of rebaser?.targetsOf?.(event.delta, event) ?? []) {
-      const key = JSON.stringify([target.actor, place]);
-      if (!replacers.get(key)?.push([event, target.seq])) replacers.set(key, [[event, target.seq]]);
-      follow(target);
-    }
-    follow(event);
-    pasts.set(writeNumber(event), past);
-    earlier.set(event.actor, event.seq);
-    const isBehind = earlier.aheadOf(past).some((actor) => !base?.covers(actor, earlier.get(actor)));
-    if (isBehind && replacers.size > 0 && !noteOf(event)?.seen) notes.set(event, { seen: [...past] });
-  }
+  };
+  // Events in sequence need no notes, and few rebases ask about them.
+  const isSequence = events.every(
+    ({ actor, dependencies }, at) =>
+      at === 0 || actor === events[at - 1]?.actor || dependencies.some((each) => isSame(each, events[at - 1])),
+  );
+  if (!isSequence) index();
   return (current, target, path) => {
+    if (pasts.size === 0) index();
     const seen = noteOf(current)?.seen;
     // The note names originals, of which the events may be copies.
     const wasSeen = (write: Dot): boolean | undefined =>

@@ -279,8 +279,10 @@ export class Rebase {
       // The server may have refused an encrypted write only for the checkpoint that came with it.
       const delta = isUnfit ? this.#rebaser?.lean?.(event.delta, event) : undefined;
       const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
-      const isBarred = omissions?.bars(event, note) || isExcluded || this.#wasOmitted(event);
-      const refunded = isBarred || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
+      const isBarred = omissions?.bars(event, note) || isExcluded;
+      const wasOmitted = this.#wasOmitted(event);
+      const rewrite = (refunded: readonly Omitted[]): boolean => this.#rewrite(event, { ...context, omissions }, refunded);
+      const refunded = isBarred || wasOmitted || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
       hasExcluded ||= isExcluded && request.isTooLarge?.(event) !== true;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
       // A leader lists the void writes that fail with another one, but not those that a tab still holds.
@@ -290,15 +292,17 @@ export class Rebase {
         !refunded ||
         (note?.undoes && request.followsAside) ||
         (this.omitted.length + seen.length > 0 && this.#restoredBy(event).some((each) => this.#isAside(each))) ||
-        !((!isUnfit && this.#keep(event)) || this.#rewrite(event, { ...context, omissions }, refunded))
+        !((!isUnfit && this.#keep(event)) || rewrite(refunded))
       )
         this.#omit(event, { omit: "aside", reason });
       else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
       else for (const each of refunded) each.note = { ...each.note, isRefunded: true };
-      this.#open.delete(writeNumber(event));
       const last = this.omitted.at(-1);
       if (last?.event !== event) omissions?.counts(event, note);
-      else if (last.note.omit === "aside") omissions?.setAside(event, reason !== undefined, note);
+      // If an earlier rebase could have copied the write, the server has refused it, or else another part of its transaction.
+      else if (last.note.omit === "aside")
+        omissions?.setAside(event, reason !== undefined || (wasOmitted && !isBarred && !note?.parts && rewrite([])), note);
+      this.#open.delete(writeNumber(event));
     }
     return hasExcluded;
   }
@@ -507,7 +511,7 @@ export class Rebase {
     );
   }
 
-  /** Ends the copy of an event, which is kept if `write` returns true. */
+  /** Ends the copy of an event, which is kept if `write` returns true and no earlier rebase has omitted the event. */
   #write(event: Dot, transaction: GroupTransaction, write: (transaction: GroupTransaction) => boolean): boolean {
     this.#current = event;
     let isRewritten = false;
@@ -517,7 +521,7 @@ export class Rebase {
       // A counter may have no room left on the new state.
       if (!(error instanceof RangeError)) throw error;
     }
-    if (!isRewritten) transaction.rollback();
+    if (!isRewritten || this.#wasOmitted(event)) transaction.rollback();
     else if (!transaction.hasWritten) transaction.commit();
     else this.#copies.set(writeNumber(event), this.#end());
     return isRewritten;

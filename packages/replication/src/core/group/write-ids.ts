@@ -7,6 +7,10 @@ import { NUMBERS, actorNumber } from "./actor-layout.ts";
 
 const LATER_MAX = 2 ** 16;
 
+export function isSame(one: Dot, other: Dot | undefined): boolean {
+  return one.seq === other?.seq && one.actor === other.actor;
+}
+
 export function writeNumber({ actor, seq }: Dot): number {
   return (actorNumber(actor) + seq) % NUMBERS;
 }
