@@ -1,6 +1,6 @@
 // A device of a sealed world: a client with keys, which checks every value that it shows.
 import { type AnyCrdtType, type Cipher, CrdtError, sealedLog, sealedType } from "@coppice/crdt";
-import type { Group } from "@coppice/replication/testing";
+import { type Group, retrySoon } from "@coppice/replication/testing";
 import { decodeGroupKey, encodeGroupId } from "@coppice/storage";
 import { Host } from "../access/host.ts";
 import { OutboxFile } from "../access/outbox-file.ts";
@@ -114,7 +114,7 @@ export class Device {
       if (this.#open.get(key) !== handle) return;
       this.#world.stage.log?.(name, `opens ${key} with ${this.keys.length} keys`);
       core.table.unlock(handle.group, type, true);
-      core.serverLink?.retrySoon(handle.group);
+      retrySoon(core.serverLink?.writes.records, handle.group);
       Object.assign(handle, { type });
     });
   }

@@ -37,14 +37,30 @@ export interface RebaseContext<State> {
   successorOf(event: Dot): Dot | undefined;
   /** Whether an event of the former state is absent from the new one, and will not be rebased. */
   isLost(event: Dot): boolean;
-  /** Of an actor and the actors of its rebased events, those of which no further event can ever reach a member. */
-  retired(actor: Actor): readonly Actor[];
+  /** Without these, no rights are taken over from other actors. */
+  readonly actors?: ActorFacts;
   /** Whether the write of `event` at `path` was replaced only by events that the one at hand had not seen. */
-  isConcurrent?(event: Dot, path: readonly string[]): boolean;
+  isConcurrent?(event: Dot, path: readonly string[]): boolean | undefined;
   /** Asks to add the initial values of a row's omitted insertion to this event. Returns false if there are none to add. */
   carries?(key: string): boolean;
   readonly omissions?: Omissions | undefined;
   readonly intent?: Intent | undefined;
+}
+
+/** Tells which of the writer's actors will never be heard of again. */
+export interface ActorFacts {
+  /** Of the new state. */
+  readonly vector: VersionVector;
+  /** The former state, with the events that it cannot decrypt. */
+  readonly source: { readonly vector: VersionVector };
+  readonly request: {
+    /** The state on which the rebase began. */
+    readonly base: { readonly vector: VersionVector } | undefined;
+    /** Whether it is certain that no member holds an event. */
+    isUnsent(event: Dot): boolean;
+  };
+  /** The sequence number that a write has under an actor. It is out of range if the actor is unrelated. */
+  readonly seqUnder: (actor: Actor, event: Dot) => number;
 }
 
 export interface RecoveredEvent<State> extends Stamp {
@@ -126,6 +142,8 @@ export interface Rebaser<State> {
   rewrite(state: State, delta: Uint8Array, at: Stamp, transaction: Transaction, context: RebaseContext<State>): boolean;
   /** The top-level keys that an event names. */
   keysOf?(delta: Uint8Array, at: Stamp): string[];
+  /** The same for an encrypted event, in Base64. These keys must not be stored. */
+  keysInBox?(event: Stamp & { readonly delta: string }): string[] | undefined;
   /**
    * An event for a new actor that leaves the value as it is. Unlike that of `writeNoOp`, it may add to the state. It needs its
    * `time`, if it has one.

@@ -1,4 +1,5 @@
 // Rebases the events of an encrypted group: opens each box, rebases its inner delta, and seals that as a change.
+import { fromBase64 } from "../base64.ts";
 import type { Rebaser } from "../rebase/rebaser.ts";
 import type { Stamp } from "../type.ts";
 import { type BoxKeys, type OpenBox, isCheckpoint, overheadBytes, readBox } from "./box.ts";
@@ -51,6 +52,7 @@ export function sealedRebaser(
       const open = openBox(bytes, at);
       return (open && inner.targetsOf?.(open.delta, at)) ?? [];
     },
+    keysInBox: (at) => inner.keysOf?.(openBox(fromBase64(at.delta), at)?.delta ?? new Uint8Array(), at),
     traceOf: (state) => ({
       write(transaction) {
         const { writer } = openedOf(state);

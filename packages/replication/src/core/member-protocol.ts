@@ -65,6 +65,8 @@ export class MemberProtocol implements CoreRole {
   declare readonly collection: Collection;
   declare readonly restores: AwaitedRestores;
   readonly changes: ChangeLog = new ChangeLog();
+  /** Events written here, received by gossip, and received by anti-entropy. */
+  readonly applied: Record<"local" | "gossip" | "repair", number> = { local: 0, gossip: 0, repair: 0 };
   /** Of a node that takes clients. */
   clients: ClientProtocol | undefined;
   #compareAt: number;
@@ -193,11 +195,11 @@ export class MemberProtocol implements CoreRole {
   }
 
   countEvents(fresh: readonly FreshRun[]): void {
-    const { counts } = this.#environment.core;
+    const { applied } = this;
     for (const { run, source, repaired } of fresh) {
-      if (repaired) counts.eventsRepaired += run.count;
-      else if (source === undefined) counts.eventsWritten += run.count;
-      else counts.eventsReceived += run.count;
+      if (repaired) applied.repair += run.count;
+      else if (source === undefined) applied.local += run.count;
+      else applied.gossip += run.count;
     }
   }
 
@@ -384,7 +386,7 @@ export class MemberProtocol implements CoreRole {
     let read: ReadHandle | undefined = undefined;
     const end = (): void => {
       read?.cancel();
-      done(read?.holders() ?? []);
+      done([...(read?.epochs ?? [])].filter(([, epoch]) => epoch === group.epoch).map(([peer]) => peer));
     };
     this.#environment.wake();
     read = reads.ask(group, { replicas: core.peers.of(group).length, among: undefined }, end);

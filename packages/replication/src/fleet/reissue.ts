@@ -33,7 +33,6 @@ export class Reissue {
       originOf: (event) => event,
       successorOf: (event) => (isHeld(event) ? event : undefined),
       isLost: (event) => !isHeld(event) && !former.incarnation.isOwn(event.actor),
-      retired: () => [],
     };
   }
 

@@ -47,11 +47,10 @@ interface Walk {
 const COUNTERS: readonly [Metric, Read][] = [
   [
     metric("coppice_events_applied_total", "Applied events, by origin", "origin"),
-    ({ driver: { core } }) => [
-      sample(core.counts.eventsWritten, { origin: "local" }),
-      sample(core.counts.eventsReceived, { origin: "gossip" }),
-      sample(core.counts.eventsRepaired, { origin: "repair" }),
-    ],
+    ({ driver: { core } }) =>
+      (["local", "gossip", "repair"] as const).map((origin) =>
+        sample(membersOf(core)?.applied[origin] ?? 0, { origin }),
+      ),
   ],
   [
     metric("coppice_states_joined_total", "States of peers that were merged"),

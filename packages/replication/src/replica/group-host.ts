@@ -366,7 +366,7 @@ export class GroupHost {
         return () => asked.cancel();
       },
       () => {
-        const awaited = handle?.awaited().join(", ");
+        const awaited = handle && [...handle.awaited].join(", ");
         const who = awaited ? `it must also hear from ${awaited}` : whoAnswered(handle);
         const message = `a read from ${level.replicas === 1 ? "1 peer" : `${level.replicas} peers`} of group ${formatGroupId(this.#group.id)} was not done within ${limitMs} ms; ${who}`;
         return new ReplicationError("TIMEOUT", message);

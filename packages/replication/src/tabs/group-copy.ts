@@ -128,8 +128,8 @@ export class GroupCopy {
     const cause = rebase ? DEPENDS : "its group was deleted or replaced, or the user may not write to it";
     const aside = rebase?.aside.map(({ event }) => event) ?? untaken;
     const writes = engine && aside.map((event) => setAsideWrite(engine.type, event, cause));
-    for (const { event, note } of isJudged ? (rebase?.omitted ?? []) : []) notes.add(group, event, note);
-    for (const [event, note] of isJudged ? (rebase?.notes ?? []) : []) notes.add(group, event, note);
+    for (const { event, note } of isJudged && rebase ? [...rebase.omitted, ...rebase.notes] : [])
+      notes.add(group, event, note);
     this.outbox = [];
     this.#rebased = new Set(rebase?.runs.map(({ actor, lastSeq }) => actor + lastSeq));
     if (update.epoch !== group.epoch) this.#ownPresence.clear();

@@ -19,5 +19,6 @@ export { GroupTransaction } from "../core/events/group-transaction.ts";
 export { RunBuilder } from "../core/events/run-builder.ts";
 export { recoverVector } from "../core/wire/vector-sketch.ts";
 export { markProcess, markRecounting } from "../core/group/actor-layout.ts";
+export { retrySoon } from "../core/client/writes/group-writes.ts";
 export { writeNumber } from "../core/group/write-ids.ts";
 export { Sketch } from "../core/wire/sketch.ts";

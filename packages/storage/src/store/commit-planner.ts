@@ -44,15 +44,16 @@ export class CommitPlanner {
   /** Groups with leftovers of lower epochs. */
   readonly sweeps: string[] = [];
   /** What began an epoch of its group. */
-  readonly begun: BegunEpoch[] = [];
+  declare readonly begun: BegunEpoch[];
   /** How many more groups have a journal behind their newest record than before. */
-  tails = 0;
+  declare tails: number;
   /** Whether the operations store the end of a journal. */
   hasEnds = false;
   readonly #engine: StoreEngine;
   readonly #now: number;
 
   constructor(engine: StoreEngine, now: number) {
+    if (!IS_PAGE) [this.begun, this.tails] = [[], 0];
     this.#engine = engine;
     this.#now = now;
   }

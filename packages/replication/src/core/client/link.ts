@@ -631,11 +631,6 @@ export class ServerLink implements CoreRole {
     this.retention.tick(server);
   }
 
-  /** Ends a long pause between retries: a rebase may have waited for the group's key. */
-  retrySoon(group: Group): void {
-    this.writes.records.of(group).retry = undefined;
-  }
-
   /** Lets go of tombstones, forbidden copies and selections that are no longer needed. */
   sweep(): void {
     const { selection, groups, storage } = this.#core;

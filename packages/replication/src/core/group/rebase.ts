@@ -7,9 +7,7 @@ import {
   type RebaseContext,
   type Rebaser,
   type TimeShift,
-  SEQ_MAX,
   VersionVector,
-  actorNode,
   rebaserOf,
   retime,
   writeNoOp,
@@ -25,7 +23,7 @@ import { concurrencyOf } from "./concurrent-writes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
 import { replacedBy } from "./restored-writes.ts";
 import { affectedBy, undonePairs } from "./undone-pairs.ts";
-import { HeldWrites, actorsWith, hasCopies, seqUnder, writeNumber } from "./write-ids.ts";
+import { HeldWrites, actorsWith, hasCopies, isSame, seqUnder, writeNumber } from "./write-ids.ts";
 import type { NotesOfGroup, WriteNote } from "./write-notes.ts";
 
 const RUN_BYTES_MAX = 128 * 1024;
@@ -96,7 +94,7 @@ export class Rebase {
   /** In the order in which they were made. */
   readonly omitted: Omitted[] = [];
   /** What a later rebase must know of the writes that were concurrent before they were copied. */
-  readonly notes: [Dot, WriteNote][] = [];
+  readonly notes: { readonly event: Dot; readonly note: WriteNote }[] = [];
   /** The events that bring back what a document had lost. */
   readonly difference: Dot[] = [];
   /** Whether the base lacks events from before the runs. */
@@ -198,7 +196,7 @@ export class Rebase {
   }
 
   #context(): RebaseContext<unknown> {
-    const { shift, base, renamed } = this.#request;
+    const { shift, renamed } = this.#request;
     return {
       former: this.#source.state,
       formerVector: this.#source.vector,
@@ -207,15 +205,8 @@ export class Rebase {
       originOf: (event) => this.#inFormer.find(event) ?? renamed?.(event, true) ?? event,
       successorOf: (event) => (isSame(event, this.#current) ? this.#transaction : this.#find(event)),
       isLost: (event) => !this.#find(event) && !this.#open.has(writeNumber(event)),
-      isConcurrent: (event, path) => !!(this.#current && this.#concurrency?.(this.#current, event, path)),
-      retired: (actor) =>
-        actorsWith(this.#past.vector, actorNode(actor)).filter((other) => {
-          const isRelated = other !== this.#transaction.actor && Math.abs(seqUnder(other, { actor, seq: 0 })) < SEQ_MAX;
-          const isNew = this.#source.vector.get(other) + (base?.vector.get(other) ?? 0) === 0;
-          return (
-            isRelated && (isNew || this.#request.isUnsent({ actor: other, seq: (base?.vector.get(other) ?? 0) + 1 }))
-          );
-        }),
+      isConcurrent: (event, path) => this.#current && this.#concurrency?.(this.#current, event, path),
+      actors: { vector: this.#past.vector, source: this.#source, request: this.#request, seqUnder },
     };
   }
 
@@ -281,8 +272,10 @@ export class Rebase {
       const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
       const isBarred = omissions?.bars(event, note) || isExcluded;
       const wasOmitted = this.#wasOmitted(event);
-      const rewrite = (refunded: readonly Omitted[]): boolean => this.#rewrite(event, { ...context, omissions }, refunded);
-      const refunded = isBarred || wasOmitted || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
+      const rewrite = (refunded: readonly Omitted[]): boolean =>
+        this.#rewrite(event, { ...context, omissions }, refunded);
+      const refunded =
+        isBarred || wasOmitted || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
       hasExcluded ||= isExcluded && request.isTooLarge?.(event) !== true;
       if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
       // A leader lists the void writes that fail with another one, but not those that a tab still holds.
@@ -301,7 +294,11 @@ export class Rebase {
       if (last?.event !== event) omissions?.counts(event, note);
       // If an earlier rebase could have copied the write, the server has refused it, or else another part of its transaction.
       else if (last.note.omit === "aside")
-        omissions?.setAside(event, reason !== undefined || (wasOmitted && !isBarred && !note?.parts && rewrite([])), note);
+        omissions?.setAside(
+          event,
+          reason !== undefined || (wasOmitted && !isBarred && !note?.parts && rewrite([])),
+          note,
+        );
       this.#open.delete(writeNumber(event));
     }
     return hasExcluded;
@@ -502,7 +499,7 @@ export class Rebase {
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
     const note = this.#pasts.get(event);
-    if (note) this.notes.push([event, note]);
+    if (note) this.notes.push({ event, note });
     const transaction = this.#begin(event, retime(this.#timeOf(event), context.shift));
     return this.#write(event, transaction, () =>
       [...refunded.map((each) => each.event), event].every((each) =>
@@ -602,8 +599,4 @@ export function writePart(type: AnyCrdtType, state: unknown, part: Uint8Array, t
   const rebaser = rebaserOf(type);
   if (rebaser?.emit === undefined) transaction.delta.raw(part);
   else rebaser.emit(state, part, transaction);
-}
-
-function isSame(one: Dot, other: Dot | undefined): boolean {
-  return one.seq === other?.seq && one.actor === other.actor;
 }

@@ -2,7 +2,7 @@
  * The list of the writes in a state that is set aside. A backlog can meet refusals in several rounds, which share one state. Each
  * round is a note of its own, named `aEPOCH.STATE.ROUND` with the serials of the state and of the round.
  */
-import { type AnyCrdtType, type Stamp, actorNode, fromBase64, rebaserOf, toBase64, unixMs } from "@coppice/crdt";
+import { type AnyCrdtType, type Stamp, actorNode, rebaserOf, toBase64, unixMs } from "@coppice/crdt";
 import type { GroupNote, SupersededState } from "@coppice/storage";
 import { encodeJson } from "../../bytes.ts";
 import type { RunEvent } from "../events/run-parts.ts";
@@ -36,8 +36,7 @@ export function setAsideWrite(type: AnyCrdtType, event: RunEvent, reason: string
 
 /** Adds the keys of an encrypted write, if `type` can decrypt it. */
 export function openWrite({ box, ...write }: StoredWrite, type: AnyCrdtType | undefined): SetAsideWrite {
-  const places = box && type && rebaserOf(type)?.placesOf?.(fromBase64(box.delta), box);
-  return places ? { ...write, keys: [...new Set(places.flatMap(([path]) => path.slice(0, 1)))] } : write;
+  return { ...write, keys: (box && type && rebaserOf(type)?.keysInBox?.(box)) ?? write.keys };
 }
 
 type StateName = Pick<SupersededState, "id" | "epoch" | "serial">;

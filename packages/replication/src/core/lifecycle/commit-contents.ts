@@ -42,7 +42,7 @@ export interface Part {
   readonly afterwards: (() => void)[];
   readonly positionBefore: number;
   /** Whether it has events that are not stored yet; a periodic snapshot has none. */
-  hasNews: boolean;
+  hasNews?: boolean;
   snapshot: GroupSnapshot | undefined;
   /** Stored in place of a snapshot. */
   end: JournalEnd | undefined;
@@ -79,7 +79,6 @@ export function emptyPart(group: Group): Part {
     fresh: NONE,
     afterwards: [],
     positionBefore: engine?.position ?? 0,
-    hasNews: false,
     snapshot: undefined,
     end: undefined,
     repeated: NONE,

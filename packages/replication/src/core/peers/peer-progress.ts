@@ -19,7 +19,7 @@ export class PeerProgress {
   /** Whether sums have come from the peer: from then on it is known which sections there are to compare. */
   hasSums = false;
   /** Since when a section waits to be compared, or its list was last asked for. */
-  waitsSince: number | undefined;
+  declare waitsSince: number | undefined;
   /** The keys of the fences behind requested lists that the peer has not answered. */
   readonly fences: Set<string> = new Set();
   lastFence = 0;

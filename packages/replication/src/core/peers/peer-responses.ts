@@ -20,5 +20,5 @@ export class PeerResponses {
   /** Whether a large state is being encoded for it; other responses wait for that. */
   isEncoding = false;
   /** What that state holds, until the transport has taken all of it. */
-  coming: (WaitingRequest & { readonly key: string }) | undefined;
+  declare coming: (WaitingRequest & { readonly key: string }) | undefined;
 }

@@ -88,8 +88,6 @@ export class Peer {
   lastState: { readonly key: string; readonly vector: VersionVector } | undefined;
   lastSyncAt = 0;
   readonly progress: PeerProgress = new PeerProgress();
-  /** How many groups of a domain it had nothing of at the last comparison. */
-  readonly lacked: Map<string, number> = new Map();
   /**
    * Cells of the peer's sketches by domain, while they are too few to decode. All together are bounded by the longest
    * sketch.

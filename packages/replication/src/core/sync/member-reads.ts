@@ -23,10 +23,10 @@ export interface ReadLevel {
 /** A read that waits; `cancel` stops waiting, `answered` names the peers heard so far. */
 export interface ReadHandle {
   answered(): readonly PeerId[];
-  /** Of those, the ones that have the group in the epoch that it has here. */
-  holders(): readonly PeerId[];
+  /** The epoch of the group at each of those. */
+  readonly epochs: ReadonlyMap<PeerId, number>;
   /** The due peers that have not answered, or whose events have not arrived. */
-  awaited(): readonly PeerId[];
+  readonly awaited: ReadonlySet<PeerId>;
   cancel(): void;
 }
 
@@ -70,8 +70,8 @@ export class MemberReads {
     }
     return {
       answered: () => [...question.answered.keys()],
-      holders: () => [...question.answered].filter(([, epoch]) => epoch === group.epoch).map(([peer]) => peer),
-      awaited: () => [...awaited],
+      epochs: question.answered,
+      awaited,
       cancel: () => this.#end(id),
     };
   }

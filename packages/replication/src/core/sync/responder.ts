@@ -74,6 +74,8 @@ export class Responder {
   readonly #antiEntropy: AntiEntropy;
   readonly #acknowledgements: Acknowledgements;
   readonly #responses: Responses;
+  /** How many groups of a domain a peer had nothing of at the last comparison. */
+  readonly #lacked = new WeakMap<Peer, Map<string, number>>();
   #comparisons = 0;
 
   constructor(
@@ -169,8 +171,9 @@ export class Responder {
   /** A peer has nothing of these groups: to ask it for them would bring nothing. */
   offer(peer: Peer, section: Section, hashes: ReadonlySet<number>): void {
     const { name, index } = section;
-    const before = peer.lacked.get(name) ?? 0;
-    peer.lacked.set(name, hashes.size);
+    const lacked = this.#lacked.get(peer) ?? new Map<string, number>();
+    const before = lacked.get(name) ?? 0;
+    this.#lacked.set(peer, lacked.set(name, hashes.size));
     // What it has asked for is on its way; when that is there, it compares again.
     if (hashes.size === 0 || peer.responses.waiting.size >= OWED_MANY) return;
     if (hashes.size > LACKS_MUCH * (index?.sum().groups ?? 0)) return this.#list(peer, name);

@@ -60,6 +60,11 @@ export interface Sent {
   version: number;
 }
 
+/** Ends a long pause between retries: a rebase may have waited for the group's key. */
+export function retrySoon(records: WriteRecords | undefined, group: Group): void {
+  if (records !== undefined) records.of(group).retry = undefined;
+}
+
 export class WriteRecords {
   readonly byKey: Map<string, GroupWrites> = new Map();
 

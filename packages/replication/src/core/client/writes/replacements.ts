@@ -66,7 +66,7 @@ export class Replacements {
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
     for (const { event, note } of omitted) this.#note(group, event, note, rebase !== undefined);
-    for (const [event, note] of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
+    for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
     writes?.push(...this.#failedWith(group, dropped));
     // A guest's rows do not return with the account's group, so its moves out of them must count.
     if (owes && rebase === undefined && !this.#environment.isGuest(group)) this.#rollBack(group);
