@@ -10,29 +10,34 @@ it.for([
   { unsent: ["unsent"], reloads: false },
   { unsent: ["unsent"], reloads: true },
   { unsent: [], reloads: true },
-])("lists a confirmed write that the server has lost and the user may not send again: %j", ({ unsent, reloads }) =>
-  onSite(async (site) => {
-    let level = "write";
-    site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"]] } }) };
-    await site.serve();
-    let ann = await site.open("ann");
-    await ann.cards.put({ board: "p", id: "kept" });
-    await site.rest();
-    const backup = await site.backup("server");
-    await ann.cards.put({ board: "p", id: "lost" });
-    await site.rest();
-    await ann.node.disconnect("server");
-    for (const id of unsent) await ann.cards.put({ board: "p", id });
-    if (reloads) await site.close("ann");
-    level = "read";
-    await site.serve(backup);
-    if (reloads) ann = await site.open("ann");
-    else await ann.node.connect(SERVER);
-    await sleep(2000);
-    await site.rest();
-    const writes = (await ann.node.superseded()).flatMap((state) => setAsideWrites(CARDS, state));
-    expect(writes.map(({ keys }) => keys[0]?.[1]).sort()).toEqual(["lost", ...unsent]);
-  }),
+  // Another member may still supply the lost write.
+  { unsent: ["unsent"], reloads: false, isSole: false },
+])(
+  "lists a confirmed write that a sole server has lost and the user may not send again: %j",
+  ({ unsent, reloads, isSole = true }) =>
+    onSite(async (site) => {
+      site.isSole = isSole;
+      let level = "write";
+      site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"]] } }) };
+      await site.serve();
+      let ann = await site.open("ann");
+      await ann.cards.put({ board: "p", id: "kept" });
+      await site.rest();
+      const backup = await site.backup("server");
+      await ann.cards.put({ board: "p", id: "lost" });
+      await site.rest();
+      await ann.node.disconnect("server");
+      for (const id of unsent) await ann.cards.put({ board: "p", id });
+      if (reloads) await site.close("ann");
+      level = "read";
+      await site.serve(backup);
+      if (reloads) ann = await site.open("ann");
+      else await ann.node.connect(SERVER);
+      await sleep(2000);
+      await site.rest();
+      const writes = (await ann.node.superseded()).flatMap((state) => setAsideWrites(CARDS, state));
+      expect(writes.map(({ keys }) => keys[0]?.[1]).sort()).toEqual(isSole ? ["lost", ...unsent] : unsent);
+    }),
 );
 
 it("lists the keys of an encrypted table only to a reader that can decrypt it", () =>

@@ -29,6 +29,8 @@ const COMMON = { types: [CARDS.type, gCounter, LOG, BOTH], heartbeatMs: 500, syn
 export const SERVER = "memory:/server";
 
 export class Site {
+  /** False gives the next server a member transport. */
+  isSole = true;
   readonly network = createMemoryNetwork({ faults: { delayMs: [10, 10] } });
   readonly disks = new Map<string, SimulatedDisk>();
   readonly notices: string[] = [];
@@ -68,6 +70,7 @@ export class Site {
       types: this.types,
       storage: this.#diskOf("server", backup?.clone()).backend(),
       clients: this.network.transport("server"),
+      ...(!this.isSole && { transport: this.network.transport("member") }),
       access: {
         identify: (id) => ({ id, rules: { delete: [["cards"], ["values"]] } }),
         ...this.access,

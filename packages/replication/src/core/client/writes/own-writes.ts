@@ -424,8 +424,10 @@ export class OwnWrites {
 
   /** Returns false if the answer must be ignored, because the retained runs are still being read. */
   #takeBack(group: Group, theirs: VersionVector): boolean {
-    // A reader waits for another member to supply its lost writes. Once its state is to be replaced, they are set aside and listed.
-    const isOwed = this.#mayWrite(group) || !keepsState(nextStep(this.#factsOf(group)));
+    // A reader waits for another member to supply its lost writes. A sole server has none, so they are listed when the state is replaced.
+    const isOwed =
+      this.#mayWrite(group) ||
+      (!!this.#link.answering(group.key)?.features.has("sole") && !keepsState(nextStep(this.#factsOf(group))));
     const runs = this.#link.retention.takeBack(group, theirs, isOwed, () => {
       const server = this.#link.answering(group.key);
       if (server !== undefined && this.#core.groups.get(group.key) === group) this.advance(server, group);
