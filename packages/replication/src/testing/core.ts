@@ -1,10 +1,10 @@
 // The core without a node around it, for simulations that drive it themselves.
+import type { CoreEffects as Effects } from "../core/core-options.ts";
 export { ClientProtocol } from "../core/serving/protocol.ts";
 export { WriteGuard } from "../core/serving/write-guard.ts";
 export type { OwnLevel } from "../core/client/own-levels.ts";
 export { nodeBytes } from "../core/node-name.ts";
 export { Core, type CoreOptions } from "./joined-core.ts";
-export type { CoreEffects } from "../core/core-options.ts";
 export { addDigest, equalDigest, formatDigest } from "../core/group/digest.ts";
 export type { Group, GroupPhase } from "../core/directory/group.ts";
 export { GroupHost, type HostEnvironment } from "./simulated-host.ts";
@@ -22,3 +22,8 @@ export { markProcess, markRecounting } from "../core/group/actor-layout.ts";
 export { retrySoon } from "../core/client/writes/group-writes.ts";
 export { writeNumber } from "../core/group/write-ids.ts";
 export { Sketch } from "../core/wire/sketch.ts";
+
+/** Releases require `discovered`, which only the core of a member calls. */
+export interface CoreEffects extends Effects {
+  discovered: NonNullable<Effects["discovered"]>;
+}
