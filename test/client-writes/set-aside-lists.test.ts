@@ -36,7 +36,7 @@ it.for([
       await sleep(2000);
       await site.rest();
       const writes = (await ann.node.superseded()).flatMap((state) => setAsideWrites(CARDS, state));
-      expect(writes.map(({ keys }) => keys[0]?.[1]).sort()).toEqual(isSole ? ["lost", ...unsent] : unsent);
+      expect(writes.map(({ keys }) => String(keys[0]?.[1])).sort()).toEqual(isSole ? ["lost", ...unsent] : unsent);
     }),
 );
 
