@@ -17,7 +17,7 @@ const ISOLATED = [
   "packages/replication/src/node/large-groups.test.ts",
   "packages/replication/src/tabs/tabs.test.ts",
   "test/acknowledgements/unchanged-writes.test.ts",
-  "test/client-writes/{client-writes,documents,deletions,restores,undo}.test.ts",
+  "test/client-writes/*.test.ts",
   "test/restores/*.test.ts",
   "test/docs/docstring-examples.test.ts",
   "packages/replication/src/node/misuse.test.ts",

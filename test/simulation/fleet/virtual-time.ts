@@ -63,15 +63,19 @@ function install(timeline: Timeline, random: Random): () => void {
     timer.cancel = timeline.schedule(delayMs, fire);
     return timer;
   };
-  const clear = (timer?: Timer): void => timer?.cancel();
+  // A real timer from before may fire meanwhile, and clear itself.
+  const clearing =
+    <Real>(clearReal: (timer: Real) => void) =>
+    (timer: Timer | Real): void =>
+      timer instanceof Timer ? timer.cancel() : clearReal(timer);
   const fill = (bytes: Uint8Array): Uint8Array => (bytes.set(random.bytes(bytes.length)), bytes);
   const replacements: [object, string, unknown][] = [
     [globalThis, "setTimeout", (run: () => void, delayMs = 1) => start(run, Math.max(1, delayMs), false)],
     [globalThis, "setInterval", (run: () => void, delayMs: number) => start(run, delayMs, true)],
     [globalThis, "setImmediate", (run: () => void) => start(run, 0.01, false)],
-    [globalThis, "clearTimeout", clear],
-    [globalThis, "clearInterval", clear],
-    [globalThis, "clearImmediate", clear],
+    [globalThis, "clearTimeout", clearing(clearTimeout)],
+    [globalThis, "clearInterval", clearing(clearInterval)],
+    [globalThis, "clearImmediate", clearing(clearImmediate)],
     [Date, "now", () => START_MS + Math.floor(timeline.now)],
     [performance, "now", () => timeline.now],
     [Math, "random", random.float],
