@@ -1,6 +1,6 @@
 // The list of the writes in a state that is set aside.
-import { type SupersededGroup, sealedLog } from "coppice";
-import { defineTable, openTable, setAsideWrites, unchecked } from "coppice/collections";
+import { type SupersededGroup, createUndoManager, sealedLog } from "coppice";
+import { defineTable, openTable, setAsideWrites, transact, unchecked } from "coppice/collections";
 import { sealed } from "coppice/sealed";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
@@ -10,15 +10,17 @@ it.for([
   { unsent: ["unsent"], reloads: false },
   { unsent: ["unsent"], reloads: true },
   { unsent: [], reloads: true },
+  { unsent: ["unsent"], reloads: false, mayRead: false },
+  { unsent: ["unsent"], reloads: true, mayRead: false },
   // Another member may still supply the lost write.
   { unsent: ["unsent"], reloads: false, isSole: false },
 ])(
   "lists a confirmed write that a sole server has lost and the user may not send again: %j",
-  ({ unsent, reloads, isSole = true }) =>
+  ({ unsent, reloads, isSole = true, mayRead = true }) =>
     onSite(async (site) => {
       site.isSole = isSole;
       let level = "write";
-      site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"]] } }) };
+      site.access = { identify: (id) => ({ id, rules: level === "none" ? {} : { [level]: [["cards"]] } }) };
       await site.serve();
       let ann = await site.open("ann");
       await ann.cards.put({ board: "p", id: "kept" });
@@ -29,7 +31,7 @@ it.for([
       await ann.node.disconnect("server");
       for (const id of unsent) await ann.cards.put({ board: "p", id });
       if (reloads) await site.close("ann");
-      level = "read";
+      level = mayRead ? "read" : "none";
       await site.serve(backup);
       if (reloads) ann = await site.open("ann");
       else await ann.node.connect(SERVER);
@@ -40,14 +42,34 @@ it.for([
     }),
 );
 
+const secrets = defineTable({
+  name: "values",
+  key: "id",
+  schema: unchecked<{ id: string }>(),
+  wrap: (type) => sealed(type, [new Uint8Array(32).fill(7)]),
+});
+
+it("lists the keys of an encrypted undo and redo that fail with their step", () =>
+  onSite(async (site) => {
+    site.types.push(sealedLog);
+    await site.serve();
+    const { node, cards } = await site.open("ann");
+    const table = await openTable(node, secrets);
+    await table.put({ id: "first" });
+    await site.rest();
+    await node.disconnect("server");
+    const history = createUndoManager(table);
+    await transact(() => void [table.put({ id: "x" }), cards.put({ board: "p", id: "x", title: "bad" })]);
+    await history.undo();
+    await history.redo();
+    await node.connect(SERVER);
+    await site.rest();
+    const state = await node.readSuperseded(["values"], 1);
+    expect(state?.writes?.map(({ keys }) => keys)).toEqual([["x"], ["x"], ["x"]]);
+  }));
+
 it("lists the keys of an encrypted table only to a reader that can decrypt it", () =>
   onSite(async (site) => {
-    const secrets = defineTable({
-      name: "values",
-      key: "id",
-      schema: unchecked<{ id: string }>(),
-      wrap: (type) => sealed(type, [new Uint8Array(32).fill(7)]),
-    });
     let level = "write";
     site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"], ["values"]] } }) };
     site.types.push(sealedLog);

@@ -231,8 +231,9 @@ export class OwnWrites {
         this.#reportWaiting(group, "another user wrote them; use a storage for each user, and the option user");
       if (facts.mayRead) this.#environment.antiEntropy.ask(server, group);
     } else if (step === "plan") this.plan(server, group);
-    else if (step === "set-aside") this.#replace(group, ref);
-    else if (step === "request-state" && plan !== undefined && base !== undefined && plan.usesBase !== true) {
+    else if (step === "set-aside") {
+      if (this.#takeBackFenced(server, group, plan)) this.#replace(group, ref);
+    } else if (step === "request-state" && plan !== undefined && base !== undefined && plan.usesBase !== true) {
       plan.usesBase = true;
       server.post(encodeMessage({ kind: "vector", intent: "ask", group: refOf(group), vector: group.vector }));
     } else if (step === "request-state")
@@ -241,6 +242,8 @@ export class OwnWrites {
       askForTime(server);
       const id = this.#environment.catchUp.nextQuestion();
       for (const { actor, lastSeq } of facts.mayRead ? [] : (group.engine?.ownRuns() ?? [])) vector.set(actor, lastSeq);
+      for (const [actor, seq] of facts.mayRead ? [] : group.vector)
+        if (group.engine?.incarnation.isOwn(actor)) vector.set(actor, seq);
       server.post(encodeMessage({ kind: "point", key: group.key, epoch: group.epoch, id, isReply: false, vector }));
     }
   }
@@ -434,6 +437,15 @@ export class OwnWrites {
     });
     for (const run of runs ?? []) this.#sent.wereHeld(group, run);
     return runs !== undefined;
+  }
+
+  /**
+   * The same at the level `none`, where only the fence tells which own writes the server has. An empty one may also mean that the
+   * group was deleted after they had counted.
+   */
+  #takeBackFenced(server: Peer, group: Group, { fence }: Partial<Plan> = {}): boolean {
+    if (fence?.server !== server || fence.epoch !== group.epoch || fence.vector.size === 0) return true;
+    return this.#takeBack(group, fence.vector);
   }
 
   /** An answer stands in for an acknowledgement that was lost, which a reader could not ask for again. */

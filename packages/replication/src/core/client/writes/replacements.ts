@@ -4,7 +4,7 @@ import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../../directory/group.ts";
 import { eventsOf } from "../../events/run-parts.ts";
 import type { Omitted, Rebase } from "../../group/rebase.ts";
-import { DEPENDS, type SetAsideWrite, setAsideWrite } from "../../group/set-aside-writes.ts";
+import { DEPENDS, type StoredWrite, setAsideWrite } from "../../group/set-aside-writes.ts";
 import { HeldWrites, writeNumber } from "../../group/write-ids.ts";
 import type { WriteNote } from "../../group/write-notes.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
@@ -67,7 +67,7 @@ export class Replacements {
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
     for (const { event, note } of omitted) this.#note(group, event, note, rebase !== undefined);
     for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
-    writes?.push(...this.#failedWith(group, dropped));
+    writes?.push(...this.#failedWith(group, dropped, omitted));
     // A guest's rows do not return with the account's group, so its moves out of them must count.
     if (owes && rebase === undefined && !this.#environment.isGuest(group)) this.#rollBack(group);
     // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
@@ -97,10 +97,11 @@ export class Replacements {
   }
 
   /** The void writes that share the outcome of a dropped one. An earlier rebase may have omitted them, so only their notes are left. */
-  #failedWith(group: Group, dropped: readonly Omitted[]): SetAsideWrite[] {
+  #failedWith(group: Group, dropped: readonly Omitted[], omitted: readonly Omitted[]): StoredWrite[] {
     const { notes } = this.#core;
+    const events = new Map(omitted.map(({ event }) => [writeNumber(event), event]));
     const failed = new Set(dropped.map(({ event }) => writeNumber(event)));
-    const writes: SetAsideWrite[] = [];
+    const writes: StoredWrite[] = [];
     for (let size = 0; size < failed.size;) {
       size = failed.size;
       for (const [number, { omit, keys, restores = [], shares, time = 0 }] of notes.in(group)) {
@@ -110,7 +111,10 @@ export class Replacements {
         // The trace of an undo has its id.
         if (failed.has(number)) continue;
         failed.add(number);
-        writes.push({ id: `${actorNode(needed.actor)}:${number}`, time: unixMs(time), keys, reason: DEPENDS });
+        // The note of an encrypted write has no keys.
+        const event = events.get(number);
+        const box = event && group.engine && setAsideWrite(group.engine.type, event, DEPENDS).box;
+        writes.push({ id: `${actorNode(needed.actor)}:${number}`, time: unixMs(time), keys, reason: DEPENDS, box });
       }
     }
     return writes;
