@@ -47,3 +47,32 @@ export function browserGlobals(): Record<string, unknown> {
   }
   return { navigator: { locks: { request } }, BroadcastChannel: Channel };
 }
+
+/** Installs browser globals with which the messages between tabs can be held back. */
+export function slowChannels() {
+  const globals = browserGlobals() as { BroadcastChannel: typeof BroadcastChannel };
+  const { prototype } = globals.BroadcastChannel;
+  const post = Reflect.get(prototype, "postMessage");
+  /** The channels between a tab and the leader, in the order in which the tabs were opened. */
+  const names = new Set<string>();
+  let held: (() => void)[] | undefined;
+  let only: string | undefined;
+  prototype.postMessage = function (message) {
+    const copy: unknown = structuredClone(message);
+    if (typeof message === "object" && message !== null && "term" in message) names.add(this.name);
+    if (held && (only ?? this.name) === this.name) held.push(() => post.call(this, copy));
+    else post.call(this, copy);
+  };
+  return {
+    /** Holds all messages, or those from and to the tab with this index. */
+    hold(tab?: number): void {
+      held = [];
+      only = tab === undefined ? undefined : [...names][tab];
+    },
+    release(): void {
+      for (const send of held ?? []) send();
+      held = undefined;
+    },
+    [Symbol.dispose]: replaceGlobals(globals),
+  };
+}

@@ -3,7 +3,7 @@ import { createUndoManager } from "coppice";
 import { transact } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { browserGlobals, replaceGlobals } from "./browser.ts";
+import { slowChannels } from "./browser.ts";
 import { type Cards, SERVER, onSite } from "./site.ts";
 
 const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 60_000 };
@@ -32,27 +32,6 @@ const outcomeOf = (write: PromiseLike<unknown>): Promise<string> =>
     () => "yes",
     () => "no",
   );
-
-/** Browser globals with which the messages between tabs can be held back. */
-function slowChannels() {
-  const globals = browserGlobals() as { BroadcastChannel: typeof BroadcastChannel };
-  const { prototype } = globals.BroadcastChannel;
-  const post = Reflect.get(prototype, "postMessage");
-  let held: (() => void)[] | undefined;
-  prototype.postMessage = function (message) {
-    const copy: unknown = structuredClone(message);
-    if (held) held.push(() => post.call(this, copy));
-    else post.call(this, copy);
-  };
-  return {
-    hold: () => void (held = []),
-    release(): void {
-      for (const send of held ?? []) send();
-      held = undefined;
-    },
-    [Symbol.dispose]: replaceGlobals(globals),
-  };
-}
 
 /** The writes after `|` are made when the tab has not heard of the refusal yet. With `isLate` its leader has. */
 function run(course: string, isLate: boolean) {

@@ -274,6 +274,7 @@ export class BaseNode implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
+    this.#driver.isClosing = true;
     this.#driver.stopClock();
     this.#driver.core.presence.leave();
     let clean = false;

@@ -87,6 +87,7 @@ export class Driver {
   readonly interruptions: Interruptions = new Interruptions();
   /** Whether a server judges this node's writes. */
   declare readonly isClient: boolean;
+  isClosing = false;
   readonly #hooks: DriverHooks;
   readonly #stopWatchers = new Set<() => void>();
   #timer: ReturnType<typeof setInterval> | undefined;

@@ -237,6 +237,10 @@ export class LocalRole implements Role {
 
   // For handles
 
+  get isClosing(): boolean {
+    return this.driver.isClosing;
+  }
+
   get isStopped(): boolean {
     return this.driver.isStopped;
   }

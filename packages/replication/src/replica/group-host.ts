@@ -13,7 +13,7 @@ import type { ReadHandle, ReadLevel } from "../core/sync/member-reads.ts";
 import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import type { Level } from "../core/wire/messages.ts";
-import { ReplicationError, groupDeleted } from "../error.ts";
+import { ReplicationError, closed, groupDeleted } from "../error.ts";
 import { type OptionNames, type SignalOptions, checkNames, checkSignal, invalid } from "../option-checks.ts";
 import type { GroupStatus } from "./group-status.ts";
 import type { PresenceEnvironment } from "./presence.ts";
@@ -47,6 +47,8 @@ const READ_BARRIER_OPTIONS: OptionNames<ReadBarrierOptions> = { from: true, ...W
 /** What the handles of a node need of it beside its core: one for all of them. */
 export interface HostEnvironment {
   readonly isStopped: boolean;
+  /** Whether `close` has been called. */
+  readonly isClosing?: boolean;
   /** What the group's storage promises. `buffered`: commits wait in memory for the next save. */
   storageOf(group: Group): { readonly sync: boolean; readonly buffered?: boolean };
   status(group: Group): GroupStatus;
@@ -254,11 +256,26 @@ export class GroupHost {
       // An empty group relies on the deletion or restore that has started its epoch.
       const relied = events.length === 0 && engine.epoch > 1 ? [{ actor: ALL_ACTORS, seq: 0 }] : events;
       const reached = relied.map((event) => this.acknowledgeAgain(event, { ...options, ack: level }, !hasWritten));
-      acknowledgement = new PeerAcknowledgement(Promise.all(reached));
+      acknowledgement = new PeerAcknowledgement(Promise.all(reached).catch((error) => this.#fail(error)));
     } else if (level !== "memory") acknowledgement = this.committed(level === "sync", options?.signal);
     const write = new Write(result, engine, events, acknowledgement);
     if (engine.isWatchedClosely) this.#core.tellWritten(this.#group);
     return write;
+  }
+
+  /** A client reports a refusal only if it is final, and the caller can look the write up in `node.superseded()`. */
+  #fail(error: { readonly code?: unknown } | null): never {
+    if (this.#core.isJudged && (error?.code === "FORBIDDEN" || error?.code === "WRITE_REFUSED")) {
+      if (this.environment.isClosing) throw closed();
+      // The journal still has the write, so the next start would send it again.
+      this.checkStored();
+    }
+    throw error;
+  }
+
+  /** Throws `STORAGE_FAILED` if the last commit has failed. */
+  protected checkStored(): void {
+    this.#core.pipeline.check();
   }
 
   /** Unlike `engine`, also of a group that cannot be read or written. */

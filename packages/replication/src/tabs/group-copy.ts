@@ -32,12 +32,16 @@ export class GroupCopy {
   outbox: Run[] = [];
   /** Calls under way that need the subscription. */
   calls = 0;
+  /** See `Update.resets`. */
+  resets: number | undefined = 0;
   readonly #driver: Driver;
   readonly #link: HolderLink;
   /** What the holder is known to have; undefined until the group is loaded. */
   #held: VersionVector | undefined;
   /** Runs of the last rebase that are not in the outbox yet, by actor and last sequence number. */
   #rebased = new Set<string>();
+  /** States that this tab has set aside, and that no holder has stored yet. */
+  #unstoredStates = 0;
   /** By what follows {@link origin}. */
   readonly #ownPresence = new Map<string, Uint8Array>();
   #presence: ReadonlyMap<PeerId, Uint8Array> = new Map();
@@ -58,6 +62,10 @@ export class GroupCopy {
   }
 
   get hasUnstored(): boolean {
+    return this.#hasUnstoredRuns || this.#unstoredStates > 0;
+  }
+
+  get #hasUnstoredRuns(): boolean {
     return this.outbox.length + this.#rebased.size > 0 || this.group.engine?.incarnation.hasUnpublished === true;
   }
 
@@ -73,6 +81,7 @@ export class GroupCopy {
       vector: this.#held,
       runs: this.outbox.map(({ bytes }) => bytes),
       isAltered: this.#mustBeReset(),
+      resets: this.resets,
     };
   }
 
@@ -87,6 +96,7 @@ export class GroupCopy {
     const state = update.state && { ...update.state, vector, frontier, time };
     group.engine?.settleType();
     this.#driver.core.levels.set(group.key, level);
+    this.resets = update.resets;
     if (update.isReset) this.#reset(update, state);
     else if (state !== undefined) group.engine?.joinState(state, state.decoded);
     for (const run of chainRuns(update.runs.map((bytes) => Run.decode(bytes))))
@@ -118,7 +128,7 @@ export class GroupCopy {
     const followsAside = omitted?.some(([number, { omit }]) => omit === "aside" && isNew(number));
     for (const [number, note] of omitted ?? []) notes.set(group, number, note);
     const isKept = own !== undefined && update.epoch === group.epoch && (state?.vector.get(own.actor) ?? 0) >= own.seq;
-    const { hasUnstored } = this;
+    const hasUnstored = this.#hasUnstoredRuns;
     const fresh = engine?.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : [])) ?? [];
     const runs = [...this.outbox, ...fresh];
     const rebase = this.#rebase(update, state, runs, followsAside);
@@ -135,7 +145,9 @@ export class GroupCopy {
     if (update.epoch !== group.epoch) this.#ownPresence.clear();
     const keepsEdits = this.#mustBeReset() || (update.rebase?.keepsEdits ?? update.level === "read");
     levels.setAltered(group.key, false);
+    if (movesAside) void this.#awaitState();
     table.replace(group, update, {
+      serial: update.rebase?.serial,
       state,
       rebase,
       movesAside,
@@ -152,6 +164,13 @@ export class GroupCopy {
     if (!movesAside) return;
     const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; its state is set aside`;
     this.#driver.notice("MOVED_ASIDE", message, { group: group.id });
+  }
+
+  async #awaitState(): Promise<void> {
+    this.#unstoredStates++;
+    await this.#driver.committed();
+    this.#unstoredStates--;
+    this.#driver.tellTick();
   }
 
   /** Rebases the writes that no holder has stored; undefined if there are none, or if they cannot count. */

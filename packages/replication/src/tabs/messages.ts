@@ -117,6 +117,8 @@ export interface Row extends GroupMeta {
 export interface Update extends Row {
   /** The copy does not lead to this one, and is to be replaced. */
   readonly isReset: boolean;
+  /** Counts the resets of the subscription. A released holder does not send it. */
+  readonly resets?: number | undefined;
   /** With a reset: what the tab needs to rebase the writes that the holder has not taken. */
   readonly rebase?: TabRebase | undefined;
   /** See `Transaction.unconfirmedFrom`. A released holder does not send it. */
@@ -135,6 +137,8 @@ export interface TabRebase extends Packed<WithVector> {
   /** The writes of the group that a rebase has omitted, by number. A released holder sends only `renames`. */
   readonly omitted?: readonly (readonly [number, WriteNote])[];
   readonly renames: readonly Rename[] | undefined;
+  /** For a state that the tab sets aside. By their clocks, two tabs could choose the same, and one state would replace the other. */
+  readonly serial?: number;
   readonly shift: TimeShift | undefined;
   /** Absent for a document, and if this holder has not made the rebase or has nothing left to send. */
   readonly input?: RebaseInput<Uint8Array> | undefined;
@@ -150,6 +154,8 @@ export interface Copy extends WithVector {
   readonly runs: readonly Uint8Array[];
   /** Its state is not what its vector says; see `OwnLevel.isAltered`. */
   readonly isAltered: boolean;
+  /** The last `Update.resets` that the tab had heard. A released tab does not send it. */
+  readonly resets?: number | undefined;
   /** The tab understands `Update.isOpaque`. */
   readonly readsOpaque?: true;
 }

@@ -37,6 +37,7 @@ export class Subscription {
   #told: Row | undefined;
   #unconfirmedFrom: number | undefined;
   #needsReset: boolean;
+  #resets: number;
   #hasPresence = true;
 
   /** The group is loaded, or deleted. The host is the subscription's from now on. */
@@ -47,6 +48,7 @@ export class Subscription {
     this.#vector = copy.vector.clone();
     for (const { actor, lastSeq } of copy.runs.map((bytes) => Run.decode(bytes))) this.#taken.set(actor, lastSeq);
     this.#engine = group.engine;
+    this.#resets = copy.resets ?? 0;
     this.#needsReset = copy.epoch !== group.epoch || copy.type !== group.typeName;
     this.#stops = [
       driver.subscriptions.watchPresence(group, () => void (this.#hasPresence = true)),
@@ -55,7 +57,9 @@ export class Subscription {
   }
 
   /** Takes the tab's writes. Those that follow something that is no longer here are rebased by the tab, at its reset. */
-  take({ epoch, type, runs, isAltered }: Copy): void {
+  take({ epoch, type, runs, isAltered, resets = this.#resets }: Copy): void {
+    // These writes have crossed a reset, at which the tab rebases them or sets them aside. Only one side may decide.
+    if (resets < this.#resets) return;
     const { engine } = this.group;
     if (engine?.epoch !== epoch || engine.typeName !== type) return;
     if (isAltered) this.#needsReset = true;
@@ -108,6 +112,7 @@ export class Subscription {
     return {
       ...this.#told,
       isReset,
+      resets: isReset ? ++this.#resets : this.#resets,
       unconfirmedFrom: (this.#unconfirmedFrom = engine?.unconfirmedFrom),
       rebase,
       // Of a view, the whole buffer would be cloned.
@@ -127,6 +132,7 @@ export class Subscription {
     return {
       vector: [...this.#taken],
       omitted: [...this.#core.notes.in(group)].filter(([, { time }]) => time !== undefined),
+      serial: this.#core.table.setAside.nextSerial(),
       renames: renamesIn(group.vector, former),
       input: input && { ...input, runs: input.runs.map(({ bytes }) => bytes.slice()) },
       shift: group.engine?.shift,

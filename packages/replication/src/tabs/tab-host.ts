@@ -6,6 +6,7 @@ import { refusal } from "../core/sync/acknowledgements.ts";
 import { writeNumber } from "../core/group/write-ids.ts";
 import type { Outcome } from "../core/group/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
+import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { type SignalOptions, checkSignal } from "../option-checks.ts";
 import { GroupHost, type HostEnvironment, type ReadBarrierOptions } from "../replica/group-host.ts";
@@ -63,13 +64,21 @@ export class TabHost extends GroupHost {
 
   protected override committed(sync: boolean, signal: AbortSignal | undefined): Acknowledgement | undefined {
     const own = super.committed(sync, signal);
-    if (!this.#driver.holder.save.hasFailed) return own;
-    // The holder also passes on the events of a commit that has failed.
-    const wait = async (): Promise<unknown> => {
+    const { resets } = this.#copy;
+    const { hasFailed } = this.#driver.holder.save;
+    const wait = async (): Promise<void> => {
       await own?.wait();
-      return await this.#driver.link.call("node", ["sync", undefined, {}], signal);
+      // The holder has not taken the write, and gets its copy with the next commit.
+      if (own && resets !== this.#copy.resets) await super.committed(sync, signal)?.wait();
+      // The holder also passes on the events of a commit that has failed.
+      if (hasFailed) await this.#driver.link.call("node", ["sync", undefined, {}], signal);
     };
-    return { wait };
+    return own || hasFailed ? { wait } : undefined;
+  }
+
+  protected override checkStored(): void {
+    super.checkStored();
+    if (this.#driver.holder.save.hasFailed) throw new ReplicationError("STORAGE_FAILED", "the storage refuses writes");
   }
 
   override acknowledgeAgain(event: Issued, { signal, ...options }: MutateOptions, isPast = false): Promise<void> {
@@ -81,9 +90,11 @@ export class TabHost extends GroupHost {
     let settle: (outcome: Outcome) => void;
     const answered = new Promise<void>((resolve, reject) => {
       settle = (outcome) => {
-        if (outcome === undefined || !("actor" in outcome))
-          return outcome?.omit === "void" ? resolve() : reject(refusal(group, outcome?.reason));
-        if (writeNumber(outcome) !== writeNumber(event)) call(outcome).then(resolve, reject);
+        if (outcome !== undefined && "actor" in outcome) {
+          if (writeNumber(outcome) !== writeNumber(event)) call(outcome).then(resolve, reject);
+        } else if (outcome?.omit === "void") resolve();
+        // Until the holder has stored the state that this tab has set aside, a crash would lose the write without a trace.
+        else void this.#driver.committed().then(() => reject(refusal(group, outcome?.reason)));
       };
       awaited.set(settle, event);
       call(event).then(resolve, reject);

@@ -66,6 +66,8 @@ export interface Replacement {
   readonly state: StateTransfer | undefined;
   /** Own events to apply on it. */
   readonly rebase?: Rebase | undefined;
+  /** Of the former state, if it is kept. Default: the next one. */
+  readonly serial?: number | undefined;
   /** Whether the former state is kept, as that of a superseded epoch is. */
   readonly movesAside: boolean;
   /** The writes for which it is kept. */
@@ -509,7 +511,8 @@ export class GroupTable {
     const { state, rebase, movesAside, writes = [], tellsWatchers } = replacement;
     const engine = group.engine;
     const former = engine?.snapshot();
-    if (movesAside && former !== undefined) this.setAside.keepRound(group.key, former, writes, rebase);
+    if (movesAside && former !== undefined)
+      this.setAside.keepRound(group.key, former, writes, rebase, replacement.serial);
     this.forget(group, then);
     this.groups.add(group.id, key, type, epoch);
     this.tellChanged(key);

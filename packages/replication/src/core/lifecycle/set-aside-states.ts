@@ -25,9 +25,18 @@ export class SetAsideStates {
     if (writes.length > 0) this.#pipeline.note(roundNote(state, state.serial, writes));
   }
 
+  nextSerial(): number {
+    return (this.#lastSerial = Math.max(this.#lastSerial + 1, Math.floor(this.#now())));
+  }
+
   /** Keeps the state that a rebase replaces, unless a stored state has all the writes that it drops. */
-  keepRound(key: string, former: GroupSnapshot, writes: readonly SetAsideWrite[], rebase: Rebase | undefined): void {
-    const serial = (this.#lastSerial = Math.max(this.#lastSerial + 1, Math.floor(this.#now())));
+  keepRound(
+    key: string,
+    former: GroupSnapshot,
+    writes: readonly SetAsideWrite[],
+    rebase: Rebase | undefined,
+    serial: number = this.nextSerial(),
+  ): void {
     const shared = this.shared.get(key);
     if (shared?.epoch === former.epoch && rebase?.lacksEarlier === false) {
       const held = new HeldWrites(shared.vector);
