@@ -99,6 +99,18 @@ test("a call that ends after its timeout is corrected, and removeFeed sends all 
   await expect.poll(() => sink.changes[4], WAIT).toMatchObject({ keys: undefined });
 });
 
+test("the status does not report an empty backlog before removeFeed has sent every group again", async () => {
+  const sink = new Sink();
+  const node = await start({ feeds: [sink.feed()] });
+  await (await openTable(node, cards)).putAll([card("a", 1), card("b", 1)]);
+  await sink.expectRows(card("a", 1), card("b", 1));
+  await expectStatus(node);
+  sink.changes.length = 0;
+  await removeFeed(node, "copy");
+  await expectStatus(node);
+  expect(new Set(sink.changes.map(({ group }) => group[1]))).toEqual(new Set(["a", "b"]));
+});
+
 test("users keep their keys when they also write the version of the schema", async () => {
   const [sink, table] = [new Sink(), defineTable({ ...SHAPE, version: 2 })];
   const [, connect] = await serve({ types: [table.type], feeds: [sink.feed({ table })] });

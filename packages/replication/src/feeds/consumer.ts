@@ -46,6 +46,8 @@ export class Consumer {
   #position = 0;
   #timer: ReturnType<typeof setInterval> | undefined;
   #isTicking = false;
+  /** Whether this node has stored a request to start over, and has not ended its term since. */
+  #isRestartDue = false;
   #isStopped = false;
   #delivered = 0;
   #failures = 0;
@@ -79,6 +81,14 @@ export class Consumer {
     if (this.#term !== undefined) this.#term.needsScan = true;
   }
 
+  /** Stores a request to send every group again. Any server's term finds it, but reports no backlog until then. */
+  async startOver(): Promise<void> {
+    const { name, source, sink } = this.#environment;
+    await source.write([restartOf(name, sink.home)]);
+    this.#isRestartDue = this.#term !== undefined;
+    void this.#tick();
+  }
+
   status(): FeedStatus {
     const now = performance.now();
     const all = this.#term?.delivery.backlog.all;
@@ -92,7 +102,7 @@ export class Consumer {
       term !== undefined && (!term.ledger.isComplete || term.scannedAt === undefined || term.pruneFailures > 0);
     return {
       name: this.#environment.name,
-      isActive: this.#term?.scannedAt !== undefined,
+      isActive: term?.scannedAt !== undefined && !this.#isEnding(),
       pending: all?.size ?? 0,
       failing,
       lagMs: Math.round(now - oldest),
@@ -125,7 +135,7 @@ export class Consumer {
       this.#generation = generation;
     }
     // The next term starts over, when no call of this one can be acknowledged any more.
-    if (this.#term?.ledger.isComplete === true && this.#term.ledger.restarts.size > 0) await this.#resign();
+    if (this.#isEnding()) await this.#resign();
     await this.#storeDoubts();
     const [startedAt, owner] = [performance.now(), this.#owner];
     if (this.#isStopped) return;
@@ -136,6 +146,10 @@ export class Consumer {
     if (!isClaimed || (this.#term !== undefined && !this.#isClaimed(this.#term))) return await this.#resign();
     this.#term ??= this.#begin();
     this.#term.claimedAt = startedAt;
+  }
+
+  #isEnding(): boolean {
+    return this.#term?.ledger.isComplete === true && (this.#isRestartDue || this.#term.ledger.restarts.size > 0);
   }
 
   #isClaimed({ claimedAt }: Term): boolean {
@@ -179,7 +193,7 @@ export class Consumer {
   async #resign(): Promise<void> {
     const [term, owner] = [this.#term, this.#owner];
     if (term === undefined) return;
-    [this.#term, this.#owner] = [undefined, newTag()];
+    [this.#term, this.#owner, this.#isRestartDue] = [undefined, newTag(), false];
     this.#position = Math.max(this.#position, term.ledger.position);
     term.end.abort(this.#isStopped ? closed() : new Error("this server no longer delivers the feed"));
     // Otherwise the last deliveries are repeated.

@@ -1,20 +1,21 @@
 // Starts a feed over, or removes its records.
 import type { FleetServer } from "../fleet/fleet-server.ts";
 import { type Node, servicesOf } from "../member/node.ts";
+import type { Consumer } from "./consumer.ts";
 import { FleetSource } from "./fleet-source.ts";
 import { writeAll } from "./ledger.ts";
 import { NodeSource } from "./node-source.ts";
-import { DELIVERED, DOUBT, STATE, USERS, removal, restartOf } from "./records.ts";
+import { DELIVERED, DOUBT, STATE, USERS, removal } from "./records.ts";
 
-/** The home of each feed that a node has, by name. */
-export const homes: WeakMap<Node, ReadonlyMap<string, string>> = new WeakMap();
+/** The consumer of each feed that a node has, by name. */
+export const consumersOf: WeakMap<Node, ReadonlyMap<string, Consumer>> = new WeakMap();
 
 /** See `removeFeed` in `coppice/feeds`. */
 export async function forgetFeed(node: Node, name: string): Promise<void> {
   const { role, fleet } = servicesOf(node);
   const source = fleet === undefined ? new NodeSource(role.driver) : new FleetSource(role.driver, fleet as FleetServer);
-  const key = homes.get(node)?.get(name);
-  if (key !== undefined) await source.write([restartOf(name, key)]);
+  const consumer = consumersOf.get(node)?.get(name);
+  if (consumer !== undefined) await consumer.startOver();
   else
     for (const kind of [DELIVERED, USERS, DOUBT, STATE])
       await writeAll(source, (await source.list(name, kind)).map(removal));

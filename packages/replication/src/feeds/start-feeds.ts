@@ -20,7 +20,7 @@ import { Authors } from "./authors.ts";
 import { Consumer } from "./consumer.ts";
 import { FleetSource } from "./fleet-source.ts";
 import { NodeSource } from "./node-source.ts";
-import { homes } from "./remove-feed.ts";
+import { consumersOf } from "./remove-feed.ts";
 import type { FeedSource, SourceEvents } from "./source.ts";
 
 /** How long a closing server waits to store its acknowledgements and hand its feeds over. */
@@ -67,7 +67,7 @@ export async function startFeedNode(options: NodeOptions, signal: AbortSignal | 
         const source = new FleetSource(services.role.driver, services.role.fleet);
         Object.assign(own, source.observe(fleet, attach(node, services, source), events));
       }));
-  homes.set(started, new Map(feeds.map((feed) => [feed.name, feed["~sink"].home])));
+  consumersOf.set(started, new Map(consumers.map((consumer) => [consumer.status().name, consumer])));
   for (const consumer of consumers) consumer.start();
   return started;
 }

@@ -39,7 +39,10 @@ export interface FeedChange<Key = string> extends FeedVersion {
 /** The progress of a feed at one node. Counts begin with the process. */
 export interface FeedStatus {
   readonly name: string;
-  /** Whether this node delivers. In a fleet one server does, and the others report no backlog. */
+  /**
+   * Whether this node delivers, and has counted its backlog since its start or `removeFeed`. In a fleet one server delivers, and
+   * the others report no backlog.
+   */
   readonly isActive: boolean;
   /** Groups that wait for delivery. */
   readonly pending: number;
