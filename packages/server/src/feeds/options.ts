@@ -31,7 +31,8 @@ export interface FeedOptions<Change> {
   readonly reserve?: true | ((position: number, signal: AbortSignal) => number | Promise<number>);
   /**
    * Returns the last change that the sink has stored of each group. It is called whenever a node begins to deliver, and groups
-   * that differ are sent whole. That corrects the sink after a restore of either side. Default: the sink is not asked.
+   * that differ are sent whole. That corrects the sink after a restore of either side. A sink in memory returns `[]`, and so
+   * gets every group after each start. Default: the sink is not asked.
    */
   readonly versions?: (signal: AbortSignal) => Iterable<FeedVersion> | Promise<Iterable<FeedVersion>>;
   /**
