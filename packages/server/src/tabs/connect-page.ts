@@ -20,7 +20,10 @@ export interface PageOptions<Word extends string = never> extends Omit<
   readonly credential: CredentialSource;
   /** The server's URL, or several that are tried in turn. Default: `/v1/link` on the page's origin. */
   readonly url?: string | readonly string[];
-  /** Default: the IndexedDB database `coppice`, or `coppice-USER` with the option `user`. */
+  /**
+   * Default: the IndexedDB database `coppice`, or `coppice-USER` with the option `user`. A page that has used `createClient` must
+   * pass its former storage, which has its unsent writes.
+   */
   readonly storage?: ClientOptions["storage"];
 }
 
