@@ -29,7 +29,7 @@ export class Service implements AsyncDisposable {
     this.address = await this.#server.ask<string>("start", { name: this.#name, directory, hasAutomerge });
   }
 
-  /** Ends the clients, stops the server cleanly, and starts both anew. */
+  /** Ends the clients, stops the server cleanly, and starts both again. */
   async restart(): Promise<void> {
     await this.#clients.kill();
     await this.server("quiet");

@@ -14,7 +14,7 @@ const access = { identify: (id) => ({ id, rules: { write: [["stock"]] } }), chec
 const server = await createNode({ types: [pnCounter], clients: network.transport("server"), access });
 const served = await server.open(ID, pnCounter);
 
-/** Makes an offline write; or connects, and waits until all is saved or the client is told to wait. */
+/** Makes an offline write; or connects, and waits until all is saved or the client has to wait. */
 async function visit(root, name, write) {
   const { createClient, pnCounter: type, saveState } = await entryOf(root, ".");
   let mustUpgrade = false;

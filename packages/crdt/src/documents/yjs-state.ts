@@ -63,7 +63,7 @@ export class YjsState {
   watcher: DocumentWatcher | undefined;
   /** Called with exceptions from the program's listeners while a remote update is applied. */
   listenerFailed: ((error: unknown) => void) | undefined;
-  /** The last watcher, while the document has none, until it is told of an edit. */
+  /** The last watcher, while the document has none, until it is notified of an edit. */
   formerWatcher: DocumentWatcher | undefined;
   /** Whether the program may have kept the document, for an editor. */
   isBound = false;

@@ -207,7 +207,7 @@ export class MemberProtocol implements CoreRole {
   published(group: Group, fresh: readonly FreshRun[]): void {
     const { core, acknowledgements } = this.#environment;
     for (const each of fresh) {
-      // The neighbours are told once the whole response has arrived.
+      // The neighbours are notified once the whole response has arrived.
       if (each.repaired) continue;
       const { peers, via } = core.route(group, each);
       if (peers.length === 0) continue;

@@ -23,7 +23,7 @@ export function versionOf(group: GroupView | undefined): string {
 
 /**
  * Subtracts the recent runs from the digest, the newest first, until it is that of `version`. That proves that they are the whole
- * difference, whoever wrote them. Undefined if it is not reached.
+ * difference, regardless of their author. Undefined if it is not reached.
  */
 export function keysSince(engine: GroupEngine, version: string): string[] | undefined {
   const [epoch, hex = ""] = version.split(".");

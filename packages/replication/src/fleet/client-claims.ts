@@ -20,7 +20,7 @@ export interface LinkClaim {
 }
 
 /**
- * A link takes its claim once, before the client is told that it may send anything. If it claimed later or again, it could
+ * A link takes its claim once, before the client is allowed to send anything. If it claimed later or again, it could
  * take the claim back for events that have waited in its socket while the client went elsewhere.
  */
 export class ClientClaims {

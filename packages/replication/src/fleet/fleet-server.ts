@@ -278,7 +278,7 @@ export class FleetServer implements Fleet {
     );
   }
 
-  /** A client whose turn fails connects again, and its writes are checked anew. */
+  /** A client whose turn fails connects again, and its writes are checked again. */
   #clientTurn(client: Client, keys: readonly string[], write: () => void): void {
     const failed = (): void => {
       if (this.#clientClaims.clientOf(client) !== undefined) membersOf(this.#driver.core)?.clients?.drop(client.id);

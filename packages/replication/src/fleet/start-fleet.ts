@@ -48,7 +48,7 @@ export async function startFleetNode(
   const clients = typeof options.clients?.start === "function" && {
     clients: onStart(options.clients, (given) => (context = given)),
   };
-  // Clients compare their closed groups only with a server that has started anew, since no other can have lost writes.
+  // Clients compare their closed groups only with a server that has restarted, since no other can have lost writes.
   const renew = (): unknown => context && Object.assign(context, { incarnation: bytesToHex(randomBytes(8)) });
   return await startNode(
     { ...options, ...clients, ...access, storage: store },

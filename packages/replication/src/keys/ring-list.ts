@@ -1,4 +1,4 @@
-// Backends cannot list their secrets, so one secret names those of the key rings, for whoever moves a node.
+// Backends cannot list their secrets, so one secret names those of the key rings, for the tools that move a node.
 import type { BaseGroupStorage } from "@coppice/storage";
 import { bytesToUtf8, utf8ToBytes } from "../bytes.ts";
 

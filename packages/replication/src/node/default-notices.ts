@@ -16,7 +16,7 @@ export function noticeListener({ onNotice, logger, access }: Listeners): (notice
   return (
     onNotice ??
     (({ code, message }) => {
-      // What a server refuses is a user's write. That user is told, and must not be able to fill the server's console.
+      // What a server refuses is a user's write. That user is notified, and must not be able to fill the server's console.
       if (!logger && OF_WRITES.includes(code) && !(access && code === "WRITE_REFUSED"))
         // oxlint-disable-next-line no-console -- the program has given no other way to report a lost write
         console.warn(`coppice: ${code}: ${message}`);

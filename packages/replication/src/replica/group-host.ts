@@ -239,7 +239,7 @@ export class GroupHost {
     }
   }
 
-  /** Call right after a write. One that has changed nothing relies on the events that have made the state, whoever wrote them. */
+  /** Call right after a write. One that has changed nothing relies on the events that have made the state, regardless of their author. */
   acknowledge<Result>(
     engine: GroupEngine,
     result: Result,

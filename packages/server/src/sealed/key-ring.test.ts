@@ -387,7 +387,7 @@ describe("a rotation of a table", () => {
     expect((await openTable(second, users(await ringOf(text)))).size).toBe(2);
   });
 
-  it("covers a partition that was begun anew while a member was offline", async () => {
+  it("covers a partition that was re-created while a member was offline", async () => {
     await using keeper = await Keeper.start();
     for (const team of ["red", "blue"]) await write(keeper.node, team);
     const [ring, node] = [await ringOf(K1), await keeper.member("b")];

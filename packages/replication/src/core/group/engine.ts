@@ -187,7 +187,7 @@ export class GroupEngine extends GroupState {
     this.unacknowledged.acknowledge(vector);
   }
 
-  /** The group is unloaded or starts anew, or its node closes: the type's own watching ends. */
+  /** The group is unloaded or starts again, or its node closes: the type's own watching ends. */
   dispose(isClosed = false): void {
     this.#isClosed = isClosed;
     this.#stopWatching?.();

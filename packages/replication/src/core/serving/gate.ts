@@ -159,7 +159,7 @@ export class ClientGate {
       for (const deletion of deletions) this.#isInEpoch(client, deletion);
   }
 
-  /** Checks the level, and loads the group. The client is told why a message is dropped. */
+  /** Checks the level, and loads the group. The client receives the reason if a message is dropped. */
   #judge(client: Client, key: string, message: GroupMessage | ShortVector, needed: Level): "pass" | "wait" | "drop" {
     const drop = (level: AccessAnswer): "drop" => {
       client.tell({ kind: "access", level, selection: key });

@@ -262,7 +262,7 @@ export class Acknowledgements {
   }
 
   #take(waiting: Waiting, peer: PeerId, ack: Ack): void {
-    // An actor numbers its events anew in each epoch.
+    // An actor restarts the numbers of its events in each epoch.
     if (waiting.epoch !== ack.epoch || waiting.actor !== ack.actor || ack.seq < waiting.seq) return;
     if (waiting.among?.has(peer) === false) return;
     if (waiting.durable && !ack.durable) waiting.undurable.add(peer);

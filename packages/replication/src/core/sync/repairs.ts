@@ -8,7 +8,7 @@ import type { AntiEntropy } from "./anti-entropy.ts";
 export class Repairs {
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
-  /** Groups that were repaired from a peer, with that peer, until the other neighbours are told. */
+  /** Groups that were repaired from a peer, with that peer, until the other neighbours are notified. */
   readonly #sources = new Map<Group, PeerId>();
 
   constructor(core: CoreEnvironment, antiEntropy: AntiEntropy) {

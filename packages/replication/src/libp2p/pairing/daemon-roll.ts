@@ -2,7 +2,7 @@ import type { Introductions } from "../admission-types.ts";
 import type { Entry } from "./entry.ts";
 import { AdmissionRoll, remember } from "./roll.ts";
 
-/** What is told and heard along with the roll: the members' reports. */
+/** What is sent and received along with the roll: the members' reports. */
 export interface Reporter {
   reports(): Uint8Array;
   hear(by: string, told: Introductions): void;
@@ -13,7 +13,7 @@ export class DaemonRoll extends AdmissionRoll {
   /** Introduced to a node that takes no introductions, and by whom. */
   readonly #unheeded = new Map<string, string>();
   #reporter: Reporter | undefined;
-  /** What was told while the node was starting: it is told again only when it changes. */
+  /** What was reported while the node was starting: it is reported again only when it changes. */
   readonly #early = new Map<string, Introductions>();
 
   get takesIntroductions(): boolean {

@@ -43,7 +43,7 @@ export class AdmissionRoll implements Roll {
   own: Entry | undefined;
   /** Called when a member confirms that this device has left. */
   onLeft: (() => void) | undefined;
-  /** The peers of a discarded roll. They are refused until they have an entry again, and no member is told. */
+  /** The peers of a discarded roll. They are refused until they have an entry again, and no member is notified. */
   readonly discarded: Set<string> = new Set();
   declare trust: Trust;
   readonly #entries = new Map<string, StoredEntry>();

@@ -129,12 +129,12 @@ test("a repetition after a restore waits for peers, or fails if the write was dr
 
 test("a repetition fails if a restore has deleted the group, also after its re-creation", async () => {
   const storage = createGroupStore(levelStorage(await directory()));
-  const [first, anew] = [await serve({}, { storage }), { ...INCREMENT, recreate: true }];
+  const [first, recreating] = [await serve({}, { storage }), { ...INCREMENT, recreate: true }];
   await send(first, "deleted");
   await first.node.delete("a");
   expect(await send(first, "deleted")).toMatchObject({ status: 200 });
   const backup = await Readable.from(exportGroups(storage)).toArray();
-  await send(first, "dropped", anew);
+  await send(first, "dropped", recreating);
   await first.node.close();
   await storage.open();
   let time = Date.now() - 60_000;
@@ -143,7 +143,7 @@ test("a repetition fails if a restore has deleted the group, also after its re-c
   await storage.close();
 
   const second = await serve({}, { storage });
-  expect(await send(second, "dropped", anew)).toMatchObject({ status: 410, body: { code: "GROUP_DELETED" } });
-  await send(second, "later", anew);
-  expect(await send(second, "dropped", anew)).toMatchObject({ status: 410 });
+  expect(await send(second, "dropped", recreating)).toMatchObject({ status: 410, body: { code: "GROUP_DELETED" } });
+  await send(second, "later", recreating);
+  expect(await send(second, "dropped", recreating)).toMatchObject({ status: 410 });
 });

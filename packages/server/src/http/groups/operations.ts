@@ -68,7 +68,7 @@ export class TypeRegistry {
  *
  * Errors: `UNKNOWN_OPERATION`, `INVALID_OPERATION` and what the type throws, each with the operation's index.
  *
- * @param meter is told the size of the results so far, and may throw
+ * @param meter receives the size of the results so far, and may throw
  */
 export function compileOperations(
   registry: TypeRegistry,

@@ -134,7 +134,7 @@ export function operationRoutes(app: FastifyInstance, context: RouteContext): vo
     },
     async ({ params, body, headers, grant }, reply) => {
       const id = parseGroupId(params.id);
-      // To begin anew undoes a deletion. A token that may write may also delete.
+      // Re-creating a group undoes a deletion. A token that may write may also delete.
       if (body.recreate === true && grant.user !== undefined) await holdLevel(grant, "delete", id);
       const sent = tokenOf(headers);
       const key = headers["idempotency-key"];

@@ -92,7 +92,7 @@ export class UserBudgets {
   }
 
   /**
-   * Returns a function that is told the size of a response so far. It throws `LIMIT_EXCEEDED` if that is too large by itself,
+   * Returns a function that takes the size of a response so far. It throws `LIMIT_EXCEEDED` if that is too large by itself,
    * and `RATE_LIMITED` if it is with the user's unread responses.
    */
   meter(reply: FastifyReply): ((bytes: number) => void) | undefined {

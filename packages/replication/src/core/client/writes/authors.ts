@@ -80,7 +80,7 @@ export class Authors {
     if (this.#claim !== undefined && this.#claim[0] !== CHANGING && !isSame(this.#claim, claim)) this.expectLogin();
     const { record } = this.#outbox;
     const former = this.#claim;
-    // The writes so far are known to be the last user's, whoever the new credential stands for.
+    // The writes so far are known to be the last user's, whichever user the new credential names.
     if (this.expectsLogin && former !== claim && isSame(former, record.claim)) this.expectLogin();
     this.#claim = claim;
     if (former !== undefined || !this.expectsLogin) return former === claim ? undefined : this.#rename(former, claim);
