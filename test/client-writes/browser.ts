@@ -69,6 +69,10 @@ export function slowChannels() {
       held = [];
       only = tab === undefined ? undefined : [...names][tab];
     },
+    /** Lets the oldest message pass. */
+    step(): void {
+      held?.shift()?.();
+    },
     release(): void {
       for (const send of held ?? []) send();
       held = undefined;

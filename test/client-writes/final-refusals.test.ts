@@ -17,9 +17,9 @@ function put(cards: Cards, id: string, title = "good"): Promise<string> {
 }
 
 /** Starts a server with the row `p.first`. Returns a function that changes the level of Ann. */
-async function serve(site: Site): Promise<(level: "read" | "write") => void> {
+async function serve(site: Site): Promise<(level: "none" | "read" | "write") => void> {
   let level = "write";
-  site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"]] } }) };
+  site.access = { identify: (id) => ({ id, rules: level === "none" ? {} : { [level]: [["cards"]] } }) };
   await site.serve();
   await site.server.cards.put({ board: "p", id: "first" });
   return (next) => {
@@ -139,7 +139,7 @@ describe("a tab's write that crosses the news of a replaced state", () => {
       expect(await cross(site, both)).toMatchObject({ outcome: "FORBIDDEN", rows: ["p.first", "p.next"] });
     }));
 
-  it("is acknowledged as stored only when the leader has its copy", () =>
+  it.for([1, 2, 3])("is acknowledged as stored only when the leader has its copy, after %i replacements", (rounds) =>
     onSite(async (site) => {
       using channels = slowChannels();
       await serve(site);
@@ -148,16 +148,107 @@ describe("a tab's write that crosses the news of a replaced state", () => {
       await site.rest();
       channels.hold(1);
       expect(await put(leader.cards, "early", "bad")).toBe("WRITE_REFUSED");
+      const write = cards.put({ board: "p", id: "late" }).then(() => (site.disks.get("ann") as SimulatedDisk).clone());
+      for (let round = 1; round < rounds; round++) {
+        // The call of the tab arrives, and then its answer. The copy is on its way when the state is replaced again.
+        for (let message = 0; message < 2; message++) {
+          await sleep(50);
+          channels.release();
+          channels.hold(1);
+        }
+        expect(await put(leader.cards, `early${round}`, "bad")).toBe("WRITE_REFUSED");
+      }
       await leader.node.disconnect("server");
-      const write = Promise.resolve(cards.put({ board: "p", id: "late" }));
-      await sleep(100);
+      for (let message = 0; message < 4; message++) {
+        await sleep(50);
+        channels.release();
+        channels.hold(1);
+      }
       channels.release();
-      await write;
-      const crashed = (site.disks.get("ann") as SimulatedDisk).clone();
+      const crashed = await write;
       await Promise.all([node.close(), leader.node.close()]);
       site.disks.set("ann", crashed);
       site.isOffline = true;
       expect(rowsOf(await site.open("ann"))).toEqual(["p.first", "p.late"]);
+    }),
+  );
+});
+
+describe("a slow tab whose leader changes", () => {
+  async function prepare(site: Site) {
+    const setLevel = await serve(site);
+    await site.server.cards.put({ board: "q", id: "first" });
+    const [leader, next, tab] = [await site.openTab("ann"), await site.openTab("ann"), await site.openTab("ann")];
+    await site.rest();
+    await leader.node.disconnect("server");
+    const change = async (): Promise<void> => {
+      await leader.node.close();
+      await next.node.connect(SERVER);
+      await sleep(1000);
+    };
+    return { setLevel, leader, tab, change };
+  }
+
+  async function listed({ node }: Device): Promise<string[]> {
+    return (await node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
+  }
+
+  it.for(["read", "none"] as const)("lists the write that no leader has taken, at the level %s", (level) =>
+    onSite(async (site) => {
+      using channels = slowChannels();
+      const { setLevel, leader, tab, change } = await prepare(site);
+      await leader.cards.put({ board: "p", id: "early" });
+      await sleep(100);
+      channels.hold(2);
+      const outcome = put(tab.cards, "late");
+      setLevel(level);
+      await change();
+      channels.release();
+      expect([await outcome, await listed(tab)]).toEqual(["FORBIDDEN", ["p\0early", "p\0late"]]);
+    }),
+  );
+
+  it.for([true, false])("does not list a write again that the former leader has taken, counting: %s", (counts) =>
+    onSite(async (site) => {
+      using channels = slowChannels();
+      const { setLevel, leader, tab, change } = await prepare(site);
+      await leader.cards.put({ board: "p", id: "early" });
+      await sleep(100);
+      channels.hold(2);
+      void tab.cards.put({ board: "p", id: "late" });
+      await sleep(100);
+      channels.step();
+      await sleep(100);
+      // The leader ends before it has answered.
+      channels.hold(2);
+      if (!counts) setLevel("none");
+      await change();
+      setLevel("none");
+      await sleep(1000);
+      channels.release();
+      await sleep(1000);
+      expect(site.server.cards.has(["p", "late"])).toBe(counts);
+      expect(await listed(tab)).toEqual(counts ? [] : ["p\0early", "p\0late"]);
+    }),
+  );
+
+  it("has no part of a transaction sent alone", () =>
+    onSite(async (site) => {
+      using channels = slowChannels();
+      const { tab, change } = await prepare(site);
+      channels.hold(2);
+      void transact(() => {
+        void tab.cards.put({ board: "p", id: "x", title: "bad" });
+        void tab.cards.put({ board: "q", id: "x" });
+      });
+      await change();
+      for (let message = 0; message < 20; message++, await sleep(100)) channels.step();
+      channels.release();
+      await sleep(1000);
+      expect([rowsOf(site.server), (await listed(tab)).sort()]).toEqual([
+        ["p.first", "q.first"],
+        ["p\0x", "q\0x"],
+      ]);
     }));
 });
 

@@ -137,6 +137,8 @@ export interface TabRebase extends Packed<WithVector> {
   /** The writes of the group that a rebase has omitted, by number. A released holder sends only `renames`. */
   readonly omitted?: readonly (readonly [number, WriteNote])[];
   readonly renames: readonly Rename[] | undefined;
+  /** What this holder has or has had. Unlike `vector`, it lacks the runs that an earlier one only may have taken. */
+  readonly held?: Packed<WithVector>["vector"];
   /** For a state that the tab sets aside. By their clocks, two tabs could choose the same, and one state would replace the other. */
   readonly serial?: number;
   readonly shift: TimeShift | undefined;

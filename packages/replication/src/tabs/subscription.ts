@@ -129,8 +129,11 @@ export class Subscription {
     const former = this.#vector.clone();
     former.merge(this.#taken);
     const input = group.engine?.rebased;
+    const held = group.vector.clone();
+    for (const other of [this.#vector, this.#core.table.setAside.replaced.get(group.key)]) held.merge(other ?? held);
     return {
       vector: [...this.#taken],
+      held: [...held],
       omitted: [...this.#core.notes.in(group)].filter(([, { time }]) => time !== undefined),
       serial: this.#core.table.setAside.nextSerial(),
       renames: renamesIn(group.vector, former),

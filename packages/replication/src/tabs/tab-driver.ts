@@ -1,6 +1,6 @@
 // Keeps a tab's core in step with the holder's: its catalogue, and the groups that the tab has open.
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupCommit, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { type BaseGroupStorage, type GroupCommit, type GroupNote, encodeGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import { keptBody } from "../core/group/kept-state.ts";
@@ -16,10 +16,14 @@ import { TabHost } from "./tab-host.ts";
 export class TabDriver extends Driver {
   declare readonly link: HolderLink;
   declare holder: HolderStatus;
+  /** How often a copy has been replaced. */
+  resets = 0;
   /** By group key. */
   readonly #copies = new Map<string, GroupCopy>();
   /** What a holder of a release has ignored since it was last online; undefined under a newer holder. */
   #ignored: GroupNote[] | undefined;
+  /** Those of the runs in the outboxes. A holder that gets a run without its note would send a part of a transaction alone. */
+  #notes: readonly GroupNote[] = [];
 
   constructor(parts: DriverParts, hooks: DriverHooks, link: HolderLink, holder: HolderStatus) {
     super(parts, {
@@ -78,8 +82,17 @@ export class TabDriver extends Driver {
     const written = [...this.#copies.values()].filter(({ outbox }) => outbox.length > 0);
     if (written.length + superseded.length + notes.length === 0) return;
     for (const note of notes) this.#ignored?.push(note);
+    this.#notes = notes;
     await this.link.call("write", [written.map((copy) => copy.describe()), superseded.map(pack), notes]);
+    this.#notes = [];
     for (const copy of written) copy.outbox = [];
+  }
+
+  /** The holder does not take writes that cross a reset. Their copies follow in another commit, which may cross the next one. */
+  override async committed(): Promise<BaseGroupStorage> {
+    const { resets } = this;
+    const storage = await super.committed();
+    return resets === this.resets ? storage : this.committed();
   }
 
   apply({ welcome, status, rows, forgotten, updates, notices }: News): void {
@@ -91,6 +104,7 @@ export class TabDriver extends Driver {
     for (const key of forgotten) if (!this.#copies.has(key)) this.#forget(key);
     for (const update of updates) {
       const copy = this.#copies.get(update.key);
+      if (update.isReset) this.resets++;
       if (copy === undefined) this.#list(update);
       else if (copy.isSubscribed) copy.apply(this.#readable(update, copy.group));
     }
@@ -122,7 +136,7 @@ export class TabDriver extends Driver {
 
   #subscribeAgain(): void {
     const copies = [...this.#copies.values()].filter(({ isSubscribed }) => isSubscribed);
-    this.link.post("write", [copies.map((copy) => copy.describe()), [], this.#ignored]);
+    this.link.post("write", [copies.map((copy) => copy.describe()), [], [...(this.#ignored ?? []), ...this.#notes]]);
     for (const copy of copies) copy.repeatPresence();
   }
 

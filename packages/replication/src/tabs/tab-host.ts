@@ -18,7 +18,12 @@ import type { GroupCopy } from "./group-copy.ts";
 import type { HolderLink } from "./holder-link.ts";
 import type { HolderStatus } from "./messages.ts";
 
-type TabHostEnvironment = Driver & { readonly link: HolderLink; readonly holder: HolderStatus; releaseUnused(): void };
+type TabHostEnvironment = Driver & {
+  readonly link: HolderLink;
+  readonly holder: HolderStatus;
+  readonly resets: number;
+  releaseUnused(): void;
+};
 
 export class TabHost extends GroupHost {
   readonly #copy: GroupCopy;
@@ -64,12 +69,15 @@ export class TabHost extends GroupHost {
 
   protected override committed(sync: boolean, signal: AbortSignal | undefined): Acknowledgement | undefined {
     const own = super.committed(sync, signal);
-    const { resets } = this.#copy;
+    const { resets } = this.#driver;
     const { hasFailed } = this.#driver.holder.save;
     const wait = async (): Promise<void> => {
       await own?.wait();
-      // The holder has not taken the write, and gets its copy with the next commit.
-      if (own && resets !== this.#copy.resets) await super.committed(sync, signal)?.wait();
+      // The holder may not have taken the write.
+      if (own && resets !== this.#driver.resets) {
+        await abortable(this.#driver.committed(), signal);
+        this.#driver.core.pipeline.check();
+      }
       // The holder also passes on the events of a commit that has failed.
       if (hasFailed) await this.#driver.link.call("node", ["sync", undefined, {}], signal);
     };
