@@ -1,5 +1,7 @@
 // Bytes from the platform, as text, and hashed.
-export { sha256 } from "#page";
+import { digest } from "lib0/hash/sha256";
+
+export const sha256: (bytes: Uint8Array) => Uint8Array = digest;
 
 export function randomBytes(length: number): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(length));

@@ -1,10 +1,5 @@
-import { digest } from "lib0/hash/sha256";
-
 /**
  * Whether this is a browser's bundle. A page has no fleet, no accounts and few groups, so a condition on this constant lets
  * bundlers drop the code for those. `#page` selects the file.
  */
 export const IS_PAGE: boolean = false;
-
-/** In Node.js this is `node:crypto`. */
-export const sha256: (bytes: Uint8Array) => Uint8Array = digest;
