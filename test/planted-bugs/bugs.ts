@@ -176,9 +176,9 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   storage(
     "the store does not sync",
-    "store/base-group-store",
-    "const sync = commits.some((commit) => commit.sync);",
-    "const sync = false;",
+    "store/commit-batches",
+    "const isSynced = accepted.some(({ sync }) => sync);",
+    "const isSynced = false;",
   ),
   // Failures
   core(

@@ -1,5 +1,6 @@
 import { isError } from "@coppice/crdt/realm";
 import { StorageError } from "../error.ts";
+import { Turns } from "../turns.ts";
 
 interface Waiting<Item> {
   readonly item: Item;
@@ -14,18 +15,15 @@ interface Waiting<Item> {
 export class CommitQueue<Item> {
   readonly #write: (items: readonly Item[]) => Promise<readonly unknown[]>;
   #waiting: Waiting<Item>[] = [];
-  #turn: Promise<void> = Promise.resolve();
-  #writes = 0;
-  #busy = 0;
+  readonly #turns: Turns;
 
-  /** @param write writes items in order; an error for each that was refused; throws when none was written */
-  constructor(write: (items: readonly Item[]) => Promise<readonly unknown[]>) {
+  /**
+   * @param write writes items in order; an error for each that was refused; throws when none was written
+   * @param turns shared with other tasks that need the store
+   */
+  constructor(write: (items: readonly Item[]) => Promise<readonly unknown[]>, turns: Turns = new Turns()) {
     this.#write = write;
-  }
-
-  /** Changes with every turn that began: equal values, and no turn under way, mean that nothing was written between. */
-  get quiet(): number | undefined {
-    return this.#busy === 0 ? this.#writes : undefined;
+    this.#turns = turns;
   }
 
   add(item: Item): Promise<void> {
@@ -37,20 +35,7 @@ export class CommitQueue<Item> {
 
   /** Runs `task` after everything queued so far, and before everything queued later. */
   alone<Result>(task: () => Promise<Result>): Promise<Result> {
-    const turn = this.#turn.then(async () => {
-      this.#busy++;
-      this.#writes++;
-      try {
-        return await task();
-      } finally {
-        this.#busy--;
-      }
-    });
-    this.#turn = turn.then(
-      () => undefined,
-      () => undefined,
-    );
-    return turn;
+    return this.#turns.alone(task);
   }
 
   async #drain(): Promise<void> {

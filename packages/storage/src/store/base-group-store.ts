@@ -1,11 +1,11 @@
 // Keeps groups in one backend: loads, lists and commits them.
-import { IS_PAGE } from "#platform";
+import { type Codec, IS_PAGE } from "#platform";
 import "../dispose-symbols.ts";
-import { checkCommitNames, checkOptions } from "../check-options.ts";
+import { checkOptions } from "../check-options.ts";
 import { isKey, type StorageBackend } from "../backend.ts";
 import { claim, type Claimant, hasClaim, unclaim } from "./backend-claims.ts";
 import { CommitPlanner } from "./commit-planner.ts";
-import { CommitQueue } from "../backends/commit-queue.ts";
+import { Turns } from "../turns.ts";
 import { orDamaged, StorageError, throwIfAborted } from "../error.ts";
 import { decodeGroupKey, encodeGroupId, encodeGroupPrefix, type GroupId } from "../group-id.ts";
 import { corruption, type GroupReading, readGroup } from "./group-reader.ts";
@@ -29,8 +29,8 @@ import type {
 import { durabilityOf, type GroupStoreOptions } from "./group-store-options.ts";
 import { Lifecycle } from "../lifecycle.ts";
 import { readNodeRecord, writeNodeRecord } from "./node-store.ts";
-import { groupsOf, type MaybeLater, packCommit, type PackedCommit } from "./pack-commit.ts";
-import { codecOf } from "./formats/packed-body.ts";
+import { groupsOf, packCommit, type PackedCommit } from "./pack-commit.ts";
+import { bestCodec } from "./formats/packed-body.ts";
 import { tellRotten } from "./corrupt-files.ts";
 import { removeLooseParts, writeParts } from "./parts/loose-parts.ts";
 import { StoreEngine } from "./store-engine.ts";
@@ -42,17 +42,7 @@ import { readJournalEnd } from "./journals/journal-end.ts";
 import { removeMark } from "./journals/journal-tails.ts";
 import { sweepGroup } from "./sweep.ts";
 import type { Inventory } from "./inventory.ts";
-
-export interface PackingCommit {
-  readonly packing: MaybeLater<PackedCommit>;
-  readonly sync: boolean;
-  readonly signal: AbortSignal | undefined;
-}
-
-interface QueuedCommit {
-  readonly packed: PackedCommit;
-  readonly sync: boolean;
-}
+import type { Refusal } from "./commit-batches.ts";
 
 /**
  * The store of a client, and the base of that which `createGroupStore` makes.
@@ -64,17 +54,22 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   declare protected readonly engine: StoreEngine;
   /** Undefined in a page, where IndexedDB costs far more than the promises of a load. The engine still joins the reads. */
   readonly #loader: GroupLoader | undefined;
-  declare protected readonly codec: ReturnType<typeof codecOf>;
+  declare protected readonly codec: Codec;
   declare protected readonly now: () => number;
   declare protected readonly onDamage: (damage: Damage) => void;
   /** Undefined where nobody listens, who would be told of it the next time. */
   readonly #tellEngine: ((damage: Damage) => void) | undefined;
   declare protected readonly states: WriteStateCache;
   protected readonly reads: GroupReads = new GroupReads();
-  declare protected readonly queue: CommitQueue<PackingCommit>;
+  protected readonly queue: Turns = new Turns();
   readonly #lifecycle = new Lifecycle();
 
-  constructor(backend: StorageBackend, options: GroupStoreOptions, inventory?: Inventory) {
+  constructor(
+    backend: StorageBackend,
+    options: Omit<GroupStoreOptions, "compression">,
+    codec: Codec = bestCodec(),
+    inventory?: Inventory,
+  ) {
     this.backend = backend;
     this.engine = new StoreEngine(backend, inventory);
     this.states = new WriteStateCache(this.engine, async (slots, id) => {
@@ -88,11 +83,10 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
         remember: (key, state) => this.#remember(key, state),
       });
     }
-    this.codec = codecOf(options.compression ?? "auto");
+    this.codec = codec;
     this.now = options.now ?? Date.now;
     this.onDamage = options.onDamage ?? (() => undefined);
     this.#tellEngine = options.onDamage;
-    this.queue = new CommitQueue((commits) => this.#write(commits));
   }
 
   durability(_id: GroupId): ReturnType<GroupStorage["durability"]> {
@@ -134,25 +128,23 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     }
     await this.#removeLooseParts();
     if (!(await hasRecords(this.backend))) {
-      this.states.filter.complete();
       this.engine.journals.begin();
       if (IS_PAGE) return;
+      this.states.filter?.complete();
       this.engine.tails?.counted(0);
       this.engine.inventory?.begin();
     }
   }
 
-  async commit(commit: GroupCommit, options: { sync?: boolean; signal?: AbortSignal } = {}): Promise<void> {
-    checkCommitNames(commit, options);
+  /** A client's core has one commit under way at a time, so none is joined with another. */
+  async commit(commit: GroupCommit, { sync = false }: { sync?: boolean } = {}): Promise<void> {
     this.checkOpen();
-    const packing = this.pack(commit);
+    const packing = packCommit(commit, this.codec, this.now(), []);
     if (packing instanceof Promise) packing.catch(() => undefined);
-    // Queued before it is packed: a small commit must not overtake a large one that is still being compressed.
-    await this.queue.add({ packing, sync: options.sync === true, signal: options.signal });
-  }
-
-  protected pack(commit: GroupCommit): MaybeLater<PackedCommit> {
-    return packCommit(commit, this.codec, this.now(), []);
+    await this.queue.alone(async () => {
+      const refusal = await this.writeBatch([await packing], sync);
+      if (refusal !== undefined) throw refusal.error;
+    });
   }
 
   async load(id: GroupId, options: { signal?: AbortSignal } = {}): Promise<StoredGroup | undefined> {
@@ -198,8 +190,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     let tailed = 0;
     let groups = 0;
     let sum = 0;
-    const known = this.states.filter;
-    const filter = options.prefix === undefined && !known.isComplete ? known : undefined;
+    const known = IS_PAGE ? undefined : this.states.filter;
+    const filter = options.prefix === undefined && known?.isComplete === false ? known : undefined;
     for await (const page of this.scan(options)) {
       if (journalled && (IS_PAGE || !areNone())) await journals.ready();
       const rows: CatalogueRow[] = [];
@@ -207,7 +199,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       if (!IS_PAGE) groups += page.length;
       for (const slots of page) {
         const whole = wholeRecords(slots);
-        filter?.add(whole?.seed ?? recordSeed(slots.key));
+        if (!IS_PAGE) filter?.add(whole?.seed ?? recordSeed(slots.key));
         if (!IS_PAGE && whole !== undefined) sum = (sum + epochHash(whole.seed, whole.newest.epoch)) | 0;
         const row = whole?.newest ?? (await this.recordOf(slots));
         if (!IS_PAGE && journalled && whole === undefined) await journals.ready();
@@ -223,8 +215,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       await Promise.all(large.map(async (row) => (row.journalEnd = await readJournalEnd(this.engine, row, true))));
       if (rows.length > 0) yield rows;
     }
+    if (IS_PAGE) return;
     filter?.complete();
-    if (IS_PAGE || options.prefix !== undefined || !isQuietSince(this.queue, before)) return;
+    if (options.prefix !== undefined || !isQuietSince(this.queue, before)) return;
     this.listed?.(groups, sum);
     if (journalled) this.engine.tails?.counted(tailed);
   }
@@ -331,60 +324,28 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       throw new StorageError("NOT_OPEN", `the store on ${this.backend.name} is not open (${status})`);
   }
 
-  /** Writes commits as one batch, or one by one where that is too large. One that is refused takes no other with it. */
-  async #write(packing: readonly PackingCommit[]): Promise<readonly unknown[]> {
-    const refusals: unknown[] = packing.map(() => undefined);
-    const commits: (QueuedCommit | undefined)[] = [];
-    for (const [index, commit] of packing.entries()) {
+  /** Only in turn. Writes all of the commits at once, or none if it returns the first that does not fit what is stored. */
+  protected async writeBatch(commits: readonly PackedCommit[], sync: boolean): Promise<Refusal | undefined> {
+    const groups = groupsOf(commits);
+    for (const list of groups) for (const { key } of list) this.reads.writes(key);
+    await this.states.assign(groups);
+    const planner = new CommitPlanner(this.engine, this.now());
+    for (const [index, commit] of commits.entries()) {
       try {
-        throwIfAborted(commit.signal);
-        const { packing: packed } = commit;
-        commits.push({ packed: packed instanceof Promise ? await packed : packed, sync: commit.sync });
+        await planner.plan(commit);
       } catch (error) {
-        commits.push(undefined);
-        refusals[index] = error;
+        // What was planned so far is in the states already, so they must be read anew.
+        this.#forget(commits);
+        this.reads.wrote();
+        return { index, error };
       }
     }
-    for (;;) {
-      const accepted = commits.filter((_, index) => refusals[index] === undefined) as QueuedCommit[];
-      const groups = groupsOf(accepted.map(({ packed }) => packed));
-      for (const list of groups) for (const { key } of list) this.reads.writes(key);
-      await this.states.assign(groups);
-      const planner = new CommitPlanner(this.engine, this.now());
-      let refused = false;
-      for (const [index, commit] of commits.entries()) {
-        if (commit === undefined || refusals[index] !== undefined || refused) continue;
-        try {
-          await planner.plan(commit.packed);
-        } catch (error) {
-          refusals[index] = error;
-          refused = true;
-        }
-      }
-      if (refused) {
-        // What the refused commit had planned is in the states already: read them anew, plan without it.
-        this.#forget(accepted);
-        continue;
-      }
-      try {
-        await this.#apply(planner, accepted);
-      } catch (error) {
-        // The backend does not take so much at once.
-        if (!(error instanceof TypeError) || packing.length === 1) throw error;
-        for (const [index, commit] of packing.entries()) refusals[index] ??= await this.#refusal(commit);
-      }
-      this.reads.wrote();
-      return refusals;
-    }
+    await this.#apply(planner, commits, sync);
+    this.reads.wrote();
+    return undefined;
   }
 
-  /** Writes a commit alone; why that was refused, if it was. */
-  async #refusal(commit: PackingCommit): Promise<unknown> {
-    return (await this.#write([commit]).catch((error: unknown) => [error]))[0];
-  }
-
-  async #apply(planner: CommitPlanner, commits: readonly QueuedCommit[]): Promise<void> {
-    const sync = commits.some((commit) => commit.sync);
+  async #apply(planner: CommitPlanner, commits: readonly PackedCommit[], sync: boolean): Promise<void> {
     try {
       // A power cut could otherwise leave an end without the records before it. A buffer is saved in order.
       if (planner.hasEnds && !this.backend.isBuffered) await this.backend.sync();
@@ -396,7 +357,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       throw error;
     }
     if (!IS_PAGE) this.engine.tails?.add(planner.tails);
-    this.states.trim();
+    if (!IS_PAGE) this.states.trim();
     if (!IS_PAGE) await this.engine.inventory?.committed(planner.begun, sync, this.backend);
     for (const key of planner.sweeps) await sweepGroup(this.engine, key);
     if (planner.dropsParts) await this.#removeLooseParts();
@@ -413,9 +374,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     await this.engine.journals.clear();
   }
 
-  #forget(commits: readonly QueuedCommit[]): void {
-    for (const groups of groupsOf(commits.map(({ packed }) => packed)))
-      for (const { key } of groups) this.states.delete(key);
+  #forget(commits: readonly PackedCommit[]): void {
+    for (const groups of groupsOf(commits)) for (const { key } of groups) this.states.delete(key);
   }
 
   /** Only in turn: nothing else may write to the group meanwhile. */
@@ -445,7 +405,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     this.states.set(key, state);
     if (!IS_PAGE && hasJournalTail(state)) this.engine.tails?.found();
     // A commit under way trims them when it is done.
-    if (this.queue.quiet !== undefined) this.states.trim();
+    if (!IS_PAGE && this.queue.quiet !== undefined) this.states.trim();
   }
 
   /** The newest of a group's records, after repair when one is damaged; undefined when nothing is left of it. */

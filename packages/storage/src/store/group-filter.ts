@@ -1,11 +1,9 @@
-import { IS_PAGE } from "#platform";
-
 /**
  * The groups that may be stored, as a set of 32-bit hashes: of a group that is not in it nothing is stored, and nothing
  * must be read to know that.
  */
 export class GroupFilter {
-  readonly #hashes = IS_PAGE ? new Set<number>() : new PackedHashes();
+  readonly #hashes = new PackedHashes();
   #isComplete = false;
 
   /** Whether every stored group was added. Until then nothing can be said of a group. */

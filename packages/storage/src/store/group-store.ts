@@ -1,10 +1,12 @@
-// Adds to the base store what members and tools need: scans of all contents, history, receipts and the inventory.
+// Adds to the base store what members and tools need: concurrent commits, scans of all contents, history, receipts and the inventory.
 import { IS_PAGE } from "#platform";
-import { checkOptions } from "../check-options.ts";
+import { CommitQueue } from "../backends/commit-queue.ts";
+import { checkCommitNames, checkOptions } from "../check-options.ts";
 import { isStorageBackend, PAGE_BYTES, type StorageBackend } from "../backend.ts";
 import { StorageError } from "../error.ts";
 import { encodeGroupId, type GroupId } from "../group-id.ts";
 import { type GroupRecord, recordSeed } from "./formats/group-record.ts";
+import { codecOf } from "./formats/packed-body.ts";
 import { readSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
 import { encodeEarlier, expireEarlier, readEarlier } from "./journals/earlier-events.ts";
 import { type MaybeLater, packCommit, type PackedCommit } from "./pack-commit.ts";
@@ -20,6 +22,7 @@ import type {
 import { checkStoreOptions, type GroupStoreOptions } from "./group-store-options.ts";
 import { type Found, settled, tombstone, wholeGroup } from "./load-group.ts";
 import { BaseGroupStore, isQuietSince } from "./base-group-store.ts";
+import { type PackingCommit, writeTogether } from "./commit-batches.ts";
 import { Inventory } from "./inventory.ts";
 import { LostGroups } from "./lost-groups.ts";
 import { type LookupsEnvironment, StoreLookups } from "./store-lookups.ts";
@@ -62,16 +65,34 @@ export function withLookups(storage: GroupStorage): GroupStorage {
 
 class GroupStore extends BaseGroupStore implements GroupStorage {
   readonly #lost: LostGroups | undefined;
+  readonly #commits = new CommitQueue<PackingCommit>(
+    (commits) => writeTogether(commits, (batch, sync) => this.writeBatch(batch, sync)),
+    this.queue,
+  );
   #lookups: StoreLookups | undefined;
   #expiring: Promise<void> | undefined;
   #expiredAt = Number.NEGATIVE_INFINITY;
 
   constructor(backend: StorageBackend, options: GroupStoreOptions) {
-    super(backend, options, IS_PAGE ? undefined : new Inventory(backend.inventory));
+    super(
+      backend,
+      options,
+      codecOf(options.compression ?? "auto"),
+      IS_PAGE ? undefined : new Inventory(backend.inventory),
+    );
     if (!IS_PAGE) this.#lost = new LostGroups(this.engine, this.reads, this.onDamage);
   }
 
-  protected override pack(commit: GroupCommit): MaybeLater<PackedCommit> {
+  override async commit(commit: GroupCommit, options: { sync?: boolean; signal?: AbortSignal } = {}): Promise<void> {
+    checkCommitNames(commit, options);
+    this.checkOpen();
+    const packing = this.#pack(commit);
+    if (packing instanceof Promise) packing.catch(() => undefined);
+    // Queued before it is packed: a small commit must not overtake a large one that is still being compressed.
+    await this.#commits.add({ packing, sync: options.sync === true, signal: options.signal });
+  }
+
+  #pack(commit: GroupCommit): MaybeLater<PackedCommit> {
     this.#expire();
     const now = this.now();
     const receipts = commit.receipts ? this.#added.receipts.entries(commit.receipts, now) : [];

@@ -16,7 +16,8 @@ export class StoreEngine {
   declare readonly tails: JournalTails | undefined;
   declare readonly inventory: Inventory | undefined;
   readonly #reader: CoalescedReader<string, Uint8Array | undefined>;
-  readonly #logs: CoalescedReader<LogRange, LogEntry[]>;
+  /** Undefined in a page: IndexedDB reads each log by itself anyway. */
+  readonly #logs: CoalescedReader<LogRange, LogEntry[]> | undefined;
 
   constructor(backend: StorageBackend, inventory?: Inventory) {
     this.backend = backend;
@@ -24,9 +25,9 @@ export class StoreEngine {
     if (!IS_PAGE) {
       this.tails = new JournalTails(backend);
       this.inventory = inventory;
+      this.#logs = new CoalescedReader((ranges) => backend.readLogs(ranges));
     }
     this.#reader = new CoalescedReader((keys) => backend.getMany(keys));
-    this.#logs = new CoalescedReader((ranges) => backend.readLogs(ranges));
   }
 
   async get(key: string): Promise<Uint8Array | undefined> {
@@ -40,9 +41,10 @@ export class StoreEngine {
 
   /** A log from `first` on as one page, read together with others; undefined unless it is known to have a few entries. */
   readShortLog(log: string, first: number): Promise<LogEntry[][]> | undefined {
+    if (IS_PAGE) return undefined;
     const last = this.journals.last(log);
     const isShort = last >= first && last - first < SHORT_LOG_MAX;
-    return isShort ? this.#logs.getMany([{ log, first, last }]) : undefined;
+    return isShort ? this.#logs?.getMany([{ log, first, last }]) : undefined;
   }
 
   async write(ops: readonly Op[], options?: WriteOptions): Promise<void> {

@@ -14,8 +14,10 @@ type Repair = (slots: SlotValues, id: GroupId) => Promise<WriteState | undefined
 export class WriteStateCache {
   readonly #engine: StoreEngine;
   readonly #repair: Repair;
-  readonly #cache = new StateCache();
-  #filter = new GroupFilter();
+  /** A page has few groups, and keeps the states of all. */
+  readonly #cache: StateCache | Map<string, WriteState> = IS_PAGE ? new Map() : new StateCache();
+  /** Undefined in a page, which creates few groups and reads before it does. */
+  #filter = IS_PAGE ? undefined : new GroupFilter();
   /** Since a group that was there before was written to. */
   #newInARow = 0;
 
@@ -25,7 +27,7 @@ export class WriteStateCache {
   }
 
   /** The groups that may be stored: to be told of all of them by a listing while it is not complete. */
-  get filter(): GroupFilter {
+  get filter(): GroupFilter | undefined {
     return this.#filter;
   }
 
@@ -39,13 +41,13 @@ export class WriteStateCache {
 
   /** Drops what was not used for a while; not while a commit is under way. */
   trim(): void {
-    this.#cache.trim();
+    if (!IS_PAGE) (this.#cache as StateCache).trim();
   }
 
   clear(): void {
     this.#cache.clear();
     // A new one: a listing that is still under way completes the old one.
-    this.#filter = new GroupFilter();
+    if (!IS_PAGE) this.#filter = new GroupFilter();
   }
 
   /** Gives each group its state. */
@@ -54,7 +56,7 @@ export class WriteStateCache {
     const passing = IS_PAGE ? undefined : new PassingStates();
     for (const groups of lists) {
       for (const group of groups) {
-        if (this.#isNew(group)) {
+        if (!IS_PAGE && this.#isNew(group)) {
           group.state = emptyState();
           if (passing !== undefined && ++this.#newInARow > NEW_MAX) passing.add(group);
           else this.#cache.set(group.key, group.state);
@@ -76,13 +78,13 @@ export class WriteStateCache {
 
   /** Whether it is known without reading that nothing is stored of a group. */
   isAbsent(seed: number): boolean {
-    return this.#filter.isComplete && !this.#filter.has(seed);
+    return this.#filter?.isComplete === true && !this.#filter.has(seed);
   }
 
   /** The same of a group that is to be written; asked once of each. */
   #isNew({ seed }: PackedGroup): boolean {
     const isAbsent = this.isAbsent(seed);
-    if (isAbsent) this.#filter.add(seed);
+    if (isAbsent) this.#filter?.add(seed);
     return isAbsent;
   }
 
@@ -112,7 +114,7 @@ export class WriteStateCache {
     this.#cache.set(key, state);
     for (const group of missing.get(key) ?? []) {
       group.state = state;
-      this.#filter.add(group.seed);
+      if (!IS_PAGE) this.#filter?.add(group.seed);
     }
   }
 }

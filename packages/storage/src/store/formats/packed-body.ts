@@ -27,12 +27,16 @@ export interface PackedBody {
 
 /** The codec for an option. Throws `INVALID_OPTIONS` for one that this runtime lacks. */
 export function codecOf(compression: Compression): Codec {
-  const codecs = { auto: supportsCodec(CODEC_ZSTD) ? CODEC_ZSTD : CODEC_DEFLATE, none: CODEC_NONE } as const;
+  const codecs = { auto: bestCodec(), none: CODEC_NONE } as const;
   const codec = { ...codecs, deflate: CODEC_DEFLATE, zstd: CODEC_ZSTD }[compression] as Codec | undefined;
   if (codec === undefined || !supportsCodec(codec)) {
     throw new StorageError("INVALID_OPTIONS", `this runtime has no compression ${JSON.stringify(compression)}`);
   }
   return codec;
+}
+
+export function bestCodec(): Codec {
+  return supportsCodec(CODEC_ZSTD) ? CODEC_ZSTD : CODEC_DEFLATE;
 }
 
 /** Compresses `bytes`, unless they are few or it saves little. */
