@@ -3,7 +3,7 @@ import { IS_PAGE } from "#page";
 import type { Selections } from "./selections.ts";
 import { equalDigest } from "../group/digest.ts";
 import { DomainIndex } from "./domain-index.ts";
-import { Group, type GroupView, emptyMeta } from "./group.ts";
+import { Group, type GroupView, canRest, emptyMeta } from "./group.ts";
 import { COUNTED, DEGRADED, DELETED, GroupRows, type RowNumber, STORED, JOURNAL_TAIL, VACANT } from "./group-rows.ts";
 import { lowerBound } from "../../lower-bound.ts";
 import { KeyOrder } from "./key-order.ts";
@@ -302,10 +302,10 @@ export class GroupDirectory implements Groups {
     if (this.#dozingLeft === 0) this.#dozingCursor = this.#dozing.entries();
   }
 
-  /** Lets the groups that nobody uses rest. */
+  /** Lets the groups that nobody uses rest. Not in a page, where a record is no smaller than an unloaded group. */
   rest(): void {
-    if (!IS_PAGE) this.#forgetCollected();
-    else for (const [key, weak] of this.#dozing) if (weak.deref() === undefined) this.#dozing.delete(key);
+    if (IS_PAGE) return;
+    this.#forgetCollected();
     const rows = this.#rows.size;
     for (const row of this.#vacant) {
       if (this.#dozing.has(this.#records.key(row))) continue;
@@ -313,9 +313,9 @@ export class GroupDirectory implements Groups {
       this.#order?.remove(row);
       this.#rows.remove(row);
     }
-    if (!IS_PAGE && this.#rows.size < rows) this.#rows.trim();
+    if (this.#rows.size < rows) this.#rows.trim();
     for (const group of this.#awake.values()) {
-      if (!group.canRest) continue;
+      if (!canRest(group)) continue;
       const { key, row } = group;
       this.update(group);
       this.#records.replace(row, group.resting());

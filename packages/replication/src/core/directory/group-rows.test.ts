@@ -12,15 +12,12 @@ function resting(key: string, digest: Digest = [1, 2]) {
   return { key, meta, snapshotAt: 0, snapshotBytes: key.length, journalBytes: 0, issued: undefined };
 }
 
-describe.for([
-  { name: "packed", Records: PackedRecords },
-  { name: "plain", Records: PlainRecords },
-])("rows with $name records", ({ Records }) => {
+describe("removed rows", () => {
   it("finds each group by its key whatever was removed before, and gives the places of those to others", () => {
     const steps = fc.array(fc.record({ key: fc.nat(60), isRemoved: fc.boolean() }), { maxLength: 300 });
     fc.assert(
       fc.property(steps, (taken) => {
-        const rows = new GroupRows(new Records());
+        const rows = new GroupRows(new PackedRecords());
         const model = new Map<string, number>();
         let most = 0;
         for (const { key: number, isRemoved } of taken) {
@@ -48,7 +45,7 @@ describe.for([
   });
 
   it("shrinks after a peak, also if the last group of the peak is the last to leave", () => {
-    const rows = new GroupRows(new Records());
+    const rows = new GroupRows(new PackedRecords());
     const add = (key: string) => rows.add(resting(key), 0);
     const remove = (row: number) => {
       rows.set(row, VACANT, true);
@@ -64,6 +61,18 @@ describe.for([
     expect(["s-0", "s-1", "s-a", "s-999"].map((key) => rows.records.find(key))).toEqual([0, 1, 2, undefined]);
     for (let number = 3; number < 100; number++) expect(add(`s-new-${number}`)).toBe(number);
     expect([rows.size, rows.records.find("s-a"), rows.digest(2)]).toEqual([100, 2, [1, 2]]);
+  });
+});
+
+describe.for([
+  { name: "packed", Records: PackedRecords },
+  { name: "plain", Records: PlainRecords },
+])("rows with $name records", ({ Records }) => {
+  it("finds each group by its key", () => {
+    const rows = new GroupRows(new Records());
+    const keys = Array.from({ length: 100 }, (_, number) => `s-${number}`);
+    const added = keys.map((key) => rows.add(resting(key), 0));
+    expect([...keys, "s-other"].map((key) => rows.records.find(key))).toEqual([...added, undefined]);
   });
 
   it("returns a group as it was when it went to rest, with the digest of its row", () => {

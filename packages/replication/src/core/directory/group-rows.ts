@@ -60,7 +60,7 @@ export class GroupRows {
 
   /** Every row that was not removed. */
   *all(): Generator<RowNumber> {
-    for (let row = 0; row < this.#size; row++) if (((this.#flags[row] as number) & FREE) === 0) yield row;
+    for (let row = 0; row < this.#size; row++) if (IS_PAGE || ((this.#flags[row] as number) & FREE) === 0) yield row;
   }
 
   /** Every row that is not flagged `VACANT`. */
@@ -79,7 +79,7 @@ export class GroupRows {
   }
 
   add(resting: RestingGroup, domain: number): RowNumber {
-    const free = this.#free.pop();
+    const free = IS_PAGE ? undefined : this.#free.pop();
     if (!IS_PAGE && free === undefined && this.#size === this.#flags.length) this.#resize();
     const row = free ?? this.#size++;
     this.#flags[row] = 0;
@@ -91,7 +91,8 @@ export class GroupRows {
 
   /** A row flagged `VACANT`, and no other, is there no more: the next group may get it. */
   remove(row: RowNumber): void {
-    this.#records.remove(row);
+    if (IS_PAGE) return;
+    this.#records.remove?.(row);
     this.#flags[row] = (this.#flags[row] as number) | FREE;
     this.#free.push(row);
   }
@@ -107,7 +108,7 @@ export class GroupRows {
     this.#free = this.#free.slice(this.#size - size);
     this.#size = size;
     this.#resize();
-    this.#records.trim(size);
+    this.#records.trim?.(size);
   }
 
   domain(row: RowNumber): number {

@@ -237,12 +237,6 @@ export class Group {
     return this.#engine?.meta() ?? this.#meta;
   }
 
-  /** Whether nobody needs more of it than its directory keeps. */
-  get canRest(): boolean {
-    const isQuiet = this.phase === "deleted" || (this.phase === "stored" && this.failure === undefined);
-    return isQuiet && this.#engine === undefined && this.handles === 0 && this.#watchers === 0;
-  }
-
   /** What is left of it at rest. */
   resting(): RestingGroup {
     const { key, snapshotAt, snapshotBytes, journalBytes } = this;
@@ -320,4 +314,10 @@ export function emptyMeta(id: GroupId, key: string, type: string, epoch: number)
 /** How a group is named to peers. */
 export function refOf(group: Group): GroupRef {
   return { key: group.key, type: group.typeName, epoch: group.epoch };
+}
+
+/** Whether nobody needs more of a group than its directory keeps. */
+export function canRest({ phase, failure, engine, handles, watchers }: Group): boolean {
+  const isQuiet = phase === "deleted" || (phase === "stored" && failure === undefined);
+  return isQuiet && engine === undefined && handles === 0 && watchers === 0;
 }

@@ -18,8 +18,9 @@ export class KeyOrder {
     this.#added.push(row);
   }
 
-  /** Call while the row still has its key. */
+  /** Call while the row still has its key. A page removes no rows. */
   remove(row: RowNumber): void {
+    if (IS_PAGE) return;
     const key = this.#keyOf(row);
     this.#settle();
     const at = lowerBound(this.#rows, (other) => this.#keyOf(other) < key);

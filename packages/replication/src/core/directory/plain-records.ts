@@ -20,18 +20,6 @@ export class PlainRecords implements RestingRecords {
     this.#groups[row] = { ...resting, meta: copyMeta(resting.meta) };
   }
 
-  remove(row: RowNumber): void {
-    const hash = this.hash(row);
-    const others = this.withHash(hash).filter((other) => other !== row);
-    if (others.length > 0) this.#rows.set(hash, others);
-    else this.#rows.delete(hash);
-    this.#groups[row] = undefined;
-  }
-
-  trim(size: number): void {
-    this.#groups.length = this.#hashes.length = size;
-  }
-
   read(row: RowNumber, digest: Digest): RestingGroup {
     const resting = this.#groups[row] as RestingGroup;
     return { ...resting, meta: { ...resting.meta, digest } };

@@ -22,9 +22,10 @@ export interface RestingRecords {
   add(row: RowNumber, resting: RestingGroup): void;
   /** The key must stay the same. */
   replace(row: RowNumber, resting: RestingGroup): void;
-  remove(row: RowNumber): void;
+  /** A page removes no rows. */
+  remove?(row: RowNumber): void;
   /** Frees the memory of the rows from `size` on, which are all removed. */
-  trim(size: number): void;
+  trim?(size: number): void;
   read(row: RowNumber, digest: Digest): RestingGroup;
   key(row: RowNumber): string;
   hash(row: RowNumber): number;

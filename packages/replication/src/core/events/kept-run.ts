@@ -1,4 +1,5 @@
 import { ACTOR_BYTES, Reader } from "@coppice/crdt";
+import { IS_PAGE } from "#page";
 import { type Dependency, Run } from "./run.ts";
 
 /** Bytes of the longest run that is worth packing. */
@@ -9,7 +10,7 @@ const head = new Uint8Array(HEAD_BYTES_MAX);
 
 /**
  * A run as it is kept in memory for long. Small ones are strings with one character for each byte: a `Run` with its
- * byte array takes 330 bytes more.
+ * byte array takes 330 bytes more. A page has few groups, and packs none.
  */
 export type KeptRun = Run | string;
 
@@ -19,19 +20,23 @@ const codesByLength: number[][] = [];
 export function pack(run: Run): KeptRun {
   const { bytes } = run;
   const { length } = bytes;
-  if (length > PACKED_MAX) return run;
+  if (IS_PAGE || length > PACKED_MAX) return run;
   const codes = (codesByLength[length] ??= []);
   for (let at = 0; at < length; at++) codes[at] = bytes[at] as number;
   return String.fromCharCode(...codes);
 }
 
 export function unpack(kept: KeptRun): Run {
-  return typeof kept === "string" ? Run.decode(bytesOf(kept, new Uint8Array(kept.length))) : kept;
+  if (IS_PAGE || typeof kept !== "string") return kept as Run;
+  return Run.decode(bytesOf(kept, new Uint8Array(kept.length)));
 }
 
 /** The last event of a run. */
 export function lastOf(kept: KeptRun): Dependency {
-  if (typeof kept !== "string") return { actor: kept.actor, seq: kept.lastSeq };
+  if (IS_PAGE || typeof kept !== "string") {
+    const { actor, lastSeq } = kept as Run;
+    return { actor, seq: lastSeq };
+  }
   const reader = new Reader(bytesOf(kept, head));
   const actor = reader.actor();
   const firstSeq = reader.uint();
