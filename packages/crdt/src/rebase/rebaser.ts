@@ -123,10 +123,15 @@ export interface Boxing<Sealed> {
     state: unknown;
     readonly type: AnyCrdtType;
     readonly vector: VersionVector;
-    readonly writer: { isQuiet: boolean; readonly overheadBytes: number; readonly oversize: Uint8Array | undefined };
+    readonly writer: {
+      isQuiet: boolean;
+      readonly overheadBytes: number;
+      readonly oversize: Uint8Array | undefined;
+      within(outer: Transaction): Transaction;
+      emit(outer: Transaction): void;
+    };
   };
   open(box: Uint8Array, at: Stamp): { readonly delta: Uint8Array } | undefined;
-  readonly placeholders: WeakMap<Uint8Array, Uint8Array>;
   /** Of a box that follows no other. */
   readonly overheadBytesMin: number;
 }

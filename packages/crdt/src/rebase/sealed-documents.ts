@@ -2,9 +2,15 @@
 import { VersionVector } from "../vector.ts";
 import type { Boxing, Rebaser } from "./rebaser.ts";
 
+/**
+ * The inner deltas that `difference` and `divide` have returned placeholders for. A box needs the stamp of its event, which the
+ * engine chooses later. A placeholder is zeros of the box's size, so plain bytes never reach the engine.
+ */
+const placeholders = new WeakMap<Uint8Array, Uint8Array>();
+
 /** Is called on the rebaser of the inner type. */
 export function sealedMembers<Sealed>(this: Rebaser<unknown>, boxing: Boxing<Sealed>): Partial<Rebaser<Sealed>> {
-  const { openedOf, placeholders } = boxing;
+  const { openedOf } = boxing;
   const placeholder = (state: Sealed, delta: Uint8Array): Uint8Array => {
     const zeros = new Uint8Array(delta.length + openedOf(state).writer.overheadBytes);
     placeholders.set(zeros, delta);
@@ -28,6 +34,13 @@ export function sealedMembers<Sealed>(this: Rebaser<unknown>, boxing: Boxing<Sea
     adds: (bytes, at, values) => {
       const delta = boxing.open(bytes, at)?.delta;
       return delta !== undefined && delta.length > 0 && this.adds?.(delta, at, values) === true;
+    },
+    emit(state, part, transaction) {
+      const { writer } = openedOf(state);
+      const within = writer.within(transaction);
+      within.begin();
+      within.delta.raw(placeholders.get(part) as Uint8Array);
+      writer.emit(transaction);
     },
     hold: (live, state) => this.hold?.(openedOf(live).state, openedOf(state).state) === true,
     isHolding: (state) => this.isHolding?.(openedOf(state).state) === true,

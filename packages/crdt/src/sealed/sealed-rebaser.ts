@@ -6,12 +6,6 @@ import { type BoxKeys, type OpenBox, isCheckpoint, overheadBytes, readBox } from
 import type { Opened } from "./opened.ts";
 import type { SealedState } from "./sealed-log.ts";
 
-/**
- * The inner deltas that `difference` and `divide` have returned placeholders for. A box needs the stamp of its event, which the
- * engine chooses later. A placeholder is zeros of the box's size, so plain bytes never reach the engine.
- */
-const placeholders = new WeakMap<Uint8Array, Uint8Array>();
-
 export function sealedRebaser(
   inner: Rebaser<unknown>,
   keys: BoxKeys,
@@ -71,13 +65,6 @@ export function sealedRebaser(
       const isHidden = [...vector].some(([actor, seq]) => Math.min(seq, had.get(actor)) > has.get(actor));
       return isHidden || events.some(({ actor, seq }) => !had.covers(actor, seq));
     },
-    emit(state, part, transaction) {
-      const { writer } = openedOf(state);
-      const within = writer.within(transaction);
-      within.begin();
-      within.delta.raw(placeholders.get(part) as Uint8Array);
-      writer.emit(transaction);
-    },
-    ...inner.sealedMembers?.({ openedOf, open: openBox, placeholders, overheadBytesMin: overheadBytes(0) }),
+    ...inner.sealedMembers?.({ openedOf, open: openBox, overheadBytesMin: overheadBytes(0) }),
   };
 }
