@@ -5,11 +5,13 @@ import { isActorOf } from "./core/node-name.ts";
 import { ReplicationError } from "./error.ts";
 import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listing.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
+import type { RowLoads } from "./node/row-loads.ts";
 import type { MutateOptions } from "./replica/write.ts";
 import { knowBelow, selectBelow } from "./node/groups-below.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
+import { serveListings } from "./tabs/holder-listing.ts";
 import type { TabDriver } from "./tabs/tab-driver.ts";
 
 export { subdocumentId } from "./core/group/subdocument-ids.ts";
@@ -18,11 +20,14 @@ export { isRestoredEpoch } from "./core/group/restored-epoch.ts";
 export { type Identity, Rights } from "./core/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
+export type { LoadMark, LoadSource } from "./node/load-source.ts";
+export type { RowLoads } from "./node/row-loads.ts";
 export type { UserWrites } from "./member/user-writes.ts";
 export type { FeedSink } from "./node/feed.ts";
 export { type HiddenPresence, hiddenPresence } from "./node/hidden-presence.ts";
 export { forgetFeed } from "#fleet";
 export { checkFunction } from "./error.ts";
+export { serveListings };
 export { resealGroups } from "./keys/reseal.ts";
 export { KeyStore } from "./keys/key-store.ts";
 export { TabKeys, type TabKeysEnvironment } from "./keys/tab-keys.ts";
@@ -96,6 +101,11 @@ class Internals {
     return this.#role.driver.isClient;
   }
 
+  /** Undefined on a node of `createClient`. */
+  get rowLoads(): RowLoads | undefined {
+    return this.#role.rowLoads;
+  }
+
   /** Gives the node the code of a type, as the option `types` does. */
   register(type: AnyCrdtType): void {
     this.#open.driver.core.register(type);
@@ -144,6 +154,8 @@ class Internals {
 
   /** See {@link knowBelow} and {@link knowBelowInTime}. */
   async knowBelow(id: GroupId, signal: AbortSignal | undefined, demand?: ListDemand): Promise<void> {
+    // If the holder cannot list, this tab must be able to.
+    serveListings();
     await (demand ? knowBelowInTime(this.#open, id, signal, demand) : knowBelow(this.#open, id, signal));
   }
 

@@ -13,6 +13,7 @@ import type { Replacement } from "../table/replacement.ts";
 import type { Table } from "../table/table.ts";
 import type { AnyRow } from "../table/table-index.ts";
 import { transactEach } from "../table/transaction.ts";
+import { uniqueRefusals } from "../table/unique-refusals.ts";
 import type { Decimal } from "./cell-number.ts";
 import type { FileStyle } from "./cell-readings.ts";
 import { CellError, CellValues, type LineValues, type ReadLine } from "./cell-values.ts";
@@ -251,6 +252,7 @@ class Import {
       // A file that has bad lines only is probably the wrong file.
       isSpared: (row) => (this.#bad > 0 && this.#keys.size === 0) || this.#spared.has(row),
       maySpare: () => this.#bad > 0,
+      uniqueRefusals,
       onRefused: (key, error) => {
         this.#written--;
         this.#keys.delete(key);

@@ -9,7 +9,7 @@ import { checkUnique, isNeedless, rowAfter, storeRow } from "./store-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
 import { type Author, type TableWrite, nothingWritten, transact, transactByGroup, writeRows } from "./transaction.ts";
-import { uniqueRefusals } from "./unique-refusals.ts";
+import type { uniqueRefusals } from "./unique-refusals.ts";
 
 interface WantedRow {
   readonly input: AnyRow;
@@ -25,6 +25,8 @@ export interface Leniency {
   /** Whether a row stays although it was not added. */
   readonly isSpared: (row: AnyRow) => boolean;
   readonly maySpare: () => boolean;
+  /** Chooses the rows to refuse for their unique values. `replaceAll` fails as a whole, and does not load this. */
+  readonly uniqueRefusals: typeof uniqueRefusals;
   /** Receives the error of an added row that cannot be stored. Unless it throws, the row of that key stays as it is. */
   readonly onRefused: (key: string, error: unknown) => void;
 }
@@ -58,7 +60,7 @@ export class Replacement {
     const store = this.#store;
     const { rows: table, definition } = store;
     const planned = this.#plan();
-    if (this.#leniency !== undefined && definition.unique.size > 0) this.#refuseDuplicates(planned);
+    if (this.#leniency !== undefined && definition.unique.size > 0) this.#refuseDuplicates(planned, this.#leniency);
     // Opening a write needs the permission and leaves a version stamp, even if no row of the group differs.
     for (const [key, { group, write }] of planned)
       if (!group.hasUnconfirmed && isNeedless(group, key, write)) planned.delete(key);
@@ -129,11 +131,11 @@ export class Replacement {
     return planned;
   }
 
-  #refuseDuplicates(planned: Map<string, Planned>): void {
+  #refuseDuplicates(planned: Map<string, Planned>, leniency: Leniency): void {
     const { rows: table, definition } = this.#store;
     const next = new Map<string, AnyRow>();
     for (const [key, { write }] of planned) next.set(key, rowAfter(definition, write, table.rows.get(key)));
-    for (const [key, error] of uniqueRefusals(table, next, (text, row) => this.#isUnwanted(text, row))) {
+    for (const [key, error] of leniency.uniqueRefusals(table, next, (text, row) => this.#isUnwanted(text, row))) {
       planned.delete(key);
       this.#refuse(key, error);
     }

@@ -21,7 +21,7 @@ import { hasMutablePart } from "../copy-of.ts";
 import { keyOf } from "../order/row-key.ts";
 import type { TableDefinition } from "./definition.ts";
 import { LoadRepair } from "./load-repair.ts";
-import { notesLoads } from "./load-source.ts";
+import { loadsOf } from "./load-source.ts";
 import { type Partition, partitionOfGroup, partitionOfRow } from "./partitions.ts";
 import { readRow } from "./read-row.ts";
 import type { AnyRow } from "./table-index.ts";
@@ -78,7 +78,8 @@ export class TableGroup {
     this.#isMade =
       this.isJudged || this.#definition.read !== undefined || Object.keys(this.#definition.fields).length > 0;
     this.#onConflict = onConflict;
-    this.#repair = notesLoads({ node, definition: this.#definition }) ? new LoadRepair(this) : undefined;
+    const loads = loadsOf({ node, definition: this.#definition });
+    this.#repair = loads && new LoadRepair(this, loads);
     const groups = groupsOf.get(node) ?? new Map<string, Set<TableGroup>>();
     groupsOf.set(node, groups);
     this.#all = groups.get(this.key) ?? new Set();
