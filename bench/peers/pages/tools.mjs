@@ -6,7 +6,7 @@ import { listen } from "../listen.mjs";
 
 /** @type {import("../../src/pages/tools.ts").Tools} */
 export const tools = {
-  async bundle(program) {
+  async bundle(program, postBanner) {
     const input = join(import.meta.dirname, "page.js");
     const plugin = {
       name: "program",
@@ -18,7 +18,7 @@ export const tools = {
       logLevel: "error",
       root: import.meta.dirname,
       plugins: [plugin],
-      build: { write: false, rolldownOptions: { input } },
+      build: { write: false, rolldownOptions: { input, output: { postBanner } } },
     });
     return output.filter(({ type }) => type === "chunk").map(({ code }) => code);
   },

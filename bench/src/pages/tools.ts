@@ -4,7 +4,7 @@ import type { Issue } from "./issues.ts";
 
 export interface Tools {
   /** The chunks of a program, as Vite builds them by default. */
-  bundle(program: string): Promise<string[]>;
+  bundle(program: string, postBanner?: string): Promise<string[]>;
   serveYjs(name: string, rows: readonly Issue[]): Promise<{ readonly address: string; close(): void }>;
 }
 
