@@ -76,3 +76,12 @@ test("waiting requests go on in order, each once the one before is paid for", as
   await turns[1];
   expect(served).toEqual([1, 2]);
 });
+
+test("brief work shares a reading of the CPU time", () => {
+  const { userOf } = start();
+  const [bob, ann] = [userOf("bob"), userOf("ann")];
+  for (let step = 0; step < 160; step++) ann.work(1 / 8);
+  expect(process.cpuUsage).toHaveBeenCalledTimes(1);
+  bob.work(499);
+  expect(bob.mustWait()).toBe(false);
+});

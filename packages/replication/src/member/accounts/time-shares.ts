@@ -12,6 +12,8 @@ const DEBT_MS_MAX = 1000;
 const ACTIVE_MS = 10_000;
 /** Shorter work is not checked against the CPU time, which takes a system call. */
 const BRIEF_MS = 1;
+/** One reading of the CPU time serves the brief work that begins within this time, and the first longer work. */
+const READING_MS = 20;
 const SPEED_WINDOW_MS = 1000;
 const SPEED_MIN = 1 / 32;
 const LOOK_MS = 50;
@@ -28,11 +30,18 @@ interface Activity {
   readonly at: number;
 }
 
+interface Reading {
+  readonly at: number;
+  readonly usage: NodeJS.CpuUsage;
+  /** The brief work since, which is paid for. */
+  paidMs: number;
+}
+
 interface Work {
   readonly user: User;
   readonly account: Account;
   readonly startedAt: number;
-  readonly usage: NodeJS.CpuUsage;
+  readonly reading: Reading;
 }
 
 /** An account is held to its share only while another is active that has most of its credit. */
@@ -44,6 +53,7 @@ export class TimeShares {
   #work: Work | undefined;
   /** The part of a core that the process has got lately. Credit is CPU time, so a busy machine does not shorten the burst. */
   #speed = 1;
+  #reading: Reading | undefined;
 
   #creditOf(user: User, account: Account): Credit {
     const now = performance.now();
@@ -68,17 +78,25 @@ export class TimeShares {
   beginTask(user: User, account: Account): void {
     if (this.#work?.account === account) return;
     this.end();
-    const work = (this.#work = { user, account, startedAt: performance.now(), usage: process.cpuUsage() });
-    queueMicrotask(() => process.nextTick(() => this.#work === work && this.end()));
+    const startedAt = performance.now();
+    if (this.#reading === undefined || startedAt - this.#reading.at > READING_MS)
+      this.#reading = { at: startedAt, usage: process.cpuUsage(), paidMs: 0 };
+    const work = (this.#work = { user, account, startedAt, reading: this.#reading });
+    // Node.js makes an `AsyncResource` for each `queueMicrotask`.
+    void Promise.resolve().then(() => process.nextTick(() => this.#work === work && this.end()));
   }
 
   end(): void {
     if (this.#work === undefined) return;
-    const { user, account, startedAt, usage } = this.#work;
+    const { user, account, startedAt, reading } = this.#work;
     this.#work = undefined;
     const ms = performance.now() - startedAt;
-    if (ms <= BRIEF_MS) return this.#charge(user, account, ms * this.#speed);
-    const cpuMs = Math.min(ms, millisecondsOf(process.cpuUsage(usage)));
+    if (ms <= BRIEF_MS) {
+      reading.paidMs += ms * this.#speed;
+      return this.#charge(user, account, ms * this.#speed);
+    }
+    this.#reading = undefined;
+    const cpuMs = Math.min(ms, Math.max(0, millisecondsOf(process.cpuUsage(reading.usage)) - reading.paidMs));
     this.#speed += (Math.max(SPEED_MIN, cpuMs / ms) - this.#speed) * Math.min(1, ms / SPEED_WINDOW_MS);
     this.#charge(user, account, cpuMs);
   }
