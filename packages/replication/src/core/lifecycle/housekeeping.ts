@@ -1,3 +1,4 @@
+import { IS_PAGE } from "#page";
 import type { CommitPipeline } from "./commit-pipeline.ts";
 import type { Counts } from "../counts.ts";
 import type { Group } from "../directory/group.ts";
@@ -9,6 +10,9 @@ import type { Limits } from "../limits.ts";
 
 /** A short journal waits for the next snapshot until its group has stayed loaded for this long after a change. */
 const SMALL_CHANGE_MS = 3_600_000;
+/** With many loaded groups, a snapshot may come so much later: a millisecond for each group, up to this. */
+const SNAPSHOT_LATE_MS = 1000;
+
 /** When groups are snapshotted and unloaded. */
 export interface HousekeepingOptions {
   /** The wall clock, in Unix milliseconds. */
@@ -69,7 +73,7 @@ export class Housekeeping {
   snapshotsDue(): void {
     const now = this.#options.now();
     const { active } = this.#environment.table;
-    if (!this.#sweeps.takes(now, active.size)) return;
+    if (!this.#sweeps.takes(now, active.size, IS_PAGE ? 0 : Math.min(active.size, SNAPSHOT_LATE_MS))) return;
     for (const group of active) {
       const snapshotIntervalMs = this.#options.snapshotIntervalMs(group.domain, group.key);
       if (snapshotIntervalMs === undefined || this.#environment.pipeline.isSnapshotting(group)) continue;
