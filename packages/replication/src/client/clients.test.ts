@@ -9,6 +9,8 @@ import { levelStorage } from "@coppice/storage/level";
 import { lmdbStorage } from "@coppice/storage/lmdb";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { Peer } from "../core/peers/peer.ts";
+import { Client } from "../core/serving/client.ts";
 import { ClientGate } from "../core/serving/gate.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Node } from "../member/node.ts";
@@ -462,6 +464,21 @@ describe("own writes", () => {
     await expect.poll(() => app.codes(), SOON).toEqual(["WRITE_REFUSED"]);
     expect([his.value(), his.digest()]).toEqual([{ text: "typed some words!" }, original.digest()]);
   });
+});
+
+test("a server keeps no tables of requests for its clients, since it asks them for nothing", async () => {
+  const getters = [vi.spyOn(Peer.prototype, "requests", "get"), vi.spyOn(Peer.prototype, "progress", "get")];
+  onTestFinished(() => getters.forEach((getter) => getter.mockRestore()));
+  await using app = new Application();
+  for (const user of ["ann", "bob"]) app.grant(user, NOTE, "write");
+  await write(await app.server(), NOTE, "title");
+  const [ann, bob] = [await app.client("ann"), await app.client("bob")];
+  const [hers, his] = [await ann.open(NOTE, notes), await bob.open(NOTE, notes)];
+  await hers.mutate((map) => map.set("title", "y"), TAKEN);
+  await expect.poll(() => his.value(), SOON).toEqual({ title: "y" });
+  const users = getters.flatMap(({ mock }) => mock.contexts);
+  expect(users.length).toBeGreaterThan(0);
+  expect(users.filter((peer) => peer instanceof Client)).toHaveLength(0);
 });
 
 test("presence in an empty group carries the user's name, reaches who comes later, and ends with the right", async () => {

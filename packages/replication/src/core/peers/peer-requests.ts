@@ -9,6 +9,10 @@ export class PeerRequests {
   readonly asked: Map<string, number> = new Map();
   /** Those that were sent a second time, because a reader waits. */
   readonly prioritized: Set<string> = new Set();
+  /** Groups of which a response that is not complete yet has brought something new. */
+  readonly brought: Set<string> = new Set();
+  /** Groups of which events were ignored because they came too fast. */
+  readonly deferred: Set<string> = new Set();
   /** When a part of any response last arrived. */
   progressAt: number = Number.NEGATIVE_INFINITY;
   /** Groups whose response did not bring what the peer said it had, with the time. */

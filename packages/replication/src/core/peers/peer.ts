@@ -36,7 +36,10 @@ export interface PeerSketch {
   readonly cells: Uint32Array;
 }
 
-/** A linked peer: its domains, its limits, and the queue of messages to it. */
+/**
+ * A linked peer: its domains, its limits, and the queue of messages to it. What a server does not need for most of its
+ * thousands of clients is made at its first use, since even an empty map takes 200 bytes.
+ */
 export class Peer {
   declare readonly link: Link;
   declare reassembly: Reassembly;
@@ -63,12 +66,12 @@ export class Peer {
   /** Domains whose list is queued. */
   readonly lists: Set<string> = new Set();
   /** Bytes queued for each group since the transport is blocked. */
-  readonly #blockedBytes = new Map<string, number>();
+  #blockedBytes: Map<string, number> | undefined;
   #fragments = 0;
   /** The frames of a former queue that the transport has not taken yet. They are made as it takes them. */
   #unsent: Iterator<Uint8Array> | undefined;
   /** Groups of which something was dropped because the queue was full. */
-  readonly #dropped = new Set<string>();
+  #dropped: Set<string> | undefined;
   /** The single groups that it replicates. */
   readonly selections: Selections = new Selections();
   /** Selections of this node that it was told of and has not answered, and whether it ever answered one. */
@@ -78,25 +81,20 @@ export class Peer {
   holdsBack: ((message: Uint8Array, key: string | undefined) => boolean) | undefined;
   /** What it has asked for. */
   readonly responses: PeerResponses = new PeerResponses();
-  /** This node's requests to it, and what it offers. */
-  readonly requests: PeerRequests = new PeerRequests();
-  /** Groups of which a response that is not complete yet has brought something new. */
-  readonly brought: Set<string> = new Set();
+  #requests: PeerRequests | undefined;
   /** Events from it that were new here, and bytes both ways. */
   readonly counts: { events: number; bytesIn: number; bytesOut: number } = { events: 0, bytesIn: 0, bytesOut: 0 };
   /** The vector of its last state, until the end of that response; see `expandVector`. */
   lastState: { readonly key: string; readonly vector: VersionVector } | undefined;
   lastSyncAt = 0;
-  readonly progress: PeerProgress = new PeerProgress();
+  #progress: PeerProgress | undefined;
   /**
    * Cells of the peer's sketches by domain, while they are too few to decode. All together are bounded by the longest
    * sketch.
    */
-  readonly #sketches = new Map<string, PeerSketch>();
+  #sketches: Map<string, PeerSketch> | undefined;
 
   declare readonly meter: PeerMeter;
-  /** Groups of which events were ignored because they came too fast. */
-  readonly deferred: Set<string> = new Set();
   /** How far its wall clock is ahead of ours, in milliseconds; undefined before its first heartbeat. */
   clockAheadMs: number | undefined;
 
@@ -121,6 +119,15 @@ export class Peer {
 
   get id(): PeerId {
     return this.link.peer;
+  }
+
+  /** This node's requests to it, and what it offers. */
+  get requests(): PeerRequests {
+    return (this.#requests ??= new PeerRequests());
+  }
+
+  get progress(): PeerProgress {
+    return (this.#progress ??= new PeerProgress());
   }
 
   /** Whether the transport takes nothing until `drained`. */
@@ -165,14 +172,14 @@ export class Peer {
 
   /** The cells of a domain's sketch that came so far; they are forgotten here. */
   takeSketch(domain: string): PeerSketch | undefined {
-    const sketch = this.#sketches.get(domain);
-    this.#sketches.delete(domain);
+    const sketch = this.#sketches?.get(domain);
+    this.#sketches?.delete(domain);
     return sketch;
   }
 
   /** Keeps the cells of a sketch until more arrive. Above the limit the oldest are dropped. */
   keepSketch(domain: string, sketch: PeerSketch): void {
-    this.#sketches.set(domain, sketch);
+    (this.#sketches ??= new Map()).set(domain, sketch);
     let words = 0;
     for (const { cells } of this.#sketches.values()) words += cells.length;
     for (const [oldest, { cells }] of this.#sketches) {
@@ -199,7 +206,7 @@ export class Peer {
       this.#queue.push(message);
       this.#queueBytes += message.length;
     } else if (key !== undefined) {
-      this.#dropped.add(key);
+      (this.#dropped ??= new Set()).add(key);
     }
   }
 
@@ -207,7 +214,7 @@ export class Peer {
     const bytesMax = key === undefined ? 2 * this.#queueBytesMax + this.#answeredBytes : this.#queueBytesMax;
     if (this.#queueBytes > 0 && this.#queueBytes + bytes > bytesMax) return false;
     if (key === undefined || !this.#isBlocked) return true;
-    const before = this.#blockedBytes.get(key) ?? 0;
+    const before = (this.#blockedBytes ??= new Map()).get(key) ?? 0;
     if (before > 0 && before + bytes > BLOCKED_PART * this.#queueBytesMax) return false;
     this.#blockedBytes.set(key, before + bytes);
     return true;
@@ -234,8 +241,8 @@ export class Peer {
   /** Drops what is queued; returns whether there was anything. */
   discardQueue(): boolean {
     this.#queueBytes = this.#answeredBytes = 0;
+    this.#blockedBytes = undefined;
     // Clearing allocates a new table, even for an empty one.
-    if (this.#blockedBytes.size > 0) this.#blockedBytes.clear();
     if (this.lists.size > 0) this.lists.clear();
     const hadAny = this.#queue.length > 0 || this.#unsent !== undefined;
     this.#queue = [];
@@ -289,9 +296,8 @@ export class Peer {
   }
 
   #takeDropped(): string[] {
-    if (this.#dropped.size === 0) return [];
-    const dropped = [...this.#dropped];
-    this.#dropped.clear();
+    const dropped = [...(this.#dropped ?? [])];
+    this.#dropped = undefined;
     return dropped;
   }
 }

@@ -213,7 +213,7 @@ export class AntiEntropy {
    * otherwise only later.
    */
   #answered(peer: Peer, group: Group, vector: VersionVector, isNewEpoch: boolean): void {
-    const hasBrought = peer.brought.delete(group.key);
+    const hasBrought = peer.requests.brought.delete(group.key);
     this.requests.answered(peer, group, isNewEpoch || hasBrought || group.vector.includes(vector));
     this.#responder()?.repairs.spread(group);
   }
@@ -341,7 +341,7 @@ export class AntiEntropy {
   /** A repair from `source` brought something new: the other neighbours are told once its response is complete. */
   learnt(group: Group, source: Peer): void {
     this.requests.progress(source);
-    source.brought.add(group.key);
+    source.requests.brought.add(group.key);
     this.#responder()?.repairs.add(group, source);
   }
 

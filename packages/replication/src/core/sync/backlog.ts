@@ -21,9 +21,9 @@ export function backlogOf(linked: Iterable<Peer>): Backlog {
   return { peers: peers.length, isCompared, groups: Math.max(0, ...peers.map(owed)) };
 }
 
-function owed({ requests, deferred, progress }: Peer): number {
+function owed({ requests, progress }: Peer): number {
   const unlisted = progress.open.reduce((sum, [, { lead }]) => sum + lead, 0);
-  return Math.max(unlisted, requests.listed.size + requests.offers.size + requests.open + deferred.size);
+  return Math.max(unlisted, requests.listed.size + requests.offers.size + requests.open + requests.deferred.size);
 }
 
 /**

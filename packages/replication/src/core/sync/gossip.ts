@@ -52,15 +52,15 @@ export class Gossip {
     if (judgement === "abuse") {
       throw new ReplicationError("LIMIT_EXCEEDED", "it keeps sending more events than it may (eventsPerSecondMax)");
     }
-    if (judgement === "later") peer.deferred.add(group.key);
+    if (judgement === "later") peer.requests.deferred.add(group.key);
     return judgement === "take";
   }
 
   /** Requests again what was ignored because of the rate limit. */
   requestDeferred(): void {
     for (const peer of this.#core.peers.members.values()) {
-      for (const key of peer.deferred) {
-        peer.deferred.delete(key);
+      for (const key of peer.requests.deferred) {
+        peer.requests.deferred.delete(key);
         const group = this.#core.groups.get(key);
         if (group !== undefined) this.#antiEntropy.ask(peer, group);
       }

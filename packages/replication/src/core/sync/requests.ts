@@ -80,7 +80,7 @@ export class Requests {
   #askSomeone(group: Group): void {
     const { key } = group;
     for (const peer of this.#core.peers.of(group)) {
-      if (peer.deferred.has(key) || peer.requests.rested.has(key)) continue;
+      if (peer.requests.deferred.has(key) || peer.requests.rested.has(key)) continue;
       return this.ask(peer, group);
     }
   }
@@ -179,7 +179,7 @@ export class Requests {
       return false;
     }
     // The peer exceeds its rate limit: the group is requested again later.
-    if (peer.deferred.has(key) || asked.has(key) || rested.has(key)) {
+    if (peer.requests.deferred.has(key) || asked.has(key) || rested.has(key)) {
       offers.delete(key);
       return false;
     }
