@@ -28,6 +28,7 @@ const ISOLATED = [
   "packages/storage/src/backends/sqlite/sqlite.test.ts",
   "packages/storage/src/platform/platform-browser.test.ts",
   "packages/server/src/http/routes/automerge.test.ts",
+  "packages/server/src/http/routes/yjs-idle.test.ts",
   "packages/server/src/sealed/key-ring-tabs.test.ts",
   "**/*.deep.test.ts",
 ];

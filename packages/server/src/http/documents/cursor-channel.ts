@@ -97,17 +97,19 @@ export class CursorChannel {
     const clients = new Set(own.map(({ client }) => client));
     // The states of a closed handle would live as long as any other handle of the group.
     const isOpen = this.#isOpen();
+    let isChanged = this.#listings.size !== own.length;
     this.#isListing = true;
     for (const client of this.#listings.keys()) if (!clients.has(client)) this.#unlist(client);
     for (const [index, entry] of own.entries()) {
       const former = this.#listings.get(entry.client);
       // The deletion of a group empties its presence.
       if (former?.state === entry.state && this.has(entry.client) && isOpen) continue;
+      isChanged = true;
       const hasRoom = index < LISTED_MAX || (former !== undefined && former.extent !== "nothing");
       this.#listings.set(entry.client, { state: entry.state, extent: hasRoom ? this.#put(entry) : "nothing" });
     }
     this.#isListing = false;
-    this.#look();
+    if (isChanged) this.#look();
   }
 
   /** Removes the own editors from presence; idempotent. */

@@ -8,6 +8,7 @@ import { CursorChannel } from "./cursor-channel.ts";
 import { AwarenessTable } from "./yjs-awareness.ts";
 import type { YjsLibrary } from "./document-formats.ts";
 import { yjsMark } from "./epoch-marks.ts";
+import { everySecond } from "./every-second.ts";
 import { YjsCopyCheck } from "./yjs-copy-check.ts";
 import { versionRefusal } from "./refusals.ts";
 import { followEnd } from "./rooms.ts";
@@ -49,7 +50,6 @@ export interface YjsClient {
   gone(): void;
 }
 
-const SWEEP_MS = 1000;
 /** Bounds the burst that an editor can save up by not repeating. */
 const ECHOES_MAX = 50_000;
 
@@ -79,7 +79,7 @@ export class YjsRoom {
   readonly #awareness = new AwarenessTable<YjsClient>();
   readonly #channel: CursorChannel;
   readonly #members: () => readonly PeerId[];
-  readonly #sweeping: NodeJS.Timeout;
+  readonly #stopSweeping: () => void;
   /** The last answer, good until the document changes: those who come back after a cut mostly ask the same. */
   #answer: { readonly since: Uint8Array; readonly message: Uint8Array } | undefined;
   #met: ReadonlySet<PeerId>;
@@ -118,8 +118,7 @@ export class YjsRoom {
       asked: (entries) => this.#channel.tell(entries),
     });
     this.#channel.greet();
-    this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
-    this.#sweeping.unref();
+    this.#stopSweeping = everySecond(() => this.#sweep());
   }
 
   /** Whether the group was deleted, on whatever node. One that was created anew has another document. */
@@ -186,7 +185,7 @@ export class YjsRoom {
   }
 
   close(): void {
-    clearInterval(this.#sweeping);
+    this.#stopSweeping();
     this.#channel.close();
     this.#doc.off("update", this.#onUpdate);
     if (this.#holds.length > 0) this.#dropWaiting();

@@ -62,6 +62,8 @@ export class GuardedSocket {
   /** Runs while the peer is ahead of its rate, or of its account's time. */
   #slowing: NodeJS.Timeout | undefined;
   #isExcused = false;
+  /** Whether anything was sent since the last message arrived. */
+  #hasSent = false;
   /** Whether this side has closed it. */
   #isEnded = false;
   #heardAt = performance.now();
@@ -82,6 +84,9 @@ export class GuardedSocket {
     const stop = grant.onEnd(() => this.refuse(grant.endReason));
     socket.on("message", (data: Buffer, isBinary: boolean) => {
       this.#heardAt = performance.now();
+      // While messages go both ways, neither end nor a proxy needs a ping.
+      if (this.#hasSent) this.#heartbeat.refresh();
+      this.#hasSent = false;
       freeZlib(socket, "_inflate");
       if (!grant.isValid) this.refuse(grant.endReason);
       else if (!this.#isEnded) {
@@ -143,6 +148,7 @@ export class GuardedSocket {
   #sendNow(data: string | Uint8Array, isText: boolean): void {
     const socket = this.#socket;
     if (socket.readyState === socket.OPEN) socket.send(data, { binary: !isText }, () => this.#onSent());
+    this.#hasSent = true;
   }
 
   get #queuedBytes(): number {
