@@ -467,8 +467,8 @@ describe("own writes", () => {
 });
 
 test("a server keeps no tables of requests for its clients, since it asks them for nothing", async () => {
-  const getters = [vi.spyOn(Peer.prototype, "requests", "get"), vi.spyOn(Peer.prototype, "progress", "get")];
-  onTestFinished(() => getters.forEach((getter) => getter.mockRestore()));
+  const requests = vi.spyOn(Peer.prototype, "requests", "get");
+  onTestFinished(() => requests.mockRestore());
   await using app = new Application();
   for (const user of ["ann", "bob"]) app.grant(user, NOTE, "write");
   await write(await app.server(), NOTE, "title");
@@ -476,7 +476,7 @@ test("a server keeps no tables of requests for its clients, since it asks them f
   const [hers, his] = [await ann.open(NOTE, notes), await bob.open(NOTE, notes)];
   await hers.mutate((map) => map.set("title", "y"), TAKEN);
   await expect.poll(() => his.value(), SOON).toEqual({ title: "y" });
-  const users = getters.flatMap(({ mock }) => mock.contexts);
+  const users = requests.mock.contexts;
   expect(users.length).toBeGreaterThan(0);
   expect(users.filter((peer) => peer instanceof Client)).toHaveLength(0);
 });

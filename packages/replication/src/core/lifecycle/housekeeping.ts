@@ -10,8 +10,9 @@ import type { Limits } from "../limits.ts";
 
 /** A short journal waits for the next snapshot until its group has stayed loaded for this long after a change. */
 const SMALL_CHANGE_MS = 3_600_000;
-/** With many loaded groups, a snapshot may come so much later: a millisecond for each group, up to this. */
-const SNAPSHOT_LATE_MS = 1000;
+/** So many loaded groups are searched for due snapshots at most once in this time, instead of at each tick. */
+const MANY_GROUPS = 200;
+const MANY_SWEEP_MS = 1000;
 
 /** When groups are snapshotted and unloaded. */
 export interface HousekeepingOptions {
@@ -40,6 +41,7 @@ export class Housekeeping {
   readonly #environment: HousekeepingEnvironment;
   readonly #comparedAt = new WeakMap<Group, number>();
   readonly #sweeps = new SweepPace();
+  declare private sweptAt: number | undefined;
 
   constructor(options: HousekeepingOptions, environment: HousekeepingEnvironment) {
     this.#options = options;
@@ -73,7 +75,9 @@ export class Housekeeping {
   snapshotsDue(): void {
     const now = this.#options.now();
     const { active } = this.#environment.table;
-    if (!this.#sweeps.takes(now, active.size, IS_PAGE ? 0 : Math.min(active.size, SNAPSHOT_LATE_MS))) return;
+    if (!IS_PAGE && active.size >= MANY_GROUPS && Math.abs(now - (this.sweptAt ?? -Infinity)) < MANY_SWEEP_MS) return;
+    if (!this.#sweeps.takes(now, active.size)) return;
+    if (!IS_PAGE) this.sweptAt = now;
     for (const group of active) {
       const snapshotIntervalMs = this.#options.snapshotIntervalMs(group.domain, group.key);
       if (snapshotIntervalMs === undefined || this.#environment.pipeline.isSnapshotting(group)) continue;

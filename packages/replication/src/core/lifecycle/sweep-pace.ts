@@ -9,9 +9,9 @@ export class SweepPace {
   #at = Number.NEGATIVE_INFINITY;
   #groups = 0;
 
-  /** Whether to sweep over so many groups now, at least `pauseMs` after the last time. The clock may have been set back. */
-  takes(now: number, groups: number, pauseMs = 0): boolean {
-    const isEarly = Math.abs(now - this.#at) < Math.max(pauseMs, Math.floor(groups / GROUPS_PER_MS));
+  /** Whether to sweep over so many groups now. The clock may have been set back. */
+  takes(now: number, groups: number): boolean {
+    const isEarly = Math.abs(now - this.#at) < Math.floor(groups / GROUPS_PER_MS);
     if (isEarly && groups < GROWTH_MAX * this.#groups) return false;
     this.#at = now;
     this.#groups = groups;

@@ -87,7 +87,7 @@ export class Peer {
   /** The vector of its last state, until the end of that response; see `expandVector`. */
   lastState: { readonly key: string; readonly vector: VersionVector } | undefined;
   lastSyncAt = 0;
-  #progress: PeerProgress | undefined;
+  readonly progress: PeerProgress = new PeerProgress();
   /**
    * Cells of the peer's sketches by domain, while they are too few to decode. All together are bounded by the longest
    * sketch.
@@ -124,10 +124,6 @@ export class Peer {
   /** This node's requests to it, and what it offers. */
   get requests(): PeerRequests {
     return (this.#requests ??= new PeerRequests());
-  }
-
-  get progress(): PeerProgress {
-    return (this.#progress ??= new PeerProgress());
   }
 
   /** Whether the transport takes nothing until `drained`. */

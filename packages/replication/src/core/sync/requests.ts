@@ -172,14 +172,14 @@ export class Requests {
   /** Requests what a peer offers, unless it has arrived meanwhile or must wait. */
   #take(peer: Peer, group: Group): boolean {
     const { key } = group;
-    const { asked, rested, offers } = peer.requests;
+    const { asked, rested, offers, deferred } = peer.requests;
     const vector = offers.get(key);
     if (vector !== undefined && group.vector.includes(vector)) {
       offers.delete(key);
       return false;
     }
     // The peer exceeds its rate limit: the group is requested again later.
-    if (peer.requests.deferred.has(key) || asked.has(key) || rested.has(key)) {
+    if (deferred.has(key) || asked.has(key) || rested.has(key)) {
       offers.delete(key);
       return false;
     }
