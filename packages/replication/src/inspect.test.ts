@@ -1,12 +1,15 @@
 import { gCounter, lwwMap, orSet } from "@coppice/crdt";
 import { yjsDoc } from "@coppice/crdt/yjs";
+import { StorageError } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";
+import { SimulatedDisk } from "@coppice/storage/testing";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Application } from "./client/clients.test-support.ts";
 import { type BaseNode, checkEntries, createNode, inspect } from "./index.ts";
+import { internalsOf } from "./internal.ts";
 import { silentLogger } from "./logger.ts";
 
 const map = lwwMap<string>();
@@ -172,4 +175,72 @@ test("a write that has lost its permission prints one warning", async () => {
   await ann.connect(SERVER);
   await expect.poll(first(ann)).toMatchObject({ access: "none", unsent: 0, setAside: 1, waitingFor: "permission" });
   expect(printed()).toEqual([expect.stringContaining('the level is "none"')]);
+});
+
+test("a write waits for the rebase until the server's state arrives", async () => {
+  await using app = new Application();
+  const transport = app.network.transport("ann");
+  const send = transport.send.bind(transport);
+  let held: Parameters<typeof send>[] | undefined;
+  const sending = vi
+    .spyOn(transport, "send")
+    .mockImplementation((...frame) => (held ? held.push(frame) > 0 : send(...frame)));
+  const refuse = checkEntries(["notes"], map, () => ((held ??= []), "no"));
+  // The link must outlast the silence.
+  const patient = { heartbeatMs: 60_000 };
+  await app.server({ ...patient, access: { ...app.access, checks: [refuse] } });
+  app.grant("ann", ID, "write");
+  const ann = await app.client("ann", { ...patient, transport });
+  const replica = await ann.open(ID, map);
+  await replica.synced();
+  replica.mutate((m) => m.set("a", "1"));
+  await expect.poll(first(ann)).toMatchObject({ unsent: 1, setAside: 0, waitingFor: "rebase" });
+  sending.mockRestore();
+  for (const frame of held ?? []) send(...frame);
+  await expect.poll(first(ann)).toMatchObject({ unsent: 0, setAside: 1, waitingFor: null });
+});
+
+test.for([
+  { whose: "client", waitingFor: "storage", reason: "this device's storage" },
+  { whose: "server", waitingFor: "confirmation", reason: "the server's storage" },
+])("a full storage of the $whose shows as $waitingFor, and is warned of", async ({ whose, waitingFor, reason }) => {
+  const printed = warnings();
+  await using app = new Application();
+  const disk = new SimulatedDisk();
+  const failing = { ...SILENT, storage: disk.backend() };
+  await app.server(whose === "server" ? failing : {});
+  app.grant("ann", ID, "write");
+  const ann = await app.client("ann", whose === "client" ? failing : {});
+  const replica = await ann.open(ID, map);
+  await replica.mutate((m) => m.set("a", "1"), { ack: { replicas: 1 } });
+  disk.faults.fail = (operation) => (operation === "write" ? new StorageError("FULL", "no space") : undefined);
+  replica.mutate((m) => m.set("b", "1")).catch(() => {});
+  await expect.poll(printed).toContainEqual(expect.stringMatching(/STORAGE_FAILED.*no space/));
+  await expect.poll(first(ann)).toMatchObject({ waitingFor, reason: expect.stringContaining(reason) });
+  disk.faults.fail = () => undefined;
+  await expect.poll(first(ann)).toMatchObject({ unsent: 0, waitingFor: null });
+});
+
+const fail = (): never => {
+  throw new Error("no database");
+};
+
+test.for([
+  { code: "CREDENTIAL_REFUSED", identify: () => undefined },
+  { code: "CREDENTIAL_UNAVAILABLE", credential: fail },
+  { code: "ACCESS_UNAVAILABLE", identify: fail },
+])("a login that fails prints $code", async ({ code, identify, credential }) => {
+  const printed = warnings();
+  await using app = new Application();
+  await app.server({ ...SILENT, access: { ...app.access, ...(identify && { identify }) } });
+  await app.client("ann", { ...SILENT, ...(credential && { credential }) });
+  await expect.poll(printed).toContainEqual(expect.stringContaining(`coppice: ${code}: `));
+});
+
+test("NOT_ADMITTED is printed by the client that is refused, and not by the node that refuses", async () => {
+  const printed = warnings();
+  await using app = new Application();
+  internalsOf(await app.server(SILENT)).notice("NOT_ADMITTED", "a stranger");
+  internalsOf(await app.client("ann", SILENT)).notice("NOT_ADMITTED", "another host");
+  expect(printed()).toEqual(["coppice: NOT_ADMITTED: another host"]);
 });

@@ -51,8 +51,11 @@ const LOGINS = {
   expired: "the credential has expired",
 };
 
+const SLOW_LEADER_MS = 3000;
+
 /** The protocol has no code for the cause of a wait, so this matches the server's reasons. */
 const OF_BUDGET = /budget|userGroupBytesMax|short of memory/;
+const OF_KEY = /with its keys$/;
 
 /**
  * Resolves to a row for each group on this device, for debugging: `console.table(await inspect(node))`. It covers closed
@@ -61,13 +64,14 @@ const OF_BUDGET = /budget|userGroupBytesMax|short of memory/;
  */
 export async function inspect(node: BaseNode): Promise<InspectedGroup[]> {
   const role = openRole(node);
-  const { core, options } = role.driver;
+  const { core, options, isClient } = role.driver;
+  const [superseded, stored] = await readStore(node, role);
   const states = new Map<string, SupersededGroup[]>();
-  for (const state of await node.superseded()) {
+  for (const state of superseded) {
     const key = encodeGroupId(state.id);
     states.set(key, [...(states.get(key) ?? []), state]);
   }
-  const known = new Map((await factsOf(role)).map((facts) => [facts[0], facts]));
+  const known = new Map(stored.map((facts) => [facts[0], facts]));
   const save = saveFacts(role);
   // A server without other members has nobody to send to.
   const isAlone = options.clients !== undefined && options.transport === undefined;
@@ -79,7 +83,8 @@ export async function inspect(node: BaseNode): Promise<InspectedGroup[]> {
     const isDeleted = core.groups.view(key)?.phase === "deleted";
     const isOwed = !isAlone && (events > 0 || owed.has(key));
     if (isDeleted && !isOwed && aside.length === 0) return [];
-    const access = core.levels.get(key) ?? "unknown";
+    // In a tab, `levels.get` gives a client's group without a level that of a member.
+    const access = (isClient ? core.levels.entries.get(key)?.level : core.levels.get(key)) ?? "unknown";
     const wait =
       storageWait(save) ?? (isAlone ? undefined : (linkWait(role, save) ?? groupWait(facts, access, isOwed)));
     return {
@@ -93,6 +98,19 @@ export async function inspect(node: BaseNode): Promise<InspectedGroup[]> {
       reason: [wait?.[1], setAsideReason(aside)].filter(Boolean).join("; "),
     };
   });
+}
+
+/** A blocked leader tab is one of the causes that people look for, and it keeps this call from answering. */
+async function readStore(node: BaseNode, role: Role): Promise<[readonly SupersededGroup[], readonly GroupFacts[]]> {
+  const message =
+    "coppice: inspect is waiting for the leader tab, which may be at a breakpoint or show a dialog, or for its storage";
+  // oxlint-disable-next-line no-console -- whoever inspects a node reads the console
+  const timer = "link" in role.driver ? setTimeout(() => console.warn(message), SLOW_LEADER_MS) : undefined;
+  try {
+    return [await node.superseded(), await factsOf(role)];
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 async function factsOf({ driver }: Role): Promise<readonly GroupFacts[]> {
@@ -130,7 +148,9 @@ function groupWait(
 ): Wait | undefined {
   const step = writes && nextStep(writes);
   if (step === "wait-for-author") return ["another user", "another user wrote them on this device, and must log in"];
-  if (step === "wait-for-key") return ["key", "the writes must be rebased; open the group with its keys"];
+  // That step ends the plan, so afterwards only the obstacle shows it.
+  if (step === "wait-for-key" || OF_KEY.test(writes?.obstacle || ""))
+    return ["key", "the writes must be rebased; open the group with its keys"];
   if (access === "none" || (access === "read" && writes?.owes === true))
     return ["permission", `the access level is "${access}"`];
   if (!isReplicated && !isOwed) return ["open", "a closed group receives nothing until it is opened or pinned"];
@@ -145,5 +165,8 @@ function groupWait(
   if (writes !== undefined && writes.plan !== "none")
     return ["rebase", "the server has refused a write; its state is on the way"];
   if (!isOwed) return undefined;
-  return ["confirmation", "not confirmed yet; if this lasts, a rate limit or a slow network holds the writes back"];
+  return [
+    "confirmation",
+    "not confirmed yet; if this lasts, suspect a rate limit, a slow network or the server's storage",
+  ];
 }

@@ -6,20 +6,23 @@ interface Listeners {
   readonly onNotice?: (notice: Notice) => void;
   readonly logger?: object;
   readonly access?: object;
+  readonly credential?: unknown;
 }
 
-/** These say that a write was dropped, or does not leave this node. */
-const OF_WRITES = ["WRITE_REFUSED", "MOVED_ASIDE", "EDITS_NOT_SAVED", "NOT_REPLICATED"];
+/** These say that a write was dropped, is not stored or shown, or does not leave this node. */
+const OF_WRITES =
+  /^(WRITE_REFUSED|MOVED_ASIDE|EDITS_NOT_SAVED|NOT_REPLICATED|STORAGE_FAILED|NO_KEY|ACCESS_UNAVAILABLE|CREDENTIAL_)/;
 
-/** The option `onNotice`. By default it prints the notices about the node's own writes, unless a logger gets them. */
-export function noticeListener({ onNotice, logger, access }: Listeners): (notice: Notice) => void {
+/** The option `onNotice`. By default it prints the notices that explain a missing write, unless a logger gets them. */
+export function noticeListener({ onNotice, logger, access, credential }: Listeners): (notice: Notice) => void {
   return (
     onNotice ??
     (({ code, message }) => {
-      // What a server refuses is a user's write. That user is told, and must not be able to fill the server's console.
-      if (!logger && OF_WRITES.includes(code) && !(access && code === "WRITE_REFUSED"))
-        // oxlint-disable-next-line no-console -- the program has given no other way to report a lost write
-        console.warn(`coppice: ${code}: ${message}`);
+      // Those whom a server or a member refuses are told, and must not be able to fill its console.
+      const isOwn =
+        code === "NOT_ADMITTED" ? credential : OF_WRITES.test(code) && !(access && code === "WRITE_REFUSED");
+      // oxlint-disable-next-line no-console -- the program has given no other way to report a lost write
+      if (!logger && isOwn) console.warn(`coppice: ${code}: ${message}`);
     })
   );
 }

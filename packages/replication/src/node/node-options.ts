@@ -193,7 +193,7 @@ export interface NodeOptions<Word extends string = never> {
   readonly logger?: Logger;
   /**
    * Called with each notice. Its exceptions are logged. Default: unless there is a `logger`, a console warning for this
-   * node's writes that are refused, set aside or held back.
+   * node's writes that are refused, set aside or held back, and for a failed login, storage or decryption.
    */
   readonly onNotice?: (notice: Notice) => void;
   /** The wall clock, in Unix milliseconds. Default `Date.now`. */

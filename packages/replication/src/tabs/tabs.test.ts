@@ -312,12 +312,24 @@ describe("as a client", () => {
     for (const key of ["a", "b"]) await replica.mutate((m) => m.set(key, 1));
     replica.close();
     const rows = await inspect(follower);
-    expect(rows).toMatchObject([{ group: "m", unsent: 2, waitingFor: "connection" }]);
+    expect(rows).toMatchObject([{ group: "m", access: "unknown", unsent: 2, waitingFor: "connection" }]);
     expect(rows).toEqual(await inspect(leader));
     grant("read");
     await leader.connect("memory:/server");
     await expect.poll(() => inspect(follower)).toMatchObject([{ access: "read", unsent: 0, setAside: 2 }]);
     expect(warn.mock.calls).toEqual([[expect.stringContaining('the level is "read"')]]);
+  });
+
+  it("inspect says that it is waiting for a blocked leader", { tags: "deep" }, async ({ onTestFinished }) => {
+    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const { client } = await serve();
+    await client();
+    const follower = await client();
+    const warned = new Promise((resolve) => warn.mockImplementation(resolve));
+    vi.spyOn(follower, "superseded").mockReturnValue(warned.then(() => []));
+    expect(await inspect(follower)).toEqual([]);
+    expect(await warned).toContain("waiting for the leader tab");
   });
 
   it("a leader prints one warning for a refused write", async ({ onTestFinished }) => {

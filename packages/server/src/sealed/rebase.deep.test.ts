@@ -9,6 +9,7 @@ import {
   checkEntries,
   checkValue,
   createNode,
+  inspect,
   lwwMap,
   malformed,
   pnCounter,
@@ -80,8 +81,10 @@ describe("a rebase", () => {
     await until(() => keeper.notices.map(({ message }) => message).join()).toContain("open the group with its keys");
     await expect(a.open(ID, sealed(plain, [K2]))).rejects.toMatchObject({ code: "NO_KEY" });
     expect(saveState(a).getSnapshot()).toMatchObject({ hasUnsent: true, setAside: 0 });
+    expect(await inspect(a)).toMatchObject([{ unsent: 2, waitingFor: "key" }]);
     const replica = await a.open(ID, type);
     await until(() => saveState(a).getSnapshot()).toMatchObject({ hasUnsent: false, setAside: 1 });
+    expect(await inspect(a)).toMatchObject([{ unsent: 0, waitingFor: null }]);
     const value = { map: { kept: "1" }, count: 2 };
     expect([replica.value(), await newcomer(keeper, type)]).toEqual([value, value]);
   });
@@ -97,6 +100,7 @@ describe("a rebase", () => {
     const deletion = replica.mutate((m) => m.map.delete("old"), SENT);
     await keeper.link(a);
     await until(() => keeper.notices.map(({ message }) => message).join()).toContain("open the group with its keys");
+    expect(await inspect(a)).toMatchObject([{ waitingFor: "key" }]);
     await a.open(ID, sealed(plain, [K2, K1]));
     await deletion;
     expect(await newcomer(keeper, sealed(plain, [K2]))).toEqual({ map: {}, count: 0 });

@@ -302,8 +302,10 @@ export class OwnWrites {
   }
 
   #endPlan(group: Group, step: Step): void {
-    this.records.of(group).plan = undefined;
-    if (step === "wait-for-key") this.#reportWaiting(group, "they must be rebased; open the group with its keys");
+    const record = this.records.of(group);
+    record.plan = undefined;
+    if (step === "wait-for-key")
+      this.#reportWaiting(group, (record.obstacle = "they must be rebased; open the group with its keys"));
   }
 
   onPoint(server: Peer, group: Group, { id, epoch, vector }: PointMessage): void {
