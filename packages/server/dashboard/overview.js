@@ -161,7 +161,7 @@ const PEER_COLUMNS = [
 
 function peerTable({ peers, addresses, now }) {
   if (peers.length === 0) {
-    const listening = addresses.length === 0 ? "It accepts no connections." : "It listens at";
+    const listening = addresses.length === 0 ? "It has no address for peers." : "It listens at";
     return h(
       "div",
       { class: "empty" },

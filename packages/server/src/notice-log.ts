@@ -15,6 +15,11 @@ const NOTICES_MAX = 200;
 export class NoticeLog {
   readonly #notices: LoggedNotice[] = [];
 
+  constructor() {
+    // It is passed on as `onNotice`, without its object.
+    this.add = this.add.bind(this);
+  }
+
   /** Records a notice. */
   add(notice: Pick<Notice, "code" | "message" | "peer">): void {
     const { code, message, peer } = notice;

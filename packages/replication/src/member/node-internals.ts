@@ -75,6 +75,13 @@ export class NodeInternals {
     return this.#driver.core.groups.size;
   }
 
+  /** Calls `fn`, which must not throw, with each notice; returns how to stop. */
+  onNotice(fn: Driver["options"]["onNotice"]): () => void {
+    const noticeWatchers = (this.#driver.noticeWatchers ??= new Set());
+    noticeWatchers.add(fn);
+    return () => void noticeWatchers.delete(fn);
+  }
+
   /** The linked peers; unlike `Node.peers` it does not go through all groups that differ. */
   links(): Pick<PeerStatus, "id" | "addresses" | "clockOffsetMs">[] {
     const peers = [...this.#driver.core.peers.values()];

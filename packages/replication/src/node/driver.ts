@@ -33,7 +33,7 @@ import type { NodeEvents } from "./early-events.ts";
 import { Interruptions } from "./interruptions.ts";
 import { removeResent } from "./resent-states.ts";
 import { SetAside } from "./set-aside.ts";
-import { type ResolvedNodeOptions, policyOf, rosterOf } from "./settings.ts";
+import { type Notice, type ResolvedNodeOptions, policyOf, rosterOf } from "./settings.ts";
 
 /** How often the core looks at the clock. */
 const TICK_MS = 100;
@@ -84,6 +84,8 @@ export class Driver {
   readonly subscriptions: Subscriptions = new Subscriptions(this);
   /** Notices since the start, by code. */
   readonly noticed: Map<string, number> = new Map();
+  /** Those of dashboards. They get each notice, whatever the option `onNotice` is. */
+  declare noticeWatchers?: Set<(notice: Notice) => void>;
   readonly interruptions: Interruptions = new Interruptions();
   /** Whether a server judges this node's writes. */
   declare readonly isClient: boolean;
@@ -351,6 +353,7 @@ export class Driver {
     const group = about.group === undefined ? {} : { group: formatGroupId(about.group) };
     const peer = about.peer === undefined ? {} : { peer: about.peer };
     logger[isGoodNews(code) ? "info" : "warn"]({ code, ...group, ...peer }, message);
+    if (!IS_PAGE) for (const watcher of this.noticeWatchers ?? []) watcher({ code, message, ...about });
     callBack(
       () => onNotice({ code, message, ...about }),
       (error) => logger.error({ event: "listener-failed", code }, `onNotice threw: ${String(error)}`),

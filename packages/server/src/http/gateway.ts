@@ -37,7 +37,7 @@ import { collectOpenApi } from "./server/openapi.ts";
 import { Connections } from "./server/connections.ts";
 import { DomainRegistry, type GatewayDomain } from "./groups/domains.ts";
 import { documentFormats, yjsLibrary, yjsTypesOf } from "./documents/document-formats.ts";
-import { NoticeLog } from "../notice-log.ts";
+import type { NoticeLog } from "../notice-log.ts";
 import { assetRoutes } from "./dashboard/assets.ts";
 import { automergeRoutes } from "./routes/automerge.ts";
 import type { Backups } from "../backup-status.ts";
@@ -116,7 +116,7 @@ export interface GatewayOptions {
   readonly storage?: GroupStorage;
   /** The scheduler of backups, for `/v1/backups` and the metrics. Default: none. */
   readonly backups?: Backups | undefined;
-  /** The notices that the dashboard shows. Pass its `add` to the node as `onNotice`. Default: none. */
+  /** The notices that the dashboard shows. Pass its `add` to the node as `onNotice`. Default: those since this call. */
   readonly notices?: NoticeLog;
   /** The source of invites for peers. Default: none. */
   readonly invites?: Invites;
@@ -297,7 +297,7 @@ export async function startGateway(options: GatewayOptions | ClientGatewayOption
   const readiness = addReadiness(app, options);
   addRoutes(app, context, readiness, options);
   tokenRoutes(app, tokens);
-  dashboardRoutes(app, context, options.notices ?? new NoticeLog());
+  dashboardRoutes(app, context, options.notices);
   let url = "";
   browserSessionRoutes(app, sessions, () => url);
   await assetRoutes(app);

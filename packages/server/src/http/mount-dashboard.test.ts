@@ -1,19 +1,24 @@
 import { gCounter } from "@coppice/crdt";
-import { createMemoryNetwork, createNode } from "@coppice/replication";
+import { type NodeOptions, checkValue, createMemoryNetwork, createNode } from "@coppice/replication";
+import { memoryFleet } from "@coppice/storage/fleet";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
+import { NoticeLog } from "../notice-log.ts";
 import { type DashboardOptions, mountDashboard } from "./mount-dashboard.ts";
 
 const token = "s".repeat(16);
 const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
 
-async function start(options: Partial<DashboardOptions> = {}) {
+const checks = [checkValue(["c"], gCounter, ({ after }) => (Number(after) > 100 ? "too many" : undefined))];
+
+async function start(options: Partial<DashboardOptions> = {}, ofNode: NodeOptions = {}) {
   const server = createServer((_request, response) => response.end("own")).listen(0, "127.0.0.1");
   await once(server, "listening");
-  const access = { identify: (id: string) => ({ id, rules: { delete: [[]] } }) };
-  const node = await createNode({ types: [gCounter], access, clients: createMemoryNetwork().transport("clients") });
+  const access = { identify: (id: string) => ({ id, rules: { delete: [[]] } }), checks };
+  const network = createMemoryNetwork();
+  const node = await createNode({ types: [gCounter], access, clients: network.transport("clients"), ...ofNode });
   onTestFinished(async () => {
     await node.close();
     server.close().closeAllConnections();
@@ -21,7 +26,19 @@ async function start(options: Partial<DashboardOptions> = {}) {
   await (await node.open(["c", "1"], gCounter)).mutate((counter) => counter.increment(7));
   const dashboard = await mountDashboard(server, { node, token, ...options });
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return { server, node, dashboard, origin, call: (path: string, init?: RequestInit) => fetch(origin + path, init) };
+  const call = (path: string, init?: RequestInit) => fetch(origin + path, init);
+  return { server, node, network, dashboard, origin, call };
+}
+
+/** The data of the first event of a stream below `/coppice/v1`. */
+async function firstEvent({ call }: Awaited<ReturnType<typeof start>>, path: string): Promise<unknown> {
+  let text = "";
+  for await (const chunk of (await call(`/coppice/v1/${path}`, { headers })).body ?? []) {
+    text += new TextDecoder().decode(chunk);
+    const data = /^data: (.*)\n/m.exec(text)?.[1];
+    if (data !== undefined) return JSON.parse(data);
+  }
+  throw new Error(`the stream has ended: ${text}`);
 }
 
 test("it takes only its path, and gives it back", async () => {
@@ -72,4 +89,38 @@ test("the option hosts replaces the loopback names, and wrong options are refuse
       code: "INVALID_OPTIONS",
     });
   await expect(mountDashboard((() => {}) as never, { node, token })).rejects.toThrow("app.listen()");
+});
+
+test.for(["by default", "from a log whose add is the option onNotice"])(
+  "it shows the node's notices %s",
+  async (how) => {
+    const notices = new NoticeLog();
+    // oxlint-disable-next-line typescript/unbound-method -- the documentation says to pass it so
+    const mounted = await (how === "by default" ? start() : start({ notices }, { onNotice: notices.add }));
+    await (await mounted.node.open("a/b", gCounter)).mutate((counter) => counter.increment(1));
+    expect(await firstEvent(mounted, "dashboard/stream")).toMatchObject({ notices: [{ code: "AMBIGUOUS_ID" }] });
+  },
+);
+
+test("in a fleet it shows the groups, users and refusals of its own server", async () => {
+  const database = memoryFleet();
+  const one = await start({}, { fleet: database.journal() });
+  const other = await start({}, { fleet: database.journal() });
+  await using ann = await createNode({ transport: other.network.transport("ann"), credential: "ann", onNotice() {} });
+  await ann.connect("memory:/clients");
+  const counter = await ann.open(["c", "2"], gCounter);
+  const confirmed = { ack: { replicas: 1 } };
+  await counter.mutate((c) => c.increment(3), confirmed);
+  await expect(counter.mutate((c) => c.increment(200), confirmed)).rejects.toThrow("too many");
+  const read = async ({ call }: typeof one, path: string): Promise<unknown> =>
+    (await call(`/coppice/v1/${path}`, { headers })).json();
+
+  expect(await read(other, "dashboard/groups?search=2")).toMatchObject({ groups: [{ id: "c/2" }] });
+  expect(await read(other, "dashboard/groups/c%2F2")).toMatchObject({ group: { id: "c/2" } });
+  // The other server reads the group from the database.
+  expect(await firstEvent(one, "groups/c%2F2/watch")).toMatchObject({ value: 3 });
+  const overview = { fleet: expect.any(String), storage: "ok", users: [{ id: "ann" }] };
+  expect(await firstEvent(other, "dashboard/stream")).toMatchObject(overview);
+  expect(await read(other, "dashboard/refusals")).toMatchObject({ refusals: [{ user: "ann", reason: "too many" }] });
+  expect(await read(one, "dashboard/refusals")).toEqual({ refusals: [] });
 });

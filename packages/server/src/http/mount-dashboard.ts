@@ -8,7 +8,7 @@ import { type OptionNames, checkNames } from "@coppice/storage/basics";
 import type { FastifyInstance } from "fastify";
 import { TokenStore } from "../auth/token-store.ts";
 import { ServerError, invalidOptions } from "../error.ts";
-import { NoticeLog } from "../notice-log.ts";
+import type { NoticeLog } from "../notice-log.ts";
 import { assetRoutes } from "./dashboard/assets.ts";
 import { browserSessionRoutes, dashboardRoutes } from "./dashboard/routes.ts";
 import { guard, routeContext } from "./gateway.ts";
@@ -32,7 +32,7 @@ export interface DashboardOptions {
    * `[::1]`, with the server's port.
    */
   readonly hosts?: readonly string[];
-  /** The notices to show. Pass its `add` to the node as `onNotice`. Default: none. */
+  /** The notices to show. Pass its `add` to the node as `onNotice`. Default: those since this call. */
   readonly notices?: NoticeLog;
   /** Called with unexpected errors. Default: none. */
   readonly onError?: (error: unknown) => void;
@@ -107,7 +107,7 @@ function checkOptions(server: Server, options: DashboardOptions): void {
 
 /** Only the routes that the page calls. None of them writes. */
 async function createDashboard(
-  { node, token, notices = new NoticeLog(), onError }: DashboardOptions,
+  { node, token, notices, onError }: DashboardOptions,
   path: string,
   names: { readonly hosts: ReadonlySet<string>; readonly origins: ReadonlySet<string> },
   ending: AbortController,

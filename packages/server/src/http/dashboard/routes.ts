@@ -1,4 +1,6 @@
 /** What the dashboard asks for, beside what every caller can. */
+import { NodeInternals } from "@coppice/replication/internal";
+import { onAbort } from "@coppice/storage/basics";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { type SignIns, SESSION_MS } from "../../auth/browser-sessions.ts";
 import { ServerError } from "../../error.ts";
@@ -8,7 +10,7 @@ import { type GroupListQuery, SORTS, type Sort, listGroups } from "./group-order
 import { type RouteContext, findGroup } from "../groups/context.ts";
 import { cookieOf, sessionCookieName } from "../server/cookies.ts";
 import { isBehindTls } from "../server/proxies.ts";
-import type { NoticeLog } from "../../notice-log.ts";
+import { NoticeLog } from "../../notice-log.ts";
 import { OverviewFeed } from "./overview.ts";
 import { listRefusals } from "./users.ts";
 import { exactObject, group, groupIdParams, numberInQuery, partialObject } from "../server/schemas.ts";
@@ -87,7 +89,21 @@ const refusalsSchema = exactObject({
   },
 });
 
-export function dashboardRoutes(app: FastifyInstance, context: RouteContext, notices: NoticeLog): void {
+/** Collects the node's notices until the server closes. */
+function followNotices({ node, closing }: RouteContext): NoticeLog {
+  const log = new NoticeLog();
+  onAbort(
+    closing,
+    new NodeInternals(node).onNotice((notice) => log.add(notice)),
+  );
+  return log;
+}
+
+export function dashboardRoutes(
+  app: FastifyInstance,
+  context: RouteContext,
+  notices: NoticeLog = followNotices(context),
+): void {
   const counts = new GroupCounts(context.node);
   app.get<{ Querystring: GroupsQuery }>(
     "/v1/dashboard/groups",
