@@ -18,7 +18,7 @@ export function noticeListener({ onNotice, logger, access, credential }: Listene
   return (
     onNotice ??
     (({ code, message }) => {
-      // Those whom a server or a member refuses are told, and must not be able to fill its console.
+      // A refused user or peer gets its own notice, and must not be able to fill the console of the node that refuses it.
       const isOwn =
         code === "NOT_ADMITTED" ? credential : OF_WRITES.test(code) && !(access && code === "WRITE_REFUSED");
       // oxlint-disable-next-line no-console -- the program has given no other way to report a lost write
