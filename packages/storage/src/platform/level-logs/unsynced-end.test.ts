@@ -1,11 +1,12 @@
 import { randomBytes } from "node:crypto";
-import { cp, link, mkdtemp, open, readdir, rm, stat, symlink, truncate } from "node:fs/promises";
+import { type FileHandle, cp, link, mkdtemp, open, readdir, rm, stat, symlink, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { levelStorage } from "../../backends/level/index.ts";
 import { withLevelLock } from "./level-lock.ts";
 import { openWithLogs } from "./rotten-logs.ts";
+import { cutUnsyncedEnd } from "./unsynced-end.ts";
 
 const PAGE_BYTES = 4096;
 const SYNCED = 4;
@@ -133,4 +134,17 @@ describe("beside another process that opens the database", () => {
     const contend = (): Promise<number> => withLevelLock(path, links, links).then(links, links);
     expect([await withLevelLock(path, contend, links), await links()]).toEqual([2, 1]);
   });
+});
+
+it("does not search a log that is synced to its end", async () => {
+  const location = join(directory, "synced");
+  await using backend = levelStorage(location);
+  await backend.open();
+  await backend.write([{ op: "put", key: "k", value: randomBytes(100_000) }], { sync: true });
+  const file = await open(join(location, "db", "CURRENT"));
+  await file.close();
+  const read = vi.spyOn(Object.getPrototypeOf(file) as FileHandle, "read");
+  onTestFinished(() => read.mockRestore());
+  await cutUnsyncedEnd(join(location, "db"));
+  expect(read).not.toHaveBeenCalled();
 });

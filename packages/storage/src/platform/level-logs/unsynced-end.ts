@@ -3,7 +3,7 @@
  * drop what the missing ones held and go on behind them. Nobody was promised any of it, but what follows a gap is of no use
  * without what was there: the logs are cut off at the first gap, as if the power had gone then.
  */
-import { type FileHandle, open, truncate } from "node:fs/promises";
+import { type FileHandle, open, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { unlessMissing } from "../private-file.ts";
 import { withLevelLock } from "./level-lock.ts";
@@ -44,6 +44,9 @@ async function findGap(path: string): Promise<Gap | undefined> {
   const synced = await readSynced(path);
   if (synced === undefined) return undefined;
   const logs = (await logsIn(path)).filter((name) => Number.parseInt(name) >= Number.parseInt(synced.name));
+  // The last write may be as large as the log, and nothing can be missing behind it.
+  const isLast = logs.length === 1 && logs[0] === synced.name;
+  if (isLast && (await stat(join(path, synced.name))).size <= synced.bytes) return undefined;
   const chain = new WriteChain();
   for (const [index, name] of logs.entries()) {
     const at = await chain.follow(join(path, name), name === synced.name ? synced.bytes : 0);
