@@ -21,13 +21,23 @@ async function open(node: Node, id: string): Promise<SharedMap> {
   };
 }
 
+/** Only the ids, as the other system lists them. `node.groups()` would also compute the status of each. */
+async function list(node: Node): Promise<string[]> {
+  const ids: string[] = [];
+  for (let page = await node.listGroups(); page.length > 0;) {
+    for (const { id } of page) ids.push(String(id.at(-1)));
+    page = await node.listGroups({ after: [DOMAIN, ids.at(-1) ?? ""] });
+  }
+  return ids;
+}
+
 /** Stores in LevelDB, with a journal. */
 export async function startHost(directory: string, options: NodeOptions): Promise<Host> {
   const node = await createNode({ ...options, types: [TYPE], storage: levelStorage(directory) });
   return {
     address: node.addresses()[0] ?? "",
     open: (id) => open(node, id),
-    list: async () => Array.from(node.groups(), ({ id }) => String(id.at(-1))),
+    list: () => list(node),
     flush: () => node.sync(),
     close: () => node.close(),
   };
