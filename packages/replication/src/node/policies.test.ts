@@ -34,6 +34,28 @@ test("each domain is written as its policy says", async () => {
   expect(node.group(["rough", "a"])).toMatchObject({ snapshotBytes: 0, journalBytes: 0 });
 });
 
+test("a domain cannot get another durable backend while a node runs, whose stored groups would read as empty", async () => {
+  const data = await directory();
+  const adapter = levelStorage(join(data, "views"));
+  const storage = createDomains({ adapter: levelStorage(join(data, "main")) });
+  storage.configureDomain("views", { adapter });
+  const first = await createNode({ types: [gCounter], storage });
+  await (await first.open(["views", "a"], gCounter)).mutate((counter) => counter.increment());
+  await first.close();
+
+  storage.resetDomain("views");
+  const second = await createNode({ types: [gCounter], storage });
+  onTestFinished(() => second.close());
+  expect(() => storage.configureDomain("views", { adapter })).toThrow(expect.objectContaining({ code: "IN_USE" }));
+  storage.configureDomain("cache", { adapter: memoryStorage() });
+  await second.close();
+
+  storage.configureDomain("views", { adapter });
+  const third = await createNode({ types: [gCounter], storage });
+  onTestFinished(() => third.close());
+  expect((await third.open(["views", "a"], gCounter)).value()).toBe(1);
+});
+
 test("a policy that makes no sense is refused by its place", async () => {
   const policies = { views: { durability: "often" as "log" } };
   await expect(createNode({ types: [gCounter], policies })).rejects.toThrow('policies["views"].durability must be');

@@ -84,6 +84,8 @@ export class Domains implements GroupStorage {
   readonly #configs = new Map<string, DomainConfig>();
   readonly #routes = new Map<StorageBackend, Route>();
   readonly #lifecycle = new Lifecycle();
+  /** While a node runs on it: the configurations with which that node has listed its groups. */
+  #listedWith: ReadonlyMap<string, DomainConfig> | undefined;
 
   constructor(options: DomainsOptions) {
     checkStoreOptions("createDomains", options, ["adapter", "onError", "schedule"]);
@@ -93,7 +95,7 @@ export class Domains implements GroupStorage {
     this.#fallback = { ...configOf({ adapter }), configured: false };
   }
 
-  /** Sets where a domain's groups are stored. Throws `INVALID_OPTIONS`, `INVALID_ADAPTER` or `IN_USE`. */
+  /** Sets where a domain's groups are stored. Call it before `createNode`. Throws `INVALID_OPTIONS`, `INVALID_ADAPTER` or `IN_USE`. */
   configureDomain(domain: string, options: DomainOptions): void {
     checkDomain(domain);
     const config = configOf(options);
@@ -102,6 +104,7 @@ export class Domains implements GroupStorage {
         throw new StorageError("INVALID_OPTIONS", "domains that share an adapter must keep it in the same way");
       }
     }
+    this.#checkListed(domain, config.adapter);
     this.#change(domain, config);
   }
 
@@ -299,7 +302,10 @@ export class Domains implements GroupStorage {
   }
 
   async writeNode(record: NodeRecord): Promise<void> {
-    await (await this.#nodeStore()).writeNode(record);
+    const store = await this.#nodeStore();
+    // A node writes its record before it lists its groups.
+    this.#listedWith ??= new Map(this.#configs);
+    await store.writeNode(record);
   }
 
   async readSecret(name: string): Promise<Uint8Array | undefined> {
@@ -320,6 +326,7 @@ export class Domains implements GroupStorage {
   }
 
   async #closeAll(): Promise<void> {
+    this.#listedWith = undefined;
     const results = await Promise.allSettled([...this.#routes.keys()].map((adapter) => this.#closeRoute(adapter)));
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
@@ -345,6 +352,14 @@ export class Domains implements GroupStorage {
     if (now.adapter === next.adapter && sameMode(now, next)) return;
     if (!now.configured || !this.#routes.has(now.adapter)) return;
     throw new StorageError("IN_USE", `domain ${JSON.stringify(domain)} is open: close it with closeDomain first`);
+  }
+
+  /** A node lists the stored groups only when it starts, and would take those of another backend for new ones. */
+  #checkListed(domain: string, adapter: StorageBackend): void {
+    if (this.#listedWith === undefined || !adapter.capabilities.durable) return;
+    if ((this.#listedWith.get(domain) ?? this.#fallback).adapter === adapter) return;
+    const reason = "a running node would not find its stored groups; call configureDomain before createNode";
+    throw new StorageError("IN_USE", `domain ${JSON.stringify(domain)} cannot be configured now: ${reason}`);
   }
 
   #configOf(adapter: StorageBackend): DomainConfig {
