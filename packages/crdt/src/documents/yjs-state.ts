@@ -13,6 +13,7 @@ import {
   findGap,
   hasCollectedContent,
   hasWaiting,
+  integrate,
   refuseV2,
   stateVectorOf,
   withoutWaiting,
@@ -237,7 +238,7 @@ export class YjsState {
     this.#applying = { touched };
     try {
       // What waits stays out of it: no event has it yet. If it may follow now, it does so as a local change.
-      this.apply(() => withoutWaiting(doc, () => updates.forEach((update) => Y.applyUpdate(doc, update))), REMOTE);
+      this.apply(() => withoutWaiting(doc, () => updates.forEach((update) => integrate(doc, update))), REMOTE);
       if (this.#copy?.follow(updates) === false) this.#copy = undefined;
       if (hasWaiting(doc)) this.apply(() => Y.applyUpdate(doc, NOTHING), undefined);
     } finally {
@@ -355,8 +356,8 @@ export function applyYjsUpdate(doc: Y.Doc, update: Uint8Array, origin?: unknown)
     return isWhole;
   }
   state.droppedHistory = undefined;
-  const skipsHistory = !doc.gc && hasCollectedContent(doc, update);
-  state.apply(() => Y.applyUpdate(doc, update), origin);
+  const skipsHistory = !doc.gc && doc.store.clients.size > 0 && hasCollectedContent(doc, update);
+  state.apply(() => integrate(doc, update), origin);
   if (skipsHistory) state.reportDroppedHistory(HISTORY_SKIPPED);
   return isWhole;
 }

@@ -2,16 +2,17 @@
 import * as Y from "yjs";
 import { Writer } from "../codec.ts";
 import type { SteppedDecoder } from "../stepwise/stepwise.ts";
+import { decodeInSteps } from "./yjs-decode.ts";
+import { BuiltDocument } from "./yjs-import.ts";
 import { REMOTE, type YjsState } from "./yjs-state.ts";
-import { findGapIn, loadState } from "./yjs-update.ts";
+import { type Decoded, ahead, findGapIn, loadState } from "./yjs-update.ts";
 
 type Struct = Y.Item | Y.GC;
-type Decoded = ReturnType<typeof Y.decodeUpdate>;
 
 /** Of a struct or a deleted range, to size the steps. */
 const PART_BYTES = 32;
 
-/** Gives the decoder of a type its `load`. `updateOf` returns the update in a state. */
+/** Gives the decoder of a type its `load` and `build`. `updateOf` returns the update in a state. */
 export function addSteps(
   decode: SteppedDecoder<YjsState>,
   create: () => YjsState,
@@ -30,6 +31,29 @@ export function addSteps(
     state.loaded = new Uint8Array(body);
     return state;
   };
+  decode.build = function* (update, stepBytes, write) {
+    const built = yield* build(update, Math.ceil(stepBytes / PART_BYTES));
+    yield;
+    ahead.built = built;
+    try {
+      write();
+    } finally {
+      ahead.built = undefined;
+    }
+  };
+}
+
+/** Undefined for an update that is left to Yjs: a malformed or irregular one, or one that needs other updates. */
+function* build(update: Uint8Array, partsMax: number): Generator<void, BuiltDocument | undefined> {
+  // The document that gets the content decides whether to collect it.
+  const doc = new Y.Doc({ gc: false });
+  try {
+    yield* fill(doc, yield* decodeInSteps(update, partsMax), partsMax);
+    // Subdocuments are announced by the transaction that adds them.
+    return doc.subdocs.size === 0 ? new BuiltDocument(update, doc) : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Does what `loadState` does, with so many parts in each step. Throws unless the update is a whole document. */

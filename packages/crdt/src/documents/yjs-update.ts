@@ -8,6 +8,24 @@ export interface StateVector {
   set(client: number, clock: number): unknown;
 }
 
+export type Decoded = ReturnType<typeof Y.decodeUpdate>;
+
+/** A whole document that was built from an update in steps. Both methods decline any other update. */
+export interface BuiltUpdate {
+  /** A short stand-in for the decoded update, with the same clocks. */
+  outlineOf(update: Uint8Array): Decoded | undefined;
+  /** Has the effect of `Y.applyUpdate`, within a transaction that is not local. Declines unless `doc` is empty. */
+  moveInto(doc: Y.Doc, update: Uint8Array): boolean;
+}
+
+/** Set only during the `write` of `SteppedDecoder.build`. */
+export const ahead: { built?: BuiltUpdate | undefined } = {};
+
+/** Applies an update within a transaction that is not local. */
+export function integrate(doc: Y.Doc, update: Uint8Array): void {
+  if (ahead.built?.moveInto(doc, update) !== true) Y.applyUpdate(doc, update);
+}
+
 /** Looks up the clients that are asked for: a document may have thousands. What is set leaves the document as it is. */
 export function stateVectorOf({ store }: Y.Doc): StateVector {
   const moved = new Map<number, number>();
@@ -26,7 +44,7 @@ export function readUpdates(delta: Uint8Array): Uint8Array[] {
   return updates;
 }
 
-function decode(update: Uint8Array): ReturnType<typeof Y.decodeUpdate> {
+function decode(update: Uint8Array): Decoded {
   try {
     return Y.decodeUpdate(update);
   } catch (cause) {
@@ -75,11 +93,11 @@ export function hasCollectedContent({ store }: Y.Doc, update: Uint8Array): boole
  * `known` on by the update. Throws `MALFORMED` for what Yjs cannot read, or could not read again.
  */
 export function findGap(update: Uint8Array, known: StateVector): string | undefined {
-  return findGapIn(decode(update), known);
+  return findGapIn(ahead.built?.outlineOf(update) ?? decode(update), known);
 }
 
 /** The same for a decoded update. */
-export function findGapIn({ structs, ds }: ReturnType<typeof Y.decodeUpdate>, known: StateVector): string | undefined {
+export function findGapIn({ structs, ds }: Decoded, known: StateVector): string | undefined {
   let gap: string | undefined;
   for (const struct of structs) {
     const { client, clock } = struct.id;

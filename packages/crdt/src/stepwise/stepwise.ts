@@ -22,6 +22,11 @@ export interface SteppedDecoder<State = unknown> {
   stepwise?: typeof stepwise;
   /** Of a format that has no other steps: decodes a stored state. */
   load?: (body: Uint8Array, stepBytes: number) => Generator<void, State>;
+  /**
+   * Of a document: does most of the work of applying an update to an empty state, without touching any. The last step calls
+   * `write`, in which the update is then applied as usual, but sooner.
+   */
+  build?: (update: Uint8Array, stepBytes: number, write: () => void) => Generator<void>;
 }
 
 /**

@@ -343,6 +343,10 @@ export class Core {
     return (group.engine?.ownRuns().length ?? 0) > 0;
   }
 
+  get steps(): StepQueue {
+    return this.#steps;
+  }
+
   /** The groups whose state is in memory. */
   get active(): ReadonlySet<Group> {
     return this.table.active;

@@ -3,6 +3,7 @@ import type { AnyCrdtType, Transaction } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import type { Accounts, DocumentBytes } from "./accounts/accounts.ts";
+import { Imports } from "./accounts/imports.ts";
 import type { User } from "../core/permissions/rules.ts";
 import { type Objection, type WriteGuard, type WrittenEvent, retried } from "../core/serving/write-guard.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -25,11 +26,13 @@ export class UserWrites {
   /** Set by a node with feeds. */
   onDeleting: ((group: Group, user: User) => void) | undefined;
   readonly #driver: Driver;
+  readonly #imports: Imports;
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
 
   constructor(driver: Driver, guard: WriteGuard) {
     this.#driver = driver;
     this.guard = guard;
+    this.#imports = new Imports(driver, () => this.accounts);
   }
 
   /** Undefined for a node without users. A node with feeds creates this object before its accounts. */
@@ -106,6 +109,13 @@ export class UserWrites {
     if (update === undefined) this.accounts?.charge(user, engine, bytes);
     else this.accounts?.chargeUpdate(user, engine, update);
     return result;
+  }
+
+  /** Whether an update of a Yjs document is built in steps first. If so, it is to be applied in `write`. */
+  buildsAhead(user: User | undefined, id: GroupId, update: Uint8Array, write: () => void): boolean {
+    const key = encodeGroupId(id);
+    const type = this.#driver.core.groups.view(key)?.typeName;
+    return type !== undefined && this.#imports.build(user, { key, type }, update, write);
   }
 
   /** Call before a library decodes what an editor has sent. */

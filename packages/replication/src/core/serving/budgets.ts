@@ -2,6 +2,7 @@
 import type { Run } from "../events/run.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import type { User } from "../permissions/rules.ts";
+import type { Events } from "../wire/messages.ts";
 import type { Client, WaitingMessage } from "./client.ts";
 import type { Objection, WrittenEvent } from "./write-guard.ts";
 
@@ -30,5 +31,7 @@ export interface Budgets {
   mustWait(user: User): boolean;
   /** Call before a link's messages are handled, and the result after them. That throws if the link must end. */
   serving(user: User, client: Client): (held: readonly WaitingMessage[]) => void;
+  /** Whether a large write is built in steps first. If so, it is to be handled in `write`. */
+  buildsAhead(user: User, message: Events, write: () => void): boolean;
   deleted(user: User, key: string): void;
 }

@@ -1,4 +1,5 @@
-// Holds back the messages of a client that has to wait: for a rate limit, for its account's share of the time, or for its turn in a fleet.
+// Holds back the messages of a client that has to wait: for a rate limit, for its account's share of the time, for its turn in a
+// fleet, or until a large write is built.
 import { type Actor, Reader, actorNode } from "@coppice/crdt";
 import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
@@ -42,6 +43,8 @@ export class Pacing {
   readonly #turns = new WeakMap<Client, readonly string[]>();
   readonly #needsTurn = new WeakSet<Client>();
   readonly #fullSince = new WeakMap<Client, number>();
+  /** The large writes that are built ahead, and whether each is done. */
+  readonly #isBuilt = new WeakMap<Message, boolean>();
 
   constructor(core: CoreEnvironment, environment: PacingEnvironment) {
     this.#core = core;
@@ -93,7 +96,10 @@ export class Pacing {
     const { guard, lookups, takeNewGroup } = this.#environment;
     const { groups, limits } = this.#core;
     const now = this.#core.now();
-    if (!client.work.take(0, now) || (!IS_PAGE && guard.budgets?.mustWait(user) === true)) return true;
+    const isBuilt = IS_PAGE ? undefined : this.#isBuilt.get(message);
+    if (isBuilt === false || !client.work.take(0, now)) return true;
+    // A built write has been paid for, and cannot be kept.
+    if (!IS_PAGE && isBuilt === undefined && guard.budgets?.mustWait(user) === true) return true;
     if (!mayWrite(message)) return false;
     const hasEvents = message.kind === "events" || message.kind === "bundle";
     if (hasEvents && (!client.events.take(0, now) || this.#awaitsRoom(client, now))) return true;
@@ -109,6 +115,16 @@ export class Pacing {
     if (!IS_PAGE && lookups !== undefined && keys.some((key) => guard.covers(key) && turn?.includes(key) !== true)) {
       this.#needsTurn.add(client);
       return true;
+    }
+    if (!IS_PAGE && isBuilt === undefined && message.kind === "events" && keys.length > 0) {
+      const write = (): void => {
+        this.#isBuilt.set(message, true);
+        this.#environment.serve(client);
+      };
+      if (guard.budgets?.buildsAhead(user, message, write) === true) {
+        this.#isBuilt.set(message, false);
+        return true;
+      }
     }
     for (const key of keys) guard.showAccepted(key, groups.get(key));
     return false;

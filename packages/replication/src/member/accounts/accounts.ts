@@ -9,6 +9,7 @@ import type { Budgets, Lack } from "../../core/serving/budgets.ts";
 import type { Client, WaitingMessage } from "../../core/serving/client.ts";
 import { isBuiltIn } from "../../core/serving/group-sizes.ts";
 import type { Objection, WriteGuard, WrittenEvent } from "../../core/serving/write-guard.ts";
+import type { Events } from "../../core/wire/messages.ts";
 import type { MemberProtocol } from "../../core/member-protocol.ts";
 import { ReplicationError } from "../../error.ts";
 import type { Fleet } from "../fleet.ts";
@@ -17,6 +18,7 @@ import type { PeerId } from "../../transport.ts";
 import { type Account, GROUP_BYTES } from "./account.ts";
 import { automergeMemory } from "./automerge-memory.ts";
 import { heapBytesMax } from "./heap.ts";
+import { Imports } from "./imports.ts";
 import { Ledger } from "./ledger.ts";
 import { LinkMemory } from "./link-memory.ts";
 import { MemoryGuard, encodedBytes } from "./memory-guard.ts";
@@ -80,11 +82,13 @@ export class Accounts implements Budgets {
   readonly #waitingBytes = new Map<string, number>();
   readonly #time = new TimeShares();
   readonly #links = new Map<PeerId, Set<Account>>();
+  readonly #imports: Imports;
   #noticedAt = -Infinity;
 
   constructor(driver: Driver, environment: AccountsEnvironment) {
     this.#driver = driver;
     this.#environment = environment;
+    this.#imports = new Imports(driver, () => this);
     this.memory = new MemoryGuard(driver.core);
     this.ledger = new Ledger(driver, environment.fleet, (account, key) => this.#recount(account, key, false));
   }
@@ -156,6 +160,17 @@ export class Accounts implements Budgets {
     if (objection !== undefined) return objection;
     const bytes = weight(type.name, update, automergeMemory);
     return this.memory.isFull(this.ledger.of(user.id), key, bytes) ? NO_MEMORY : undefined;
+  }
+
+  buildsAhead(user: User, message: Events, write: () => void): boolean {
+    return this.#imports.buildEvents(user, message, write);
+  }
+
+  /** Whether there is room for an update of Yjs that is built before it is judged. */
+  mayBuild(user: User, key: string, update: Uint8Array): boolean {
+    const account = this.ledger.of(user.id);
+    if (account.bytes + update.length > this.#bytesMax(user)) return false;
+    return !this.memory.isFull(account, key, update.length) && this.judgeDecoding("yjs", update) === undefined;
   }
 
   /** Counts an update that waits in a document for others, until the result is called. Undefined if there is no room. */

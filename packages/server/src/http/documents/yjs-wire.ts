@@ -61,6 +61,17 @@ export class WireReader {
   }
 }
 
+/** The update that a message carries; undefined for any other message, and for a malformed one. */
+export function updateIn(message: Uint8Array): Uint8Array | undefined {
+  try {
+    const reader = new WireReader(message);
+    const step = reader.uint() === MESSAGE_SYNC ? reader.uint() : undefined;
+    return step === SYNC_STEP_2 || step === SYNC_UPDATE ? reader.bytes() : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The bytes of a message: numbers as they are, bytes and texts with their length before. */
 export function wire(...parts: readonly (number | Uint8Array | string)[]): Uint8Array {
   const chunks = parts.flatMap((part) => {

@@ -12,6 +12,10 @@ import { groupIdParams } from "../server/schemas.ts";
 import { type CloseCodeOf, GuardedSocket, RECONNECT } from "../server/sockets.ts";
 import { type YjsLibrary, yjsTypesOf } from "../documents/document-formats.ts";
 import { type YjsClient, YjsRoom } from "../documents/yjs-room.ts";
+import { updateIn } from "../documents/yjs-wire.ts";
+
+/** Keystrokes and cursors are not looked into twice. */
+const SMALL_MESSAGE_BYTES = 1024;
 
 /** When a user's credential ends, the provider comes back once: it may have been given the next one. */
 const userCloseCode: CloseCodeOf = (status) => (status === 401 ? RECONNECT : yjsCloseCode(status));
@@ -99,6 +103,10 @@ async function serveEditor(
             listFailedEdit({ userWrites }, grant, id, error);
             socket.refuse(error);
           }
+        },
+        prepares: (message, ready) => {
+          const update = message.length > SMALL_MESSAGE_BYTES && client.mayWrite() ? updateIn(message) : undefined;
+          return update !== undefined && userWrites.buildsAhead(grant.user, id, update, ready);
         },
         finishes: true,
         drained: () => room.catchUp(client),

@@ -35,6 +35,8 @@ const LOOK_MS = 50;
 export interface SocketHandler {
   /** A throw ends nothing; handlers report by themselves. */
   message(data: Buffer, isBinary: boolean): void;
+  /** Whether a message needs work over several turns first. If so, it and all later ones wait until `ready` is called. */
+  prepares?(data: Buffer, ready: () => void): boolean;
   /** The peer has caught up: what it was not sent while `send` returned false can follow. */
   drained?(): void;
   /** Whether messages that still wait when the peer closes are handled then, as edits must be. */
@@ -61,6 +63,7 @@ export class GuardedSocket {
   #handler: SocketHandler | undefined;
   /** Runs while the peer is ahead of its rate, or of its account's time. */
   #slowing: NodeJS.Timeout | undefined;
+  #isPreparing = false;
   #isExcused = false;
   /** Whether this side has closed it. */
   #isEnded = false;
@@ -183,17 +186,32 @@ export class GuardedSocket {
   }
 
   /** An answer may fill the queue: what else was asked waits, too. */
-  #handle(): void {
+  #handle(prepared?: Buffer): void {
     const socket = this.#socket;
     while (this.#handler !== undefined && !this.#isPaused && !this.#isEnded && socket.readyState === socket.OPEN) {
       const [message] = this.#held;
       if (message === undefined) return;
-      if (!this.#mayWork()) return this.#slow(LOOK_MS);
+      if (message.data !== prepared) {
+        if (!this.#mayWork()) return this.#slow(LOOK_MS);
+        if (this.#prepares(message.data)) return;
+      }
       this.#held.shift();
       this.#handler.message(message.data, message.isBinary);
       if (!this.#isExcused) this.#count();
       this.#isExcused = false;
     }
+  }
+
+  #prepares(data: Buffer): boolean {
+    const ready = (): void => {
+      this.#isPreparing = false;
+      this.#heardAt = performance.now();
+      this.#handle(data);
+      this.#readOn();
+    };
+    this.#isPreparing = this.#handler?.prepares?.(data, ready) === true;
+    if (this.#isPreparing) this.#socket.pause();
+    return this.#isPreparing;
   }
 
   /** Counts a handled message, and stops reading until the rate has room for it. */
@@ -215,7 +233,7 @@ export class GuardedSocket {
   }
 
   get #isPaused(): boolean {
-    return this.isFull || this.#slowing !== undefined;
+    return this.isFull || this.#slowing !== undefined || this.#isPreparing;
   }
 
   #readOn(): void {
@@ -224,7 +242,7 @@ export class GuardedSocket {
 
   #beat(): void {
     // One that is behind shows life by reading; one that is not read from cannot.
-    if (this.isFull || this.#handler === undefined) return;
+    if (this.isFull || this.#isPreparing || this.#handler === undefined) return;
     // On a slow link, a ping and its answer take as long as what was sent before.
     if (performance.now() - this.#heardAt > HEARTBEAT_MS + this.#limits.stalledMs) this.#socket.terminate();
     else this.#socket.ping();
