@@ -151,7 +151,13 @@ test("an irregular update is not built, and is still written", () => {
   const [first, second, third] = updates as [Uint8Array, Uint8Array, Uint8Array];
   const repeated = Uint8Array.of(2, ...first.subarray(1, -1), ...second.subarray(1));
   doc.getMap("map").set("inner", new Y.Doc());
-  const irregular = [Y.mergeUpdates([first, third]), second, first.subarray(0, 9), repeated, Y.encodeStateAsUpdate(doc)];
+  const irregular = [
+    Y.mergeUpdates([first, third]),
+    second,
+    first.subarray(0, 9),
+    repeated,
+    Y.encodeStateAsUpdate(doc),
+  ];
   const built: unknown[] = [];
   for (const update of irregular) build(update, 1, () => built.push(ahead.built));
   expect(built).toEqual(irregular.map(() => undefined));

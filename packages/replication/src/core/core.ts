@@ -63,6 +63,8 @@ export class Core {
   declare readonly table: GroupTable;
   readonly peerTable: PeerTable = new PeerTable();
   readonly #steps = new StepQueue(() => this.#wake());
+  /** The same, for the services of a server; not set in a page. */
+  declare readonly steps: StepQueue;
   readonly #changed = new Set<Group>();
   readonly #sync: SyncParts;
   readonly #protocol: PeerProtocol;
@@ -99,6 +101,7 @@ export class Core {
   constructor(options: CoreOptions, createRole: (environment: RoleEnvironment) => CoreRole = () => ({})) {
     this.#options = options;
     this.#effects = options.effects;
+    if (!IS_PAGE) this.steps = this.#steps;
     this.#steadyNow = steadyClock(() => options.now());
     this.#tickClock = new TickClock(() => options.now() + (this.role.clockOffsetMs ?? 0));
     this.actors.set(1, options.actor(false));
@@ -341,10 +344,6 @@ export class Core {
     if (group.hasJournalTail || this.role.hasUnsent?.(group) === true) return true;
     if (!this.selection.isPartial) return this.unseen.count(group, undefined) > 0;
     return (group.engine?.ownRuns().length ?? 0) > 0;
-  }
-
-  get steps(): StepQueue {
-    return this.#steps;
   }
 
   /** The groups whose state is in memory. */

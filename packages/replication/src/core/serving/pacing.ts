@@ -20,6 +20,9 @@ const ROOM_MS = 2000;
 /** A paused transport may still deliver what it has read. */
 const HELD_MAX = 100_000;
 
+/** The large writes that are built ahead, and whether each is done. */
+const built = /* @__PURE__ */ new WeakMap<Message, boolean>();
+
 export interface PacingEnvironment {
   readonly guard: WriteGuard;
   readonly lookups: ClientLookups | undefined;
@@ -43,8 +46,6 @@ export class Pacing {
   readonly #turns = new WeakMap<Client, readonly string[]>();
   readonly #needsTurn = new WeakSet<Client>();
   readonly #fullSince = new WeakMap<Client, number>();
-  /** The large writes that are built ahead, and whether each is done. */
-  readonly #isBuilt = new WeakMap<Message, boolean>();
 
   constructor(core: CoreEnvironment, environment: PacingEnvironment) {
     this.#core = core;
@@ -96,8 +97,8 @@ export class Pacing {
     const { guard, lookups, takeNewGroup } = this.#environment;
     const { groups, limits } = this.#core;
     const now = this.#core.now();
-    const isBuilt = IS_PAGE ? undefined : this.#isBuilt.get(message);
-    if (isBuilt === false || !client.work.take(0, now)) return true;
+    const isBuilt = IS_PAGE ? undefined : built.get(message);
+    if ((!IS_PAGE && isBuilt === false) || !client.work.take(0, now)) return true;
     // A built write has been paid for, and cannot be kept.
     if (!IS_PAGE && isBuilt === undefined && guard.budgets?.mustWait(user) === true) return true;
     if (!mayWrite(message)) return false;
@@ -118,11 +119,11 @@ export class Pacing {
     }
     if (!IS_PAGE && isBuilt === undefined && message.kind === "events" && keys.length > 0) {
       const write = (): void => {
-        this.#isBuilt.set(message, true);
+        built.set(message, true);
         this.#environment.serve(client);
       };
       if (guard.budgets?.buildsAhead(user, message, write) === true) {
-        this.#isBuilt.set(message, false);
+        built.set(message, false);
         return true;
       }
     }
