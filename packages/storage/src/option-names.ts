@@ -76,7 +76,7 @@ function warnOfSignal(owner: string, given: Partial<AbortSignal & AbortControlle
   if (isWrong && has(known, "signal")) warnOnce(`${owner} takes a signal as { signal: controller.signal }`);
 }
 
-function warnOnce(message: string): void {
+export function warnOnce(message: string): void {
   if (warned.has(message) || warned.size >= WARNINGS_MAX) return;
   warned.add(message);
   // oxlint-disable-next-line no-console -- these functions have no logger, and browsers have no process.emitWarning

@@ -4,7 +4,7 @@ import { levelStorage } from "@coppice/storage/level";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createNode } from "../create-node.ts";
 
 async function directory(): Promise<string> {
@@ -34,7 +34,7 @@ test("each domain is written as its policy says", async () => {
   expect(node.group(["rough", "a"])).toMatchObject({ snapshotBytes: 0, journalBytes: 0 });
 });
 
-test("a domain cannot get another durable backend while a node runs, whose stored groups would read as empty", async () => {
+test("another durable backend for a domain of a running node causes a warning, since that node has not listed it", async () => {
   const data = await directory();
   const adapter = levelStorage(join(data, "views"));
   const storage = createDomains({ adapter: levelStorage(join(data, "main")) });
@@ -46,11 +46,13 @@ test("a domain cannot get another durable backend while a node runs, whose store
   storage.resetDomain("views");
   const second = await createNode({ types: [gCounter], storage });
   onTestFinished(() => second.close());
-  expect(() => storage.configureDomain("views", { adapter })).toThrow(expect.objectContaining({ code: "IN_USE" }));
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  storage.configureDomain("views", { adapter });
   storage.configureDomain("cache", { adapter: memoryStorage() });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('domain "views" was configured late')]]);
   await second.close();
 
-  storage.configureDomain("views", { adapter });
   const third = await createNode({ types: [gCounter], storage });
   onTestFinished(() => third.close());
   expect((await third.open(["views", "a"], gCounter)).value()).toBe(1);

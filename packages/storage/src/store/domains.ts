@@ -21,6 +21,7 @@ import { createGroupStore } from "./group-store.ts";
 import { Lifecycle } from "../lifecycle.ts";
 import { memoryStorage } from "../backends/memory.ts";
 import { mergePages } from "./merge-pages.ts";
+import { warnOnce } from "../option-names.ts";
 import {
   AUTO_SAVE_MS,
   checkAutoSave,
@@ -104,8 +105,8 @@ export class Domains implements GroupStorage {
         throw new StorageError("INVALID_OPTIONS", "domains that share an adapter must keep it in the same way");
       }
     }
-    this.#checkListed(domain, config.adapter);
     this.#change(domain, config);
+    this.#warnIfUnlisted(domain, config.adapter);
   }
 
   /** The options of a domain, with defaults; those of the default when it is not configured. */
@@ -354,12 +355,13 @@ export class Domains implements GroupStorage {
     throw new StorageError("IN_USE", `domain ${JSON.stringify(domain)} is open: close it with closeDomain first`);
   }
 
-  /** A node lists the stored groups only when it starts, and would take those of another backend for new ones. */
-  #checkListed(domain: string, adapter: StorageBackend): void {
+  /** A node lists the stored groups only when it starts, and would take those of another backend for new ones. An empty one works. */
+  #warnIfUnlisted(domain: string, adapter: StorageBackend): void {
     if (this.#listedWith === undefined || !adapter.capabilities.durable) return;
     if ((this.#listedWith.get(domain) ?? this.#fallback).adapter === adapter) return;
-    const reason = "a running node would not find its stored groups; call configureDomain before createNode";
-    throw new StorageError("IN_USE", `domain ${JSON.stringify(domain)} cannot be configured now: ${reason}`);
+    const reason =
+      "the running node will not find groups that its backend already has; call configureDomain before createNode";
+    warnOnce(`domain ${JSON.stringify(domain)} was configured late: ${reason}`);
   }
 
   #configOf(adapter: StorageBackend): DomainConfig {
