@@ -136,7 +136,8 @@ const THROWING: Calls = {
   "AttachOptions attach": (odd) => http.webSocketClients().attach(createServer(), odd),
   "DashboardOptions mountDashboard": (odd) =>
     http.mountDashboard(createServer(), plus(odd, { node, token: "a".repeat(16) })),
-  "PageOptions connectPage": (odd) => connectPage(plus(odd, { credential: "ann", url: "ws://127.0.0.1:1" })),
+  "PageOptions connectPage": (odd) =>
+    connectPage(plus(odd, { credential: "ann", url: "ws://127.0.0.1:1", storage: memoryStorage() })),
   "SharedTabsOptions sharedTabs": (odd) => sharedTabs(odd),
   "HttpClientOptions createHttpClient": (odd) => createHttpClient(odd),
 };

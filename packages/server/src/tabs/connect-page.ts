@@ -21,8 +21,8 @@ export interface PageOptions<Word extends string = never> extends Omit<
   /** The server's URL, or several that are tried in turn. Default: `/v1/link` on the page's origin. */
   readonly url?: string | readonly string[];
   /**
-   * Default: the IndexedDB database `coppice`, or `coppice-USER` with the option `user`. A page that has used `createClient` must
-   * pass its former storage, which has its unsent writes.
+   * Default: the IndexedDB database `coppice-USER`. Required with `url`, or without `user`: give each server and user their own. A
+   * page that has used `createClient` must pass its former storage, which has its unsent writes.
    */
   readonly storage?: ClientOptions["storage"];
 }
@@ -35,13 +35,27 @@ export async function connectPage<const Word = never>(
   options: PageOptions<Widened<Word>>,
   starting: SignalOptions = {},
 ): Promise<BaseNode> {
-  const { url = "/v1/link", ...client } = options as PageOptions;
+  const { url, ...client } = options as PageOptions;
   if ("tabs" in client)
     throw new ReplicationError("INVALID_OPTIONS", "connectPage has no option tabs; use createClient");
-  const addresses = typeof url === "string" ? [url] : url;
+  const storage = client.storage ?? defaultStorage(client.user, url);
+  const addresses = typeof url === "string" ? [url] : (url ?? ["/v1/link"]);
   const transport = (): ReturnType<typeof webSocketTransport> => webSocketTransport(addresses);
   // Only the leader tab makes a transport, but every tab should report a bad address.
   transport();
-  const storage = client.storage ?? levelStorage(client.user === undefined ? "coppice" : `coppice-${client.user}`);
   return await createClient({ ...client, storage, tabs: sharedTabs({ transport }) }, starting);
+}
+
+/**
+ * Clients that share a storage share its data, its login and its connection. Neither a credential nor a URL can name one:
+ * when they change, the unsent writes would stay behind.
+ */
+function defaultStorage(user: string | undefined, url: PageOptions["url"]): ReturnType<typeof levelStorage> {
+  if (user !== undefined && url === undefined) return levelStorage(`coppice-${user}`);
+  throw new ReplicationError(
+    "INVALID_OPTIONS",
+    url === undefined
+      ? "connectPage needs the option user, a stable name that keeps the data of users apart, or a storage"
+      : 'with url, connectPage needs a storage for that server and user, such as levelStorage("notes-" + user)',
+  );
 }

@@ -1,0 +1,15 @@
+import { expect, test } from "vitest";
+import { connectPage } from "./connect-page.ts";
+
+const url = "wss://127.0.0.1:1/v1/link";
+
+test.for([
+  { options: {}, remedy: "needs the option user" },
+  { options: { url }, remedy: "needs a storage" },
+  { options: { url, user: "ann" }, remedy: "needs a storage" },
+])("there is no default storage that users or servers would share: $options", async ({ options, remedy }) => {
+  await expect(connectPage({ credential: "token", ...options })).rejects.toMatchObject({
+    code: "INVALID_OPTIONS",
+    message: expect.stringContaining(remedy),
+  });
+});
