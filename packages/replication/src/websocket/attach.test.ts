@@ -1,6 +1,7 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type IncomingMessage, createServer, request as httpRequest } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { createNode } from "../create-node.ts";
@@ -72,4 +73,35 @@ test("a WebSocket server that answers every path does not see the clients", asyn
   await expect.poll(() => client.login).toBe("accepted");
   await node.close();
   expect(String((await once(new WebSocket(`${origin}/v1/link`), "error"))[0])).toContain("400");
+});
+
+test("a transport whose node has not started leaves the path to a running one", async () => {
+  const { server, node, origin } = await start();
+  const idle = webSocketClients().attach(server);
+  await dial(`${origin}/v1/link`);
+  await expect.poll(() => node.clients()).toHaveLength(1);
+  expect(String((await once(new WebSocket(`${origin}/other`), "error"))[0])).toContain("404");
+  await Promise.all([idle.stop(), node.close()]);
+  expect(server.listenerCount("upgrade")).toBe(0);
+});
+
+test("a request that offers another protocol, as Java's client does, reaches the server's handler", async () => {
+  const { server, origin } = await start();
+  server.on("request", (request, response) => request.pipe(response));
+  const headers = { connection: "upgrade, close", upgrade: "h2c" };
+  const posted = httpRequest(origin.replace("ws", "http"), { method: "POST", headers }).end("body");
+  const [response] = (await once(posted, "response")) as [IncomingMessage];
+  expect([response.statusCode, await text(response)]).toEqual([200, "body"]);
+});
+
+test("an upgrade behind a request that is not answered yet ends only its connection", async () => {
+  const { server, origin } = await start();
+  const paths: unknown[] = [];
+  server.on("request", ({ url }) => paths.push(url));
+  const socket = connect(Number(new URL(origin).port), "127.0.0.1").on("error", () => {});
+  socket.write(
+    "GET /a HTTP/1.1\r\nHost: a\r\n\r\nGET /b HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n",
+  );
+  await new Promise((resolve) => socket.resume().on("close", resolve));
+  expect(paths).toEqual(["/a"]);
 });

@@ -3,6 +3,7 @@ import type { IncomingMessage } from "node:http";
 import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import { checkNames, checkStrings, invalid } from "../option-checks.ts";
+import { readAgain } from "./read-again.ts";
 import { checkServer, divert, loopbackHosts } from "./shared-server.ts";
 
 /** Options of {@link AttachableClients.attach}. */
@@ -16,31 +17,43 @@ export interface AttachOptions {
   readonly hosts?: readonly string[];
 }
 
-type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer, hosts: readonly string[]) => void;
+interface Taker {
+  isRunning(): boolean;
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, hosts: readonly string[]): void;
+}
+
+/** The path of each that is attached to a server. */
+const attached = new WeakMap<Server, Map<Taker, string>>();
 
 /** Returns a function that removes the listener. */
-export function attachPath(server: Server, options: AttachOptions, upgrade: Upgrade): () => void {
+export function attachPath(server: Server, options: AttachOptions, taker: Taker): () => void {
   checkNames("attach", options, { path: true, hosts: true });
   const { path = "/v1/link" } = options;
   const hosts = options.hosts === undefined ? undefined : checkStrings("hosts", options.hosts);
   if (typeof path !== "string" || !path.startsWith("/")) throw invalid('path must begin with "/", as in "/v1/link"');
   checkServer("attach", server);
+  const takers = attached.get(server) ?? new Map<Taker, string>();
+  if (takers.size === 0) server.on("upgrade", answerUntaken);
+  attached.set(server, takers.set(taker, path));
   const stop = divert(server, "upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     if (request.url?.split("?", 1)[0] !== path) return false;
-    upgrade(request, socket, head, hosts ?? loopbackHosts(request));
+    // After a hot reload, the second node fails to lock the storage, and the first must keep its clients.
+    if (!taker.isRunning() && [...takers].some(([other, own]) => own === path && other.isRunning())) return false;
+    taker.upgrade(request, socket, head, hosts ?? loopbackHosts(request));
     return true;
   });
-  // Node.js reports upgrades only to a server with a listener, and then leaves their sockets open.
-  const listener = (_: IncomingMessage, socket: Duplex): void => {
-    if (server.listenerCount("upgrade") === 1) refuse(socket);
-  };
-  server.on("upgrade", listener);
   return () => {
     stop();
-    server.off("upgrade", listener);
+    takers.delete(taker);
+    if (takers.size === 0) server.off("upgrade", answerUntaken);
   };
 }
 
-function refuse(socket: Duplex): void {
-  socket.on("error", () => {}).end("HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n", () => socket.destroy());
+/** Node.js reports upgrades only to a server with a listener, and then neither answers them nor treats them as requests. */
+function answerUntaken(this: Server, request: IncomingMessage, socket: Duplex, head: Buffer): void {
+  if (this.listenerCount("upgrade") > 1) return;
+  // The response to an earlier request still has the socket, and Node.js throws if a second one takes it.
+  if (Reflect.get(socket, "_httpMessage")) socket.destroy();
+  else if (request.headers.upgrade?.toLowerCase() !== "websocket") readAgain(this, request, socket, head);
+  else socket.on("error", () => {}).end("HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n", () => socket.destroy());
 }

@@ -148,7 +148,10 @@ class Clients implements AttachableClients {
 
   attach(server: Server, options: AttachOptions = {}): this {
     this.#detachers.push(
-      attachPath(server, options, (request, socket, head, hosts) => this.upgrade(request, socket, head, { hosts })),
+      attachPath(server, options, {
+        isRunning: () => this.#running !== undefined,
+        upgrade: (request, socket, head, hosts) => this.upgrade(request, socket, head, { hosts }),
+      }),
     );
     return this;
   }

@@ -23,7 +23,7 @@ export function limitConnections(server: Server, perAddressMax: number): void {
 }
 
 /** The event of a connection that requests come over: with TLS it is another socket than the one that was accepted. */
-export function connectionEvent(server: HttpServer): "connection" | "secureConnection" {
+function connectionEvent(server: HttpServer): "connection" | "secureConnection" {
   return server instanceof TlsServer ? "secureConnection" : "connection";
 }
 
