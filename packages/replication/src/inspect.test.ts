@@ -237,6 +237,17 @@ test.for([
   await expect.poll(printed).toContainEqual(expect.stringContaining(`coppice: ${code}: `));
 });
 
+test("the warning omits a credential that the error of identify quotes", async () => {
+  const printed = warnings();
+  await using app = new Application();
+  const identify = (credential: string): never => {
+    throw new Error(`no session "${credential}"`);
+  };
+  await app.server({ ...SILENT, access: { identify } });
+  await app.client("ann", { credential: "a secret token" });
+  await expect.poll(printed).toEqual([expect.stringContaining('no session "[credential]"')]);
+});
+
 test("NOT_ADMITTED is printed by the client that is refused, and not by the node that refuses", async () => {
   const printed = warnings();
   await using app = new Application();

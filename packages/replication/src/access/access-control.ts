@@ -14,6 +14,8 @@ import { permissionsFrom } from "../core/group/subdocument-ids.ts";
 const USER_ID_LENGTH_MAX = 256;
 /** A database that is down fails for every client: the operator is told at most this often. */
 const NOTICE_INTERVAL_MS = 10_000;
+/** A shorter credential is no secret, and may be part of any word. */
+const SECRET_LENGTH_MIN = 8;
 
 /** Told whose rights may have changed: a user's id, and what the keys of the groups begin with; `""` stands for all. */
 export type RecheckListener = (user: string, prefix: string) => void;
@@ -49,7 +51,7 @@ export class AccessControl {
   /** The user of a credential; undefined when it is refused, too long or expired. Rejects with `ACCESS_UNAVAILABLE`. */
   async identify(credential: string, peer?: PeerId): Promise<User | undefined> {
     if (credential.length > CREDENTIAL_BYTES_MAX) return undefined;
-    return await this.#ask("identify", async (signal) => {
+    const call = async (signal: AbortSignal): Promise<User | undefined> => {
       // Also a revoked secret: if the application threw at it, its bearer would keep the right.
       const user =
         this.shares?.isSecret(credential) === true
@@ -58,7 +60,8 @@ export class AccessControl {
       if (user === undefined || user === null) return undefined;
       checkUser(user);
       return (user.expiresAt ?? Number.POSITIVE_INFINITY) > this.#environment.now() ? user : undefined;
-    });
+    };
+    return await this.#ask("identify", call, credential);
   }
 
   /** A level for each of some groups that no rule of the user covers. Rejects with `ACCESS_UNAVAILABLE`. */
@@ -88,14 +91,17 @@ export class AccessControl {
     }
   }
 
-  async #ask<Result>(name: string, call: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+  async #ask<Result>(name: string, call: (signal: AbortSignal) => Promise<Result>, secret = ""): Promise<Result> {
     try {
       return await callWithin(this.#access?.timeoutMs ?? 5000, this.#environment.onStop, call);
     } catch (cause) {
       const isClosed = cause instanceof ReplicationError && cause.code === "CLOSED";
       if (!isClosed && performance.now() - this.#noticedAt >= NOTICE_INTERVAL_MS) {
         this.#noticedAt = performance.now();
-        this.#environment.notice("ACCESS_UNAVAILABLE", `access.${name} failed: ${String(cause)}`);
+        // Errors of databases and parsers quote their input, and notices reach the console and the dashboard.
+        const reason =
+          secret.length < SECRET_LENGTH_MIN ? String(cause) : String(cause).replaceAll(secret, "[credential]");
+        this.#environment.notice("ACCESS_UNAVAILABLE", `access.${name} failed: ${reason}`);
       }
       // The message may reach a client, so it leaves out what the application threw.
       throw new ReplicationError("ACCESS_UNAVAILABLE", "permissions cannot be checked now; try again", { cause });
