@@ -188,3 +188,4 @@ export type { Accounts } from "./member/accounts/accounts.ts";
 export { ringSecrets } from "./keys/ring-list.ts";
 export { USAGE_SECRETS } from "./member/accounts/account.ts";
 export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";
+export { writeFramed } from "./websocket/write-framed.ts";

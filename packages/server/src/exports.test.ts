@@ -64,6 +64,7 @@ const INTERNAL = new Set([
   "valueFromJson",
   "valueToJson",
   "watchKeys",
+  "writeFramed",
   "writeNoOp",
 ]);
 

@@ -8,7 +8,7 @@ import { ReplicationError } from "../error.ts";
 import { type SignalOptions, checkNames, checkStrings, invalid } from "../option-checks.ts";
 import type { Link, LinkEnd, PeerId, Transport, TransportContext, TransportEvents } from "../transport.ts";
 import { type AttachOptions, attachPath } from "./attach.ts";
-import { Channel, checkFrame, checkHeartbeat } from "./channel.ts";
+import { Channel, type Socket, checkFrame, checkHeartbeat } from "./channel.ts";
 import { FrameCompressor } from "./frame-compressor.ts";
 import { loadIdentity, peerIdOf } from "../identity.ts";
 import { SOCKET_OPTIONS, onMessage } from "./socket-node.ts";
@@ -23,6 +23,7 @@ import {
   createChallenge,
   readProof,
 } from "./wire.ts";
+import { writeFramed } from "./write-framed.ts";
 
 export type { AttachOptions } from "./attach.ts";
 
@@ -211,7 +212,7 @@ class Clients implements AttachableClients {
 
   #link(socket: WebSocket, link: Link, events: TransportEvents): void {
     this.#channels.get(link.peer)?.end("superseded");
-    const channel = new Channel(link, socket, events, this.#remove);
+    const channel = new Channel(link, new ClientSocket(socket), events, this.#remove);
     if (socket.protocol === COMPRESSING_PROTOCOL) channel.compress = this.#compressor.forLink();
     this.#channels.set(link.peer, channel);
     onMessage(socket, (message) => channel.receive(message));
@@ -268,6 +269,30 @@ class Clients implements AttachableClients {
     clearInterval(this.#running?.heartbeat);
     this.#running = undefined;
     this.#endAll("stopped");
+  }
+}
+
+class ClientSocket implements Socket {
+  readonly #socket: WebSocket;
+
+  constructor(socket: WebSocket) {
+    this.#socket = socket;
+  }
+
+  get bufferedAmount(): number {
+    return this.#socket.bufferedAmount;
+  }
+
+  send(data: Uint8Array | string): void {
+    if (typeof data === "string" || !writeFramed(this.#socket, [data])) this.#socket.send(data);
+  }
+
+  close(code?: number): void {
+    this.#socket.close(code);
+  }
+
+  terminate(): void {
+    this.#socket.terminate();
   }
 }
 
