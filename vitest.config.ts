@@ -16,6 +16,8 @@ const isQuick = process.env["COPPICE_TEST_DEPTH"] === "quick";
 const ISOLATED = [
   "packages/replication/src/node/large-groups.test.ts",
   "packages/replication/src/tabs/tabs.test.ts",
+  "packages/replication/src/client/crowds.test.ts",
+  "packages/server/src/http/documents/gathered-cursors.test.ts",
   "test/acknowledgements/unchanged-writes.test.ts",
   "test/client-writes/*.test.ts",
   "test/restores/*.test.ts",

@@ -81,7 +81,10 @@ export async function serveClients(
         guard,
         deleted,
         isSole: () => mayBeSole && members.collection.known.ids.size === 0,
-        ...(!IS_PAGE && { lookups: fleet?.clients }),
+        ...(!IS_PAGE && {
+          lookups: fleet?.clients,
+          later: (ms, then) => void setTimeout(() => driver.isStopped || then(), ms).unref?.(),
+        }),
         identify: (peer, credential, done) =>
           void answer(() => identify(services, credential, peer), "unavailable", done),
         decide: (user, groups, done) =>

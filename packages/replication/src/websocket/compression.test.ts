@@ -3,8 +3,11 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { deflateRawSync } from "node:zlib";
+import { encodeGroupId } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocketServer } from "ws";
+import { packFrames } from "../core/wire/frames.ts";
+import { encodeMessage } from "../core/wire/message-codec.ts";
 import { TestPeer } from "../testing/test-peer.ts";
 import { FRAME_BYTES_MAX, type Link, type Transport } from "../transport.ts";
 import { FrameCompressor } from "./frame-compressor.ts";
@@ -111,3 +114,19 @@ test("compression is skipped after a frame that did not shrink, and above the li
 test("the option compression must be a boolean", () => {
   expect(() => webSocketClients({ compression: "no" as never })).toThrow("compression must be true or false");
 });
+
+test.for(["presence", "broadcast"] as const)(
+  "a frame that begins with %s is compressed only if it is large",
+  (kind) => {
+    const bytes = TEXT.subarray(0, 2000);
+    const message = (clock: number) =>
+      encodeMessage({ kind, key: encodeGroupId(["a"]), origin: "ann", clock, state: bytes, message: bytes });
+    const compress = new FrameCompressor().forLink();
+    const isCompressed = (count: number) =>
+      packFrames(
+        Array.from({ length: count }, (_, clock) => message(clock)),
+        () => 0,
+      ).map((frame) => compress(frame) !== undefined);
+    expect([isCompressed(2), isCompressed(6)]).toEqual([[false], [true]]);
+  },
+);

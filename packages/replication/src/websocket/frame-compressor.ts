@@ -4,6 +4,10 @@ import { dictionaryAfter } from "./wire.ts";
 
 /** Smaller frames, such as keystrokes, gain little and would be delayed. */
 const FRAME_BYTES_MIN = 1024;
+/** The same for frames that begin with presence or a broadcast. A crowd gets many, and those of its senders all differ. */
+const GATHERED_BYTES_MIN = 8 * 1024;
+/** These two kinds of messages, as the second byte of a frame names them. */
+const GATHERED_KINDS = new Set<number | undefined>([13, 18]);
 /** Level 6 saves another 3 percent of the bytes, for half as much CPU time again. */
 const LEVEL = 3;
 /** A frame is sent compressed only if that saves at least this part of it. */
@@ -35,7 +39,7 @@ export class FrameCompressor {
     return (frame) => {
       const dictionary = next;
       next = dictionaryAfter(frame);
-      if (frame.length < FRAME_BYTES_MIN) return undefined;
+      if (frame.length < (GATHERED_KINDS.has(frame[1]) ? GATHERED_BYTES_MIN : FRAME_BYTES_MIN)) return undefined;
       if (isSame(frame, this.#last?.frame) && isSame(dictionary, this.#last?.dictionary)) return this.#last?.bytes;
       if (skippedBytes > 0) return void (skippedBytes -= frame.length);
       if (this.#turnBytes >= TURN_BYTES_MAX) return undefined;

@@ -1,8 +1,16 @@
 import type { VersionVector } from "@coppice/crdt";
+import { IS_PAGE } from "#page";
 import type { Link, PeerId } from "../../transport.ts";
 import { PeerResponses } from "./peer-responses.ts";
 import { Selections } from "../directory/selections.ts";
-import { FRAGMENT_BYTES_MAX, type FragmentStart, Reassembly, framesOf, packFrames } from "../wire/frames.ts";
+import {
+  FRAGMENT_BYTES_MAX,
+  type FragmentStart,
+  Reassembly,
+  framesOf,
+  packFrames,
+  packShared,
+} from "../wire/frames.ts";
 import { type Limits, assumedMessageBytesMax } from "../limits.ts";
 import type { Group } from "../directory/group.ts";
 import type { Feature } from "../wire/features.ts";
@@ -188,7 +196,7 @@ export class Peer {
    * delay the others, and the peer gets its later state instead. Messages without a group (questions, which are
    * repeated) have as much room again.
    */
-  post(message: Uint8Array, key?: string): void {
+  post(message: Uint8Array, key?: string, _waitMs?: number): void {
     if (this.holdsBack?.(message, key) !== true) this.postNow(message, key);
   }
 
@@ -243,10 +251,10 @@ export class Peer {
     return hadAny;
   }
 
-  /** Queues a message that need not arrive; false when there is no room. */
-  postIfRoom(message: Uint8Array): boolean {
+  /** Queues a message that need not arrive; false when there is no room. For a client it may wait `waitMs` for others. */
+  postIfRoom(message: Uint8Array, waitMs?: number): boolean {
     if (this.#queueBytes + message.length > this.#queueBytesMax) return false;
-    this.post(message);
+    this.post(message, undefined, waitMs);
     return true;
   }
 
@@ -265,7 +273,7 @@ export class Peer {
     this.#answersBytesMax = Math.min(nextMax, ANSWERS_PART * this.#queueBytesMax);
     this.discardQueue();
     if (isLong) this.#unsent = framesOf(queue, nextId, this.fragmentBytes, this.fragmentStarts);
-    else for (const frame of packFrames(queue, nextId)) this.#send(send, frame);
+    else for (const frame of (IS_PAGE ? packFrames : packShared)(queue, nextId)) this.#send(send, frame);
     this.#sendUnsent(send);
     return this.#isBlocked ? [] : this.#takeDropped();
   }

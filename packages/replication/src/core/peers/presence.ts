@@ -50,7 +50,8 @@ export class PresenceTable {
   readonly own: Map<Group, Map<string, Own>> = new Map();
   #clock = 0;
   #nextRepeatAt = 0;
-  #hasLeft = false;
+  /** Whether the node is stopping. */
+  hasLeft = false;
 
   constructor(core: CoreEnvironment, environment: PresenceTableEnvironment) {
     this.#core = core;
@@ -62,7 +63,7 @@ export class PresenceTable {
     const { self } = this.#environment;
     const origin = user === undefined ? self : `${self}${USER_MARK}${user}`;
     const own = this.own.get(group) ?? new Map<string, Own>();
-    if (state === undefined ? !own.delete(origin) : this.#hasLeft) return;
+    if (state === undefined ? !own.delete(origin) : this.hasLeft) return;
     if (state !== undefined || own.size > 0) this.own.set(group, own);
     else this.own.delete(group);
     this.#say(group, origin, state ?? GONE);
@@ -79,7 +80,7 @@ export class PresenceTable {
 
   /** The node stops: it leaves every group, and enters none any more. */
   leave(): void {
-    this.#hasLeft = true;
+    this.hasLeft = true;
     for (const group of this.own.keys()) this.leaveGroup(group);
   }
 
@@ -106,10 +107,10 @@ export class PresenceTable {
     if (this.received.delete(group.key) || hadOwn) this.#environment.changed(group);
   }
 
-  #say(group: Group, origin: string, state: Uint8Array): void {
+  #say(group: Group, origin: string, state: Uint8Array, isRepeat?: boolean): void {
     this.#clock = Math.max(this.#clock + 1, this.#core.now());
     if (state.length > 0) this.own.get(group)?.set(origin, { clock: this.#clock, state });
-    relay(this.#core, group, message(group, origin, this.#clock, state));
+    relay(this.#core, group, message(group, origin, this.#clock, state), undefined, isRepeat);
   }
 
   onPresence(from: Peer, said: PresenceMessage): void {
@@ -134,8 +135,9 @@ export class PresenceTable {
     const state = said.state.slice();
     entries.set(said.origin, { clock: said.clock, state, expiresAt: now + EXPIRE_MS });
     this.received.set(said.key, { topic, entries });
-    relay(this.#core, topic, said, from);
-    if (group !== undefined && (known === undefined || !equals(known.state, state))) this.#environment.changed(group);
+    const isRepeat = known !== undefined && equals(known.state, state);
+    relay(this.#core, topic, said, from, isRepeat);
+    if (group !== undefined && !isRepeat) this.#environment.changed(group);
   }
 
   /** Sends all known states to a new peer. */
@@ -163,7 +165,7 @@ export class PresenceTable {
     }
     if (now < this.#nextRepeatAt) return;
     this.#nextRepeatAt = now + REPEAT_MS;
-    for (const [group, all] of this.own) for (const [origin, { state }] of all) this.#say(group, origin, state);
+    for (const [group, all] of this.own) for (const [origin, { state }] of all) this.#say(group, origin, state, true);
   }
 }
 

@@ -1,4 +1,5 @@
 import { decodeGroupKey, domainOf } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import type { PeerId } from "../../transport.ts";
 import { isPrefix } from "../directory/selections.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
@@ -6,6 +7,14 @@ import type { Group } from "../directory/group.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Broadcast, Presence } from "../wire/messages.ts";
 import type { Peer } from "./peer.ts";
+
+/** Each further so many receivers let a message wait so much longer: at most 2 000 writes a second, up to the longest wait. */
+const WAIT_STEP_PEERS = 20;
+const WAIT_STEP_MS = 10;
+const WAIT_MS_MAX = 100;
+/** A repeated state is due only before it expires, 10 seconds later. Fewer peers than these repeat too seldom to gain. */
+const REPEAT_WAIT_MS = 1000;
+const REPEAT_PEERS_MIN = 8;
 
 /** What is needed of a group to pass messages on. */
 export type Topic = Pick<Group, "key" | "domain">;
@@ -17,14 +26,27 @@ export function topicOf(core: CoreEnvironment, key: string): Topic | undefined {
   return isPrefix(key) ? undefined : { key, domain: domainOf(decodeGroupKey(key)) };
 }
 
+/** How long a server may keep a message for so many receivers from its clients; see `Gathering`. */
+function waitMsOf(receivers: number, isRepeat: boolean | undefined): number {
+  if (isRepeat === true && receivers >= REPEAT_PEERS_MIN) return REPEAT_WAIT_MS;
+  return Math.min(WAIT_MS_MAX, WAIT_STEP_MS * Math.floor(receivers / WAIT_STEP_PEERS));
+}
+
 /** Queues a presence or broadcast message for the peers that need it. Returns how many queues had no room for it. */
-export function relay(core: CoreEnvironment, group: Topic, message: Presence | Broadcast, from?: Peer): number {
+export function relay(
+  core: CoreEnvironment,
+  group: Topic,
+  message: Presence | Broadcast,
+  from?: Peer,
+  isRepeat?: boolean,
+): number {
   const { peers, via } = core.route(group, { source: from?.id, via: message.via });
   const encodeVia = (named?: PeerId): Uint8Array => encodeMessage({ ...message, via: named });
   const encode = core.peers.encoderFor?.(core, via, encodeVia) ?? ((): Uint8Array => encodeVia());
   let dropped = 0;
   core.peers.onRelay?.(message, from);
-  for (const peer of peers) if (!peer.isOriginOf(message.origin) && !peer.postIfRoom(encode(peer))) dropped++;
+  const waitMs = IS_PAGE ? 0 : waitMsOf(peers.length, isRepeat);
+  for (const peer of peers) if (!peer.isOriginOf(message.origin) && !peer.postIfRoom(encode(peer), waitMs)) dropped++;
   return dropped;
 }
 

@@ -31,8 +31,8 @@ export interface ClientEnvironment {
   identify(peer: PeerId, credential: string, done: (identity: Identity) => void): void;
   readonly decide: RightsEnvironment["decide"];
   answered(client: Client, keys: readonly string[] | undefined): void;
-  /** Something is queued for the client. */
-  queued(client: Client): void;
+  /** Something is queued for the client, which may wait so long. */
+  queued(client: Client, waitMs?: number): void;
   defers(client: Client, key: string, isResponse: boolean): boolean;
 }
 
@@ -82,6 +82,7 @@ export class Client extends Peer {
   declare readonly login: Login;
   /** The part of its actors that names it. */
   declare readonly node: string;
+  readonly #shortNode: string;
   /** The levels of the groups that it has selected one by one, as it was told them. Undecided ones are missing. */
   readonly levels: Map<string, Level> = new Map();
   /** The list of its message `selections`, and the sum that came with it, until all levels are known. */
@@ -124,6 +125,7 @@ export class Client extends Peer {
     this.fragmentBytes = CLIENT_FRAGMENT_BYTES;
     this.#environment = environment;
     this.node = bytesToHex(nodeBytes(link.peer));
+    this.#shortNode = this.node.slice(0, 8);
     const eventsPerSecondMax = limits.clientEventsPerSecondMax;
     this.events = new Bucket(eventsPerSecondMax / 1000, eventsPerSecondMax);
     this.actors = new PeerMeter({ eventsPerSecondMax, newActorsPerMinuteMax: NEW_ACTORS_PER_MINUTE_MAX });
@@ -145,11 +147,11 @@ export class Client extends Peer {
 
   /** Its name in presence and broadcasts. */
   get origin(): string {
-    return `${(this.user ?? "").replaceAll("%", "%25").replaceAll("/", "%2F")}/${this.node.slice(0, 8)}`;
+    return `${(this.user ?? "").replaceAll("%", "%25").replaceAll("/", "%2F")}/${this.#shortNode}`;
   }
 
   override isOriginOf(origin: string): boolean {
-    return origin.includes(this.node.slice(0, 8)) && origin.startsWith(this.origin);
+    return origin.includes(this.#shortNode) && origin.startsWith(this.origin);
   }
 
   override get isPartial(): boolean {
@@ -179,10 +181,10 @@ export class Client extends Peer {
     return this.#environment.defers(this, key, isResponse);
   }
 
-  override post(message: Uint8Array, key?: string): void {
+  override post(message: Uint8Array, key?: string, waitMs?: number): void {
     if (key !== undefined && !this.replicates({ key })) return;
     super.post(message, key);
-    this.#environment.queued(this);
+    this.#environment.queued(this, waitMs);
   }
 
   override answer(message: Uint8Array, key: string): void {

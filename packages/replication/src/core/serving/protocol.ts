@@ -21,6 +21,7 @@ import { decodeAnyMessage, encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Message } from "../wire/messages.ts";
 import { ClientBundles } from "./bundles.ts";
 import { ClientGate } from "./gate.ts";
+import { Gathering, type Later } from "./gathering.ts";
 import { ClientLevels, type ClientLookups } from "./levels.ts";
 import { Pacing } from "./pacing.ts";
 import { ClientPresence } from "./presence.ts";
@@ -39,6 +40,8 @@ export interface ClientEffects extends Pick<ClientEnvironment, "identify" | "dec
   readonly deleted?: ((id: GroupId) => void) | undefined;
   /** Whether no other member exists; see the feature `sole`. */
   isSole?(): boolean;
+  /** Without it, no message waits for others. */
+  readonly later?: Later;
   send(link: Link, frame: Uint8Array): boolean;
   pause(link: Link): void;
   resume(link: Link): void;
@@ -79,6 +82,10 @@ const RECHECKS_PER_TURN = 50;
 /** Anybody can link, so notices about clients are limited: so many at once, then one a second. */
 const NOTICES_BURST = 20;
 
+function isEphemeral(message: Message | undefined): boolean {
+  return message?.kind === "presence" || message?.kind === "broadcast";
+}
+
 /** A member only answers its clients and pushes to them. So it works for those that are busy, however many are linked. */
 export class ClientProtocol {
   declare readonly downloads: Downloads;
@@ -93,6 +100,7 @@ export class ClientProtocol {
   readonly #pacing: Pacing;
   readonly #levels: ClientLevels;
   readonly #presence: ClientPresence;
+  declare private readonly gathering: Gathering | undefined;
   readonly #clients = new Map<PeerId, Client>();
   /** Those of which no credential was accepted yet, the oldest first. */
   readonly #unidentified = new Set<Client>();
@@ -125,13 +133,23 @@ export class ClientProtocol {
         if (this.#clientOf(client.link) === client) this.#serve(client);
       },
     });
+    if (!IS_PAGE && effects.later !== undefined) {
+      this.gathering = new Gathering(effects.later, (clients) => {
+        for (const client of clients) this.#due.add(client);
+        environment.wake();
+      });
+    }
     this.#shared = {
       limits: core.limits,
       heartbeatMs: environment.heartbeatMs,
       identify: (...question) => effects.identify(...question),
       decide: effects.decide,
       answered: (client, keys) => this.#answered(client, keys),
-      queued: (client) => void this.#due.add(client),
+      queued: (client, waitMs) => {
+        // What has gathered must not take the room of other messages.
+        if (!IS_PAGE && waitMs && this.gathering && client.hasRoom) this.gathering.hold(client, waitMs);
+        else this.#due.add(client);
+      },
       defers: (client, key, isResponse) => this.#defers(client, key, isResponse),
     };
     const clientPresence = (this.#presence = new ClientPresence(core, environment, effects.guard));
@@ -209,6 +227,7 @@ export class ClientProtocol {
   #remove(client: Client): void {
     this.#clients.delete(client.id);
     for (const set of [this.#unidentified, this.#paused, this.#deferred]) set.delete(client);
+    if (!IS_PAGE) this.gathering?.forget(client);
     this.#levels.former.keep(client.id, client.selections);
     this.downloads.left(client);
     this.uploads.left(client, this.#core.now());
@@ -290,7 +309,7 @@ export class ClientProtocol {
   /** Handles the waiting messages that may go on, then a frame. */
   #serve(client: Client, frame?: Uint8Array): void {
     this.#checkExpiry(client);
-    this.#due.add(client);
+    if (IS_PAGE || frame === undefined || this.#ready.has(client)) this.#due.add(client);
     const user = client.login.rights[0]?.user;
     const served = IS_PAGE ? undefined : user && this.#effects.guard.budgets?.serving(user, client);
     try {
@@ -299,6 +318,8 @@ export class ClientProtocol {
       // A stranger's messages are decoded only while it has credit.
       const decoded = client.user === undefined ? [] : messages.map((encoded) => decodeAnyMessage(encoded));
       chainMessages(decoded);
+      // Presence and broadcasts need no answer, so what has gathered for their sender goes on waiting.
+      if (!IS_PAGE && (decoded.length === 0 || !decoded.every(isEphemeral))) this.#due.add(client);
       for (const [index, encoded] of messages.entries()) this.#receive(client, encoded, decoded[index]);
       this.#pacing.served(client);
       served?.(this.#pacing.heldOf(client));
@@ -456,6 +477,7 @@ export class ClientProtocol {
   /** Sends what is queued, and asks the application what is due. */
   send(): void {
     if (this.#rechecked.size > 0) this.#beginRechecks();
+    if (!IS_PAGE && this.#environment.presence.hasLeft) this.gathering?.release();
     if (this.#due.size === 0) return;
     const { antiEntropy, responder } = this.#environment;
     const due = this.#due;
@@ -463,6 +485,7 @@ export class ClientProtocol {
     for (const client of due) {
       if (this.#clientOf(client.link) !== client) continue;
       this.#checkExpiry(client);
+      if (!IS_PAGE) this.gathering?.forget(client);
       for (const rights of client.login.rights) rights.ask();
       if (!IS_PAGE) for (const frame of client.bypass?.takeFrames() ?? []) this.#effects.send(client.link, frame);
       if (!IS_PAGE && this.#effects.lookups?.holdsOutput(client) === true) continue;

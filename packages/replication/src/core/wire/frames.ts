@@ -80,6 +80,20 @@ export function packFrames(messages: readonly Uint8Array[], nextFragmentId: () =
   return frames;
 }
 
+let lastPacked: { readonly messages: readonly Uint8Array[]; readonly frames: readonly Uint8Array[] } | undefined;
+
+/** As `packFrames`, for messages that need no fragments. The peers of one group mostly get the same, which is packed once. */
+export function packShared(messages: readonly Uint8Array[], nextFragmentId: () => number): readonly Uint8Array[] {
+  const last = lastPacked;
+  if (last?.messages.length === messages.length && messages.every((message, at) => message === last.messages[at]))
+    return last.frames;
+  const frames = packFrames(messages, nextFragmentId);
+  // Large messages must not stay in memory for this.
+  const isSmall = frames.length === 1 && (frames[0] as Uint8Array).length <= PACKED_BYTES_MAX;
+  lastPacked = isSmall ? { messages, frames } : undefined;
+  return frames;
+}
+
 /** The frame of a single write, with one copy. */
 function shortFrame(message: Uint8Array): Uint8Array {
   const frame = new Uint8Array(3 + message.length);
