@@ -5,6 +5,7 @@ import type * as Yjs from "yjs";
 import { ServerError } from "../../error.ts";
 import type { AnyReplica } from "../groups/context.ts";
 import { CursorChannel } from "./cursor-channel.ts";
+import { CROWD_MIN, GatheredCursors } from "./gathered-cursors.ts";
 import { AwarenessTable } from "./yjs-awareness.ts";
 import type { YjsLibrary } from "./document-formats.ts";
 import { yjsMark } from "./epoch-marks.ts";
@@ -29,8 +30,8 @@ import {
 export interface YjsClient {
   /** Of its schema; 1 by default. */
   readonly version?: number;
-  /** False when its queue is full: it is then sent nothing until it has caught up. */
-  send(message: Uint8Array): boolean;
+  /** False when its queue is full: it is then sent nothing until it has caught up, and perhaps only the first of these. */
+  send(...messages: Uint8Array[]): boolean;
   /** Whether its token allows changes, now. */
   mayWrite(): boolean;
   /** Its edit was dropped, because it may only read. */
@@ -78,6 +79,8 @@ export class YjsRoom {
   readonly #onUpdate: (update: Uint8Array, origin: unknown) => void;
   readonly #awareness = new AwarenessTable<YjsClient>();
   readonly #channel: CursorChannel;
+  /** Made when the room first holds a crowd. */
+  #gathered: GatheredCursors | undefined;
   readonly #members: () => readonly PeerId[];
   readonly #sweeping: NodeJS.Timeout;
   /** The last answer, good until the document changes: those who come back after a cut mostly ask the same. */
@@ -107,14 +110,19 @@ export class YjsRoom {
     this.#onUpdate = (update, origin) => {
       this.#answer = undefined;
       this.#news?.push(update);
-      this.#tell(wire(MESSAGE_SYNC, SYNC_UPDATE, update), origin);
+      const message = wire(MESSAGE_SYNC, SYNC_UPDATE, update);
+      if (this.#gathered?.isRipe(performance.now()) === true) this.#tellGathered(message, origin);
+      else this.#tell(message, origin);
     };
     this.#doc.on("update", this.#onUpdate);
     this.#channel = new CursorChannel(replica, {
       own: () => this.#awareness.own(),
       // y-websocket ignores an editor that returns with its former clock, so the table asks for a new one.
       heard: (entries) => void this.#take(entries, undefined),
-      lost: (clients) => this.#tellAwareness(this.#awareness.lose(clients, performance.now())),
+      lost: (clients) => {
+        const now = performance.now();
+        this.#tellAwareness(this.#awareness.lose(clients, now), now);
+      },
       asked: (entries) => this.#channel.tell(entries),
     });
     this.#channel.greet();
@@ -151,6 +159,14 @@ export class YjsRoom {
     };
   }
 
+  /** Whether a message only repeats cursors that the editor was sent. Most of what a crowd sends does, and needs no handling. */
+  takesEcho(client: YjsClient, message: Uint8Array): boolean {
+    const seat = this.#gathered?.wasTold(message) === true ? this.#clients.get(client) : undefined;
+    if (seat === undefined || seat.echoes === 0) return false;
+    seat.echoes--;
+    return true;
+  }
+
   #seat(client: YjsClient): void {
     this.#clients.set(client, { behindSince: undefined, behindAt: 0, stored: [], askedAt: undefined, echoes: 0 });
     client.send(this.#question());
@@ -172,8 +188,9 @@ export class YjsRoom {
 
   leave(client: YjsClient): void {
     this.#clients.delete(client);
-    const gone = this.#awareness.leave(client, performance.now());
-    this.#tellAwareness(gone);
+    const now = performance.now();
+    const gone = this.#awareness.leave(client, now);
+    this.#tellAwareness(gone, now);
     this.#channel.tell(gone);
   }
 
@@ -187,6 +204,7 @@ export class YjsRoom {
 
   close(): void {
     clearInterval(this.#sweeping);
+    this.#gathered?.take();
     this.#channel.close();
     this.#doc.off("update", this.#onUpdate);
     if (this.#holds.length > 0) this.#dropWaiting();
@@ -308,8 +326,9 @@ export class YjsRoom {
 
   /** Tells the editors here what is news, and returns it. */
   #take(entries: readonly AwarenessEntry[], from: YjsClient | undefined): readonly AwarenessEntry[] {
-    const { news, replies } = this.#awareness.take(entries, from, performance.now(), from?.mayBePresent);
-    this.#tellAwareness(news);
+    const now = performance.now();
+    const { news, replies } = this.#awareness.take(entries, from, now, from?.mayBePresent);
+    this.#tellAwareness(news, now);
     for (const { to, entry } of replies) {
       if (to === undefined) this.#channel.tell([entry]);
       else to.send(awarenessMessage([entry]));
@@ -328,14 +347,32 @@ export class YjsRoom {
       this.#channel.greet(true);
       this.#channel.tell(this.#awareness.own());
     }
-    this.#tellAwareness(this.#awareness.expire(performance.now(), (client) => this.#channel.has(client)));
+    const now = performance.now();
+    this.#tellAwareness(
+      this.#awareness.expire(now, (client) => this.#channel.has(client)),
+      now,
+    );
     this.#channel.list();
   }
 
-  #tellAwareness(entries: readonly AwarenessEntry[]): void {
+  /** `heardAt`: when the table took the entries. */
+  #tellAwareness(entries: readonly AwarenessEntry[], heardAt: number): void {
     if (entries.length === 0) return;
+    if (this.#clients.size >= CROWD_MIN) this.#gathered ??= new GatheredCursors(() => this.#tellGathered());
+    if (this.#gathered !== undefined) return this.#gathered.add(entries, heardAt, this.#clients.size);
     for (const seat of this.#clients.values()) seat.echoes = Math.min(seat.echoes + 1, ECHOES_MAX);
     this.#tell(awarenessMessage(entries), undefined);
+  }
+
+  /** Sends the gathered cursors, behind an update that goes to all but its author. */
+  #tellGathered(update?: Uint8Array, author?: unknown): void {
+    const { messages, since } = this.#gathered?.take() ?? { messages: [], since: Infinity };
+    const all = update === undefined ? messages : [update, ...messages];
+    for (const [client, seat] of this.#clients) {
+      seat.echoes = Math.min(seat.echoes + messages.length, ECHOES_MAX);
+      if (seat.behindSince === undefined) this.#send(client, seat, ...(client === author ? messages : all));
+      if (seat.behindSince !== undefined) seat.behindAt = Math.min(seat.behindAt, since);
+    }
   }
 
   #question(): Uint8Array {
@@ -348,8 +385,8 @@ export class YjsRoom {
     }
   }
 
-  #send(client: YjsClient, seat: Seat, message: Uint8Array): void {
-    if (client.send(message)) return;
+  #send(client: YjsClient, seat: Seat, ...messages: Uint8Array[]): void {
+    if (client.send(...messages)) return;
     seat.behindSince = this.#yjs.encodeStateVector(this.#doc);
     seat.behindAt = performance.now();
   }

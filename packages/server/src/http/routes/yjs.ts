@@ -71,7 +71,7 @@ async function serveEditor(
   const isReloaded = (): boolean => fleet !== undefined && node.group(id)?.epoch === epoch;
   const client: YjsClient = {
     version,
-    send: (message) => socket.send(message),
+    send: (...messages) => socket.sendAll(messages),
     mayWrite: () => allows(grant.levelOf(id), "write"),
     forbidden: () => listRefusal({ userWrites }, grant, id, forbidden("write").message),
     edit: (...edit) => userWrites.edit(grant.user, ...edit),
@@ -100,6 +100,7 @@ async function serveEditor(
             socket.refuse(error);
           }
         },
+        skips: (message) => room.takesEcho(client, message),
         finishes: true,
         drained: () => room.catchUp(client),
       });

@@ -1,13 +1,13 @@
 /** What all WebSockets of the server have in common. */
 import type { WebSocket } from "@fastify/websocket";
-import type { UserWrites } from "@coppice/replication/internal";
+import { type UserWrites, writeFramed } from "@coppice/replication/internal";
 import type { FastifyRequest } from "fastify";
 import type { FleetServer } from "./fleet-server.ts";
 import { HeldOutput } from "./held-output.ts";
 import type { HttpLimits } from "./limits.ts";
 import { toProblem } from "./problem.ts";
 import { RateLimiter } from "../../rate-limiter.ts";
-import { freeZlib } from "./socket-compression.ts";
+import { DEFLATE_OPTIONS, freeZlib } from "./socket-compression.ts";
 import { StallTimer } from "./stall-timer.ts";
 
 interface SocketContext {
@@ -28,6 +28,9 @@ export type CloseCodeOf = (status: number) => number | undefined;
 
 const STATUS_TOO_LARGE = 413;
 
+/** Of a small frame, at most. */
+const HEADER_BYTES = 4;
+
 const HEARTBEAT_MS = 15_000;
 /** How often a socket looks whether its account has time again. */
 const LOOK_MS = 50;
@@ -35,6 +38,8 @@ const LOOK_MS = 50;
 export interface SocketHandler {
   /** A throw ends nothing; handlers report by themselves. */
   message(data: Buffer, isBinary: boolean): void;
+  /** Whether a message needs no handling. It then counts against no limit, so the handler must bound their number. */
+  skips?(data: Buffer): boolean;
   /** The peer has caught up: what it was not sent while `send` returned false can follow. */
   drained?(): void;
   /** Whether messages that still wait when the peer closes are handled then, as edits must be. */
@@ -84,7 +89,7 @@ export class GuardedSocket {
       this.#heardAt = performance.now();
       freeZlib(socket, "_inflate");
       if (!grant.isValid) this.refuse(grant.endReason);
-      else if (!this.#isEnded) {
+      else if (!this.#isEnded && this.#handler?.skips?.(data) !== true) {
         this.#held.push({ data, isBinary });
         this.#handle();
       }
@@ -138,6 +143,22 @@ export class GuardedSocket {
     this.#stalled.start();
     socket.pause();
     return false;
+  }
+
+  /** As `send` for binary messages, in one write if possible. After one that fills the queue, the rest is not sent. */
+  sendAll(messages: readonly Uint8Array[]): boolean {
+    return (
+      (this.#mayFrame(messages) && writeFramed(this.#socket, messages)) || messages.every((each) => this.send(each))
+    );
+  }
+
+  /** Such a write is not held or compressed, and does not report its end, so it must not fill the queue. */
+  #mayFrame(messages: readonly Uint8Array[]): boolean {
+    const { threshold } = DEFLATE_OPTIONS;
+    if (this.#output !== undefined || this.isFull) return false;
+    let bytes = 0;
+    for (const { length } of messages) bytes += length < threshold ? length + HEADER_BYTES : Infinity;
+    return bytes <= this.#limits.queueBytesMax;
   }
 
   #sendNow(data: string | Uint8Array, isText: boolean): void {
