@@ -6,6 +6,7 @@ import { Shares } from "../access/shares.ts";
 import { concatBytes, sha256 } from "../bytes.ts";
 import { ClientProtocol } from "../core/serving/protocol.ts";
 import type { Hash } from "../core/serving/downloads.ts";
+import type { Later } from "../core/serving/gathering.ts";
 import type { Identity } from "../core/permissions/rights.ts";
 import type { User } from "../core/permissions/rules.ts";
 import type { Level } from "../core/wire/messages.ts";
@@ -45,6 +46,10 @@ async function identify(
   return user ?? "refused";
 }
 
+function laterOf(driver: Driver): Later {
+  return (ms, then) => void setTimeout(() => driver.isStopped || then(), ms).unref?.();
+}
+
 /** Lets a node take clients; returns what the events of their transport lead to. `deleted`: see `ClientEffects`. */
 export async function serveClients(
   driver: Driver,
@@ -81,10 +86,7 @@ export async function serveClients(
         guard,
         deleted,
         isSole: () => mayBeSole && members.collection.known.ids.size === 0,
-        ...(!IS_PAGE && {
-          lookups: fleet?.clients,
-          later: (ms, then) => void setTimeout(() => driver.isStopped || then(), ms).unref?.(),
-        }),
+        ...(!IS_PAGE && { lookups: fleet?.clients, later: laterOf(driver) }),
         identify: (peer, credential, done) =>
           void answer(() => identify(services, credential, peer), "unavailable", done),
         decide: (user, groups, done) =>
