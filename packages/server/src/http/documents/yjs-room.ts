@@ -9,6 +9,7 @@ import { CROWD_MIN, GatheredCursors } from "./gathered-cursors.ts";
 import { AwarenessTable } from "./yjs-awareness.ts";
 import type { YjsLibrary } from "./document-formats.ts";
 import { yjsMark } from "./epoch-marks.ts";
+import { everySecond } from "./every-second.ts";
 import { YjsCopyCheck } from "./yjs-copy-check.ts";
 import { versionRefusal } from "./refusals.ts";
 import { followEnd } from "./rooms.ts";
@@ -50,7 +51,6 @@ export interface YjsClient {
   gone(): void;
 }
 
-const SWEEP_MS = 1000;
 /** Bounds the burst that an editor can save up by not repeating. */
 const ECHOES_MAX = 50_000;
 
@@ -82,7 +82,7 @@ export class YjsRoom {
   /** Made when the room first holds a crowd. */
   #gathered: GatheredCursors | undefined;
   readonly #members: () => readonly PeerId[];
-  readonly #sweeping: NodeJS.Timeout;
+  readonly #stopSweeping: () => void;
   /** The last answer, good until the document changes: those who come back after a cut mostly ask the same. */
   #answer: { readonly since: Uint8Array; readonly message: Uint8Array } | undefined;
   #met: ReadonlySet<PeerId>;
@@ -126,8 +126,7 @@ export class YjsRoom {
       asked: (entries) => this.#channel.tell(entries),
     });
     this.#channel.greet();
-    this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
-    this.#sweeping.unref();
+    this.#stopSweeping = everySecond(() => this.#sweep());
   }
 
   /** Whether the group was deleted, on whatever node. One that was created anew has another document. */
@@ -203,8 +202,8 @@ export class YjsRoom {
   }
 
   close(): void {
-    clearInterval(this.#sweeping);
     this.#gathered?.take();
+    this.#stopSweeping();
     this.#channel.close();
     this.#doc.off("update", this.#onUpdate);
     if (this.#holds.length > 0) this.#dropWaiting();
