@@ -201,3 +201,4 @@ export { ringSecrets } from "./keys/ring-list.ts";
 export { USAGE_SECRETS } from "./member/accounts/account.ts";
 export { readAgain } from "./websocket/read-again.ts";
 export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";
+export { writeFramed } from "./websocket/write-framed.ts";

@@ -75,7 +75,7 @@ async function serveEditor(
   const isReloaded = (): boolean => fleet !== undefined && node.group(id)?.epoch === epoch;
   const client: YjsClient = {
     version,
-    send: (message) => socket.send(message),
+    send: (...messages) => socket.sendAll(messages),
     mayWrite: () => allows(grant.levelOf(id), "write"),
     forbidden: () => listRefusal({ userWrites }, grant, id, forbidden("write").message),
     edit: (...edit) => userWrites.edit(grant.user, ...edit),
@@ -104,6 +104,7 @@ async function serveEditor(
             socket.refuse(error);
           }
         },
+        skips: (message) => room.takesEcho(client, message),
         prepares: (message, ready) => {
           const update = message.length > SMALL_MESSAGE_BYTES && client.mayWrite() ? updateIn(message) : undefined;
           return update !== undefined && userWrites.buildsAhead(grant.user, id, update, ready);
