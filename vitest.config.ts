@@ -16,6 +16,8 @@ const isQuick = process.env["COPPICE_TEST_DEPTH"] === "quick";
 const ISOLATED = [
   "packages/replication/src/node/large-groups.test.ts",
   "packages/replication/src/tabs/tabs.test.ts",
+  "packages/replication/src/client/crowds.test.ts",
+  "packages/server/src/http/documents/gathered-cursors.test.ts",
   "test/acknowledgements/unchanged-writes.test.ts",
   "test/client-writes/*.test.ts",
   "test/restores/*.test.ts",
@@ -28,6 +30,7 @@ const ISOLATED = [
   "packages/storage/src/backends/sqlite/sqlite.test.ts",
   "packages/storage/src/platform/platform-browser.test.ts",
   "packages/server/src/http/routes/automerge.test.ts",
+  "packages/server/src/http/routes/yjs-idle.test.ts",
   "packages/server/src/sealed/key-ring-tabs.test.ts",
   "**/*.deep.test.ts",
 ];

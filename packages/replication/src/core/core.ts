@@ -63,6 +63,8 @@ export class Core {
   declare readonly table: GroupTable;
   readonly peerTable: PeerTable = new PeerTable();
   readonly #steps = new StepQueue(() => this.#wake());
+  /** The same, for the services of a server; not set in a page. */
+  declare readonly steps: StepQueue;
   readonly #changed = new Set<Group>();
   readonly #sync: SyncParts;
   readonly #protocol: PeerProtocol;
@@ -99,6 +101,7 @@ export class Core {
   constructor(options: CoreOptions, createRole: (environment: RoleEnvironment) => CoreRole = () => ({})) {
     this.#options = options;
     this.#effects = options.effects;
+    if (!IS_PAGE) this.steps = this.#steps;
     this.#steadyNow = steadyClock(() => options.now());
     this.#tickClock = new TickClock(() => options.now() + (this.role.clockOffsetMs ?? 0));
     this.actors.set(1, options.actor(false));

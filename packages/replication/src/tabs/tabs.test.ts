@@ -25,6 +25,7 @@ import { agedCounter } from "../client/aged.test-support.ts";
 import { GroupState } from "../core/group/group-state.ts";
 import { roleOf } from "../node/base-node.ts";
 import { takeLock } from "./browser.ts";
+import { holderListing, serveListings } from "./holder-listing.ts";
 
 const map = lwwMap<number>();
 const types = [map, gCounter];
@@ -312,12 +313,24 @@ describe("as a client", () => {
     for (const key of ["a", "b"]) await replica.mutate((m) => m.set(key, 1));
     replica.close();
     const rows = await inspect(follower);
-    expect(rows).toMatchObject([{ group: "m", unsent: 2, waitingFor: "connection" }]);
+    expect(rows).toMatchObject([{ group: "m", access: "unknown", unsent: 2, waitingFor: "connection" }]);
     expect(rows).toEqual(await inspect(leader));
     grant("read");
     await leader.connect("memory:/server");
     await expect.poll(() => inspect(follower)).toMatchObject([{ access: "read", unsent: 0, setAside: 2 }]);
     expect(warn.mock.calls).toEqual([[expect.stringContaining('the level is "read"')]]);
+  });
+
+  it("inspect says that it is waiting for a blocked leader", { tags: "deep" }, async ({ onTestFinished }) => {
+    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const { client } = await serve();
+    await client();
+    const follower = await client();
+    const warned = new Promise((resolve) => warn.mockImplementation(resolve));
+    vi.spyOn(follower, "superseded").mockReturnValue(warned.then(() => []));
+    expect(await inspect(follower)).toEqual([]);
+    expect(await warned).toContain("waiting for the leader tab");
   });
 
   it("a leader prints one warning for a refused write", async ({ onTestFinished }) => {
@@ -588,6 +601,22 @@ describe("a leader that lacks a type", () => {
     const there = await server.open("m", map);
     // A takeover forgets the address.
     await expect.poll(() => a.connect("memory:/server").then(() => there.value())).toEqual({ early: 1 });
+  });
+
+  it("passes the store on when its page has no code to list groups", { tags: "deep" }, async () => {
+    const { server, transport, client } = await serve();
+    await (await server.open(["list", 1], map)).mutate((m) => m.set("k", 1));
+    // All tabs share one module here, so it gets the code when the second tab takes over.
+    delete holderListing.knowBelow;
+    onTestFinished(serveListings);
+    const takesOver = vi.fn<typeof transport>(() => (serveListings(), transport()));
+    await client();
+    const a = await tab({ credential: "ann" }, { transport: takesOver });
+    await roleOf(a).knowBelow?.(["list"], undefined);
+    expect(takesOver).toHaveBeenCalledOnce();
+    await a.connect("memory:/server");
+    await internalsOf(a).knowBelow(["list"], undefined);
+    expect(a.group(["list", 1])).toBeDefined();
   });
 });
 

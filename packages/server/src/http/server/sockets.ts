@@ -1,13 +1,13 @@
 /** What all WebSockets of the server have in common. */
 import type { WebSocket } from "@fastify/websocket";
-import type { UserWrites } from "@coppice/replication/internal";
+import { type UserWrites, writeFramed } from "@coppice/replication/internal";
 import type { FastifyRequest } from "fastify";
 import type { FleetServer } from "./fleet-server.ts";
 import { HeldOutput } from "./held-output.ts";
 import type { HttpLimits } from "./limits.ts";
 import { toProblem } from "./problem.ts";
 import { RateLimiter } from "../../rate-limiter.ts";
-import { freeZlib } from "./socket-compression.ts";
+import { DEFLATE_OPTIONS, freeZlib } from "./socket-compression.ts";
 import { StallTimer } from "./stall-timer.ts";
 
 interface SocketContext {
@@ -28,6 +28,9 @@ export type CloseCodeOf = (status: number) => number | undefined;
 
 const STATUS_TOO_LARGE = 413;
 
+/** Of a small frame, at most. */
+const HEADER_BYTES = 4;
+
 const HEARTBEAT_MS = 15_000;
 /** How often a socket looks whether its account has time again. */
 const LOOK_MS = 50;
@@ -35,6 +38,10 @@ const LOOK_MS = 50;
 export interface SocketHandler {
   /** A throw ends nothing; handlers report by themselves. */
   message(data: Buffer, isBinary: boolean): void;
+  /** Whether a message needs no handling. It then counts against no limit, so the handler must bound their number. */
+  skips?(data: Buffer): boolean;
+  /** Whether a message needs work over several turns first. If so, it and all later ones wait until `ready` is called. */
+  prepares?(data: Buffer, ready: () => void): boolean;
   /** The peer has caught up: what it was not sent while `send` returned false can follow. */
   drained?(): void;
   /** Whether messages that still wait when the peer closes are handled then, as edits must be. */
@@ -61,7 +68,10 @@ export class GuardedSocket {
   #handler: SocketHandler | undefined;
   /** Runs while the peer is ahead of its rate, or of its account's time. */
   #slowing: NodeJS.Timeout | undefined;
+  #isPreparing = false;
   #isExcused = false;
+  /** Whether anything was sent since the last message arrived. */
+  #hasSent = false;
   /** Whether this side has closed it. */
   #isEnded = false;
   #heardAt = performance.now();
@@ -82,9 +92,12 @@ export class GuardedSocket {
     const stop = grant.onEnd(() => this.refuse(grant.endReason));
     socket.on("message", (data: Buffer, isBinary: boolean) => {
       this.#heardAt = performance.now();
+      // While messages go both ways, neither end nor a proxy needs a ping.
+      if (this.#hasSent) this.#heartbeat.refresh();
+      this.#hasSent = false;
       freeZlib(socket, "_inflate");
       if (!grant.isValid) this.refuse(grant.endReason);
-      else if (!this.#isEnded) {
+      else if (!this.#isEnded && this.#handler?.skips?.(data) !== true) {
         this.#held.push({ data, isBinary });
         this.#handle();
       }
@@ -140,9 +153,27 @@ export class GuardedSocket {
     return false;
   }
 
+  /** As `send` for binary messages, in one write if possible. After one that fills the queue, the rest is not sent. */
+  sendAll(messages: readonly Uint8Array[]): boolean {
+    this.#hasSent = true;
+    return (
+      (this.#mayFrame(messages) && writeFramed(this.#socket, messages)) || messages.every((each) => this.send(each))
+    );
+  }
+
+  /** Such a write is not held or compressed, and does not report its end, so it must not fill the queue. */
+  #mayFrame(messages: readonly Uint8Array[]): boolean {
+    const { threshold } = DEFLATE_OPTIONS;
+    if (this.#output !== undefined || this.isFull) return false;
+    let bytes = 0;
+    for (const { length } of messages) bytes += length < threshold ? length + HEADER_BYTES : Infinity;
+    return bytes <= this.#limits.queueBytesMax;
+  }
+
   #sendNow(data: string | Uint8Array, isText: boolean): void {
     const socket = this.#socket;
     if (socket.readyState === socket.OPEN) socket.send(data, { binary: !isText }, () => this.#onSent());
+    this.#hasSent = true;
   }
 
   get #queuedBytes(): number {
@@ -183,17 +214,32 @@ export class GuardedSocket {
   }
 
   /** An answer may fill the queue: what else was asked waits, too. */
-  #handle(): void {
+  #handle(prepared?: Buffer): void {
     const socket = this.#socket;
     while (this.#handler !== undefined && !this.#isPaused && !this.#isEnded && socket.readyState === socket.OPEN) {
       const [message] = this.#held;
       if (message === undefined) return;
-      if (!this.#mayWork()) return this.#slow(LOOK_MS);
+      if (message.data !== prepared) {
+        if (!this.#mayWork()) return this.#slow(LOOK_MS);
+        if (this.#prepares(message.data)) return;
+      }
       this.#held.shift();
       this.#handler.message(message.data, message.isBinary);
       if (!this.#isExcused) this.#count();
       this.#isExcused = false;
     }
+  }
+
+  #prepares(data: Buffer): boolean {
+    const ready = (): void => {
+      this.#isPreparing = false;
+      this.#heardAt = performance.now();
+      this.#handle(data);
+      this.#readOn();
+    };
+    this.#isPreparing = this.#handler?.prepares?.(data, ready) === true;
+    if (this.#isPreparing) this.#socket.pause();
+    return this.#isPreparing;
   }
 
   /** Counts a handled message, and stops reading until the rate has room for it. */
@@ -215,7 +261,7 @@ export class GuardedSocket {
   }
 
   get #isPaused(): boolean {
-    return this.isFull || this.#slowing !== undefined;
+    return this.isFull || this.#slowing !== undefined || this.#isPreparing;
   }
 
   #readOn(): void {
@@ -224,7 +270,7 @@ export class GuardedSocket {
 
   #beat(): void {
     // One that is behind shows life by reading; one that is not read from cannot.
-    if (this.isFull || this.#handler === undefined) return;
+    if (this.isFull || this.#isPreparing || this.#handler === undefined) return;
     // On a slow link, a ping and its answer take as long as what was sent before.
     if (performance.now() - this.#heardAt > HEARTBEAT_MS + this.#limits.stalledMs) this.#socket.terminate();
     else this.#socket.ping();
