@@ -4,8 +4,9 @@ import {} from "./kernel/open-delta.ts";
 import {} from "./value.ts";
 import {} from "./clock.ts";
 import {} from "./kernel/removal.ts";
-import {} from "./kernel/state-walk.ts";
 import {} from "./kernel/canonical.ts";
+import {} from "./kernel/state-walk.ts";
+import {} from "./types/on-kernel.ts";
 export {
   ACTOR_BYTES,
   type Actor,

@@ -2,11 +2,10 @@
 import {} from "./store/formats/packed-body.ts";
 import {} from "./backends/flat-keys.ts";
 import {} from "./store/journals/journal-end.ts";
-import {} from "./store/journals/journal-tails.ts";
+import {} from "./store/corrupt-files.ts";
 import {} from "./waiting.ts";
 import {} from "./store/parts/loose-parts.ts";
-import {} from "./store/group-reader.ts";
-import {} from "./store/commit-planner.ts";
+import {} from "./store/parts/snapshot-parts.ts";
 export {
   type BackendStatus,
   type Capabilities,

@@ -160,9 +160,6 @@ export class Core {
       unstored: () => this.role.unstored,
       now: () => options.now(),
       steps: this.#steps,
-      awaited: () => {
-        if (!IS_PAGE && this.#isResting) this.#wake();
-      },
       durabilityOf: (group) => this.durabilityOf(group),
       smallStateBytes: options.smallStateBytes,
       earlierRuns: (engine) => this.role.extras?.earlierRuns(engine, options.now()),
@@ -176,6 +173,9 @@ export class Core {
         // What another member has sent is relayed also while the storage fails.
         storesFirst: (group, fresh) =>
           this.role.storesFirst?.(group) === true && (fresh?.source === undefined || !this.peers.has(fresh.source)),
+        awaited: () => {
+          if (this.#isResting) this.#wake();
+        },
         syncTicket: () => this.role.syncTicket ?? 0,
       }),
       hasClients: (group) => this.role.hasClients?.(group) === true,

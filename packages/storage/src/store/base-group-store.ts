@@ -94,7 +94,6 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   }
 
   async open(options: { signal?: AbortSignal } = {}): Promise<void> {
-    checkOptions("open", options, ["signal"]);
     await this.#lifecycle.open(async () => {
       claim(this.backend, this);
       try {
@@ -181,7 +180,6 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   async *listGroups(
     options: { prefix?: GroupId; deleted?: boolean; journalled?: boolean; signal?: AbortSignal } = {},
   ): AsyncGenerator<readonly CatalogueRow[]> {
-    checkOptions("listGroups", options, ["prefix", "deleted", "journalled", "signal"]);
     const { deleted = false, journalled = false } = options;
     this.checkOpen();
     const { journals } = this.engine;
@@ -240,7 +238,6 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   async *listSuperseded(
     options: { id?: GroupId; signal?: AbortSignal } = {},
   ): AsyncGenerator<readonly SupersededState[]> {
-    checkOptions("listSuperseded", options, ["id", "signal"]);
     this.checkOpen();
     const { id, signal } = options;
     const prefix = SUPERSEDED_SPACE + (id === undefined ? "" : encodeGroupId(id));

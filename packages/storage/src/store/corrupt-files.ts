@@ -1,3 +1,4 @@
+import { IS_PAGE } from "#platform";
 import type { RottenFile, StorageBackend } from "../backend.ts";
 import type { Damage } from "./storage-types.ts";
 
@@ -28,5 +29,6 @@ export async function tellRotten(
   });
   for (const reason of reasons) tell(reason);
   if (reasons.length > 0) await backend.toldOfRot();
-  if (hasLosses(backend)) tell(`${backend.name}: ${UNSOUGHT}: repair it`);
+  // IndexedDB has no files that an engine could repair.
+  if (!IS_PAGE && hasLosses(backend)) tell(`${backend.name}: ${UNSOUGHT}: repair it`);
 }

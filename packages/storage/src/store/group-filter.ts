@@ -6,6 +6,11 @@ export class GroupFilter {
   readonly #hashes = new PackedHashes();
   #isComplete = false;
 
+  /** Whether it is known without reading that nothing is stored of a group. */
+  lacks(seed: number): boolean {
+    return this.#isComplete && !this.has(seed);
+  }
+
   /** Whether every stored group was added. Until then nothing can be said of a group. */
   get isComplete(): boolean {
     return this.#isComplete;

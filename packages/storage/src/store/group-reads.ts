@@ -1,3 +1,4 @@
+import { IS_PAGE } from "#platform";
 import type { WholeRecords } from "./record-slots.ts";
 
 /** A read of a group, or several at once. */
@@ -38,7 +39,7 @@ export class GroupReads {
   /** A group is about to be written to, until `wrote`. */
   writes(key: string): void {
     this.#written.add(key);
-    this.listed.delete(key);
+    if (!IS_PAGE) this.listed.delete(key);
     const reading = this.#readings.get(key);
     if (reading !== undefined) reading.isOverlapped = true;
   }

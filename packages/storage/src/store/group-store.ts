@@ -18,6 +18,7 @@ import type {
   NodeRecord,
   ScannedSnapshot,
   StoredGroup,
+  SupersededState,
 } from "./storage-types.ts";
 import { checkStoreOptions, type GroupStoreOptions } from "./group-store-options.ts";
 import { type Found, settled, tombstone, wholeGroup } from "./load-group.ts";
@@ -83,6 +84,26 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
     if (!IS_PAGE) this.#lost = new LostGroups(this.engine, this.reads, this.onDamage);
   }
 
+  // Programs call only this store, so the base store does not check the names of these options.
+  override async open(options: Parameters<GroupStorage["open"]>[0] = {}): Promise<void> {
+    checkOptions("open", options, ["signal"]);
+    await super.open(options);
+  }
+
+  override async *listGroups(
+    options: Parameters<GroupStorage["listGroups"]>[0] = {},
+  ): AsyncGenerator<readonly CatalogueRow[]> {
+    checkOptions("listGroups", options, ["prefix", "deleted", "journalled", "signal"]);
+    yield* super.listGroups(options);
+  }
+
+  override async *listSuperseded(
+    options: Parameters<GroupStorage["listSuperseded"]>[0] = {},
+  ): AsyncGenerator<readonly SupersededState[]> {
+    checkOptions("listSuperseded", options, ["id", "signal"]);
+    yield* super.listSuperseded(options);
+  }
+
   override async commit(commit: GroupCommit, options: { sync?: boolean; signal?: AbortSignal } = {}): Promise<void> {
     checkCommitNames(commit, options);
     this.checkOpen();
@@ -93,6 +114,11 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
   }
 
   #pack(commit: GroupCommit): MaybeLater<PackedCommit> {
+    // A client's core counts the events itself, so only this store checks them.
+    for (const { position, count } of commit.records ?? []) {
+      if (!Number.isSafeInteger(count) || count < 1) throw new TypeError(`a record holds events, not ${count}`);
+      if (!Number.isSafeInteger(position + count)) throw new TypeError(`a record of ${count} events at ${position}`);
+    }
     this.#expire();
     const now = this.now();
     const receipts = commit.receipts ? this.#added.receipts.entries(commit.receipts, now) : [];
@@ -157,7 +183,7 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
   async row(id: GroupId): Promise<CatalogueRow | undefined> {
     this.checkOpen();
     const key = encodeGroupId(id);
-    if (this.states.isAbsent(recordSeed(key))) return undefined;
+    if (this.states.filter?.lacks(recordSeed(key)) === true) return undefined;
     const [slots] = await readSlots(this.engine, [key]);
     return slots && (await this.recordOf(slots));
   }

@@ -207,9 +207,7 @@ async function packLarge(group: GroupSnapshot, codec: Codec): Promise<PackedSnap
 }
 
 function packEntry(record: JournalRecord, codec: Codec): MaybeLater<PackedEntry> {
-  const { position, count, bytes } = record;
-  if (!Number.isSafeInteger(count) || count < 1) throw new TypeError(`a record holds events, not ${count}`);
-  if (!Number.isSafeInteger(position + count)) throw new TypeError(`a record of ${count} events at ${position}`);
+  const { bytes } = record;
   checkBytes(bytes);
   const body = packBody(bytes, codec);
   return body instanceof Promise ? body.then((smaller) => entryOf(record, smaller)) : entryOf(record, body);

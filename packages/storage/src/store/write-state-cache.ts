@@ -16,19 +16,18 @@ export class WriteStateCache {
   readonly #repair: Repair;
   /** A page has few groups, and keeps the states of all. */
   readonly #cache: StateCache | Map<string, WriteState> = IS_PAGE ? new Map() : new StateCache();
-  /** Undefined in a page, which creates few groups and reads before it does. */
-  #filter = IS_PAGE ? undefined : new GroupFilter();
+  /**
+   * The groups that may be stored: to be told of all of them by a listing while it is not complete. Undefined in a page, which
+   * creates few groups and reads before it does.
+   */
+  declare filter: GroupFilter | undefined;
   /** Since a group that was there before was written to. */
   #newInARow = 0;
 
   constructor(engine: StoreEngine, repair: Repair) {
     this.#engine = engine;
     this.#repair = repair;
-  }
-
-  /** The groups that may be stored: to be told of all of them by a listing while it is not complete. */
-  get filter(): GroupFilter | undefined {
-    return this.#filter;
+    if (!IS_PAGE) this.filter = new GroupFilter();
   }
 
   set(key: string, state: WriteState): void {
@@ -47,7 +46,7 @@ export class WriteStateCache {
   clear(): void {
     this.#cache.clear();
     // A new one: a listing that is still under way completes the old one.
-    if (!IS_PAGE) this.#filter = new GroupFilter();
+    if (!IS_PAGE) this.filter = new GroupFilter();
   }
 
   /** Gives each group its state. */
@@ -76,15 +75,10 @@ export class WriteStateCache {
     if (missing.size > 0) await this.#read(missing);
   }
 
-  /** Whether it is known without reading that nothing is stored of a group. */
-  isAbsent(seed: number): boolean {
-    return this.#filter?.isComplete === true && !this.#filter.has(seed);
-  }
-
-  /** The same of a group that is to be written; asked once of each. */
+  /** Whether it is known without reading that nothing is stored of a group that is to be written; asked once of each. */
   #isNew({ seed }: PackedGroup): boolean {
-    const isAbsent = this.isAbsent(seed);
-    if (isAbsent) this.#filter?.add(seed);
+    const isAbsent = this.filter?.lacks(seed) === true;
+    if (isAbsent) this.filter?.add(seed);
     return isAbsent;
   }
 
@@ -114,7 +108,7 @@ export class WriteStateCache {
     this.#cache.set(key, state);
     for (const group of missing.get(key) ?? []) {
       group.state = state;
-      if (!IS_PAGE) this.#filter?.add(group.seed);
+      if (!IS_PAGE) this.filter?.add(group.seed);
     }
   }
 }

@@ -110,7 +110,7 @@ describe("the directory of groups", () => {
     const seen = [...groups.views()].find((view) => view.key === key);
     expect(seen).toMatchObject({ isCompared: true, isPaused: true, journalBytes: 77, phase: "stored" });
     expect(seen?.digest()).toEqual(digest);
-    expect(groups.get(key)?.resting().issued).toEqual({ actor, seq: 1 });
+    expect(groups.get(key)?.issued).toEqual({ actor, seq: 1 });
   });
 
   it("keeps a group awake that someone has open or watches", () => {

@@ -3,7 +3,7 @@ import { IS_PAGE } from "#page";
 import type { Selections } from "./selections.ts";
 import { equalDigest } from "../group/digest.ts";
 import { DomainIndex } from "./domain-index.ts";
-import { Group, type GroupView, canRest, emptyMeta } from "./group.ts";
+import { Group, type GroupView, canRest, emptyMeta, restingOf } from "./group.ts";
 import { COUNTED, DEGRADED, DELETED, GroupRows, type RowNumber, STORED, JOURNAL_TAIL, VACANT } from "./group-rows.ts";
 import { lowerBound } from "../../lower-bound.ts";
 import { KeyOrder } from "./key-order.ts";
@@ -53,7 +53,7 @@ export class GroupDirectory implements Groups {
   readonly #records = this.#rows.records;
   readonly #awake = new Map<string, Group>();
   readonly #dozing = new Map<string, WeakRef<Group>>();
-  #dozingCursor = this.#dozing.entries();
+  #dozingCursor = /* @__PURE__ */ this.#dozing.entries();
   #dozingLeft = 0;
   /** Rows flagged `VACANT` that are still to be removed. */
   readonly #vacant = new Set<RowNumber>();
@@ -318,7 +318,7 @@ export class GroupDirectory implements Groups {
       if (!canRest(group)) continue;
       const { key, row } = group;
       this.update(group);
-      this.#records.replace(row, group.resting());
+      this.#records.replace(row, restingOf(group));
       this.#awake.delete(key);
       this.#dozing.set(key, new WeakRef(group));
     }

@@ -55,7 +55,7 @@ export class GroupRows {
   }
 
   get size(): number {
-    return this.#size - this.#free.length;
+    return IS_PAGE ? this.#size : this.#size - this.#free.length;
   }
 
   /** Every row that was not removed. */

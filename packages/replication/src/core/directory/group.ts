@@ -237,10 +237,9 @@ export class Group {
     return this.#engine?.meta() ?? this.#meta;
   }
 
-  /** What is left of it at rest. */
-  resting(): RestingGroup {
-    const { key, snapshotAt, snapshotBytes, journalBytes } = this;
-    return { key, meta: this.#meta, snapshotAt, snapshotBytes, journalBytes, issued: this.#issued };
+  /** The last event that this node has issued in it, as of its last unloading. */
+  get issued(): Issued | undefined {
+    return this.#issued;
   }
 
   /** Puts an engine behind the group. */
@@ -320,4 +319,10 @@ export function refOf(group: Group): GroupRef {
 export function canRest({ phase, failure, engine, handles, watchers }: Group): boolean {
   const isQuiet = phase === "deleted" || (phase === "stored" && failure === undefined);
   return isQuiet && engine === undefined && handles === 0 && watchers === 0;
+}
+
+/** What is left at rest of a group that is not loaded. */
+export function restingOf(group: Group): RestingGroup {
+  const { key, snapshotAt, snapshotBytes, journalBytes, issued } = group;
+  return { key, meta: group.meta(), snapshotAt, snapshotBytes, journalBytes, issued };
 }

@@ -47,7 +47,7 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   /** Whether a client hears of the group. */
   hasClients(group: Group): boolean;
   /** Somebody has begun to wait for a commit. */
-  awaited(): void;
+  awaited?(): void;
   /** A group's runs may now leave this node. */
   publish(group: Group, fresh: readonly FreshRun[]): void;
   superseded(state: Superseded): void;
@@ -164,7 +164,7 @@ export class CommitPipeline {
     const waiters = this.#waiters.get(ticket);
     if (waiters === undefined) this.#waiters.set(ticket, [{ resolve, reject }]);
     else waiters.push({ resolve, reject });
-    if (!IS_PAGE) this.#environment.awaited();
+    if (!IS_PAGE) this.#environment.awaited?.();
   }
 
   /**
@@ -175,7 +175,7 @@ export class CommitPipeline {
     if (this.isIdle) return callback();
     // The next commit takes everything but the snapshots that are too many for one.
     this.#barriers.push({ ticket: this.#lastTicket + 1, due: new Set(this.#due), callback });
-    if (!IS_PAGE) this.#environment.awaited();
+    if (!IS_PAGE) this.#environment.awaited?.();
     this.retry();
   }
 
@@ -438,7 +438,8 @@ export class CommitPipeline {
     const dirty = this.#dirty;
     this.#dirty = new Set();
     // Clearing allocates a new table, even for an empty set.
-    for (const set of [this.#unjournalled, this.#published, this.#unstored?.ahead]) if (set?.size) set.clear();
+    for (const set of [this.#unjournalled, this.#unstored?.ahead]) if (set?.size) set.clear();
+    if (!IS_PAGE && this.#published.size > 0) this.#published.clear();
     const room = new SnapshotRoom();
     const hasRoom = (): boolean => room.isLeft && this.#contents.unencoded.length === 0;
     for (const group of dirty) {

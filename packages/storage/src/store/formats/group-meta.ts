@@ -63,12 +63,13 @@ interface KnownType {
   readonly bytes: Uint8Array;
 }
 
-/** Many groups have few types, and mostly that of the one before: one string for each will do. */
+/** Many groups have few types, and mostly that of the one before: one string for each will do. A page has few groups. */
 const types = new Map<string, KnownType>();
 const TYPES_MAX = 1000;
-let last: KnownType = { type: "", bytes: new Uint8Array(1) };
+let last: KnownType = { type: "", bytes: /* @__PURE__ */ new Uint8Array(1) };
 
 function readType(reader: Reader): string {
+  if (IS_PAGE) return reader.string();
   if (reader.skip(last.bytes)) return last.type;
   const start = reader.at;
   const type = reader.string();
