@@ -1,5 +1,6 @@
 // Twenty tabs on one store. They get the store in the order in which they were opened.
 import { createNode, gCounter } from "coppice";
+import { defineTable, openTable, unchecked } from "coppice/collections";
 import { startGateway, webSocketClients } from "coppice/http";
 import { expect, it } from "vitest";
 import type { Tab } from "./device.ts";
@@ -77,6 +78,30 @@ describeInEngines("tabs", (engine) => {
     await open();
     const served = await node.open("counter", gCounter);
     await expect.poll(() => served.value()).toBe(total);
+    expect(device.errors).toEqual([]);
+  });
+
+  it("a leader whose page has no table lists the partitions for a guest's tab", async ({ onTestFinished }) => {
+    const [files, device] = [new PageServer(await bundlePage("tabs-page.ts")), await engine.start()];
+    onTestFinished(() => device.remove().then(() => files.close()));
+    const address = await files.listen();
+    const schema = unchecked<{ board: string; id: number }>();
+    const cards = defineTable({ name: "cards", key: ["board", "id"], partitionBy: "board", schema });
+    const [types, clients] = [[gCounter, cards.type], webSocketClients()];
+    const access = { identify: (id: string) => ({ id, rules: { write: ["counter", ["cards"]] } }) };
+    await using node = await createNode({ types, clients, access });
+    const allowOrigins = [new URL(address).origin];
+    await using gateway = await startGateway({ node, types, clients, port: 0, allowOrigins });
+    await (await openTable(node, cards)).putAll(["todo", "done"].map((board) => ({ board, id: 1 })));
+    const leader = await device.open(`${address}#${gateway.url.replace("http", "ws")}/v1/link`);
+    await started(leader);
+    await count(leader);
+    await expect.poll(() => leader.evaluate("document.title")).toBe("saved on the server");
+
+    const guest = await device.open(`${address}empty`);
+    const code = JSON.stringify(await bundlePage("guest-table-page.ts"));
+    const url = `URL.createObjectURL(new Blob([${code}], { type: "text/javascript" }))`;
+    expect(await guest.evaluate(`import(${url}).then(() => countCards())`)).toBe(2);
     expect(device.errors).toEqual([]);
   });
 

@@ -7,11 +7,10 @@ import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listi
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import type { RowLoads } from "./node/row-loads.ts";
 import type { MutateOptions } from "./replica/write.ts";
-import { knowBelow, selectBelow } from "./node/groups-below.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
-import { serveListings } from "./tabs/holder-listing.ts";
+import { knowBelow, selectBelow } from "./tabs/through-holder.ts";
 import type { TabDriver } from "./tabs/tab-driver.ts";
 
 export { subdocumentId } from "./core/group/subdocument-ids.ts";
@@ -27,7 +26,6 @@ export type { FeedSink } from "./node/feed.ts";
 export { type HiddenPresence, hiddenPresence } from "./node/hidden-presence.ts";
 export { forgetFeed } from "#fleet";
 export { checkFunction } from "./error.ts";
-export { serveListings };
 export { resealGroups } from "./keys/reseal.ts";
 export { KeyStore } from "./keys/key-store.ts";
 export { TabKeys, type TabKeysEnvironment } from "./keys/tab-keys.ts";
@@ -154,8 +152,6 @@ class Internals {
 
   /** See {@link knowBelow} and {@link knowBelowInTime}. */
   async knowBelow(id: GroupId, signal: AbortSignal | undefined, demand?: ListDemand): Promise<void> {
-    // If the holder cannot list, this tab must be able to.
-    serveListings();
     await (demand ? knowBelowInTime(this.#open, id, signal, demand) : knowBelow(this.#open, id, signal));
   }
 

@@ -10,7 +10,6 @@ import {
   isStandardSchema,
   rowMap,
 } from "@coppice/crdt";
-import { serveListings } from "@coppice/replication/internal";
 import { checkNames } from "@coppice/storage/basics";
 
 /** A value in an index. Missing values and `null` sort first, then booleans, numbers, dates and strings. */
@@ -179,8 +178,6 @@ export function defineTable<
   options: TableOptions<Input, Row, Key, Fields, IndexName>,
 ): TableDefinition<Input, Row, KeyOf<Row, Key>, Fields, IndexName, LastOf<Key>> {
   checkNames("defineTable", options, OPTIONS);
-  // A leader tab that has not opened the table still lists its partitions for the others.
-  serveListings();
   const { name, key, schema, fields = {} as Fields, partitions, partitionBy, read } = options;
   if (typeof name !== "string" || name === "") throw new TypeError("a table needs a name");
   if (!isStandardSchema(schema)) throw new TypeError(`the table ${name} needs a schema, such as z.object({ … })`);

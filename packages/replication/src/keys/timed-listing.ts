@@ -4,10 +4,11 @@ import { onAbort } from "@coppice/storage/basics";
 import { IS_PAGE } from "#page";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
 import { ReplicationError } from "../error.ts";
-import { isFetchingGroups, knowBelow } from "../node/groups-below.ts";
+import { isFetchingGroups } from "../node/groups-below.ts";
 import type { Role } from "../node/role.ts";
 import type { MutateOptions } from "../replica/write.ts";
 import type { TabDriver } from "../tabs/tab-driver.ts";
+import { knowBelow } from "../tabs/through-holder.ts";
 import { checkTimeout } from "../waiting.ts";
 
 /** Which peers must list their groups, and how long they may take. */

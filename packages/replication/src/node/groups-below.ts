@@ -1,5 +1,6 @@
-// Replicates and lists the groups below an id, as tables do.
+// Replicates and lists the groups below an id, as tables do. For a node that may be a tab, see `tabs/through-holder.ts`.
 import { type GroupId, domainOf, encodeGroupPrefix } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import type { Peer } from "../core/peers/peer.ts";
 import { Listing, isFetchingFrom } from "../core/sync/listing.ts";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
@@ -14,8 +15,8 @@ const OTHERS_MS = 500;
 const callersOf = new WeakMap<Role, Map<string, number>>();
 
 /** Replicates all groups below an id, until every caller has called the function that it got. */
-export function selectBelow(role: Role, id: GroupId): () => void {
-  if (role.selectBelow !== undefined) return role.selectBelow(id);
+export function selectBelowHere(role: Role, id: GroupId): () => void {
+  if (!IS_PAGE && role.selectBelow !== undefined) return role.selectBelow(id);
   const prefix = encodeGroupPrefix(id);
   const selected = callersOf.get(role) ?? new Map<string, number>();
   callersOf.set(role, selected);
@@ -33,9 +34,14 @@ export function selectBelow(role: Role, id: GroupId): () => void {
  * Resolves once the groups that peers have below an id are known here, or there is no peer. The peers of `level` are awaited
  * however slow they are, linked or not. Rejects as `synced` does, and with `level` also if a listed group cannot be fetched.
  */
-export function knowBelow(role: Role, id: GroupId, signal: AbortSignal | undefined, level?: ReadLevel): Promise<void> {
-  if (role.knowBelow !== undefined) return role.knowBelow(id, signal, level);
-  const release = selectBelow(role, id);
+export function knowBelowHere(
+  role: Role,
+  id: GroupId,
+  signal: AbortSignal | undefined,
+  level?: ReadLevel,
+): Promise<void> {
+  if (!IS_PAGE && role.knowBelow !== undefined) return role.knowBelow(id, signal, level);
+  const release = selectBelowHere(role, id);
   return awaitLists(role, id, signal, level).finally(release);
 }
 

@@ -82,7 +82,7 @@ export interface Role extends HostEnvironment, LinkConditions {
   renewCredential(): void;
   /** From now on asks the peers whether they have the local writes, for the save state of a node that is not partial. */
   pollForUnsent?(): void;
-  /** These three replace the functions of the same names, which only the pages that use them load. Call those. */
+  /** These three replace `saveFacts`, `selectBelowHere` and `knowBelowHere`, which only the pages that use them load. Call those. */
   saveFacts?(): SaveFacts;
   selectBelow?(id: GroupId): () => void;
   knowBelow?(id: GroupId, signal: AbortSignal | undefined, level?: ReadLevel): Promise<void>;

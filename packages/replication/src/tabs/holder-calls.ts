@@ -19,7 +19,7 @@ import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import { type GroupFacts, groupFacts } from "../node/group-facts.ts";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
-import { selectBelow } from "../node/groups-below.ts";
+import { knowBelowHere, selectBelowHere } from "../node/groups-below.ts";
 import { tryToLoad } from "../node/groups.ts";
 import type { Role } from "../node/role.ts";
 import { invalid } from "../option-checks.ts";
@@ -27,7 +27,6 @@ import { type ReadBarrierOptions, checkLoaded } from "../replica/group-host.ts";
 import { keptStates } from "../replica/superseded.ts";
 import type { MutateOptions } from "../replica/write.ts";
 import type { WaitOptions } from "../waiting.ts";
-import { holderListing, whenMayGiveWay } from "./holder-listing.ts";
 import { type Copy, type Forwarded, type Packed, pack, packMeta, unpack } from "./messages.ts";
 import { Subscription } from "./subscription.ts";
 
@@ -169,16 +168,12 @@ export class HolderCalls {
 
   /** Holds all below an id for as long as the call lasts. */
   async select(signal: AbortSignal, id: GroupId): Promise<void> {
-    await whenAborted(signal).then(selectBelow(this.#role, id));
+    await whenAborted(signal).then(selectBelowHere(this.#role, id));
   }
 
+  /** Also in a page without tables. Passing the store on would not do: the tab that asks may be a guest, or far back in the line. */
   async knowBelow(signal: AbortSignal, id: GroupId, level?: ReadLevel): Promise<void> {
-    if (holderListing.knowBelow === undefined) {
-      await whenMayGiveWay(this.#role, signal);
-      this.#environment.giveWay();
-      throw closed();
-    }
-    await holderListing.knowBelow(this.#role, id, signal, level);
+    await knowBelowHere(this.#role, id, signal, level);
     // Tabs hear of a group when its content arrives, and that of a large one is still on its way.
     const prefix = encodeGroupPrefix(id);
     const { groups } = this.#driver.core;

@@ -2,7 +2,6 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
-import type { ReadLevel } from "../core/sync/member-reads.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import { LocalRole } from "../node/local-role.ts";
@@ -12,7 +11,6 @@ import type { SignalOptions } from "../option-checks.ts";
 import type { GroupHost } from "../replica/group-host.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { PeerId } from "../transport.ts";
-import { waitFor } from "../waiting.ts";
 import type { Forwarded, News } from "./messages.ts";
 import type { TabDriver } from "./tab-driver.ts";
 
@@ -101,25 +99,6 @@ export class TabRole extends LocalRole implements TabCalls {
   override async checkpoint(): Promise<void> {
     await this.call("sync", undefined);
     this.driver.core.pipeline.check();
-  }
-
-  override selectBelow(id: GroupId): () => void {
-    const selected = new AbortController();
-    this.driver.link.call("select", [id], selected.signal).catch(() => {});
-    return () => selected.abort();
-  }
-
-  override async knowBelow(id: GroupId, signal: AbortSignal | undefined, level?: ReadLevel): Promise<void> {
-    const { driver } = this;
-    try {
-      await driver.link.call("knowBelow", [id, level], signal);
-    } catch (error) {
-      // A holder that runs a released version lacks the call, and only reports the groups that it is fetching.
-      if (!(error instanceof TypeError)) throw error;
-      const begin = (done: () => void): (() => void) =>
-        driver.subscriptions.ticks.add(() => driver.holder.isFetchingGroups || done());
-      await waitFor({ environment: driver, signal, begin });
-    }
   }
 
   override saveFacts(): SaveFacts {

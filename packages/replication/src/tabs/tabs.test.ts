@@ -25,7 +25,6 @@ import { agedCounter } from "../client/aged.test-support.ts";
 import { GroupState } from "../core/group/group-state.ts";
 import { roleOf } from "../node/base-node.ts";
 import { takeLock } from "./browser.ts";
-import { holderListing, serveListings } from "./holder-listing.ts";
 
 const map = lwwMap<number>();
 const types = [map, gCounter];
@@ -601,22 +600,6 @@ describe("a leader that lacks a type", () => {
     const there = await server.open("m", map);
     // A takeover forgets the address.
     await expect.poll(() => a.connect("memory:/server").then(() => there.value())).toEqual({ early: 1 });
-  });
-
-  it("passes the store on when its page has no code to list groups", { tags: "deep" }, async () => {
-    const { server, transport, client } = await serve();
-    await (await server.open(["list", 1], map)).mutate((m) => m.set("k", 1));
-    // All tabs share one module here, so it gets the code when the second tab takes over.
-    delete holderListing.knowBelow;
-    onTestFinished(serveListings);
-    const takesOver = vi.fn<typeof transport>(() => (serveListings(), transport()));
-    await client();
-    const a = await tab({ credential: "ann" }, { transport: takesOver });
-    await roleOf(a).knowBelow?.(["list"], undefined);
-    expect(takesOver).toHaveBeenCalledOnce();
-    await a.connect("memory:/server");
-    await internalsOf(a).knowBelow(["list"], undefined);
-    expect(a.group(["list", 1])).toBeDefined();
   });
 });
 
