@@ -124,6 +124,8 @@ export class AutomergeRoom {
   /** Throws for what is no sync message, and what `Replica.mutate` throws. */
   receive(client: AutomergeClient, message: Uint8Array): void {
     this.#finish();
+    // That may have begun to charge another account.
+    client.work();
     const steps = this.#handle(client, message);
     if (message.length <= PROMPT_BYTES_MAX) {
       while (steps.next().done !== true);
