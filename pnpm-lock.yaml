@@ -129,7 +129,7 @@ importers:
         specifier: ^8.23.0
         version: 8.23.0
       yjs:
-        specifier: ^13.6.0
+        specifier: ^13.6.9
         version: 13.6.33
     devDependencies:
       '@jridgewell/sourcemap-codec':
