@@ -43,8 +43,8 @@ export interface CoreEffects {
   changed(group: Group, changes: Changes): void;
   /** Keys of a group were written to here, and someone wants to hear of that at once; `changed` follows. */
   written(group: Group, keys: ReadonlySet<string>): void;
-  /** The presence states of a group's nodes changed. */
-  presenceChanged(group: Group): void;
+  /** The presence states of a group's nodes changed; with `only`, just this one, which is empty if it has gone. */
+  presenceChanged(group: Group, only?: readonly [origin: PeerId, state: Uint8Array]): void;
   /** A message that another node broadcast in a group. */
   broadcast(group: Group, message: Uint8Array, origin: PeerId): void;
   /** Something about the group's phase or comparison with peers changed. */

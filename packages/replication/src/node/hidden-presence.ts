@@ -2,6 +2,7 @@
 import { equals } from "uint8arrays/equals";
 import { concatBytes } from "../bytes.ts";
 import { PRESENCE_BYTES_MAX } from "../core/wire/messages.ts";
+import { ReplicationError } from "../error.ts";
 import type { Role } from "./role.ts";
 import { encodeGroupId } from "@coppice/storage";
 import type { PeerId } from "../transport.ts";
@@ -9,14 +10,18 @@ import { Replica } from "../replica/replica.ts";
 
 /** No value begins with it, so `Presence.states` skips these states, in every release. */
 const MARK = 0xff;
+const GONE: Uint8Array = new Uint8Array(0);
 
 export interface HiddenPresence {
   /** Returns false, and changes nothing, if the state is too large. Throws as `Presence.set` does. */
   set(user: string, state: Uint8Array): boolean;
   /** Also works once the handle is closed, since another one would keep the state alive. */
   clear(user: string): void;
-  /** The states of all origins, this node's included. An unchanged state is the same object. Throws `CLOSED`. */
-  states(): Uint8Array[];
+  /**
+   * The origins, this node's included, whose states differ from the last call's; undefined for one that has gone. It
+   * needs a watcher, through which the arrival of a state costs no look at the others. A closed handle has no states.
+   */
+  changes(): Map<PeerId, Uint8Array | undefined>;
   watch(fn: () => void): () => void;
 }
 
@@ -25,12 +30,18 @@ export function hiddenPresence(replica: Replica<unknown, unknown>): HiddenPresen
   const host = Replica.host(replica);
   const presence = host.presence();
   const cipher = replica.type.messages;
-  let known = new Map<PeerId, { readonly sent: Uint8Array; readonly state: Uint8Array | undefined }>();
-  const read = (origin: PeerId, sent: Uint8Array): { sent: Uint8Array; state: Uint8Array | undefined } => {
-    const former = known.get(origin);
-    if (former !== undefined && (former.sent === sent || equals(former.sent, sent))) return former;
-    const plain = cipher === undefined ? sent : cipher.open(sent, "presence");
-    return { sent, state: plain?.[0] === MARK ? plain.subarray(1) : undefined };
+  const known = new Map<PeerId, Uint8Array>();
+  /** What has arrived since the last look; undefined if anything may have changed. */
+  let arrived: Map<PeerId, Uint8Array> | undefined;
+  const look = (): Map<PeerId, Uint8Array> => {
+    const states = arrived ?? new Map([...known.keys()].map((origin) => [origin, GONE]));
+    try {
+      if (arrived === undefined) for (const [origin, sent] of presence.states()) states.set(origin, sent);
+      arrived = new Map();
+    } catch (error) {
+      if (!(error instanceof ReplicationError)) throw error;
+    }
+    return states;
   };
   return {
     set(user, state) {
@@ -49,10 +60,22 @@ export function hiddenPresence(replica: Replica<unknown, unknown>): HiddenPresen
         if (group !== undefined) core.presence.set(group, undefined, user);
       }
     },
-    states() {
-      known = new Map([...presence.states()].map(([origin, sent]) => [origin, read(origin, sent)]));
-      return [...known.values()].flatMap(({ state }) => (state === undefined ? [] : [state]));
+    changes() {
+      const changes = new Map<PeerId, Uint8Array | undefined>();
+      for (const [origin, sent] of look()) {
+        if (equals(known.get(origin) ?? GONE, sent)) continue;
+        if (sent.length > 0) known.set(origin, sent);
+        else known.delete(origin);
+        const plain = cipher === undefined || sent.length === 0 ? sent : cipher.open(sent, "presence");
+        changes.set(origin, plain?.[0] === MARK ? plain.subarray(1) : undefined);
+      }
+      return changes;
     },
-    watch: (fn) => presence.watch(fn),
+    watch: (fn) =>
+      presence.watch((only) => {
+        if (only === undefined) arrived = undefined;
+        else arrived?.set(...only);
+        fn();
+      }),
   };
 }

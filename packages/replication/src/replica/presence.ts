@@ -1,4 +1,5 @@
 import { type MessageCipher, Reader, type Value, Writer, readValue, writeValue } from "@coppice/crdt";
+import type { PresenceChange } from "../core/peers/presence.ts";
 import { PRESENCE_BYTES_MAX } from "../core/wire/messages.ts";
 import { checkFunction } from "../error.ts";
 import { checkNames } from "../option-checks.ts";
@@ -8,7 +9,7 @@ import type { PeerId } from "../transport.ts";
 export interface PresenceEnvironment {
   set(state: Uint8Array | undefined, user?: string): void;
   states(): ReadonlyMap<PeerId, Uint8Array>;
-  watch(fn: () => void): () => void;
+  watch(fn: (only?: PresenceChange) => void): () => void;
 }
 
 export interface PresenceOptions {

@@ -5,6 +5,7 @@ import type { CoreEffects } from "../core/core-options.ts";
 import type { Core } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { Origin } from "../core/group/changes.ts";
+import type { PresenceChange } from "../core/peers/presence.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { PeerId } from "../transport.ts";
 import { Watchers, addWatcher } from "../watchers.ts";
@@ -29,7 +30,7 @@ export class Subscriptions {
   readonly #node: Pick<CoreEffects, "notice"> & { readonly core: Core };
   readonly #changes: ByGroup<[origin: Origin, keys: Keys]> = new Map();
   readonly #writes: ByGroup<[keys: Keys]> = new Map();
-  readonly #presence: ByGroup<[]> = new Map();
+  readonly #presence: ByGroup<[only?: PresenceChange]> = new Map();
   readonly #broadcasts: ByGroup<[message: Uint8Array, origin: PeerId]> = new Map();
   readonly #levels: ByGroup<[]> = new Map();
   readonly #moves: ByGroup<[]> = new Map();
@@ -45,7 +46,7 @@ export class Subscriptions {
     return {
       changed: (group, changes) => changes.forEach((keys, origin) => this.#call(this.#changes, group, origin, keys)),
       written: (group, keys) => this.#call(this.#writes, group, keys),
-      presenceChanged: (group) => this.#call(this.#presence, group),
+      presenceChanged: (group, only) => this.#call(this.#presence, group, only),
       broadcast: (group, message, origin) => this.#call(this.#broadcasts, group, message, origin),
       moved: (group) => this.#moved(group),
       levelChanged: (group) => queueMicrotask(() => this.#call(this.#levels, group)),
@@ -101,7 +102,7 @@ export class Subscriptions {
     };
   }
 
-  watchPresence(group: Group, watcher: () => void): () => void {
+  watchPresence(group: Group, watcher: (only?: PresenceChange) => void): () => void {
     return addWatcher(this.#presence, group, watcher);
   }
 

@@ -1,3 +1,4 @@
+import { hiddenPresence } from "@coppice/replication/internal";
 import { expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { WebsocketProvider } from "y-websocket";
@@ -168,4 +169,53 @@ it("a cursor whose replica was closed leaves, although the group has another han
   bob.close();
   theirs.destroy();
   await expect.poll(names(ours)).not.toContain("Bob");
+});
+
+it("only an editor that has been silent repeats its state", async () => {
+  await using node = await createNode({});
+  const replica = await node.open("note", type);
+  const broadcast = vi.spyOn(replica, "broadcast");
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  try {
+    using ours = awareness(replica);
+    broadcast.mockClear();
+    for (let move = 0; move < 6; move++) {
+      vi.advanceTimersByTime(10_000);
+      ours.setLocalState({ move });
+    }
+    expect(broadcast).toHaveBeenCalledTimes(6);
+    vi.advanceTimersByTime(60_000);
+    expect(broadcast).toHaveBeenCalledTimes(10);
+  } finally {
+    vi.useRealTimers();
+  }
+});
+
+it("the first move after a pause is listed with its broadcast, and the next ones wait", async () => {
+  await using node = await createNode({});
+  const replica = await node.open("note", type);
+  using ours = awareness(replica);
+  let listings = 0;
+  replica.presence.subscribe(() => listings++);
+  using _ = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 2000);
+  for (let move = 0; move < 3; move++) ours.setLocalState({ move });
+  expect(listings).toBe(1);
+});
+
+it("an editor that two nodes list stays until both have removed it", async () => {
+  await using office = await Office.start();
+  using ours = awareness(await office.replica("ann"));
+  const [bob, eve] = [hiddenPresence(await office.replica("bob")), hiddenPresence(await office.replica("eve"))];
+  const says = (client: number, clock: number, name: string) =>
+    awarenessMessage([{ client, clock, state: JSON.stringify({ name }) }]);
+  bob.set("moving", says(7, 1, "before"));
+  await expect.poll(names(ours)).toContain("before");
+  eve.set("moving", says(7, 2, "after"));
+  await expect.poll(names(ours)).toContain("after");
+  bob.clear("moving");
+  bob.set("later", says(8, 1, "later"));
+  await expect.poll(names(ours)).toContain("later");
+  expect(names(ours)()).toContain("after");
+  eve.clear("moving");
+  await expect.poll(names(ours)).not.toContain("after");
 });

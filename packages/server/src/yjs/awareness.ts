@@ -8,8 +8,9 @@ import { CursorChannel } from "../http/documents/cursor-channel.ts";
 import { AwarenessTable } from "../http/documents/yjs-awareness.ts";
 import { type AwarenessEntry, GONE } from "../http/documents/yjs-wire.ts";
 
-/** y-websocket and releases up to 0.2.0 forget an editor that has been silent for 30 seconds. */
-const RENEW_MS = 15_000;
+/** y-websocket and releases up to 0.2.0 forget an editor that has been silent for 30 seconds, so it speaks after at most 15. */
+const CHECK_MS = 5000;
+const SILENT_CHECKS_MAX = 3;
 
 export type YjsReplica = Replica<unknown, YjsMutator, YjsView>;
 
@@ -55,6 +56,7 @@ export class Awareness implements Disposable {
   #stops: (() => void)[] = [];
   /** This editor's last announcement, unless that said it has gone. */
   #own: AwarenessEntry[] = [];
+  #silentChecks = 0;
   #isDestroyed = false;
 
   constructor(doc: Doc, replica?: YjsReplica) {
@@ -70,12 +72,12 @@ export class Awareness implements Disposable {
     const timer = setInterval(() => {
       const of = target.deref();
       if (of === undefined) return clearInterval(timer);
-      of.#renew();
+      if (++of.#silentChecks >= SILENT_CHECKS_MAX) of.#renew();
       of.#show(
         of.#others.expire(performance.now(), (client) => of.#channel?.has(client) === true),
         "remote",
       );
-    }, RENEW_MS);
+    }, CHECK_MS);
     timer.unref?.();
     return timer;
   }
@@ -210,6 +212,7 @@ export class Awareness implements Disposable {
 
   #announce(state: AwarenessState | null): AwarenessEntry {
     const entry = { client: this.clientID, clock: ++lastClock, state: JSON.stringify(state) };
+    this.#silentChecks = 0;
     this.#own = state === null ? [] : [entry];
     this.#channel?.tell([entry]);
     return entry;

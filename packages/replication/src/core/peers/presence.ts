@@ -27,10 +27,13 @@ interface Entry extends Own {
   readonly expiresAt: number;
 }
 
+/** The only state that has changed, and its origin. An empty state has gone. */
+export type PresenceChange = readonly [origin: PeerId, state: Uint8Array];
+
 export interface PresenceTableEnvironment {
   readonly self: PeerId;
   /** The states of a group's nodes changed. */
-  changed(group: Group): void;
+  changed(group: Group, only?: PresenceChange): void;
   /** Something is to be sent. */
   wake(): void;
 }
@@ -132,12 +135,13 @@ export class PresenceTable {
     const entries = this.received.get(said.key)?.entries ?? new Map<PeerId, Entry>();
     const known = entries.get(said.origin);
     if (known === undefined ? isFull(entries) : known.clock >= said.clock) return;
-    const state = said.state.slice();
+    const isRepeat = known !== undefined && equals(known.state, said.state);
+    // An unchanged state stays the same object, which readers recognize without comparing its bytes.
+    const state = isRepeat ? known.state : said.state.slice();
     entries.set(said.origin, { clock: said.clock, state, expiresAt: now + EXPIRE_MS });
     this.received.set(said.key, { topic, entries });
-    const isRepeat = known !== undefined && equals(known.state, state);
     relay(this.#core, topic, said, from, isRepeat);
-    if (group !== undefined && !isRepeat) this.#environment.changed(group);
+    if (group !== undefined && !isRepeat) this.#environment.changed(group, [said.origin, state]);
   }
 
   /** Sends all known states to a new peer. */

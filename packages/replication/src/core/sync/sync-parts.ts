@@ -2,7 +2,7 @@ import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
 import { Broadcasts } from "../peers/broadcasts.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
-import { PresenceTable } from "../peers/presence.ts";
+import { type PresenceChange, PresenceTable } from "../peers/presence.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { Admission } from "./admission.ts";
 import { AntiEntropy } from "./anti-entropy.ts";
@@ -28,7 +28,7 @@ export interface SyncParts {
 export interface SyncOptions {
   readonly self: PeerId;
   readonly effects: {
-    presenceChanged(group: Group): void;
+    presenceChanged(group: Group, only?: PresenceChange): void;
     broadcast(group: Group, message: Uint8Array, origin: PeerId): void;
   };
 }
@@ -56,7 +56,7 @@ export function createSyncParts(core: CoreEnvironment, options: SyncOptions, env
     gossip: new Gossip(core, antiEntropy, admission, environment.confirmations),
     presence: new PresenceTable(core, {
       self,
-      changed: (group) => effects.presenceChanged(group),
+      changed: (group, only) => effects.presenceChanged(group, only),
       wake,
     }),
     broadcasts: new Broadcasts(core, {

@@ -56,8 +56,11 @@ export class CursorChannel {
   readonly #presence: HiddenPresence;
   readonly #listings = new Map<number, Listing>();
   readonly #stops: (() => void)[];
-  #read = new Map<Uint8Array, readonly AwarenessEntry[]>();
-  #present = new Set<number>();
+  /** The editors in the state of each origin. */
+  readonly #read = new Map<string, readonly AwarenessEntry[]>();
+  /** How many origins list an editor: two, while it moves from one node to another. */
+  readonly #present = new Map<number, number>();
+  #listedAt = -Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isListing = false;
 
@@ -84,8 +87,11 @@ export class CursorChannel {
   tell(entries: readonly AwarenessEntry[]): void {
     if (entries.length === 0 || this.#stops.length === 0) return;
     // An editor is in presence before anybody sees it, or its cursor could outlive its link.
-    if (entries.some(({ client, state }) => this.#listings.has(client) === (state === GONE))) this.list();
-    else (this.#timer ??= setTimeout(() => this.list(), LIST_MS)).unref?.();
+    const comesOrGoes = entries.some(({ client, state }) => this.#listings.has(client) === (state === GONE));
+    // After a pause, the listing shares the frames of the broadcast.
+    const waitMs = this.#listedAt + LIST_MS - performance.now();
+    if (comesOrGoes || waitMs <= 0) this.list();
+    else (this.#timer ??= setTimeout(() => this.list(), waitMs)).unref?.();
     for (const message of awarenessMessages(entries, BROADCAST_BYTES_MAX)) tellOtherRooms(this.#replica, message);
   }
 
@@ -93,13 +99,15 @@ export class CursorChannel {
   list(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
+    this.#listedAt = performance.now();
     const own = this.#stops.length === 0 ? [] : this.#environment.own();
     const clients = new Set(own.map(({ client }) => client));
     // The states of a closed handle would live as long as any other handle of the group.
     const isOpen = this.#isOpen();
     let isChanged = this.#listings.size !== own.length;
     this.#isListing = true;
-    for (const client of this.#listings.keys()) if (!clients.has(client)) this.#unlist(client);
+    const left = [...this.#listings.keys()].filter((client) => !clients.has(client));
+    for (const client of left) this.#unlist(client);
     for (const [index, entry] of own.entries()) {
       const former = this.#listings.get(entry.client);
       // The deletion of a group empties its presence.
@@ -109,7 +117,7 @@ export class CursorChannel {
       this.#listings.set(entry.client, { state: entry.state, extent: hasRoom ? this.#put(entry) : "nothing" });
     }
     this.#isListing = false;
-    if (isChanged) this.#look();
+    if (isChanged) this.#look(left);
   }
 
   /** Removes the own editors from presence; idempotent. */
@@ -142,36 +150,37 @@ export class CursorChannel {
 
   #unlist(client: number): void {
     this.#listings.delete(client);
-    this.#present.delete(client);
     this.#presence.clear(userOf(client));
   }
 
-  #look(): void {
+  /** `left`: own editors that were just removed, which is no news. */
+  #look(left: readonly number[] = []): void {
     if (this.#isListing || this.#stops.length === 0) return;
-    const [read, former] = [this.#read, this.#present];
+    const former: AwarenessEntry[] = [];
     const news: AwarenessEntry[] = [];
-    this.#read = new Map();
-    this.#present = new Set();
-    for (const state of this.#states()) {
-      const entries = read.get(state) ?? entriesOf(state);
-      this.#read.set(state, entries);
-      for (const { client } of entries) this.#present.add(client);
-      if (!read.has(state)) news.push(...entries);
+    for (const [origin, state] of this.#presence.changes()) {
+      const entries = state === undefined ? [] : entriesOf(state);
+      former.push(...(this.#read.get(origin) ?? []));
+      news.push(...entries);
+      if (entries.length > 0) this.#read.set(origin, entries);
+      else this.#read.delete(origin);
     }
     const isOther = (client: number): boolean => !this.#listings.has(client);
-    const lost = [...former].filter((client) => !this.has(client) && isOther(client));
+    const lost: number[] = [];
+    for (const { client } of news) this.#count(client, 1);
+    for (const { client } of former) {
+      if (this.#count(client, -1) === 0 && isOther(client) && !left.includes(client)) lost.push(client);
+    }
     const heard = news.filter(({ client, state }) => isOther(client) && state !== TOO_LARGE);
     if (lost.length > 0) this.#environment.lost(lost);
     if (heard.length > 0) this.#environment.heard(heard, true);
   }
 
-  #states(): readonly Uint8Array[] {
-    try {
-      return this.#presence.states();
-    } catch (error) {
-      if (error instanceof ReplicationError) return [];
-      throw error;
-    }
+  #count(client: number, step: number): number {
+    const count = (this.#present.get(client) ?? 0) + step;
+    if (count > 0) this.#present.set(client, count);
+    else this.#present.delete(client);
+    return count;
   }
 
   #hear(message: Uint8Array): void {
