@@ -82,6 +82,7 @@ test("the server and the page of the README replicate, in at most eight statemen
     await once(httpServer, "listening");
     const location = { href: "http://127.0.0.1:" + httpServer.address().port };
     Object.assign(globalThis, { httpServer, location, sessions: new Map([["secret", "ann"]]), token: "secret" });
+    globalThis.userId = "ann";
     const board = await (await import("./server.js")).node.open(["board", "main"], lwwMap());
     board.subscribe(() => process.stdout.write(JSON.stringify(board.value()), () => process.exit()));
     await import("./page.js");`;
