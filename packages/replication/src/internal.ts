@@ -199,5 +199,5 @@ export { uniqueValues } from "./core/permissions/unique-values.ts";
 export type { Accounts } from "./member/accounts/accounts.ts";
 export { ringSecrets } from "./keys/ring-list.ts";
 export { USAGE_SECRETS } from "./member/accounts/account.ts";
-export { readAgain } from "./websocket/read-again.ts";
+export { keepBodies, readAgain } from "./websocket/read-again.ts";
 export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";

@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import { checkNames, checkStrings, invalid } from "../option-checks.ts";
-import { readAgain } from "./read-again.ts";
+import { keepBodies, readAgain } from "./read-again.ts";
 import { checkServer, divert, loopbackHosts } from "./shared-server.ts";
 
 /** Options of {@link AttachableClients.attach}. */
@@ -33,6 +33,7 @@ export function attachPath(server: Server, options: AttachOptions, taker: Taker)
   if (typeof path !== "string" || !path.startsWith("/")) throw invalid('path must begin with "/", as in "/v1/link"');
   checkServer("attach", server);
   const takers = attached.get(server) ?? new Map<Taker, string>();
+  if (!attached.has(server)) keepBodies(server, () => takers.size > 0 && server.listenerCount("upgrade") === 1);
   if (takers.size === 0) server.on("upgrade", answerUntaken);
   attached.set(server, takers.set(taker, path));
   const stop = divert(server, "upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {

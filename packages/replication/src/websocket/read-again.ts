@@ -7,6 +7,11 @@ interface Head {
   readonly rawHeaders: readonly string[];
 }
 
+interface Server {
+  shouldUpgradeCallback?(request: { readonly headers: Readonly<Record<string, unknown>> }): boolean;
+  emit(event: string, socket: unknown): boolean;
+}
+
 /** More are not written again: Node leaves out those beyond a thousand or two, and one may tell where the body ends. */
 const HEADERS_MAX = 500;
 const TARGET = /^[\u0021-\u00ff]+$/;
@@ -20,7 +25,7 @@ const UPGRADE_HEADERS: ReadonlySet<string> = new Set(["upgrade", "http2-settings
  * follows, and the connection handed to the server as a new one.
  */
 export function readAgain(
-  server: { emit(event: string, socket: unknown): boolean },
+  server: Server,
   request: Head,
   socket: { unshift(bytes: Uint8Array): void; destroy(): unknown },
   rest: Uint8Array,
@@ -32,6 +37,19 @@ export function readAgain(
   }
   socket.unshift(Buffer.concat([Buffer.from(head, "latin1"), rest]));
   server.emit("encrypted" in socket ? "secureConnection" : "connection", socket);
+}
+
+/**
+ * Node.js 26 parses the body of an upgrade, so `readAgain` would take the next request for it. While `isAlone` says that
+ * no other listener may want the upgrade, such a request is therefore left to the server's handler from the start.
+ */
+export function keepBodies(server: Server, isAlone: () => boolean): void {
+  const former = server.shouldUpgradeCallback?.bind(server);
+  if (former === undefined || Number.parseInt(process.versions.node, 10) < 26) return;
+  server.shouldUpgradeCallback = (request) => {
+    const hasBody = "transfer-encoding" in request.headers || Number(request.headers["content-length"]) > 0;
+    return !(hasBody && isAlone()) && former(request);
+  };
 }
 
 /** Undefined for what would not be read as it was before. */

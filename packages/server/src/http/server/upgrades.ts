@@ -5,12 +5,13 @@
 import { EventEmitter } from "node:events";
 import type { Server as HttpServer, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import { readAgain } from "@coppice/replication/internal";
+import { keepBodies, readAgain } from "@coppice/replication/internal";
 import type { Connections } from "./connections.ts";
 
 /** The upgrades to WebSockets, as `upgrade` events. */
 export function webSocketUpgrades(server: HttpServer, connections: Connections): EventEmitter {
   const webSockets = new EventEmitter();
+  keepBodies(server, () => true);
   server.on("upgrade", (request: IncomingMessage, socket: Socket, rest: Buffer) => {
     // The response to an earlier request is still being written, and would not get its `drain` events any more.
     if (connections.isBusy(socket)) {
