@@ -22,7 +22,8 @@ export interface PageOptions<Word extends string = never> extends Omit<
   readonly url?: string | readonly string[];
   /**
    * Default: the IndexedDB database `coppice-USER`. Required with `url`, or without `user`: give each server and user their own. A
-   * page that has used `createClient` must pass its former storage, which has its unsent writes.
+   * page that has used `createClient` must pass its former storage, which has its unsent writes. A guest's writes reach an
+   * account only if the guest had the same storage, and no other `user`.
    */
   readonly storage?: ClientOptions["storage"];
 }
@@ -50,12 +51,14 @@ export async function connectPage<const Word = never>(
  * Clients that share a storage share its data, its login and its connection. Neither a credential nor a URL can name one:
  * when they change, the unsent writes would stay behind.
  */
-function defaultStorage(user: string | undefined, url: PageOptions["url"]): ReturnType<typeof levelStorage> {
-  if (user !== undefined && url === undefined) return levelStorage(`coppice-${user}`);
+export function defaultStorage(user: string | undefined, url: PageOptions["url"]): ReturnType<typeof levelStorage> {
+  // The channels of tabs are named `STORAGE close` and so on, so the user "ann close" would close the tabs of "ann".
+  if (user !== undefined && url === undefined)
+    return levelStorage(`coppice-${user}`.replaceAll(/[ %]/g, encodeURIComponent));
   throw new ReplicationError(
     "INVALID_OPTIONS",
     url === undefined
-      ? "connectPage needs the option user, a stable name that keeps the data of users apart, or a storage"
+      ? "connectPage needs the option user, a stable name that keeps the data of users apart, or a storage; for a guest, pass no user, and the storage that the account will use"
       : 'with url, connectPage needs a storage for that server and user, such as levelStorage("notes-" + user)',
   );
 }
