@@ -41,7 +41,7 @@ export interface FeedStatus {
   readonly name: string;
   /**
    * Whether this node delivers, and has counted its backlog since its start or `removeFeed`. In a fleet one server delivers, and
-   * the others report no backlog.
+   * the others report no backlog. It notices a `removeFeed` on another server only when it next polls, usually within a second.
    */
   readonly isActive: boolean;
   /** Groups that wait for delivery. */

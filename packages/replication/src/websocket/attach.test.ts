@@ -85,6 +85,18 @@ test("a transport whose node has not started leaves the path to a running one", 
   expect(server.listenerCount("upgrade")).toBe(0);
 });
 
+test("a transport stays attached for another attempt to start its node", async () => {
+  const { server, origin } = await start();
+  const options = {
+    clients: webSocketClients().attach(server, { path: "/b" }),
+    access: { identify: (id: string) => ({ id }) },
+  };
+  await expect(createNode(options, { signal: AbortSignal.abort() })).rejects.toThrow("aborted");
+  await using node = await createNode(options);
+  await dial(`${origin}/b`);
+  await expect.poll(() => node.clients()).toHaveLength(1);
+});
+
 test("a request that offers another protocol, as Java's client does, reaches the server's handler", async () => {
   const { server, origin } = await start();
   server.on("request", (request, response) => request.pipe(response));

@@ -60,7 +60,8 @@ export interface WebSocketClients extends Transport {
 export interface AttachableClients extends WebSocketClients {
   /**
    * Takes the WebSockets of one path of an HTTP or HTTPS server until the node closes, and leaves other paths to their
-   * listeners. Returns this transport. Throws `INVALID_OPTIONS`.
+   * listeners. If `createNode` fails before it starts this transport, as with `LOCKED`, it stays attached for another attempt;
+   * `stop` detaches it. Returns this transport. Throws `INVALID_OPTIONS`.
    */
   attach(server: Server, options?: AttachOptions): this;
 }
