@@ -11,6 +11,8 @@ export interface Facts {
   readonly owes: boolean;
   /** Whether writes are owed to a server that confirms them also at the level `none`. */
   readonly mayConfirm: boolean;
+  /** Whether an owed write was sent on this link, so that it may still be on its way. */
+  readonly hasSent: boolean;
   readonly hasOnlyForeignWrites: boolean;
   /** An owed deletion is foreign, a move out of its group does not count, or a subdocument is refused as a whole. */
   readonly isBarredDeletion: boolean;
@@ -52,13 +54,16 @@ export function nextStep(facts: Facts): Step {
     if (plan === "none" && !isForbidden && !(facts.isAltered && mayWrite && !owes)) return "send"; // 19
   }
   if (!facts.isAnswered) return "wait-for-level"; // 20
+  // The user may be a writer again when the write arrives, and then it counts.
+  const needsFence = isForbidden && mayRead && facts.hasSent;
+  if (needsFence && plan === "none") return "plan"; // 21
   if (answer === undefined && !mayRead) {
     if (facts.mayConfirm && plan !== "fenced") return plan === "none" ? "plan" : "request-fence"; // 21
     return owes || facts.isLacking ? "set-aside" : "send"; // 21
   }
   if (answer === undefined) return plan === "unfenced" ? "request-fence" : "request-state"; // 21
   if (answer === "partial") return "wait-for-state"; // 22
-  if (isForbidden || isBarredDeletion) return "set-aside"; // 23
+  if ((isForbidden && !(needsFence && answer === "stale")) || isBarredDeletion) return "set-aside"; // 23
   if (answer === "stale") return "wait-for-state"; // 24
   if (plan === "none") return "replace"; // 25
   if (trial === undefined) return "try-rebase"; // 26

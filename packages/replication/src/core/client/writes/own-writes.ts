@@ -205,6 +205,7 @@ export class OwnWrites {
       isReplaceable: group.phase === "deleted" || engine?.hasUnknownType === false,
       owes: this.owes(group),
       mayConfirm: runs.length > 0 && server?.features.has("bundle") === true,
+      hasSent: this.uploads.hasSent(group),
       hasOnlyForeignWrites: runs.length > 0 && runs.every((run) => this.authors.isForeignRun(group, run)),
       isBarredDeletion:
         // A rebase would wait for keys, and nobody opens the subdocument of a deleted root again.

@@ -96,6 +96,12 @@ export class Uploads {
     return this.#of(group) !== undefined;
   }
 
+  /** Whether an unconfirmed run was sent on this link. */
+  hasSent(group: Group): boolean {
+    const known = this.#of(group)?.known;
+    return group.engine?.ownRuns().some(({ actor, firstSeq }) => known?.covers(actor, firstSeq)) === true;
+  }
+
   isComplete(group: Group): boolean {
     return this.#of(group)?.isComplete === true;
   }
