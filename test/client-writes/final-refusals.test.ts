@@ -5,7 +5,7 @@ import type { SimulatedDisk } from "coppice/testing";
 import { describe, expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { slowChannels } from "./browser.ts";
-import { type Cards, type Device, SERVER, type Site, onSite, rowsOf } from "./site.ts";
+import { CARDS, type Cards, type Device, SERVER, type Site, onSite, rowsOf } from "./site.ts";
 
 const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 60_000 };
 
@@ -186,7 +186,7 @@ describe("a slow tab whose leader changes", () => {
       await next.node.connect(SERVER);
       await sleep(1000);
     };
-    return { setLevel, leader, tab, change };
+    return { setLevel, leader, next, tab, change };
   }
 
   async function listed({ node }: Device): Promise<string[]> {
@@ -229,6 +229,67 @@ describe("a slow tab whose leader changes", () => {
       await sleep(1000);
       expect(site.server.cards.has(["p", "late"])).toBe(counts);
       expect(await listed(tab)).toEqual(counts ? [] : ["p\0early", "p\0late"]);
+    }),
+  );
+
+  it.for([
+    { what: "counts", counts: true, aside: [] },
+    { what: "counts in a group that is emptied later", counts: true, aside: ["p\0owed"] },
+    { what: "is set aside", counts: false, aside: ["p\0early", "p\0late"] },
+  ])("learns from the store after two changes that its write $what", ({ counts, aside }) =>
+    onSite(async (site) => {
+      using channels = slowChannels();
+      const { setLevel, leader, next, tab, change } = await prepare(site);
+      await leader.cards.put({ board: "p", id: "early" });
+      await sleep(100);
+      channels.hold(2);
+      const outcome = put(tab.cards, "late");
+      // The question about the write arrives, and then the write. No leader's answer does.
+      for (let message = 0; message < 2; message++, channels.step()) await sleep(100);
+      await sleep(100);
+      if (!counts) setLevel("none");
+      await change();
+      await next.node.disconnect("server");
+      if (aside.includes("p\0owed")) await next.cards.put({ board: "p", id: "owed" });
+      setLevel("none");
+      await next.node.connect(SERVER);
+      await sleep(1000);
+      await next.node.close();
+      channels.hold(2);
+      await sleep(1000);
+      channels.release();
+      await tab.node.connect(SERVER);
+      expect([await outcome, site.server.cards.has(["p", "late"])]).toEqual([
+        counts ? "acknowledged" : "FORBIDDEN",
+        counts,
+      ]);
+      await sleep(1000);
+      expect(await listed(tab)).toEqual(aside);
+    }),
+  );
+
+  it.for([true, false])("keeps a write whose rebase is not stored, and the leader closes: %s", (closes) =>
+    onSite(async (site) => {
+      using _ = slowChannels();
+      const { leader, next, tab } = await prepare(site);
+      const { faults } = site.disks.get("ann") as SimulatedDisk;
+      await leader.cards.put({ board: "p", id: "early", title: "bad" });
+      await sleep(100);
+      await leader.node.connect(SERVER);
+      // The server has refused the first write, and its state is on its way.
+      await sleep(45);
+      faults.fail = (operation) => (operation === "write" ? new Error("no room") : undefined);
+      const outcome = put(tab.cards, "late");
+      await sleep(1000);
+      await expect(tab.node.open(["cards", "p"], CARDS.type).then((replica) => replica.synced())).rejects.toMatchObject(
+        { code: "STORAGE_FAILED" },
+      );
+      if (closes) await leader.node.close().catch(() => {});
+      faults.fail = undefined;
+      await sleep(1000);
+      await next.node.connect(SERVER);
+      expect([await outcome, await listed(tab)]).toEqual(["acknowledged", ["p\0early"]]);
+      expect(rowsOf(site.server)).toEqual(["p.first", "p.late", "q.first"]);
     }),
   );
 

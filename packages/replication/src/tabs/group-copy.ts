@@ -34,7 +34,9 @@ export class GroupCopy {
   calls = 0;
   /** See `Update.resets`. */
   resets: number | undefined = 0;
-  readonly #driver: Driver;
+  /** A reset that the holder could not store, and the updates after it. They are void under the next holder. */
+  postponed: Update[] = [];
+  readonly #driver: Driver & { resets: number };
   readonly #link: HolderLink;
   /** What the holder is known to have; undefined until the group is loaded. */
   #held: VersionVector | undefined;
@@ -46,7 +48,7 @@ export class GroupCopy {
   readonly #ownPresence = new Map<string, Uint8Array>();
   #presence: ReadonlyMap<PeerId, Uint8Array> = new Map();
 
-  constructor(group: Group, driver: Driver, link: HolderLink) {
+  constructor(group: Group, driver: Driver & { resets: number }, link: HolderLink) {
     this.group = group;
     this.origin = `${driver.id}/${link.tab}`;
     this.#driver = driver;
@@ -90,7 +92,22 @@ export class GroupCopy {
     return isAltered && level !== "read" && level !== "none";
   }
 
-  apply(update: Update): void {
+  /** At a reset this tab gives up its writes and settles their promises. With such writes, it waits until the reset is stored. */
+  receive(update: Update, isUnstored: boolean | undefined): void {
+    const { postponed } = this;
+    const last = postponed.at(-1);
+    if (!last && !(isUnstored && update.isReset && (this.hasUnstored || this.awaited.size > 0)))
+      return this.#apply(update);
+    // Moving cursors must not fill the memory.
+    if (last && !last.isReset && !last.state && last.runs.length === 0) postponed.pop();
+    postponed.push({ ...update, presence: update.presence ?? last?.presence });
+  }
+
+  catchUp(): void {
+    for (const update of this.postponed.splice(0)) this.#apply(update);
+  }
+
+  #apply(update: Update): void {
     const { group, level: former } = this;
     const { vector, frontier, time, level } = update;
     const state = update.state && { ...update.state, vector, frontier, time };
@@ -122,6 +139,7 @@ export class GroupCopy {
     const { group } = this;
     const { table, levels, notes, isJudged } = this.#driver.core;
     const { engine, epoch } = group;
+    this.#driver.resets++;
     const own = engine?.issued;
     const omitted = update.rebase?.omitted;
     const isNew = (number: number): boolean => notes.in(group).get(number)?.time === undefined;
@@ -130,11 +148,15 @@ export class GroupCopy {
     const isKept = own !== undefined && update.epoch === group.epoch && (state?.vector.get(own.actor) ?? 0) >= own.seq;
     const hasUnstored = this.#hasUnstoredRuns;
     const fresh = engine?.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : [])) ?? [];
-    const runs = [...this.outbox, ...fresh];
+    const held = new VersionVector(update.rebase?.held ?? update.rebase?.vector ?? []);
+    const [taken, inState] = [new HeldWrites(held), new HeldWrites(update.vector)];
+    // An emptied state lacks the writes that were confirmed, and they must not be made again.
+    const isConfirmed = (event: Dot): boolean =>
+      update.rebase?.held !== undefined && !!taken.find(event) && !notes.outcomeOf(group, event, inState);
+    const runs = [...this.outbox, ...fresh].filter(({ actor, firstSeq }) => !isConfirmed({ actor, seq: firstSeq }));
     const rebase = this.#rebase(update, state, runs, followsAside);
     const movesAside = rebase === undefined ? hasUnstored && !isKept : rebase.dropped > 0;
-    const taken = new HeldWrites(new VersionVector(update.rebase?.held ?? update.rebase?.vector ?? []));
-    const untaken = runs.flatMap((run) => [...eventsOf(run)]).filter((event) => !taken.find(event));
+    const untaken = runs.flatMap((run) => [...eventsOf(run)]).filter((event) => !notes.outcomeOf(group, event, taken));
     const cause = rebase ? DEPENDS : "its group was deleted or replaced, or the user may not write to it";
     const aside = rebase?.aside.map(({ event }) => event) ?? untaken;
     const writes = engine && aside.map((event) => setAsideWrite(engine.type, event, cause));
@@ -155,11 +177,13 @@ export class GroupCopy {
       keepsEdits,
       tellsWatchers: update.level !== "none",
     });
+    held.merge(group.vector);
     if (isJudged && omitted !== undefined && epoch === update.epoch)
       for (const [settle, event] of this.awaited) {
         // The state of a forbidden group is empty, so only the holder can tell which of its writes the server has.
-        if (update.level !== "none" || untaken.some((each) => writeNumber(each) === writeNumber(event)))
-          settle(notes.outcomeOf(group, event));
+        const outcome = notes.outcomeOf(group, event, new HeldWrites(held));
+        if (outcome || update.level !== "none" || untaken.some((each) => writeNumber(each) === writeNumber(event)))
+          settle(outcome);
       }
     if (!movesAside) return;
     const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; its state is set aside`;

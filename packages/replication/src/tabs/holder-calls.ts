@@ -151,7 +151,12 @@ export class HolderCalls {
 
   /** Released holders ignore `isPast`, and wait for the event alone. */
   acknowledge(signal: AbortSignal, key: string, event: Issued, options: MutateOptions, isPast: boolean): Promise<void> {
-    return this.#of(key).host.acknowledgeAgain(event, { ...options, signal }, isPast);
+    const { group, host } = this.#of(key);
+    const { notes, role } = this.#driver.core;
+    const held = isPast ? undefined : notes.outcomeOf(group, event);
+    // An earlier holder has got the confirmation, which a server does not repeat at the level `none`.
+    const isConfirmed = held !== undefined && "actor" in held && role.isConfirmed?.(group, held) === true;
+    return host.acknowledgeAgain(isConfirmed ? held : event, { ...options, signal }, isPast || isConfirmed);
   }
 
   synced(signal: AbortSignal, key: string): Promise<void> {

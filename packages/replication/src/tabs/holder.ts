@@ -160,8 +160,9 @@ export class Holder {
         await this.#driver.committed();
         for (const [tab, news] of round) {
           // A tab must not take the events of a failed commit for stored.
-          const status = this.#driver.core.pipeline.failure === undefined ? news.status : this.#status();
-          tab.send({ ...news, status, replies: news.replies.map((reply) => this.#confirm(reply)) });
+          const isUnstored = this.#driver.core.pipeline.failure !== undefined;
+          const status = isUnstored ? this.#status() : news.status;
+          tab.send({ ...news, isUnstored, status, replies: news.replies.map((reply) => this.#confirm(reply)) });
         }
       }
     } finally {

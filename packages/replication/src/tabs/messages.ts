@@ -53,9 +53,11 @@ export interface Welcome {
   readonly readsChanges?: true;
 }
 
-/** All that has happened since the last one. It is sent once the holder's storage has it. */
+/** All that has happened since the last one. It is sent once the holder's storage has it, or has failed. */
 export interface News {
   readonly term: string;
+  /** The storage has failed, so the next holder may know nothing of these updates. A released holder does not send it. */
+  readonly isUnstored?: boolean;
   readonly welcome?: Welcome | undefined;
   readonly status: HolderStatus;
   /** Of the catalogue: groups that have changed, and keys of those that are gone. */
@@ -134,10 +136,10 @@ export interface Update extends Row {
 
 /** `vector` covers the tab's runs that this holder or an earlier one may have taken. */
 export interface TabRebase extends Packed<WithVector> {
-  /** The writes of the group that a rebase has omitted, by number. A released holder sends only `renames`. */
+  /** The writes of the group that a replacement has omitted, by number. A released holder sends only `renames`. */
   readonly omitted?: readonly (readonly [number, WriteNote])[];
   readonly renames: readonly Rename[] | undefined;
-  /** What this holder has or has had. Unlike `vector`, it lacks the runs that an earlier one only may have taken. */
+  /** The writes that the store has or that are confirmed, and those that this holder has taken. Unlike `vector`, it lacks the runs that an earlier one only may have taken. */
   readonly held?: Packed<WithVector>["vector"];
   /** For a state that the tab sets aside. By their clocks, two tabs could choose the same, and one state would replace the other. */
   readonly serial?: number;

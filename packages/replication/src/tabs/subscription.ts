@@ -3,6 +3,7 @@ import { VersionVector } from "@coppice/crdt";
 import { copyMeta } from "../core/group/copy-meta.ts";
 import type { Core } from "../core/core.ts";
 import type { Group, GroupView } from "../core/directory/group.ts";
+import { eventsOf } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -32,6 +33,8 @@ export class Subscription {
   #vector: VersionVector;
   /** The tab's runs that this holder has taken, or that an earlier one may have. */
   readonly #taken = new VersionVector();
+  /** Those that this holder has taken. */
+  readonly #adopted = new VersionVector();
   #engine: GroupEngine | undefined;
   #version: number | undefined;
   #told: Row | undefined;
@@ -65,13 +68,15 @@ export class Subscription {
     if (isAltered) this.#needsReset = true;
     for (const run of chainRuns(runs.map((bytes) => Run.decode(bytes)))) {
       const { actor, lastSeq } = run;
-      // An earlier holder has taken the run and rebased it.
+      // An earlier holder has taken the run, and has rebased it or set it aside.
       const isCopied = this.#core.isJudged && new HeldWrites(engine.vector).findOther(actor, run.firstSeq, lastSeq);
+      const isOmitted = !this.#told && [...eventsOf(run)].some((event) => this.#core.notes.of(this.group, event)?.time);
       const isNew = !this.#taken.covers(actor, lastSeq);
-      if (isCopied || !engine.adopt(run, isNew)) {
+      if (isCopied || isOmitted || !engine.adopt(run, isNew)) {
         this.#needsReset = true;
         continue;
       }
+      this.#adopted.set(actor, lastSeq);
       if (isNew) this.#taken.set(actor, lastSeq);
       if (engine === this.#engine && this.#vector.get(actor) < lastSeq) this.#vector.set(actor, lastSeq);
     }
@@ -129,8 +134,9 @@ export class Subscription {
     const former = this.#vector.clone();
     former.merge(this.#taken);
     const input = group.engine?.rebased;
-    const held = group.vector.clone();
-    for (const other of [this.#vector, this.#core.table.setAside.replaced.get(group.key)]) held.merge(other ?? held);
+    const held = this.#core.notes.confirmed(group);
+    held.merge(group.vector);
+    held.merge(this.#adopted);
     return {
       vector: [...this.#taken],
       held: [...held],

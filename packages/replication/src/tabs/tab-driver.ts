@@ -95,18 +95,21 @@ export class TabDriver extends Driver {
     return resets === this.resets ? storage : this.committed();
   }
 
-  apply({ welcome, status, rows, forgotten, updates, notices }: News): void {
+  apply({ welcome, isUnstored, status, rows, forgotten, updates, notices }: News): void {
     if (this.holder.user !== undefined && this.holder.user !== status.user)
       for (const { engine } of this.core.active) engine?.dropHeldEdits();
     this.holder = status;
     this.core.role.restores?.follow(status.restore);
     for (const row of rows) if (!this.#copies.has(row.key)) this.#list(row);
     for (const key of forgotten) if (!this.#copies.has(key)) this.#forget(key);
+    for (const copy of this.#copies.values()) {
+      if (welcome) copy.postponed = [];
+      else if (!isUnstored) copy.catchUp();
+    }
     for (const update of updates) {
       const copy = this.#copies.get(update.key);
-      if (update.isReset) this.resets++;
       if (copy === undefined) this.#list(update);
-      else if (copy.isSubscribed) copy.apply(this.#readable(update, copy.group));
+      else if (copy.isSubscribed) copy.receive(this.#readable(update, copy.group), isUnstored);
     }
     if (welcome !== undefined) {
       this.#subscribeAgain();

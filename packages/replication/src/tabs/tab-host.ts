@@ -111,17 +111,23 @@ export class TabHost extends GroupHost {
   }
 
   override async synced(options: SignalOptions = {}): Promise<void> {
-    await this.#subscribed(this.#driver.link.call("synced", [this.#key], checkSignal("synced", options)));
+    await this.#read(this.#driver.link.call("synced", [this.#key], checkSignal("synced", options)));
   }
 
   override async atLeast(token: string, { signal, ...options }: WaitOptions = {}): Promise<void> {
     this.engine();
-    await this.#subscribed(this.#driver.link.call("atLeast", [this.#key, token, options], signal));
+    await this.#read(this.#driver.link.call("atLeast", [this.#key, token, options], signal));
   }
 
   override async readBarrier({ signal, ...options }: ReadBarrierOptions, due?: readonly string[]): Promise<void> {
     this.engine();
-    await this.#subscribed(this.#driver.link.call("readBarrier", [this.#key, options, due], signal));
+    await this.#read(this.#driver.link.call("readBarrier", [this.#key, options, due], signal));
+  }
+
+  /** Throws `STORAGE_FAILED` if what the holder has received is not in this tab yet. */
+  async #read(call: Promise<void>): Promise<void> {
+    await this.#subscribed(call);
+    if (this.#copy.postponed.length > 0) this.checkStored();
   }
 
   /** Keeps the subscription until a call is over, also when the handle is closed before. */

@@ -1,11 +1,15 @@
 // What a client knows about its writes beside their events. Each note is stored with the commit of its write.
-import type { Actor, Dot, HybridTime, VersionVector } from "@coppice/crdt";
+import { type Actor, type Dot, type HybridTime, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../../bytes.ts";
+import { NUMBERS } from "./actor-layout.ts";
 import { HeldWrites, writeNumber } from "./write-ids.ts";
 
 /** How the names of the stored records begin. The number of the write follows. */
 export const WRITE_NOTE = "w";
+
+/** The number of the note that belongs to no single write: none has this number. */
+export const WHOLE_GROUP: number = NUMBERS;
 
 type Part = readonly [key: string, epoch: number, number: number];
 
@@ -52,7 +56,9 @@ export interface WriteNote {
   readonly spans?: number;
   /** A session token names this edit of a document, so it is not merged with others. */
   readonly isInToken?: true;
-  /** The time of the write, once a rebase has omitted it. */
+  /** Of the note {@link WHOLE_GROUP}: the last confirmed event of each own actor when the level `none` emptied the group. */
+  readonly confirmed?: readonly (readonly [Actor, number])[];
+  /** The time of the write, once a replacement has omitted it. */
   readonly time?: HybridTime;
   /** When the note was last changed, in Unix milliseconds. */
   readonly at?: number;
@@ -87,6 +93,11 @@ export class WriteNotes {
 
   of({ key }: Pick<Named, "key">, event: Dot): WriteNote | undefined {
     return this.#groups.get(key)?.notes.get(writeNumber(event));
+  }
+
+  /** See `WriteNote.confirmed`. */
+  confirmed(group: Pick<Named, "key">): VersionVector {
+    return new VersionVector(this.in(group).get(WHOLE_GROUP)?.confirmed ?? []);
   }
 
   /** All parts of a write's transaction, if it has one. */

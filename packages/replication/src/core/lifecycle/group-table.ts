@@ -511,9 +511,6 @@ export class GroupTable {
     const { state, rebase, movesAside, writes = [], tellsWatchers } = replacement;
     const engine = group.engine;
     const former = engine?.snapshot();
-    const replaced = group.vector.clone();
-    replaced.merge(this.setAside.replaced.get(key) ?? replaced);
-    this.setAside.replaced.set(key, replaced);
     if (movesAside && former !== undefined)
       this.setAside.keepRound(group.key, former, writes, rebase, replacement.serial);
     this.forget(group, then);

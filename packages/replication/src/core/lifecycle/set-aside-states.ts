@@ -1,5 +1,4 @@
 // Stores the states that are set aside, each with the list of its writes.
-import type { VersionVector } from "@coppice/crdt";
 import type { GroupSnapshot } from "@coppice/storage";
 import type { Rebase } from "../group/rebase.ts";
 import { type SetAsideWrite, roundNote } from "../group/set-aside-writes.ts";
@@ -11,8 +10,6 @@ type State = GroupSnapshot & { readonly serial?: number };
 export class SetAsideStates {
   /** By group key: the last state that a rebase has set aside, while later rounds of its backlog may add writes to it. */
   readonly shared: Map<string, Omit<State, "body">> = new Map();
-  /** By group key: the events of all states that this node has replaced. A tab may come with some of them later. */
-  readonly replaced: Map<string, VersionVector> = new Map();
   readonly #pipeline: CommitPipeline;
   readonly #now: () => number;
   #lastSerial = 0;

@@ -6,7 +6,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { type Group, refOf } from "../directory/group.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { spansRestore } from "../group/restored-epoch.ts";
-import { HeldWrites, seqUnder } from "../group/write-ids.ts";
+import { HeldWrites, holdsWrite, seqUnder } from "../group/write-ids.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Ack, Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -157,7 +157,12 @@ export class Acknowledgements {
       (waiting.origin ??= { actor: waiting.actor, seq: waiting.seq }),
       held,
     );
-    if (outcome === undefined) return false;
+    if (outcome === undefined) {
+      const isConfirmed =
+        waiting.replicas === 1 && !waiting.durable && holdsWrite(this.#core.notes.confirmed(group), waiting);
+      if (isConfirmed) this.#end(group.key, waiting);
+      return isConfirmed;
+    }
     if ("actor" in outcome) [waiting.epoch, waiting.actor, waiting.seq] = [group.epoch, outcome.actor, outcome.seq];
     else this.#end(group.key, waiting, outcome.omit === "void" ? undefined : refusal(group, outcome.reason));
     return true;

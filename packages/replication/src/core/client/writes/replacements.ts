@@ -6,7 +6,7 @@ import { eventsOf } from "../../events/run-parts.ts";
 import type { Omitted, Rebase } from "../../group/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../../group/set-aside-writes.ts";
 import { HeldWrites, writeNumber } from "../../group/write-ids.ts";
-import type { WriteNote } from "../../group/write-notes.ts";
+import { WHOLE_GROUP, type WriteNote } from "../../group/write-notes.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Acknowledgements } from "../../sync/acknowledgements.ts";
@@ -65,7 +65,8 @@ export class Replacements {
     const reasonOf = ({ event, note }: Omitted): string =>
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
-    for (const { event, note } of omitted) this.#note(group, event, note, rebase !== undefined);
+    for (const { event, note } of omitted) this.#note(group, event, note);
+    if (level === "none") this.#noteConfirmed(group, omitted);
     for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
     writes?.push(...this.#failedWith(group, dropped, omitted));
     // A guest's rows do not return with the account's group, so its moves out of them must count.
@@ -94,6 +95,15 @@ export class Replacements {
     const reasons = [...new Set([...(plan?.invalid.values() ?? []), reason])].slice(-REASONS_MAX);
     const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})`;
     this.#core.notice("WRITE_REFUSED", message, { group: id, reason, reasons });
+  }
+
+  /** An empty state does not show which writes count, and a tab may still ask this leader or a later one. */
+  #noteConfirmed(group: Group, omitted: readonly Omitted[]): void {
+    const { notes } = this.#core;
+    const own = new VersionVector([...group.vector].filter(([actor]) => group.engine?.incarnation.isOwn(actor)));
+    for (const { event } of omitted.toReversed()) own.set(event.actor, event.seq - 1);
+    own.merge(notes.confirmed(group));
+    if (own.size > 0) notes.add(group, WHOLE_GROUP, { confirmed: [...own] });
   }
 
   /** The void writes that share the outcome of a dropped one. An earlier rebase may have omitted them, so only their notes are left. */
@@ -137,11 +147,10 @@ export class Replacements {
   }
 
   /** The other parts of the write's transaction are omitted with it. */
-  #note(group: Group, event: Dot, note: WriteNote, isRebased: boolean): void {
+  #note(group: Group, event: Dot, note: WriteNote): void {
     const { notes } = this.#core;
     const parts = note.isNeedless === true ? [] : (notes.of(group, event)?.parts ?? []);
-    // Without a rebase no later write is left that the note could inform.
-    if (isRebased) notes.add(group, event, note);
+    notes.add(group, event, note);
     this.#omitOthers(group, writeNumber(event), parts, note);
   }
 
