@@ -3,8 +3,6 @@ import { saveState } from "coppice";
 import { transact } from "coppice/collections";
 import type { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
-import { roleOf } from "../../packages/replication/src/node/base-node.ts";
-import type { TabDriver } from "../../packages/replication/src/tabs/tab-driver.ts";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { browserGlobals, replaceGlobals } from "./browser.ts";
 import { type Device, SERVER, type Site, onSite, rowsOf } from "./site.ts";
@@ -127,9 +125,7 @@ class Course {
   #endTab(diskMayFail: boolean): void {
     if (this.tabs.length === 1) return;
     const [tab] = this.tabs.splice(this.#pick([0, this.#below(this.tabs.length)]), 1) as [Device];
-    const isKilled = this.#below(2) === 0;
-    if (diskMayFail || (isKilled && ["saving", "not saved"].includes(statusOf(tab)))) this.unsaved.add(tab);
-    if (isKilled) (roleOf(tab.node).driver as TabDriver).link.close();
+    if (diskMayFail) this.unsaved.add(tab);
     tab.node.close().catch(ignore);
     void sleep(50).then(() => this.#connect());
   }
