@@ -42,14 +42,19 @@ export function readAgain(
 /**
  * Node.js 26 parses the body of an upgrade, so `readAgain` would take the next request for it. While `isAlone` says that
  * no other listener may want the upgrade, such a request is therefore left to the server's handler from the start.
+ * Returns the requests that were.
  */
-export function keepBodies(server: Server, isAlone: () => boolean): void {
+export function keepBodies(server: Server, isAlone: () => boolean): WeakSet<object> {
+  const kept = new WeakSet<object>();
   const former = server.shouldUpgradeCallback?.bind(server);
-  if (former === undefined || Number.parseInt(process.versions.node, 10) < 26) return;
+  if (former === undefined || Number.parseInt(process.versions.node, 10) < 26) return kept;
   server.shouldUpgradeCallback = (request) => {
     const hasBody = "transfer-encoding" in request.headers || Number(request.headers["content-length"]) > 0;
-    return !(hasBody && isAlone()) && former(request);
+    if (!hasBody || !isAlone()) return former(request);
+    kept.add(request);
+    return false;
   };
+  return kept;
 }
 
 /** Undefined for what would not be read as it was before. */

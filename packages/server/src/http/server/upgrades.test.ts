@@ -58,8 +58,10 @@ class Client {
 
 const INCREMENT = JSON.stringify({ type: "gcounter", operations: [{ op: "increment" }], value: true });
 const TO = "/v1/groups/a/operations";
+/** There an upgrade with a body ends its connection, so a connection cannot carry several. */
+const PARSES_BODIES = Number.parseInt(process.versions.node, 10) >= 26;
 
-test("an upgrade that is not known is ignored, in each request of a connection", async () => {
+test.runIf(!PARSES_BODIES)("an upgrade that is not known is ignored, in each request of a connection", async () => {
   // It counts as one connection all the time.
   const client = new Client(await serve({ limits: { connectionsPerAddressMax: 2 } }));
   for (let count = 1; count <= 12; count += 2) {
@@ -72,12 +74,18 @@ test("an upgrade that is not known is ignored, in each request of a connection",
   }
 });
 
-test("what follows a request whose upgrade is ignored is not lost", async () => {
+test("what follows a request whose upgrade is ignored is answered, or the connection ends", async () => {
   const client = new Client(await serve());
   const first = client.text("POST", TO, { body: INCREMENT });
   const rest = client.text("POST", TO, { body: INCREMENT, headers: [], isChunked: true });
+  const ended = PARSES_BODIES && once(client.socket, "end");
   await client.send(first + rest + rest);
-  await client.heard(/"value":1}HTTP\/1.1 200 [^]*"value":2}HTTP\/1.1 200 [^]*"value":3}$/);
+  await client.heard(
+    PARSES_BODIES
+      ? /^HTTP\/1.1 200 [^]*connection: close[^]*"value":1}$/i
+      : /"value":1}HTTP\/1.1 200 [^]*"value":2}HTTP\/1.1 200 [^]*"value":3}$/,
+  );
+  await ended;
 });
 
 test("a client may wait for the word to go on with its body", async () => {

@@ -11,7 +11,11 @@ import type { Connections } from "./connections.ts";
 /** The upgrades to WebSockets, as `upgrade` events. */
 export function webSocketUpgrades(server: HttpServer, connections: Connections): EventEmitter {
   const webSockets = new EventEmitter();
-  keepBodies(server, () => true);
+  const kept = keepBodies(server, () => true);
+  // Node.js drops what follows such a body in its packet. A client that pipelines would take the next response for that request's.
+  server.prependListener("request", (request, response) => {
+    if (kept.has(request)) response.setHeader("Connection", "close");
+  });
   server.on("upgrade", (request: IncomingMessage, socket: Socket, rest: Buffer) => {
     // The response to an earlier request is still being written, and would not get its `drain` events any more.
     if (connections.isBusy(socket)) {
