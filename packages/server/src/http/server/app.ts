@@ -1,6 +1,7 @@
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import { finished } from "node:stream";
 import { Server as TlsServer, createSecureContext } from "node:tls";
 import { type FastifyInstance, type FastifyReply, fastify } from "fastify";
 import { ServerError } from "../../error.ts";
@@ -175,9 +176,15 @@ function sendProblem(error: unknown, reply: FastifyReply, onError: AppOptions["o
   if (problem.code === "VIEW_FAILED" && error instanceof Error) onError?.(error.cause);
   // Fastify closes the connection of a body that it refuses: then a client that is still sending sees that and no answer.
   // Node reads on, in the time that a request has. One that was to become a WebSocket ends here.
+  const send = (): void => void reply.send(describeProblem(reply, problem));
+  if (reply.raw.getHeader("connection") === "close") {
+    // `webSocketUpgrades` requires this connection to end, so the answer waits until the client has sent its body.
+    finished(reply.request.raw.resume(), send);
+    return;
+  }
   if (reply.request.ws) void reply.header("connection", "close");
   else void reply.removeHeader("connection");
-  void reply.send(describeProblem(reply, problem));
+  send();
 }
 
 /** Sets the status and the headers of a problem, and returns its body. */

@@ -88,6 +88,27 @@ test("what follows a request whose upgrade is ignored is answered, or the connec
   await ended;
 });
 
+test.each([
+  { status: 400, path: TO, body: "{not JSON", headers: H2C },
+  { status: 404, path: "/v1/unknown", body: INCREMENT, headers: H2C },
+  { status: 417, path: TO, body: INCREMENT, headers: [...H2C, "Expect: other"] },
+])("the same holds after the status $status", async ({ status, path, ...request }) => {
+  const client = new Client(await serve());
+  const ended = PARSES_BODIES && once(client.socket, "end");
+  await client.send(client.text("POST", path, request) + client.text("POST", TO, { body: INCREMENT, headers: [] }));
+  const heard = await client.heard(PARSES_BODIES ? /\r\n\r\n/ : /"value":1}$/);
+  expect(heard).toMatch(`HTTP/1.1 ${status} `);
+  expect(/connection: close/i.test(heard)).toBe(PARSES_BODIES);
+  await ended;
+});
+
+test("a client that sends a large body before it reads gets its refusal", async () => {
+  const client = new Client(await serve());
+  const text = client.text("POST", TO, { body: " ".repeat(20_000_000) });
+  expect(await new Promise((resolve) => client.socket.write(text, resolve))).toBeFalsy();
+  await client.heard(/^HTTP\/1.1 413 /);
+});
+
 test("a client may wait for the word to go on with its body", async () => {
   const client = new Client(await serve());
   const [head = "", body = ""] = client
