@@ -238,3 +238,26 @@ it.for(
     await expectRows(site, ann, isRefused ? UNCHANGED : saved);
   }),
 );
+
+it("does not bring back a deleted group and its writes if the device ends before it has the next content", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "old" });
+    const { node, cards } = await site.open("ann");
+    await site.rest();
+    await node.disconnect("server");
+    await cards.put({ board: "p", id: "unsent" });
+    await site.server.node.delete(["cards", "p"]);
+    await site.server.node.open(["cards", "p"], CARDS.type, { recreate: true });
+    await sleep(100);
+    await site.server.cards.put({ board: "p", id: "new" });
+    await node.connect(SERVER);
+    while (!site.notices.some((notice) => notice.includes("MOVED_ASIDE"))) await sleep(1);
+    site.isOffline = true;
+    const ann = await site.open("ann");
+    const offline = rowsOf(ann);
+    await ann.node.connect(SERVER);
+    await site.rest();
+    const listed = (await ann.node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
+    expect({ offline, listed, rows: rowsOf(ann) }).toEqual({ offline: [], listed: ["p\0unsent"], rows: ["p.new"] });
+  }));

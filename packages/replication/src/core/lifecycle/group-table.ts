@@ -393,6 +393,8 @@ export class GroupTable {
     // So a deletion does not take one comparison interval for each hop.
     if (group.phase === "deleted") this.#storeDeletion(group, () => this.#environment.spread(group));
     else if (theirs?.size === 0 && former.size > 0) this.#storeEmpty(group);
+    // A client may end or lose access before the new content arrives. Its next start would set the same writes aside again.
+    else if (this.#environment.engine.unacknowledgedMax() > 1) this.#environment.pipeline.remove(group, () => {});
     return true;
   }
 
