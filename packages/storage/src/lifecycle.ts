@@ -1,9 +1,11 @@
+import { Turns } from "./turns.ts";
+
 export type Status = "closed" | "opening" | "open" | "closing";
 
 /** Opening and closing, one at a time and in the order of the calls, so that the last call decides. */
 export class Lifecycle {
   #status: Status = "closed";
-  #turn: Promise<void> = Promise.resolve();
+  readonly #turns = new Turns();
 
   get status(): Status {
     return this.#status;
@@ -11,7 +13,7 @@ export class Lifecycle {
 
   /** Runs `open`, unless it is open already; when that fails, it stays closed. */
   async open(open: () => Promise<void>): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#turns.alone(async () => {
       if (this.#status === "open") return;
       this.#status = "opening";
       try {
@@ -26,7 +28,7 @@ export class Lifecycle {
 
   /** Runs `close`, if it is open; also when that fails, it is closed then. */
   async close(close: () => Promise<void>): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#turns.alone(async () => {
       if (this.#status !== "open") return;
       this.#status = "closing";
       try {
@@ -35,11 +37,5 @@ export class Lifecycle {
         this.#status = "closed";
       }
     });
-  }
-
-  async #inTurn(task: () => Promise<void>): Promise<void> {
-    const turn = this.#turn.then(task);
-    this.#turn = turn.catch(() => undefined);
-    await turn;
   }
 }

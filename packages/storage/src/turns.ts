@@ -1,6 +1,17 @@
 /** Runs tasks one after the other, in the order in which they were given. */
 export class Turns {
   #last: Promise<unknown> = Promise.resolve();
+
+  /** Runs `task` after everything queued so far, and before everything queued later. */
+  alone<Result>(task: () => Promise<Result>): Promise<Result> {
+    const turn = this.#last.then(task);
+    this.#last = turn.catch(() => undefined);
+    return turn;
+  }
+}
+
+/** Also tells whether a task ran between two moments. */
+export class CountedTurns extends Turns {
   #begun = 0;
   #isBusy = false;
 
@@ -9,9 +20,8 @@ export class Turns {
     return this.#isBusy ? undefined : this.#begun;
   }
 
-  /** Runs `task` after everything queued so far, and before everything queued later. */
-  alone<Result>(task: () => Promise<Result>): Promise<Result> {
-    const turn = this.#last.then(async () => {
+  override alone<Result>(task: () => Promise<Result>): Promise<Result> {
+    return super.alone(async () => {
       this.#isBusy = true;
       this.#begun++;
       try {
@@ -20,10 +30,5 @@ export class Turns {
         this.#isBusy = false;
       }
     });
-    this.#last = turn.then(
-      () => undefined,
-      () => undefined,
-    );
-    return turn;
   }
 }

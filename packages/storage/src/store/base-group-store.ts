@@ -5,7 +5,7 @@ import { checkOptions } from "../check-options.ts";
 import { isKey, type StorageBackend } from "../backend.ts";
 import { claim, type Claimant, hasClaim, unclaim } from "./backend-claims.ts";
 import { CommitPlanner } from "./commit-planner.ts";
-import { Turns } from "../turns.ts";
+import { CountedTurns, Turns } from "../turns.ts";
 import { orDamaged, StorageError, throwIfAborted } from "../error.ts";
 import { decodeGroupKey, encodeGroupId, encodeGroupPrefix, type GroupId } from "../group-id.ts";
 import { corruption, type GroupReading, readGroup } from "./group-reader.ts";
@@ -44,6 +44,9 @@ import { sweepGroup } from "./sweep.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Refusal } from "./commit-batches.ts";
 
+/** In a page, only `GroupStore` asks whether something was written between two moments. */
+type Queue = Turns & Partial<Pick<CountedTurns, "quiet">>;
+
 /**
  * The store of a client, and the base of that which `createGroupStore` makes.
  *
@@ -61,7 +64,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   readonly #tellEngine: ((damage: Damage) => void) | undefined;
   declare protected readonly states: WriteStateCache;
   protected readonly reads: GroupReads = new GroupReads();
-  protected readonly queue: Turns = new Turns();
+  protected readonly queue: Queue = IS_PAGE ? new Turns() : new CountedTurns();
   readonly #lifecycle = new Lifecycle();
 
   constructor(
@@ -183,13 +186,13 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     const { deleted = false, journalled = false } = options;
     this.checkOpen();
     const { journals } = this.engine;
-    const before = this.queue.quiet;
+    const before = IS_PAGE ? undefined : this.queue.quiet;
     const areNone = (): boolean => this.engine.tails?.areNone === true && isQuietSince(this.queue, before);
     let tailed = 0;
     let groups = 0;
     let sum = 0;
     const known = IS_PAGE ? undefined : this.states.filter;
-    const filter = options.prefix === undefined && known?.isComplete === false ? known : undefined;
+    const filter = !IS_PAGE && options.prefix === undefined && known?.isComplete === false ? known : undefined;
     for await (const page of this.scan(options)) {
       if (journalled && (IS_PAGE || !areNone())) await journals.ready();
       const rows: CatalogueRow[] = [];
@@ -434,6 +437,6 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 }
 
 /** Whether nothing was written since `quiet` was read. */
-export function isQuietSince(queue: { readonly quiet: number | undefined }, before: number | undefined): boolean {
+export function isQuietSince(queue: Queue, before: number | undefined): boolean {
   return before !== undefined && queue.quiet === before;
 }

@@ -256,7 +256,7 @@ async function readJournal(
   if (!(await engine.journals.reaches(log, state.nextSeq))) return entries;
   let hole: string | undefined;
   let last = -1;
-  const short = await engine.readShortLog(log, state.nextSeq);
+  const short = IS_PAGE ? undefined : await engine.readShortLog(log, state.nextSeq);
   for await (const page of short ?? engine.backend.readLog(log, state.nextSeq, { ...(signal && { signal }) })) {
     for (const { seq, value } of page) {
       last = seq;

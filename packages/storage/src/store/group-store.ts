@@ -22,6 +22,7 @@ import type {
 } from "./storage-types.ts";
 import { checkStoreOptions, type GroupStoreOptions } from "./group-store-options.ts";
 import { type Found, settled, tombstone, wholeGroup } from "./load-group.ts";
+import { CountedTurns } from "../turns.ts";
 import { BaseGroupStore, isQuietSince } from "./base-group-store.ts";
 import { type PackingCommit, writeTogether } from "./commit-batches.ts";
 import { Inventory } from "./inventory.ts";
@@ -65,6 +66,7 @@ export function withLookups(storage: GroupStorage): GroupStorage {
 }
 
 class GroupStore extends BaseGroupStore implements GroupStorage {
+  protected override readonly queue = new CountedTurns();
   readonly #lost: LostGroups | undefined;
   readonly #commits = new CommitQueue<PackingCommit>(
     (commits) => writeTogether(commits, (batch, sync) => this.writeBatch(batch, sync)),
