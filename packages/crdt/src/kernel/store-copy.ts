@@ -1,7 +1,15 @@
 // Copies parts of one state into another, which numbers its actors differently.
-import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_REGISTER } from "./kinds.ts";
+import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "./kinds.ts";
 import { KernelState } from "./state.ts";
-import { CounterStore, LogStore, MapStore, NO_ACTOR, RegisterStore, type Store } from "./store.ts";
+import {
+  type CounterStore,
+  type LogStore,
+  type MapStore,
+  NO_ACTOR,
+  type RegisterStore,
+  type Store,
+  createStore,
+} from "./store.ts";
 
 /** Returns the index in the copy's state for the index of an actor in the original's. */
 export type ActorMapping = (actor: number) => number;
@@ -15,11 +23,7 @@ export function copyState({ root, actors }: KernelState): KernelState {
 
 /** Copies a store and its siblings. Values are shared, because they never change. */
 export function copyChain(store: Store, parent: MapStore, mapping: ActorMapping): Store {
-  let copy: Store;
-  if (store.shape === SHAPE_REGISTER) copy = new RegisterStore(store.kind);
-  else if (store.shape === SHAPE_COUNTER) copy = new CounterStore(store.kind);
-  else if (store.shape === SHAPE_LOG) copy = new LogStore(store.kind);
-  else copy = new MapStore(store.kind, parent, store.key);
+  const copy = createStore(store.kind, parent, store.shape === SHAPE_MAP ? store.key : "");
   copyContent(store, copy, mapping);
   if (store.sibling !== undefined) copy.sibling = copyChain(store.sibling, parent, mapping);
   return copy;

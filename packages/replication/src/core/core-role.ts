@@ -8,7 +8,6 @@ import type { GroupEngine } from "./group/engine.ts";
 import type { Commit } from "./lifecycle/commit-contents.ts";
 import type { TableRole } from "./lifecycle/group-table.ts";
 import type { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
-import type { PeerDifferences } from "./peers/peer-differences.ts";
 import type { Router } from "./peers/router.ts";
 import type { AwaitedRestores } from "./sync/awaited-restores.ts";
 import type { Confirmations } from "./sync/confirmations.ts";
@@ -16,7 +15,6 @@ import type { MemberMessages, PeerRole } from "./sync/peer-protocol.ts";
 
 /** What `createNode` gives to both roles, and `createClient` does not load. */
 export interface Extras extends MemberMessages {
-  readonly differences: PeerDifferences;
   /** Counts committed runs, for the metrics. */
   countEvents(fresh: readonly FreshRun[]): void;
   earlierRuns(engine: GroupEngine, now: number): EarlierEvents | undefined;

@@ -121,7 +121,6 @@ export class Core {
     this.watch = new SyncWatch({
       peers: this.peerTable,
       now: this.#steadyNow,
-      differences: () => this.role.extras?.differences,
       notice: this.#notice,
     });
     const context = this.#context();
@@ -295,12 +294,6 @@ export class Core {
     return {
       groups: this.table.groups,
       peers: this.peerTable,
-      route: (group, arrival) => {
-        const audience = this.peerTable.audience(group);
-        if (arrival.source === undefined) return { peers: audience };
-        // A client has one peer, so it passes nothing on.
-        return this.role.router?.route(group, audience, arrival) ?? { peers: [] };
-      },
       now: this.#steadyNow,
       wallNow: () => this.#options.now(),
       limits: this.#options.limits,

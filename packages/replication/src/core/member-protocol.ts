@@ -16,6 +16,7 @@ import type { FreshRun } from "./group/changes.ts";
 import { arrivalOf } from "./group/arrival.ts";
 import type { GroupEngine } from "./group/engine.ts";
 import { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
+import type { Arrival, Route } from "./peers/core-environment.ts";
 import { ClockGuard } from "./peers/clock-guard.ts";
 import { UnknownTopics } from "./peers/unknown-topics.ts";
 import { QuietComparisons } from "./peers/quiet-links.ts";
@@ -26,7 +27,7 @@ import { spansRestore } from "./group/restored-epoch.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "./wire/member-codec.ts";
 import type { Peer } from "./peers/peer.ts";
 import { Rechecks } from "./peers/rechecks.ts";
-import { encoderFor } from "./peers/relay.ts";
+import { type Topic, encoderFor, relayAlong } from "./peers/relay.ts";
 import { Router } from "./peers/router.ts";
 import type { GroupRef, Heartbeat, Hello, Message } from "./wire/messages.ts";
 import { encodeEvents, wantedFor } from "./sync/acknowledgements.ts";
@@ -39,6 +40,7 @@ import { Confirmations } from "./sync/confirmations.ts";
 import type { ReadHandle } from "./sync/member-reads.ts";
 import { SERVER_HELLO } from "./sync/peer-protocol.ts";
 import { Responder } from "./sync/responder.ts";
+import { MemberSections } from "./sync/sections.ts";
 import { Stability } from "./sync/stability.ts";
 import type { ClientProtocol, ClientProtocolEnvironment } from "./serving/protocol.ts";
 import { type Verdict, Verification } from "./sync/verification.ts";
@@ -92,7 +94,7 @@ export class MemberProtocol implements CoreRole {
       () => this.clients?.downloads,
     );
     this.confirmations = new Confirmations(core, owner);
-    this.differences = new PeerDifferences(core);
+    this.differences = core.watch.differences = new PeerDifferences(core);
     this.membership = new ClosedMembership(core, rosters);
     this.unstored = new UnstoredGroups(core.groups, self);
     this.clock = new ClockGuard(core);
@@ -113,11 +115,13 @@ export class MemberProtocol implements CoreRole {
       { ...environment, snapshot: (group) => owner.requestSnapshot(group) },
       this.#stability,
     );
+    antiEntropy.sections = new MemberSections(core);
     environment.catchUp.writerOf = writerOf;
     core.peers.selectors = new Selectors();
     const topics = new UnknownTopics(core);
     core.peers.passesOn = (key) => topics.takes(key);
-    core.peers.encoderFor = encoderFor;
+    core.peers.relay = (group, message, from, isRepeat) =>
+      relayAlong(core, this.#route(group, { source: from?.id, via: message.via }), message, from, isRepeat);
     const conflicts = new DotConflicts(core);
     environment.gossip.onKnown = (...known) => conflicts.check(...known);
     environment.table.changeListeners.add((key) => this.changes.note(key));
@@ -203,13 +207,22 @@ export class MemberProtocol implements CoreRole {
     }
   }
 
+  /** The peers that need an event, a presence state or a broadcast from this node; see `Router`. */
+  #route(group: Topic, arrival: Arrival): Route {
+    const { core, owner } = this.#environment;
+    const audience = core.peers.audience(group);
+    if (arrival.source === undefined) return { peers: audience };
+    // A client has one peer, so it passes nothing on.
+    return owner.role.router?.route(group, audience, arrival) ?? { peers: [] };
+  }
+
   /** Sends committed runs to the peers that the gossip rule selects. */
   published(group: Group, fresh: readonly FreshRun[]): void {
     const { core, acknowledgements } = this.#environment;
     for (const each of fresh) {
       // The neighbours are notified once the whole response has arrived.
       if (each.repaired) continue;
-      const { peers, via } = core.route(group, each);
+      const { peers, via } = this.#route(group, each);
       if (peers.length === 0) continue;
       const wants = wantedFor(acknowledgements, group, each.run);
       const encode = encoderFor(core, via, (named) => encodeEvents(group, each.run, false, wants, named));

@@ -45,7 +45,7 @@ export function lastOf(kept: KeptRun): Dependency {
 
 /** About what a run takes in memory, with its place in a list. */
 export function memoryOf(kept: KeptRun): number {
-  return typeof kept === "string" ? kept.length + 32 : kept.bytes.length + 300;
+  return !IS_PAGE && typeof kept === "string" ? kept.length + 32 : (kept as Run).bytes.length + 300;
 }
 
 /** Fills `bytes` with what a string begins with. */

@@ -1,3 +1,4 @@
+import { IS_PAGE } from "#page";
 import { VersionVector } from "@coppice/crdt";
 import { equals } from "uint8arrays/equals";
 import { type KeptRun, lastOf, memoryOf, pack, unpack } from "../events/kept-run.ts";
@@ -45,7 +46,7 @@ export class RecentRuns {
     // `concat` allocates the exact length; `push` and spread reserve room for sixteen more.
     const kept = pack(run);
     if (this.#runs.length === 0) this.#runs = [kept];
-    else if (this.#runs.length < RUNS_FEW) this.#runs = this.#runs.concat([kept]);
+    else if (!IS_PAGE && this.#runs.length < RUNS_FEW) this.#runs = this.#runs.concat([kept]);
     else this.#runs.push(kept);
     this.#bytes += memoryOf(kept);
   }

@@ -31,8 +31,6 @@ export interface Route extends Relayed {
 export interface CoreEnvironment {
   readonly groups: GroupDirectory;
   readonly peers: PeerTable;
-  /** The peers that need an event, a presence state or a broadcast from this node; see `Router`. */
-  route(group: Pick<Group, "key" | "domain">, arrival: Arrival): Route;
   /** Milliseconds that never go back, for intervals. */
   now(): number;
   /** The wall clock, in Unix milliseconds; may jump. */

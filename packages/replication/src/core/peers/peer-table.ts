@@ -2,7 +2,7 @@ import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
 import type { Broadcast, Presence } from "../wire/messages.ts";
 import type { Peer } from "./peer.ts";
-import type { encoderFor } from "./relay.ts";
+import type { Topic } from "./relay.ts";
 import type { Selectors } from "./selectors.ts";
 
 /** The linked peers, and which of them replicate a group: every sender asks here. */
@@ -12,8 +12,8 @@ export class PeerTable {
   declare selectors?: Selectors;
   /** Of a member: whether it passes on presence and broadcasts of a group that it does not know. */
   declare passesOn?: (key: string) => boolean;
-  /** Of a member, too: a client sends each message once. */
-  declare encoderFor?: typeof encoderFor;
+  /** Of a member, too: takes the place of the function `relay`. */
+  declare relay?: (group: Topic, message: Presence | Broadcast, from?: Peer, isRepeat?: boolean) => number;
   /** Gets each presence and broadcast message that is passed on, for the other servers of a fleet. */
   declare onRelay?: (message: Presence | Broadcast, from: Peer | undefined) => void;
 

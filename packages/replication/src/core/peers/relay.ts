@@ -2,7 +2,7 @@ import { decodeGroupKey, domainOf } from "@coppice/storage";
 import { IS_PAGE } from "#page";
 import type { PeerId } from "../../transport.ts";
 import { isPrefix } from "../directory/selections.ts";
-import type { CoreEnvironment } from "./core-environment.ts";
+import type { CoreEnvironment, Route } from "./core-environment.ts";
 import type { Group } from "../directory/group.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Broadcast, Presence } from "../wire/messages.ts";
@@ -40,9 +40,21 @@ export function relay(
   from?: Peer,
   isRepeat?: boolean,
 ): number {
-  const { peers, via } = core.route(group, { source: from?.id, via: message.via });
-  const encodeVia = (named?: PeerId): Uint8Array => encodeMessage({ ...message, via: named });
-  const encode = core.peers.encoderFor?.(core, via, encodeVia) ?? ((): Uint8Array => encodeVia());
+  if (core.peers.relay !== undefined) return core.peers.relay(group, message, from, isRepeat);
+  // A client has one peer, so it passes nothing on.
+  if (from !== undefined) return 0;
+  return core.peers.of(group).filter((peer) => !peer.postIfRoom(encodeMessage(message))).length;
+}
+
+/** `relay` in a node that can be a member. */
+export function relayAlong(
+  core: CoreEnvironment,
+  { peers, via }: Route,
+  message: Presence | Broadcast,
+  from?: Peer,
+  isRepeat?: boolean,
+): number {
+  const encode = encoderFor(core, via, (named) => encodeMessage({ ...message, via: named }));
   let dropped = 0;
   core.peers.onRelay?.(message, from);
   const waitMs = IS_PAGE ? 0 : waitMsOf(peers.length, isRepeat);

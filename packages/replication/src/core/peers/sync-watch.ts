@@ -40,7 +40,6 @@ export interface SyncWatchEnvironment {
   readonly peers: PeerTable;
   /** Milliseconds that never go back. */
   now(): number;
-  differences(): PeerDifferences | undefined;
   notice(code: string, message: string, about?: NoticeSubject): void;
 }
 
@@ -59,9 +58,7 @@ export class SyncWatch {
   }
 
   /** Of a node that can be a member. */
-  get differences(): PeerDifferences | undefined {
-    return this.#environment.differences();
-  }
+  declare differences?: PeerDifferences;
 
   // What is seen
 

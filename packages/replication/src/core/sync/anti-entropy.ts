@@ -25,7 +25,7 @@ import { Requests } from "./requests.ts";
 import { CELL_WORDS, type Difference } from "../wire/sketch.ts";
 import type { Section } from "../directory/section.ts";
 import { LargeStates } from "./large-states.ts";
-import { Sections } from "./sections.ts";
+import { type Sections, clientSections } from "./sections.ts";
 import { encodeVector } from "./short-vectors.ts";
 import { MissingGroups } from "./missing-groups.ts";
 
@@ -44,13 +44,14 @@ export class AntiEntropy {
   declare readonly requests: Requests;
   declare readonly missing: MissingGroups;
   readonly #large: LargeStates;
-  declare readonly sections: Sections;
+  /** `MemberProtocol` replaces it. */
+  declare sections: Sections;
 
   constructor(core: CoreEnvironment, admission: Admission, responder: () => Responder | undefined) {
     this.#responder = responder;
     this.#core = core;
     this.#admission = admission;
-    this.sections = new Sections(core);
+    this.sections = clientSections(core);
     this.requests = new Requests(core, (peer, group) => {
       const restored = peer.requests.restored.get(group.key)?.group;
       if (restored !== undefined && restored.epoch > group.epoch) this.#askWhole(peer, group, restored);
@@ -75,13 +76,9 @@ export class AntiEntropy {
     peer.lastSyncAt = this.#core.now();
     const theirs = new Map(sums.map((sum) => [sum.domain, sum]));
     const equal: DomainSum[] = [];
-    const sections = new Map(this.sections.of(peer).map((section) => [section.name, section]));
-    for (const name of theirs.keys()) {
-      const section = sections.get(name) ?? this.sections.get(peer, name);
-      if (section !== undefined) sections.set(name, section);
-    }
+    const sections = this.sections.of(peer, theirs.keys());
     peer.progress.hasSums = true;
-    for (const section of sections.values()) {
+    for (const section of sections) {
       const { name, index } = section;
       const ours = sumOf(name, index);
       const sum = theirs.get(name);
@@ -249,9 +246,7 @@ export class AntiEntropy {
     const standing = this.#admission.standing(peer, group, ref, () => this.onVector(peer, message), vector);
     if (standing === "refused") return;
     if (standing === "outdated") {
-      // The response that waits answers a probe, too. An earlier answer would make the peer ask once more.
-      const { waiting, urgent } = peer.responses;
-      if (intent === "ask" && ref.epoch === 0 && waiting.has(group.key)) return void urgent.add(group.key);
+      if (this.#responder()?.hastens(peer, message) === true) return;
       if (intent === "answer") this.requests.answered(peer, group, true);
       this.#core.compared(group);
       return this.tell(peer, group, intent === "ask" ? "answer" : "tell");

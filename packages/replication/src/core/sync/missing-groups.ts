@@ -92,26 +92,17 @@ export class MissingGroups {
       requests.listed.clear();
       requests.hasOverflowed = true;
     }
-    const places = Math.min(requestsMax(this.#core.peers.members.size) - requests.open, room - this.#wantedOfAll());
+    const wantedOfAll = Array.from(this.#core.peers.members.values(), (peer) => peer.requests.wanted);
+    const left = wantedOfAll.reduce((rest, { size }) => rest - size, room);
+    const places = Math.min(requestsMax(wantedOfAll.length) - requests.open, left);
     if (places < REQUESTS_MIN && requests.wanted.size > 0) return hashes;
     for (let looks = requests.listed.size; looks > 0 && hashes.length < places; looks--) {
       const [hash, covers] = requests.nextListed() ?? [];
       if (hash === undefined || covers === undefined) break;
       if (this.#core.groups.withHash(hash).some(covers)) this.#skip(requests, hash);
-      else if (!this.#isWanted(hash) && !requests.probed.has(hash)) hashes.push(hash);
+      else if (!wantedOfAll.some((wanted) => wanted.has(hash)) && !requests.probed.has(hash)) hashes.push(hash);
     }
     return hashes;
-  }
-
-  #wantedOfAll(): number {
-    let wanted = 0;
-    for (const { requests } of this.#core.peers.members.values()) wanted += requests.wanted.size;
-    return wanted;
-  }
-
-  #isWanted(hash: number): boolean {
-    for (const { requests } of this.#core.peers.members.values()) if (requests.wanted.has(hash)) return true;
-    return false;
   }
 
   /** Another peer has sent the group, but perhaps not everything that this one has. */

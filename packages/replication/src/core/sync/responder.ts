@@ -98,6 +98,16 @@ export class Responder {
     });
   }
 
+  /**
+   * Whether a message is a probe for a group whose response waits, which then goes first. That response answers the probe,
+   * too: an earlier answer would make the peer ask once more.
+   */
+  hastens({ responses }: Peer, { group: { key, epoch }, intent }: Vector): boolean {
+    if (intent !== "ask" || epoch !== 0 || !responses.waiting.has(key)) return false;
+    responses.urgent.add(key);
+    return true;
+  }
+
   /** A peer's vector of a group in this node's epoch: a request, or the sign that one needs no response any more. */
   onVector(peer: Peer, group: Group, { intent, vector }: Vector): void {
     if (intent === "ask") this.answer(peer, group, vector);

@@ -5,21 +5,35 @@ import type { Peer } from "../peers/peer.ts";
 /** The name of the only section of two nodes of which one selects single groups. */
 export const SELECTION = "";
 
-export class Sections {
+/** What a node compares with a peer. */
+export interface Sections {
+  /** Those of which there is something here, and those that the peer has `named`. */
+  of(peer: Peer, named?: Iterable<string>): Section[];
+  /** The section of a name; undefined when the two do not compare it. */
+  get(peer: Peer, name: string): Section | undefined;
+}
+
+/** A client compares only what it has selected. */
+export function clientSections(core: CoreEnvironment): Sections {
+  return {
+    of: (peer) => [selectedSection(core, peer)],
+    get: (peer, name) => (name === SELECTION ? selectedSection(core, peer) : undefined),
+  };
+}
+
+export class MemberSections implements Sections {
   readonly #core: CoreEnvironment;
 
   constructor(core: CoreEnvironment) {
     this.#core = core;
   }
 
-  /** Those of which there is something here. */
-  of(peer: Peer): Section[] {
+  of(peer: Peer, named: Iterable<string> = []): Section[] {
     this.#core.storage.concealUnstored();
     const names = this.#isSelection(peer) ? [SELECTION] : this.#core.groups.domains.keys();
-    return [...names].flatMap((name) => this.get(peer, name) ?? []);
+    return [...new Set([...names, ...named])].flatMap((name) => this.get(peer, name) ?? []);
   }
 
-  /** The section of a name; undefined when the two do not compare it. */
   get(peer: Peer, name: string): Section | undefined {
     this.#core.storage.concealUnstored();
     if (this.#isSelection(peer)) return name === SELECTION ? this.#selection(peer) : undefined;
@@ -33,16 +47,22 @@ export class Sections {
   }
 
   #selection(peer: Peer): Section | undefined {
-    const { selection, groups } = this.#core;
-    // It was told what is selected here, and does not know what to make of that.
-    if (selection.isPartial && !peer.knowsSelections) return undefined;
-    const covers: Section["covers"] = (group) =>
-      // A server leaves out what it has not decided yet.
-      selection.replicates(group.key) &&
-      peer.replicates(group) &&
-      !(selection.isOfClient && peer.unanswered.has(group.key));
-    const selected = selection.isPartial ? selection.selections : peer.compared;
-    const index = groups.selected(SELECTION, selected, (key, domain) => covers({ key, domain }));
-    return { name: SELECTION, index, covers };
+    if (!this.#core.selection.isPartial) return selectedSection(this.#core, peer, peer.compared);
+    // It was told what is selected here, and may not know what to make of that.
+    return peer.knowsSelections ? selectedSection(this.#core, peer) : undefined;
   }
+}
+
+function selectedSection(
+  { selection, groups }: CoreEnvironment,
+  peer: Peer,
+  selected: Peer["compared"] = selection.selections,
+): Section {
+  const covers: Section["covers"] = (group) =>
+    // A server leaves out what it has not decided yet.
+    selection.replicates(group.key) &&
+    peer.replicates(group) &&
+    !(selection.isOfClient && peer.unanswered.has(group.key));
+  const index = groups.selected(SELECTION, selected, (key, domain) => covers({ key, domain }));
+  return { name: SELECTION, index, covers };
 }
