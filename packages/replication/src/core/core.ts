@@ -156,13 +156,11 @@ export class Core {
   #newPipeline(): CommitPipeline {
     const options = this.#options;
     return new CommitPipeline({
-      unstored: () => this.role.unstored,
+      role: () => this.role,
       now: () => options.now(),
       steps: this.#steps,
       durabilityOf: (group) => this.durabilityOf(group),
       smallStateBytes: options.smallStateBytes,
-      earlierRuns: (engine) => this.role.extras?.earlierRuns(engine, options.now()),
-      arrivalOf: (engine) => this.role.arrivalOf?.(engine),
       unstoredRuns: options.unstoredRuns,
       storesStates: options.storesStates,
       publishesAtOnce: (group) =>
@@ -177,8 +175,6 @@ export class Core {
         },
         syncTicket: () => this.role.syncTicket ?? 0,
       }),
-      hasClients: (group) => this.role.hasClients?.(group) === true,
-      committing: (commit) => this.role.committing?.(commit),
       commit: (commit, sync) => {
         const write = (failure?: Error): void =>
           failure === undefined ? this.#effects.commit(commit, sync) : this.committed(failure);

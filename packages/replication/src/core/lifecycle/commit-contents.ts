@@ -1,6 +1,5 @@
 // What a commit stores of each group: journal records, snapshots, and the ends of short journals.
 import type {
-  EarlierEvents,
   GroupCommit,
   GroupId,
   GroupMeta,
@@ -9,6 +8,7 @@ import type {
   JournalEnd,
   JournalRecord,
 } from "@coppice/storage";
+import type { CoreRole } from "../core-role.ts";
 import { type Group, emptyMeta } from "../directory/group.ts";
 import { needsNoSnapshot, vectorBytes } from "../directory/short-journal.ts";
 import { type Run, encodeRuns } from "../events/run.ts";
@@ -24,10 +24,7 @@ export interface ContentsEnvironment {
   now(): number;
   readonly steps: StepQueue;
   readonly smallStateBytes: number | undefined;
-  /** What to store with a snapshot that is taken now. */
-  earlierRuns(engine: GroupEngine): EarlierEvents | undefined;
-  /** The arrival time to store with a group's new events, if they need one. */
-  arrivalOf(engine: GroupEngine): number | undefined;
+  role(): CoreRole;
   readonly unstoredRuns: ((group: Group, runs: Run[]) => Run[]) | undefined;
   readonly storesStates: false | undefined;
   /** Writes atomically, then calls `CommitPipeline.committed`. */
@@ -104,7 +101,7 @@ export class CommitContents {
       body === undefined ? engine.snapshot() : { ...engine.meta(), journalPosition: engine.position, body };
     if (snapshot === undefined) return undefined;
     if (isLarge) this.unencoded.push(fillBody(snapshot, engine.encodeInSteps()));
-    const earlier = this.#environment.earlierRuns(engine);
+    const earlier = this.#environment.role().extras?.earlierRuns(engine, this.#environment.now());
     return earlier === undefined ? snapshot : Object.assign(snapshot, { earlier });
   }
 
@@ -158,7 +155,7 @@ export class CommitContents {
     const records: JournalRecord[] = [];
     const ends: JournalEnd[] = [];
     for (const { group, engine, fresh, positionBefore, snapshot, end, repeated } of commit.parts.values()) {
-      const arrivedAt = engine && this.#environment.arrivalOf(engine);
+      const arrivedAt = engine && this.#environment.role().arrivalOf?.(engine);
       if (end !== undefined) ends.push(end);
       if (fresh.length > 0 || repeated.length > 0) {
         if (!group.isStored) created.push(emptyMeta(group.id, group.key, group.typeName, group.epoch));

@@ -44,19 +44,13 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   storesFirst?(group: Group, fresh?: FreshRun): boolean;
   /** See `CoreRole.syncTicket`. */
   syncTicket?(): number;
-  /** Whether a client hears of the group. */
-  hasClients(group: Group): boolean;
   /** Somebody has begun to wait for a commit. */
   awaited?(): void;
   /** A group's runs may now leave this node. */
   publish(group: Group, fresh: readonly FreshRun[]): void;
   superseded(state: Superseded): void;
-  /** A commit is assembled. Notes can still be added to it. */
-  committing(commit: Omit<Commit, "ticket">): void;
   /** A group's digest may have changed. */
   changed(group: Group): void;
-  /** Undefined for a client, whose vectors confirm nothing. */
-  unstored(): UnstoredGroups | undefined;
   /** Reads where a group's journal ends, then calls `located` or `locateFailed`. */
   locate(group: Group): void;
   notice(code: string, message: string, about?: NoticeSubject): void;
@@ -235,7 +229,8 @@ export class CommitPipeline {
         continue;
       }
       // After a crash a client could be alone with an event of this node, and may send only its own.
-      const mustWait = ({ source }: FreshRun): boolean => source === undefined && this.#environment.hasClients(group);
+      const mustWait = ({ source }: FreshRun): boolean =>
+        source === undefined && this.#environment.role().hasClients?.(group) === true;
       const fresh = group.engine?.takeUnpublished(mustWait) ?? [];
       this.#unpublished.delete(group);
       if (fresh.length === 0) continue;
@@ -246,8 +241,9 @@ export class CommitPipeline {
     return true;
   }
 
+  /** Undefined for a client, whose vectors confirm nothing. */
   get #unstored(): UnstoredGroups | undefined {
-    return this.#environment.unstored();
+    return this.#environment.role().unstored;
   }
 
   /** Call before a sum is used. */
@@ -464,7 +460,7 @@ export class CommitPipeline {
       for (const { resolve } of this.#takeWaiters(++this.#lastTicket)) resolve();
       return this.#passBarriers(() => true);
     }
-    this.#environment.committing({ parts, changes: this.#next });
+    this.#environment.role().committing?.({ parts, changes: this.#next });
     this.#inFlight = { ticket: ++this.#lastTicket, parts, changes: this.#next };
     this.#next = new CatalogueChanges();
     const isSynced =
