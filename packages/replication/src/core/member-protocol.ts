@@ -293,6 +293,13 @@ export class MemberProtocol implements CoreRole {
     return this.membership.admit(peer, message);
   }
 
+  onConflict(peer: Peer, group: GroupRef, isProbed: boolean): void {
+    const { admission } = this.#environment;
+    // It is to be known here as what it is, so that it is not opened as anything else.
+    if (isProbed) admission.find(group, true);
+    admission.onConflict(peer, group);
+  }
+
   left(peer: Peer): void {
     peer.responses.waiting.clear();
     peer.responses.isEncoding = false;

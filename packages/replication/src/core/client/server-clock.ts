@@ -1,6 +1,6 @@
 // The server's time, as a client knows it, and the correction of writes that were made with a wrong clock.
 import { CLOCK_STEPS_PER_MS, type HybridTime, type TimeShift, hybridTime } from "@coppice/crdt";
-import { eventsOf } from "../events/run-parts.ts";
+import { eventsOf, eventsOfAll } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
 import type { StateTransfer } from "../group/changes.ts";
 import type { Outbox } from "./writes/outbox.ts";
@@ -95,7 +95,7 @@ export class ServerClock {
 
 /** A time above which the runs have seen only each other; infinite if that is not known. */
 function seenBy(runs: readonly Run[], base: StateTransfer | undefined, follows: HybridTime | undefined): HybridTime {
-  const events = runs.flatMap((run) => [...eventsOf(run)]);
+  const events = eventsOfAll(runs);
   const own = new Set(runs.map(({ actor }) => actor));
   const hasSeenMore = events.some(
     ({ actor, seq, dependencies }, index) =>

@@ -66,3 +66,7 @@ export function prefixOf(run: Run, lastSeq: number): Run | undefined {
   for (const event of eventsOf(run)) if (event.seq <= lastSeq) collector.add(event);
   return collector.take()[0];
 }
+
+export function eventsOfAll(runs: readonly Run[]): RunEvent[] {
+  return runs.flatMap((run) => [...eventsOf(run)]);
+}

@@ -14,7 +14,7 @@ import {
 } from "@coppice/crdt";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import { RunBuilder } from "../events/run-builder.ts";
-import { RunCollector, type RunEvent, eventsOf } from "../events/run-parts.ts";
+import { RunCollector, type RunEvent, eventsOf, eventsOfAll } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
 import { copyActor, heirActor } from "./actor-layout.ts";
 import { CausalPast } from "./causal-past.ts";
@@ -376,7 +376,7 @@ export class Rebase {
   #leaveTraces(): void {
     const { type, now, vector } = this.#source;
     const request = this.#request;
-    for (const event of request.runs.flatMap((run) => [...eventsOf(run)]).toReversed()) {
+    for (const event of eventsOfAll(request.runs).toReversed()) {
       const note = this.#noteOf(event);
       if (!note?.undoes || this.#find(event) || request.refusalOf?.(event) || request.isExcluded(event)) continue;
       const known = this.#omissionOf(event);
@@ -530,7 +530,7 @@ export class Rebase {
    */
   #removeAgain(): void {
     const rebaser = this.#rebaser;
-    const events = this.#request.runs.flatMap((run) => [...eventsOf(run)]);
+    const events = eventsOfAll(this.#request.runs);
     const keys = new Set(
       events.flatMap((event) => (this.#inBase.find(event) ? [] : (rebaser?.keysOf?.(event.delta, event) ?? []))),
     );

@@ -9,7 +9,7 @@ const RUNS_FEW = 4;
 const CONTRADICTING_MAX = 64;
 const NO_RUNS: KeptRun[] = [];
 /** The floor of a group whose runs are all kept; never changed. */
-const GROUND = new VersionVector();
+const GROUND = /* @__PURE__ */ new VersionVector();
 
 /**
  * The newest runs of a group in memory, in the order in which they were applied, to bring peers up to date that are
@@ -58,7 +58,7 @@ export class RecentRuns {
       this.#bytes -= memoryOf(oldest);
       const { actor, seq } = lastOf(oldest);
       if (this.#floor.get(actor) >= seq) continue;
-      if (this.#floor === GROUND) this.#floor = new VersionVector();
+      if (!IS_PAGE && this.#floor === GROUND) this.#floor = new VersionVector();
       this.#floor.set(actor, seq);
     }
   }
@@ -88,7 +88,7 @@ export class RecentRuns {
 }
 
 function copyOf(floor: VersionVector): VersionVector {
-  return floor.size === 0 ? GROUND : floor.clone();
+  return !IS_PAGE && floor.size === 0 ? GROUND : floor.clone();
 }
 
 // Only members need these.

@@ -49,6 +49,8 @@ export interface PeerRole {
   begin?(peer: Peer): void;
   /** Sees each message first; returns what is left to handle. */
   admit?(peer: Peer, message: Message): Message | undefined;
+  /** A peer has a group under another type. A client handles that in `admit`. */
+  onConflict?(peer: Peer, group: GroupRef, isProbed: boolean): void;
   linkDown?(): void;
   /** The requests to a peer that has left have gone to others. */
   left?(peer: Peer): void;
@@ -219,7 +221,9 @@ export class PeerProtocol {
         this.#core.counts.acksReceived++;
         return acknowledgements.onAck(peer, message);
       case "conflict":
-        return this.#onConflict(peer, message.group);
+        this.#role.onConflict?.(peer, message.group, this.#probes.has(message.group.key));
+        for (const probe of this.#probesOf(message.group.key)) this.#probed(probe, peer.id);
+        return;
       case "point":
         return message.isReply
           ? this.#environment.reads.onPoint(peer, message)
@@ -236,14 +240,6 @@ export class PeerProtocol {
       default:
         return this.#role.extras?.take(peer, message);
     }
-  }
-
-  #onConflict(peer: Peer, group: GroupRef): void {
-    const isProbed = this.#probes.has(group.key);
-    // It is to be known here as what it is, so that it is not opened as anything else.
-    if (isProbed) this.#environment.admission.find(group, true);
-    this.#environment.admission.onConflict(peer, group);
-    for (const probe of this.#probesOf(group.key)) this.#probed(probe, peer.id);
   }
 
   /**
