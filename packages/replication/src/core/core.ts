@@ -297,7 +297,6 @@ export class Core {
       wholeVectorActorsMax: this.#options.wholeVectorActorsMax ?? WHOLE_VECTOR_ACTORS_MAX,
       smallStateBytes: this.#options.smallStateBytes,
       steps: this.#steps,
-      isInterestedIn: (domain) => this.table.isInterestedIn(domain),
       selection: this.selection,
       add: (id, ref) => this.table.addFromPeer(id, ref),
       room: () => this.table.room(),

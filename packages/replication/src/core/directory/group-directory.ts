@@ -48,7 +48,8 @@ export interface Groups {
  * directory refers to the object of a resting group weakly, and only the row counts.
  */
 export class GroupDirectory implements Groups {
-  readonly #isInterestedIn: (domain: string) => boolean;
+  /** Whether this node replicates a domain. */
+  declare readonly isInterestedIn: (domain: string) => boolean;
   readonly #rows = new GroupRows();
   readonly #records = this.#rows.records;
   readonly #awake = new Map<string, Group>();
@@ -67,7 +68,7 @@ export class GroupDirectory implements Groups {
   #version = 0;
 
   constructor(isInterestedIn: (domain: string) => boolean) {
-    this.#isInterestedIn = isInterestedIn;
+    this.isInterestedIn = isInterestedIn;
   }
 
   get size(): number {
@@ -252,7 +253,7 @@ export class GroupDirectory implements Groups {
       const index = new DomainIndex(domain, number, this.#rows);
       this.#indexes.push(index);
       this.#numbers.set(prefix, number);
-      if (this.#isInterestedIn(domain)) this.#domains.set(domain, index);
+      if (this.isInterestedIn(domain)) this.#domains.set(domain, index);
     }
     return number;
   }
@@ -282,7 +283,7 @@ export class GroupDirectory implements Groups {
 
   #count(row: RowNumber, digest: Digest): void {
     const index = this.#indexOf(row);
-    if (this.#isInterestedIn(index.name)) index.count(row, digest);
+    if (this.isInterestedIn(index.name)) index.count(row, digest);
   }
 
   /** Looks at the next weak references: some, and one more for each that was added since the last call. */

@@ -18,9 +18,10 @@ export type KeptRun = Run | string;
 const codesByLength: number[][] = [];
 
 export function pack(run: Run): KeptRun {
+  if (IS_PAGE) return run;
   const { bytes } = run;
   const { length } = bytes;
-  if (IS_PAGE || length > PACKED_MAX) return run;
+  if (length > PACKED_MAX) return run;
   const codes = (codesByLength[length] ??= []);
   for (let at = 0; at < length; at++) codes[at] = bytes[at] as number;
   return String.fromCharCode(...codes);

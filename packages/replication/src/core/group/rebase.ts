@@ -14,7 +14,7 @@ import {
 } from "@coppice/crdt";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import { RunBuilder } from "../events/run-builder.ts";
-import { RunCollector, type RunEvent, eventsOf, eventsOfAll } from "../events/run-parts.ts";
+import { RunCollector, type RunEvent, eventsOfAll } from "../events/run-parts.ts";
 import type { Run } from "../events/run.ts";
 import { copyActor, heirActor } from "./actor-layout.ts";
 import { CausalPast } from "./causal-past.ts";
@@ -233,9 +233,7 @@ export class Rebase {
     const request = this.#request;
     for (const { time } of request.notes?.values() ?? []) if (time !== undefined) this.#refusedTimes.add(time);
     // A tab still has the writes that its leader has omitted.
-    const all = request.runs
-      .flatMap((run) => [...eventsOf(run)])
-      .filter((event) => this.#noteOf(event)?.time === undefined);
+    const all = eventsOfAll(request.runs).filter((event) => this.#noteOf(event)?.time === undefined);
     const { seen = [] } = request;
     const numbers = new Set(seen.map(writeNumber));
     this.#events = [...seen, ...all.filter((event) => !numbers.has(writeNumber(event)))];

@@ -43,7 +43,6 @@ export interface CoreEnvironment {
   /** See `CoreOptions`. */
   readonly smallStateBytes: number | undefined;
   readonly steps: StepQueue;
-  isInterestedIn(domain: string): boolean;
   /** Which single groups this node replicates. */
   readonly selection: OwnSelection;
   /** Adds a group that was never stored here. */

@@ -77,7 +77,7 @@ export class PeerExchange {
     const { members } = this.#core.peers;
     if (members.size < LINKS_WANTED) return true;
     return shared.some((domain) => {
-      if (!this.#core.isInterestedIn(domain)) return false;
+      if (!this.#core.groups.isInterestedIn(domain)) return false;
       const linked = [...members.values()].filter((peer) => peer.isInterestedIn(domain));
       return linked.length < LINKS_PER_DOMAIN_WANTED;
     });

@@ -125,6 +125,9 @@ export class Peer {
   /** Of a client: whether a request must wait for memory. */
   defers?(key: string, isResponse: boolean): boolean;
 
+  /** Of a client: whether presence or a broadcast of this origin is its own. That of a member has the id of the member. */
+  isOriginOf?(origin: string): boolean;
+
   get id(): PeerId {
     return this.link.peer;
   }
@@ -162,11 +165,6 @@ export class Peer {
   /** What it compares, if it replicates single groups. */
   get compared(): Pick<Selections, "groups" | "prefixes"> {
     return this.selections;
-  }
-
-  /** Whether presence or a broadcast of this origin is its own. */
-  isOriginOf(origin: string): boolean {
-    return origin === this.id;
   }
 
   /** Whether it is to hear of a group. */

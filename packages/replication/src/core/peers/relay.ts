@@ -58,7 +58,10 @@ export function relayAlong(
   let dropped = 0;
   core.peers.onRelay?.(message, from);
   const waitMs = IS_PAGE ? 0 : waitMsOf(peers.length, isRepeat);
-  for (const peer of peers) if (!peer.isOriginOf(message.origin) && !peer.postIfRoom(encode(peer), waitMs)) dropped++;
+  for (const peer of peers) {
+    const isOrigin = peer.isOriginOf?.(message.origin) ?? message.origin === peer.id;
+    if (!isOrigin && !peer.postIfRoom(encode(peer), waitMs)) dropped++;
+  }
   return dropped;
 }
 

@@ -32,7 +32,7 @@ export class UnknownTopics {
 
   #isReplicated(key: string): boolean {
     try {
-      return !this.#core.selection.isPartial && this.#core.isInterestedIn(domainOf(decodeGroupKey(key)));
+      return !this.#core.selection.isPartial && this.#core.groups.isInterestedIn(domainOf(decodeGroupKey(key)));
     } catch {
       // It is not the key of a group.
       return false;

@@ -176,7 +176,7 @@ export class ClientLevels {
     const key = `${selection}!`;
     const level = client.login.ruledLevelOf(key);
     const isMissing =
-      level !== "none" && selection !== "t" && !this.#core.isInterestedIn(domainOf(decodeGroupKey(key)));
+      level !== "none" && selection !== "t" && !this.#core.groups.isInterestedIn(domainOf(decodeGroupKey(key)));
     client.tell({ kind: "access", level: isMissing ? "unavailable" : level, selection });
   }
 

@@ -37,7 +37,7 @@ export class MemberSections implements Sections {
   get(peer: Peer, name: string): Section | undefined {
     this.#core.storage.concealUnstored();
     if (this.#isSelection(peer)) return name === SELECTION ? this.#selection(peer) : undefined;
-    if (!peer.isInterestedIn(name) || !this.#core.isInterestedIn(name)) return undefined;
+    if (!peer.isInterestedIn(name) || !this.#core.groups.isInterestedIn(name)) return undefined;
     const index = this.#core.groups.domains.get(name);
     return { name, index, covers: ({ domain }) => domain === name };
   }

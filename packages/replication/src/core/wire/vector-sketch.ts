@@ -47,9 +47,8 @@ function toggle(table: Uint32Array, actor: Actor, seq: number, touched?: number[
 }
 
 function toggleAll(table: Uint32Array, vector: VersionVector): Uint32Array {
-  const cells = table.length / VECTOR_CELL_WORDS;
   // The cache pays on a server, which sketches one vector for many clients.
-  const long = !IS_PAGE && CACHED_CELLS % cells === 0 ? vector.shared() : undefined;
+  const long = !IS_PAGE && CACHED_CELLS % (table.length / VECTOR_CELL_WORDS) === 0 ? vector.shared() : undefined;
   if (IS_PAGE || long === undefined) {
     for (const [actor, seq] of vector) if (seq > 0) toggle(table, actor, seq);
     return table;
