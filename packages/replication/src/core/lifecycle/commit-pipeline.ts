@@ -111,7 +111,7 @@ export class CommitPipeline {
   /** Why the last commit failed; no own writes until one succeeds. */
   failure: unknown;
   /** Set in a fleet. Once the commit of some events is done: why the journal has refused one of them, if it has. */
-  refusalOf: ((engine: GroupEngine, events: readonly Issued[]) => Error | undefined) | undefined;
+  declare refusalOf: ((engine: GroupEngine, events: readonly Issued[]) => Error | undefined) | undefined;
 
   constructor(environment: PipelineEnvironment) {
     this.#environment = environment;

@@ -56,7 +56,7 @@ interface Chase {
  */
 export class CatchUp {
   /** Set by a member, which has several peers to choose from. */
-  writerOf: typeof writerOf | undefined;
+  declare writerOf: typeof writerOf | undefined;
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
   readonly #chases = new Map<Group, Chase>();

@@ -16,7 +16,7 @@ export class Gossip {
   readonly #admission: Admission;
   readonly #confirmations: () => Confirmations | undefined;
   /** A peer has sent events that are known here; see `DotConflicts`. */
-  onKnown: ((peer: Peer, engine: GroupEngine, run: Run) => void) | undefined;
+  declare onKnown: ((peer: Peer, engine: GroupEngine, run: Run) => void) | undefined;
 
   constructor(
     core: CoreEnvironment,

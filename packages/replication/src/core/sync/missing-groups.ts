@@ -19,7 +19,7 @@ export const LISTED_MAX: number = 2 ** 18;
  */
 export class MissingGroups {
   /** Timed-out requests were sent again; see `work-stealing.ts`. */
-  onTick: ((now: number) => void) | undefined;
+  declare onTick: ((now: number) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #compare: (peer: Peer) => void;
 

@@ -39,7 +39,7 @@ export function hasTimedOut({ progressAt }: PeerRequests, askedAt: number, now: 
  */
 export class Requests {
   /** A peer has nothing to answer; see `work-stealing.ts`. */
-  onIdle: ((peer: Peer, since: number) => void) | undefined;
+  declare onIdle: ((peer: Peer, since: number) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #send: (peer: Peer, group: Group) => void;
   /** The peer whose response is expected, by group key. */
