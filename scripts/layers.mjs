@@ -58,7 +58,8 @@ export const LAYERS = {
     "fleet/load-fleet.ts": ["feeds"],
     "create-node.ts": ["client", "fleet/load-fleet.ts"],
     "tabs erase-client.ts": ["node", "create-client.ts"],
-    "keys inspect.ts": ["tabs"],
+    keys: ["tabs"],
+    "inspect.ts": ["keys"],
     "index.ts internal.ts testing": ["*"],
   },
   collections: {

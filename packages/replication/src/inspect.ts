@@ -2,6 +2,7 @@
 import { decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { nextStep } from "./core/client/writes/next-step.ts";
 import type { Level } from "./core/wire/messages.ts";
+import { FIRST_SERIAL } from "./keys/readable-copies.ts";
 import { type BaseNode, openRole } from "./node/base-node.ts";
 import { type GroupFacts, groupFacts } from "./node/group-facts.ts";
 import type { Role, SaveFacts } from "./node/role.ts";
@@ -51,6 +52,8 @@ const LOGINS = {
   expired: "the credential has expired",
 };
 
+const LOCKED: Wait = ["key", "the group was resealed with a key that this device lacks; add the newest key"];
+
 const SLOW_LEADER_MS = 3000;
 
 /** The protocol has no code for the cause of a wait, so this matches the server's reasons. */
@@ -80,13 +83,18 @@ export async function inspect(node: BaseNode): Promise<InspectedGroup[]> {
     const facts = known.get(key) ?? [key, 0, false, 0, undefined];
     const [, bytes, , events, writes] = facts;
     const aside = states.get(key) ?? [];
-    const isDeleted = core.groups.view(key)?.phase === "deleted";
+    const group = core.groups.view(key);
+    const isDeleted = group?.phase === "deleted";
     const isOwed = !isAlone && (events > 0 || owed.has(key));
     if (isDeleted && !isOwed && aside.length === 0) return [];
     // In a tab, `levels.get` gives a client's group without a level that of a member.
     const access = (isClient ? core.levels.entries.get(key)?.level : core.levels.get(key)) ?? "unknown";
+    const isLocked = !isDeleted && aside.some((state) => isReadableCopy(state) && state.epoch === group?.epoch);
     const wait =
-      storageWait(save) ?? (isAlone ? undefined : (linkWait(role, save) ?? groupWait(facts, access, isOwed)));
+      storageWait(save) ??
+      (isAlone ? undefined : (linkWait(role, save) ?? groupWait(facts, access, isOwed))) ??
+      // Last, because a missing key does not explain why writes are unsent.
+      (isLocked ? LOCKED : undefined);
     return {
       group: formatGroupId(decodeGroupKey(key)),
       access,
@@ -124,9 +132,16 @@ async function factsOf({ driver }: Role): Promise<readonly GroupFacts[]> {
   }
 }
 
+/** Such a copy is removed once the group can be decrypted again. */
+function isReadableCopy({ serial = 0 }: SupersededGroup): boolean {
+  return Math.floor(serial / FIRST_SERIAL) === 1;
+}
+
 function setAsideReason(states: readonly SupersededGroup[]): string | undefined {
   const latest = states.toSorted((a, b) => a.keptAt - b.keptAt).at(-1);
-  return latest && `set aside: ${latest.writes?.at(-1)?.reason ?? "the group was deleted, restored or replaced"}`;
+  if (latest === undefined) return undefined;
+  if (isReadableCopy(latest)) return "set aside: a copy of what this device could decrypt before the key changed";
+  return `set aside: ${latest.writes?.at(-1)?.reason ?? "the group was deleted, restored or replaced"}`;
 }
 
 function storageWait({ hasFailed, isOnline }: SaveFacts): Wait | undefined {

@@ -7,7 +7,7 @@ import type { Driver } from "../node/driver.ts";
 import { removeSuperseded } from "../node/remove-superseded.ts";
 
 /** The serials of copies are from this up to its double. Other states have a count, 32 bits of a digest, or a date. */
-const FIRST_SERIAL = 2 ** 33;
+export const FIRST_SERIAL: number = 2 ** 33;
 
 export class ReadableCopies {
   readonly #driver: Driver;

@@ -1,7 +1,7 @@
 import { createHash, hkdfSync } from "node:crypto";
 import { describe, expect, it, vi } from "vitest";
 import { defineTable, openTable, transact, unchecked } from "../collections/index.ts";
-import { type GroupId, type Node, createNode, lwwMap, memoryStorage } from "../index.ts";
+import { type GroupId, type Node, createNode, inspect, lwwMap, memoryStorage } from "../index.ts";
 import { cipher } from "./cipher.ts";
 import { type KeyRing, createKey, createKeyRing, reseal, sealStatus, sealed } from "./index.ts";
 import { ID, Keeper, until } from "./keeper.test-support.ts";
@@ -448,12 +448,15 @@ describe("a checkpoint under an unknown key", () => {
       await keeper.level([node]);
       expect(await copies(node)).toEqual([other.value()]);
       expect(await keeper.node.superseded()).toEqual([]);
+      const reason = expect.stringMatching(/add the newest key; set aside: a copy of what this device could decrypt/);
+      await until(() => inspect(node)).toMatchObject([{ setAside: 1, waitingFor: "key", reason }]);
       await node.open(ID, sealed(map, [K1]), { allowLocked: true });
       await node.close();
       node = await keeper.member("a", keeper.disk("a"));
       expect(await copies(node)).toEqual([other.value()]);
       await node.open(ID, sealed(map, [K2, K1]));
       await until(() => node.superseded()).toEqual([]);
+      await until(() => inspect(node)).toMatchObject([{ setAside: 0, waitingFor: null, reason: "" }]);
     },
   );
 
