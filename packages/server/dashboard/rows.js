@@ -79,7 +79,10 @@ function cut(text) {
   return plain(text.length > CELL_LENGTH_MAX ? `${text.slice(0, CELL_LENGTH_MAX)}…` : text);
 }
 
-/** A key as a program writes it. `ordered-text.ts` of the collections defines how it is stored. */
+/**
+ * A key as a program writes it. `ordered-text.ts` of the collections defines how it is stored. The last part is not escaped,
+ * so without the table's definition a `\0` in it cannot be told from the end of a part.
+ */
 function keyText(stored) {
   const parts = stored.split("\0").map((part, index, all) => keyPart(part, index === all.length - 1));
   const texts = parts.map((part) => JSON.stringify(part));
