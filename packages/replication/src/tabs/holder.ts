@@ -75,6 +75,8 @@ export class Holder {
     node.onChange((ids) => {
       for (const id of ids) this.#changed.add(encodeGroupId(id));
     });
+    // A tab cannot subscribe to a forbidden group, and must hear when it may.
+    this.#driver.core.levels.watchers.push((key) => this.#changed.add(key));
     this.#driver.subscriptions.ticks.add(() => void this.#tell());
     onAbort(signal, () => {
       for (const { life } of this.#tabs.values()) life.abort();

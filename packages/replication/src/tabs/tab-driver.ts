@@ -146,7 +146,7 @@ export class TabDriver extends Driver {
   #list(row: Row): void {
     const { table, levels } = this.core;
     const known = table.groups.get(row.key);
-    if (known?.epoch === row.epoch && row.hasJournalTail) return;
+    if (known?.epoch === row.epoch && row.hasJournalTail) return levels.set(row.key, row.level);
     if (known?.epoch !== row.epoch || !row.vector.includes(known.vector)) this.#forget(row.key);
     const group = table.groups.get(row.key) ?? table.groups.add(row.id, row.key, row.type, row.epoch);
     this.#unload(group);

@@ -14,21 +14,22 @@ export interface OwnLevel {
 
 export class OwnLevels {
   readonly #now: () => number;
-  readonly #watchers: ((key: string) => void)[];
+  /** Called with the key of a group whose entry has changed. */
+  declare readonly watchers: ((key: string) => void)[];
   #entries = new Map<string, OwnLevel>();
   /** The level of a group without an entry. */
   #fallback: Level | undefined = "delete";
 
   constructor(now: () => number, changed: (key: string) => void) {
     this.#now = now;
-    this.#watchers = [changed];
+    this.watchers = [changed];
   }
 
   /** Makes these the levels of a client, which knows only those that it has heard. */
   restrict(stored: ReadonlyMap<string, OwnLevel>, changed: () => void): void {
     this.#entries = new Map(stored);
     this.#fallback = undefined;
-    this.#watchers.unshift(changed);
+    this.watchers.unshift(changed);
   }
 
   /** By group key. */
@@ -45,14 +46,14 @@ export class OwnLevels {
     if (former?.level === level) return;
     if (level === undefined) this.#entries.delete(key);
     else this.#entries.set(key, { level, since: this.#now(), isAltered: former?.isAltered ?? false });
-    for (const changed of this.#watchers) changed(key);
+    for (const changed of this.watchers) changed(key);
   }
 
   setAltered(key: string, isAltered: boolean): void {
     const former = this.#entries.get(key);
     if (former === undefined || former.isAltered === isAltered) return;
     this.#entries.set(key, { ...former, isAltered });
-    for (const changed of this.#watchers) changed(key);
+    for (const changed of this.watchers) changed(key);
   }
 
   /** Throws `FORBIDDEN` where the level is known and too low. */
