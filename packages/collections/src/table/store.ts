@@ -243,7 +243,7 @@ export class TableStore implements Loading {
   async #add(partition: Partition | undefined, options: OpenOptions): Promise<void> {
     const replica = await this.node.open(groupIdOf(this.definition, partition), this.definition.type, options);
     if (this.#closed.signal.aborted || this.#groups.has(partition)) return replica.close();
-    this.#attach(partition, new TableGroup(this.node, replica, this.rows, tellConflict));
+    this.#attach(partition, replica);
   }
 
   /** A table with several partitions opens without those that this user has lost, or that were deleted one by one. */
@@ -264,13 +264,21 @@ export class TableStore implements Loading {
   #awaitPermission(partition: Partition): void {
     if (this.#forbidden.has(partition) || this.#closed.signal.aborted) return;
     const id = groupIdOf(this.definition, partition);
-    this.#forbidden.set(
-      partition,
-      internalsOf(this.node).watchLevel(id, () => this.follow(id)),
-    );
+    // An attempt in progress may have been refused already.
+    const retry = (): void => void Promise.resolve(this.#opening.get(partition)).then(() => this.follow(id));
+    this.#forbidden.set(partition, internalsOf(this.node).watchLevel(id, retry));
   }
 
-  #attach(partition: Partition | undefined, group: TableGroup): TableGroup {
+  #attach(partition: Partition | undefined, replica: TableGroup["replica"]): TableGroup {
+    let group: TableGroup;
+    try {
+      group = new TableGroup(this.node, replica, this.rows, tellConflict);
+    } catch (error) {
+      // An open handle would keep a revoked group on the device.
+      replica.close();
+      if (this.isWhole && partition !== undefined && hasCode(error, "FORBIDDEN")) this.#awaitPermission(partition);
+      throw error;
+    }
     this.#forbidden.get(partition)?.();
     this.#forbidden.delete(partition);
     this.#keyless.delete(partition);
@@ -335,7 +343,7 @@ export class TableStore implements Loading {
     if (!this.isWhole || this.#forbidden.has(partition)) return this.#missing(partition);
     const replica = internalsOf(this.node).openUnknown(groupIdOf(this.definition, partition), this.definition.type);
     if (replica === undefined) return this.#missing(partition);
-    return this.#attach(partition, new TableGroup(this.node, replica, this.rows, tellConflict));
+    return this.#attach(partition, replica);
   }
 
   #missing(partition: Partition | undefined): never {

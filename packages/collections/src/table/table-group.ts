@@ -78,13 +78,14 @@ export class TableGroup {
     this.#isMade =
       this.isJudged || this.#definition.read !== undefined || Object.keys(this.#definition.fields).length > 0;
     this.#onConflict = onConflict;
+    // This throws for a group that cannot be read, so it comes before anything that `close` would have to undo.
+    replica.onDelete(() => this.#deleted());
     const loads = loadsOf({ node, definition: this.#definition });
     this.#repair = loads && new LoadRepair(this, loads);
     const groups = groupsOf.get(node) ?? new Map<string, Set<TableGroup>>();
     groupsOf.set(node, groups);
     this.#all = groups.get(this.key) ?? new Set();
     groups.set(this.key, this.#all.add(this));
-    replica.onDelete(() => this.#deleted());
     this.#stopWatching = watchKeys(replica, (origin, keys) => this.#changed(keys, origin));
     let wasHidden = false;
     replica.onAccess((level) => {
@@ -148,6 +149,8 @@ export class TableGroup {
   }
 
   #changed(keys: ReadonlySet<string>, origin: Origin): void {
+    // After a permission is granted again, the content arrives before the level changes.
+    if (this.#replica.access === "none") return this.#deleted();
     if (keys.size > GATHERED_ABOVE) this.table.gather();
     for (const key of keys) {
       this.refresh(key, origin);

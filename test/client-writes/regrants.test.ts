@@ -1,0 +1,84 @@
+// A table's partition is revoked and granted again.
+import { expect, it } from "vitest";
+import { sleep } from "../simulation/fleet/virtual-time.ts";
+import { browserGlobals, replaceGlobals } from "./browser.ts";
+import { type Device, type Site, onSite, rowsOf } from "./site.ts";
+
+const FORBIDDEN = expect.objectContaining({ code: "FORBIDDEN" });
+
+/** Starts the server. Resolves with a function that grants or revokes the table, and waits until devices have heard. */
+async function serve(site: Site): Promise<(isGranted: boolean) => Promise<void>> {
+  let rules: { write?: string[][] } = { write: [["cards"]] };
+  site.access = { identify: (id) => ({ id, rules }) };
+  await site.serve();
+  return async (isGranted) => {
+    rules = isGranted ? { write: [["cards"]] } : {};
+    site.server.node.recheckAccess();
+    await sleep(2000);
+  };
+}
+
+/** Leaves a device that knows the level `none` of the partition `q`, but no longer has the group, and has tried to write to it. */
+async function writeToEmptied(site: Site, grant: (isGranted: boolean) => Promise<void>): Promise<Device> {
+  await grant(false);
+  const first = await site.open("ann");
+  first.cards.put({ board: "q", id: "refused" });
+  await site.rest();
+  const device = await site.open("ann");
+  await site.rest();
+  expect(device.node.group(["cards", "q"])).toBeUndefined();
+  for (const id of ["a", "b"]) expect(() => device.cards.put({ board: "q", id })).toThrow(FORBIDDEN);
+  return device;
+}
+
+it("a partition that has refused a write takes one after the grant", () =>
+  onSite(async (site) => {
+    const grant = await serve(site);
+    const { cards } = await writeToEmptied(site, grant);
+    await grant(true);
+    await cards.put({ board: "q", id: "c" });
+    await site.rest();
+    expect(rowsOf(site.server)).toEqual(["q.c"]);
+  }));
+
+it("a refused write leaves no handle that keeps the partition on the device", () =>
+  onSite(async (site) => {
+    const { node, cards } = await writeToEmptied(site, await serve(site));
+    cards.close();
+    expect(node.group(["cards", "q"])).toBeUndefined();
+  }));
+
+it("an emptied partition is filled again without a failure of its table", () =>
+  onSite(async (site) => {
+    const grant = await serve(site);
+    await site.server.cards.put({ board: "p", id: "x" });
+    const device = await site.open("ann");
+    await site.rest();
+    const revoked = grant(false);
+    device.cards.put({ board: "p", id: "refused" });
+    await revoked;
+    await grant(true);
+    expect(rowsOf(device)).toEqual(["p.x"]);
+    expect(site.notices.filter((notice) => notice.includes("SUBSCRIBER_FAILED"))).toEqual([]);
+  }));
+
+it("tabs that were opened without the permission show an unchanged partition after the grant", async () => {
+  const restore = replaceGlobals(browserGlobals());
+  try {
+    await onSite(async (site) => {
+      const grant = await serve(site);
+      await site.server.cards.put({ board: "p", id: "x" });
+      await site.open("ann");
+      await site.rest();
+      await grant(false);
+      await site.close("ann");
+      const tabs = [await site.openTab("ann"), await site.openTab("ann")];
+      await site.rest();
+      expect(tabs.map(rowsOf)).toEqual([[], []]);
+      await grant(true);
+      expect(tabs.map(rowsOf)).toEqual([["p.x"], ["p.x"]]);
+    });
+  } finally {
+    restore();
+  }
+});
