@@ -1,8 +1,9 @@
 // A table's partition is revoked and granted again.
+import { openTable } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { browserGlobals, replaceGlobals } from "./browser.ts";
-import { type Device, type Site, onSite, rowsOf } from "./site.ts";
+import { CARDS, type Device, type Site, onSite, rowsOf } from "./site.ts";
 
 const FORBIDDEN = expect.objectContaining({ code: "FORBIDDEN" });
 
@@ -77,6 +78,28 @@ it("tabs that were opened without the permission show an unchanged partition aft
       expect(tabs.map(rowsOf)).toEqual([[], []]);
       await grant(true);
       expect(tabs.map(rowsOf)).toEqual([["p.x"], ["p.x"]]);
+    });
+  } finally {
+    restore();
+  }
+});
+
+it("a tab writes to a partition that a refusal has emptied in another tab", async () => {
+  const restore = replaceGlobals(browserGlobals());
+  try {
+    await onSite(async (site) => {
+      const grant = await serve(site);
+      const [first, second] = [await site.openTab("ann"), await site.openTab("ann")];
+      await site.rest();
+      const revoked = grant(false);
+      first.cards.put({ board: "q", id: "refused" });
+      await revoked;
+      second.cards.close();
+      const cards = await openTable(second.node, CARDS);
+      await grant(true);
+      await cards.put({ board: "q", id: "x" });
+      await site.rest();
+      expect(rowsOf(site.server)).toEqual(["q.x"]);
     });
   } finally {
     restore();

@@ -153,7 +153,8 @@ export class TabDriver extends Driver {
     group.describe(row);
     group.isCompared = row.isCompared;
     levels.set(row.key, row.level);
-    if (table.groups.update(group) || (group.phase === "deleted" && known !== undefined)) table.tellChanged(row.key);
+    // A table must hear of a new group even if it is empty, and of a deleted one only if it knew it.
+    if (table.groups.update(group) || (group.phase === "deleted") === !!known) table.tellChanged(row.key);
   }
 
   #forget(key: string): void {
