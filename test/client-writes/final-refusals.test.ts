@@ -189,6 +189,33 @@ describe("a slow tab whose leader changes", () => {
     return { setLevel, leader, next, tab, change };
   }
 
+  it.for(["none", "read"] as const)("does not bring back a row that was forbidden at the level %s", (level) =>
+    onSite(async (site) => {
+      using channels = slowChannels();
+      const { setLevel, leader, tab, change } = await prepare(site);
+      const insertion = put(tab.cards, "x");
+      await sleep(100);
+      channels.hold(2);
+      void tab.cards.update(["p", "x"], { title: "changed" });
+      setLevel(level);
+      await leader.node.connect(SERVER);
+      await sleep(1000);
+      setLevel("write");
+      await sleep(1000);
+      // The leader ends before its news of the lost permission has left.
+      channels.hold(2);
+      channels.release();
+      await change();
+      await sleep(5000);
+      const listed = (await tab.node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
+      expect([await insertion, rowsOf(site.server), listed]).toEqual([
+        "FORBIDDEN",
+        ["p.first", "q.first"],
+        ["p\0x", "p\0x"],
+      ]);
+    }),
+  );
+
   async function listed({ node }: Device): Promise<string[]> {
     return (await node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
   }

@@ -2,14 +2,14 @@
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
-import { eventsOf } from "../core/events/run-parts.ts";
+import { eventsOfAll } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { StateTransfer } from "../core/group/changes.ts";
 import type { Rebase } from "../core/group/rebase.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 import { DEPENDS, setAsideWrite } from "../core/group/set-aside-writes.ts";
-import { HeldWrites, writeNumber } from "../core/group/write-ids.ts";
+import { HeldWrites, holdsWrite, writeNumber } from "../core/group/write-ids.ts";
 import type { Outcome } from "../core/group/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
@@ -154,9 +154,13 @@ export class GroupCopy {
     const isConfirmed = (event: Dot): boolean =>
       update.rebase?.held !== undefined && !!taken.find(event) && !notes.outcomeOf(group, event, inState);
     const runs = [...this.outbox, ...fresh].filter(({ actor, firstSeq }) => !isConfirmed({ actor, seq: firstSeq }));
-    const rebase = this.#rebase(update, state, runs, followsAside);
+    // The permission has returned before this tab heard of its loss. A rebase could bring forbidden values back.
+    const wasForbidden = omitted?.some(
+      ([, { event }]) => event && holdsWrite(group.vector, event) && !inState.find(event),
+    );
+    const rebase = wasForbidden && !engine?.isDocument ? undefined : this.#rebase(update, state, runs, followsAside);
     const movesAside = rebase === undefined ? hasUnstored && !isKept : rebase.dropped > 0;
-    const untaken = runs.flatMap((run) => [...eventsOf(run)]).filter((event) => !notes.outcomeOf(group, event, taken));
+    const untaken = eventsOfAll(runs).filter((event) => !notes.outcomeOf(group, event, taken));
     const cause = rebase ? DEPENDS : "its group was deleted or replaced, or the user may not write to it";
     const aside = rebase?.aside.map(({ event }) => event) ?? untaken;
     const writes = engine && aside.map((event) => setAsideWrite(engine.type, event, cause));
@@ -213,9 +217,11 @@ export class GroupCopy {
     if (runs.length === 0) return undefined;
     const taken = rebase === undefined ? engine.vector : unpack(rebase).vector;
     const input = rebase?.input;
-    const seen = input?.runs
-      .flatMap((bytes) => [...eventsOf(Run.decode(bytes))])
-      .filter(({ actor, seq }) => engine.vector.covers(actor, seq));
+    const seen =
+      input &&
+      eventsOfAll(input.runs.map((bytes) => Run.decode(bytes))).filter(({ actor, seq }) =>
+        engine.vector.covers(actor, seq),
+      );
     const isUnsent = (event: Dot): boolean =>
       seen?.some((each) => each === event) ? input?.isUnsent === true : !taken.covers(event.actor, event.seq);
     return engine.rebase({

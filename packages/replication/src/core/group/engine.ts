@@ -20,7 +20,7 @@ import { recentBytesMax } from "../limits.ts";
 import { OwnEvents, callSynchronous, type WriterEnvironment } from "./own-events.ts";
 import { NOTHING_PENDING, type PendingBuffer, keepWaiting } from "./pending.ts";
 import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
-import { type RunEvent, bytesInRun, eventsOf, prefixOf } from "../events/run-parts.ts";
+import { type RunEvent, bytesInRun, eventsOfAll, prefixOf } from "../events/run-parts.ts";
 import { decodeAhead, upcomingDeltas } from "../events/upcoming.ts";
 import { Rebase, type RebaseInput, type RebaseRequest } from "./rebase.ts";
 import { RecentRuns } from "./recent-runs.ts";
@@ -629,9 +629,11 @@ export class GroupEngine extends GroupState {
    */
   #recount(theirs: VersionVector): void {
     const events = (): RunEvent[] =>
-      [...this.unacknowledged.runs, ...(this.recent.since(theirs) ?? this.recentOwnRuns())]
-        .sort((a, b) => a.firstSeq - b.firstSeq)
-        .flatMap((run) => [...eventsOf(run)]);
+      eventsOfAll(
+        [...this.unacknowledged.runs, ...(this.recent.since(theirs) ?? this.recentOwnRuns())].sort(
+          (a, b) => a.firstSeq - b.firstSeq,
+        ),
+      );
     if (this.#environment.recounts === true && !recount(this.state, theirs, events))
       this.#environment.altered(this.key);
   }

@@ -58,6 +58,8 @@ export interface WriteNote {
   readonly isInToken?: true;
   /** Of the note {@link WHOLE_GROUP}: the last confirmed event of each own actor when the level `none` emptied the group. */
   readonly confirmed?: readonly (readonly [Actor, number])[];
+  /** The event of a write that was set aside without a rebase, with all that followed it. */
+  readonly event?: Dot;
   /** The time of the write, once a replacement has omitted it. */
   readonly time?: HybridTime;
   /** When the note was last changed, in Unix milliseconds. */

@@ -1,7 +1,7 @@
 // When the unconfirmed edits of a Yjs document are replaced by their net effect.
 import { rebaserOf } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
-import { eventsOf } from "../../events/run-parts.ts";
+import { eventsOfAll } from "../../events/run-parts.ts";
 import type { GroupEngine } from "../../group/engine.ts";
 import { writeNumber } from "../../group/write-ids.ts";
 import type { NotesOfGroup } from "../../group/write-notes.ts";
@@ -29,7 +29,7 @@ const MERGED_PART_MIN = 1 / 5;
 /** Whether the unconfirmed edits of a document are better sent as one difference. That ends the session tokens which name them. */
 export function isWorthMerging(engine: GroupEngine, notes: NotesOfGroup): boolean {
   if (rebaserOf(engine.type)?.condensedBytes === undefined) return false;
-  const events = engine.ownRuns().flatMap((run) => [...eventsOf(run)]);
+  const events = eventsOfAll(engine.ownRuns());
   const bytes = engine.ownRuns().reduce((sum, run) => sum + run.bytes.length, 0);
   return (
     events.length >= MERGED_EVENTS_MIN &&

@@ -2,7 +2,7 @@
 import { type Dot, VersionVector, actorNode, unixMs } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../../directory/group.ts";
-import { eventsOf } from "../../events/run-parts.ts";
+import { eventsOfAll } from "../../events/run-parts.ts";
 import type { Omitted, Rebase } from "../../group/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../../group/set-aside-writes.ts";
 import { HeldWrites, writeNumber } from "../../group/write-ids.ts";
@@ -169,11 +169,15 @@ export class Replacements {
 /** The unconfirmed writes that the server does not hold. */
 function unconfirmed({ engine }: Group, theirs: VersionVector, plan: Plan | undefined): Omitted[] {
   const held = new HeldWrites(theirs);
-  return (engine?.ownRuns() ?? [])
-    .flatMap((run) => [...eventsOf(run)])
+  return eventsOfAll(engine?.ownRuns() ?? [])
     .filter((event) => held.find(event) === undefined)
     .map((event) => ({
       event,
-      note: { omit: "aside", reason: plan?.invalid.get(event.actor + event.seq), time: event.time },
+      note: {
+        omit: "aside",
+        reason: plan?.invalid.get(event.actor + event.seq),
+        time: event.time,
+        event: { actor: event.actor, seq: event.seq },
+      },
     }));
 }
