@@ -5,7 +5,6 @@ import { isActorOf } from "./core/node-name.ts";
 import { ReplicationError } from "./error.ts";
 import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listing.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
-import type { RowLoads } from "./node/row-loads.ts";
 import type { MutateOptions } from "./replica/write.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
@@ -19,8 +18,6 @@ export { isRestoredEpoch } from "./core/group/restored-epoch.ts";
 export { type Identity, Rights } from "./core/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
-export type { LoadMark, LoadSource } from "./node/load-source.ts";
-export type { RowLoads } from "./node/row-loads.ts";
 export type { UserWrites } from "./member/user-writes.ts";
 export type { FeedSink } from "./node/feed.ts";
 export { type HiddenPresence, hiddenPresence } from "./node/hidden-presence.ts";
@@ -97,11 +94,6 @@ class Internals {
   /** Whether a server judges the node's writes. */
   get isClient(): boolean {
     return this.#role.driver.isClient;
-  }
-
-  /** Undefined on a node of `createClient`. */
-  get rowLoads(): RowLoads | undefined {
-    return this.#role.rowLoads;
   }
 
   /** Gives the node the code of a type, as the option `types` does. */

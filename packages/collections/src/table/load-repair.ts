@@ -1,6 +1,7 @@
 // Watches a group for rows that several members have loaded from one source, and removes the repeated loads.
+import { hasRepeatedLoads, removeRepeatedLoads } from "@coppice/crdt";
 import { ReplicationError } from "@coppice/replication";
-import { type RowLoads, internalsOf } from "@coppice/replication/internal";
+import { internalsOf } from "@coppice/replication/internal";
 import type { TableGroup } from "./table-group.ts";
 
 const ROWS_PER_EVENT = 1000;
@@ -9,17 +10,15 @@ const NOT_WRITABLE = new Set(["CLOSED", "FORBIDDEN", "GROUP_DELETED"]);
 
 export class LoadRepair {
   readonly #group: TableGroup;
-  readonly #loads: RowLoads;
   readonly #keys = new Set<string>();
 
-  constructor(group: TableGroup, loads: RowLoads) {
+  constructor(group: TableGroup) {
     this.#group = group;
-    this.#loads = loads;
   }
 
   /** Repairs a row later in this turn, before subscribers are notified of it. */
   check(key: string): void {
-    if (!this.#group.replica.read((view) => this.#loads.hasRepeated(view, key))) return;
+    if (!this.#group.replica.read((view) => hasRepeatedLoads(view, key))) return;
     if (this.#keys.size === 0) queueMicrotask(() => this.#repair());
     this.#keys.add(key);
   }
@@ -43,7 +42,7 @@ export class LoadRepair {
     const group = this.#group;
     const open = group.begin(undefined, undefined);
     try {
-      for (const key of keys) this.#loads.removeRepeated(open.mutator, key);
+      for (const key of keys) removeRepeatedLoads(open.mutator, key);
     } catch (error) {
       open.rollback();
       throw error;

@@ -8,6 +8,7 @@ import {
   createActor,
   fromJSON,
   isEqualValue,
+  noteLoad,
 } from "@coppice/crdt";
 import { internalsOf } from "@coppice/replication/internal";
 import { CollectionError } from "../error.ts";
@@ -59,7 +60,7 @@ export function storeRow(
   const fields = mutator.at(key);
   for (const [field, value] of initial) fromJSON(typeOf(field), fields[field], value);
   if (load !== undefined && !Array.from(initial.keys(), typeOf).some(enclosesEdits))
-    internalsOf(group.node).rowLoads?.note(mutator, key, load.source.id, group.events, load.repeats);
+    noteLoad(mutator, key, load.source.id, group.events, load.repeats);
   return differs;
 }
 

@@ -21,7 +21,7 @@ import { hasMutablePart } from "../copy-of.ts";
 import { keyOf } from "../order/row-key.ts";
 import type { TableDefinition } from "./definition.ts";
 import { LoadRepair } from "./load-repair.ts";
-import { loadsOf } from "./load-source.ts";
+import { notesLoads } from "./load-source.ts";
 import { type Partition, partitionOfGroup, partitionOfRow } from "./partitions.ts";
 import { readRow } from "./read-row.ts";
 import type { AnyRow } from "./table-index.ts";
@@ -80,8 +80,7 @@ export class TableGroup {
     this.#onConflict = onConflict;
     // This throws for a group that cannot be read, so it comes before anything that `close` would have to undo.
     replica.onDelete(() => this.#deleted());
-    const loads = loadsOf({ node, definition: this.#definition });
-    this.#repair = loads && new LoadRepair(this, loads);
+    this.#repair = notesLoads({ node, definition: this.#definition }) ? new LoadRepair(this) : undefined;
     const groups = groupsOf.get(node) ?? new Map<string, Set<TableGroup>>();
     groupsOf.set(node, groups);
     this.#all = groups.get(this.key) ?? new Set();

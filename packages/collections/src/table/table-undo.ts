@@ -1,10 +1,10 @@
 // Undo and redo of what is written through one table handle, across its partitions.
 import "@coppice/storage/dispose-symbols";
-import type { AnyCrdtType, UndoHistory, UndoStep } from "@coppice/crdt";
+import { type AnyCrdtType, type UndoHistory, type UndoStep, revertLoads } from "@coppice/crdt";
 import type { MutateOptions } from "@coppice/replication";
 import type { CreateHistory } from "@coppice/replication/internal";
 import { keyOfText } from "../order/row-key.ts";
-import { loadsOf } from "./load-source.ts";
+import { notesLoads } from "./load-source.ts";
 import type { TableStore } from "./store.ts";
 import { checkUnique } from "./store-row.ts";
 import type { TableGroup } from "./table-group.ts";
@@ -49,9 +49,8 @@ export class TableUndo implements TableUndoManager<unknown> {
   constructor(store: TableStore, createHistory: CreateHistory, onClose: () => void) {
     this.#store = store;
     this.#history = createHistory(store.definition.type, openTransaction);
-    const loads = loadsOf(store);
-    if (loads !== undefined)
-      this.#history.revertPart = (reverting, changes, group) => loads.revert(reverting, changes, group.events);
+    if (notesLoads(store))
+      this.#history.revertPart = (reverting, changes, group) => revertLoads(reverting, changes, group.events);
     this.#stops = [onClose];
     this.author = { version: store.definition.version, recording: (group) => this.#typeFor(group) };
   }

@@ -26,7 +26,6 @@ import { type Recorder, type Traffic, exportMetrics } from "./node-metrics.ts";
 import type { UserRate } from "../core/serving/user-rates.ts";
 import type { Receipts } from "./receipts.ts";
 import { checkDomain, checkMember } from "./rosters.ts";
-import { ROW_LOADS } from "../node/row-loads.ts";
 import type { UserWrites } from "./user-writes.ts";
 
 /** Unused groups are unloaded after at least this many were activated by a scan. */
@@ -102,7 +101,6 @@ export class NodeServices<OwnRole extends Role = Role> {
       checkMember: ({ domain }) => checkMember(this.#driver.options, domain, this.#driver.id),
       checkDomain: (id) => checkDomain(this.#driver.options, id),
       withLags: (peers) => withLags(peers, lagsOf(this.#driver.core)),
-      rowLoads: ROW_LOADS,
       created: (id) => this.#noteLookalike(id),
     };
   }

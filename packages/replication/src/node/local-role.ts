@@ -28,12 +28,10 @@ export class LocalRole implements Role {
   readonly #hooks: NodeHooks;
   readonly #pins: Pins;
   declare readonly waits: PeerWaits;
-  declare readonly rowLoads: NodeHooks["rowLoads"];
 
   constructor(driver: Driver, pins: readonly string[], hooks: NodeHooks) {
     this.driver = driver;
     this.#hooks = hooks;
-    this.rowLoads = hooks.rowLoads;
     for (const type of driver.options.types) type.encryption?.attend?.(driver);
     this.#pins = new Pins(driver, pins);
     this.waits = new PeerWaits(driver, this);

@@ -4,7 +4,6 @@ import type { GroupId } from "@coppice/storage";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
-import type { RowLoads } from "./row-loads.ts";
 import type { SignalOptions } from "../option-checks.ts";
 import type { GroupHost, HostEnvironment } from "../replica/group-host.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -40,7 +39,6 @@ export interface OpenOptions {
 
 /** What the services of `createNode` add to a node of any role. `createClient` adds nothing. */
 export interface NodeHooks extends DriverHooks {
-  readonly rowLoads?: RowLoads;
   /** A program has opened a group that was not known here. */
   created?(id: GroupId): void;
   /** See `HostEnvironment.checkMember`. */
@@ -55,7 +53,6 @@ export interface NodeHooks extends DriverHooks {
 export interface Role extends HostEnvironment, LinkConditions {
   readonly waits: PeerWaits;
   readonly driver: Driver;
-  readonly rowLoads: RowLoads | undefined;
   readonly login: LoginStatus | undefined;
   readonly loginWatchers: Watchers<(status: LoginStatus) => void>;
   open<Value, Mutator extends View, View>(
