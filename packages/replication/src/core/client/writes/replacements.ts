@@ -150,7 +150,8 @@ export class Replacements {
   #note(group: Group, event: Dot, note: WriteNote): void {
     const { notes } = this.#core;
     const parts = note.isNeedless === true ? [] : (notes.of(group, event)?.parts ?? []);
-    notes.add(group, event, note);
+    // Without a rebase the whole copy is given up, and promises reject with `FORBIDDEN`.
+    notes.add(group, event, note.event ? { ...note, reason: undefined } : note);
     this.#omitOthers(group, writeNumber(event), parts, note);
   }
 
