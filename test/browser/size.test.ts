@@ -73,9 +73,9 @@ it.for([
 });
 
 it.for([
-  { what: "one map", program: CLIENT + MAP, kilobytes: 125.5 },
-  { what: "a table and tabs", program: CLIENT + TABS + TABLE, kilobytes: 169.5 },
-  { what: "a Yjs document, cursors and tabs", program: CLIENT + TABS + YJS, kilobytes: 157.5 },
+  { what: "one map", program: CLIENT + MAP, kilobytes: 124 },
+  { what: "a table and tabs", program: CLIENT + TABS + TABLE, kilobytes: 168.5 },
+  { what: "a Yjs document, cursors and tabs", program: CLIENT + TABS + YJS, kilobytes: 157 },
 ])("a page with $what is below $kilobytes kB gzipped", async ({ program, kilobytes }, { annotate }) => {
   const bytes = await downloadOf(program);
   await annotate(`${bytes} bytes`);
