@@ -5,9 +5,8 @@ import type { Group } from "./directory/group.ts";
 import type { Run } from "./events/run.ts";
 import type { FreshRun } from "./group/changes.ts";
 import type { GroupEngine } from "./group/engine.ts";
-import type { Commit } from "./lifecycle/commit-contents.ts";
+import type { CommitRole } from "./lifecycle/commit-contents.ts";
 import type { TableRole } from "./lifecycle/group-table.ts";
-import type { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
 import type { Router } from "./peers/router.ts";
 import type { AwaitedRestores } from "./sync/awaited-restores.ts";
 import type { Confirmations } from "./sync/confirmations.ts";
@@ -22,7 +21,7 @@ export interface Extras extends MemberMessages {
 }
 
 /** A role omits what it has no use for. A core without a transport may have the empty role. */
-export interface CoreRole extends PeerRole, TableRole {
+export interface CoreRole extends PeerRole, TableRole, CommitRole {
   /** See `EngineEnvironment`. */
   readonly unacknowledgedMax?: number;
   readonly messageBytesMax?: number;
@@ -30,7 +29,6 @@ export interface CoreRole extends PeerRole, TableRole {
   readonly clockOffsetMs?: number;
   readonly confirmations?: Confirmations;
   readonly extras?: Extras | undefined;
-  readonly unstored?: UnstoredGroups;
   readonly router?: Router;
   /** The catalogue lists a group. */
   found?(row: CatalogueRow): void;
@@ -42,8 +40,6 @@ export interface CoreRole extends PeerRole, TableRole {
   deleting?(group: Group): void;
   /** This node's deletion of a group is stored. */
   deleted?(group: Group): void;
-  /** Whether a client of this node hears of a group. */
-  hasClients?(group: Group): boolean;
   /** Whether the events of a group wait for their commit whatever its policy says, and those written here for one that succeeds. */
   storesFirst?(group: Group): boolean;
   /** Nothing of those groups leaves before this commit, which syncs earlier ones. */
@@ -54,9 +50,6 @@ export interface CoreRole extends PeerRole, TableRole {
   readonly restores?: AwaitedRestores;
   /** An own run is complete. `isNew`: it cannot have left this node before. */
   wrote?(group: Group, run: Run, isNew: boolean): void;
-  arrivalOf?(engine: GroupEngine): number | undefined;
-  /** See `PipelineEnvironment`. */
-  committing?(commit: Omit<Commit, "ticket">): void;
   /** Calls back when the next commit may go to the storage, or with the reason why it fails. */
   beforeCommit?(then: (failure?: Error) => void): void;
   /** Runs may leave this node now. */

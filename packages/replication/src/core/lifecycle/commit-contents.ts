@@ -1,5 +1,6 @@
 // What a commit stores of each group: journal records, snapshots, and the ends of short journals.
 import type {
+  EarlierEvents,
   GroupCommit,
   GroupId,
   GroupMeta,
@@ -8,23 +9,36 @@ import type {
   JournalEnd,
   JournalRecord,
 } from "@coppice/storage";
-import type { CoreRole } from "../core-role.ts";
 import { type Group, emptyMeta } from "../directory/group.ts";
 import { needsNoSnapshot, vectorBytes } from "../directory/short-journal.ts";
 import { type Run, encodeRuns } from "../events/run.ts";
 import type { FreshRun } from "../group/changes.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { type StepQueue, type Steps, concatInSteps } from "../steps.ts";
+import type { UnstoredGroups } from "./unstored-groups.ts";
 
 /** Once a group's journal has grown to this, and to twice its snapshot, a snapshot is due. */
 const JOURNAL_BYTES_MIN = 64 * 1024;
 const NONE: readonly never[] = [];
 
+/** What commits ask of the node's role. */
+export interface CommitRole {
+  /** `earlierRuns` returns what to store with a snapshot that is taken now. */
+  readonly extras?: { earlierRuns(engine: GroupEngine, now: number): EarlierEvents | undefined } | undefined;
+  readonly unstored?: UnstoredGroups;
+  /** The arrival time to store with a group's new events, if they need one. */
+  arrivalOf?(engine: GroupEngine): number | undefined;
+  /** Whether a client of this node hears of a group. */
+  hasClients?(group: Group): boolean;
+  /** A commit is assembled. Notes can still be added to it. */
+  committing?(commit: Omit<Commit, "ticket">): void;
+}
+
 export interface ContentsEnvironment {
   now(): number;
   readonly steps: StepQueue;
   readonly smallStateBytes: number | undefined;
-  role(): CoreRole;
+  role(): CommitRole;
   readonly unstoredRuns: ((group: Group, runs: Run[]) => Run[]) | undefined;
   readonly storesStates: false | undefined;
   /** Writes atomically, then calls `CommitPipeline.committed`. */
