@@ -1,5 +1,4 @@
 // Frames small messages once for all sockets that get them. `ws` frames for each, and hands over header and body apart.
-import type { Writable } from "node:stream";
 
 /** Of all messages of one write. Larger ones are not worth a copy. */
 const BYTES_MAX = 16 * 1024;
@@ -12,7 +11,7 @@ const OPEN = 1;
 export interface AcceptedSocket {
   readonly readyState: number;
   readonly bufferedAmount: number;
-  readonly _socket?: Writable;
+  readonly _socket?: { write(bytes: Uint8Array): unknown };
   readonly _sender?: unknown;
 }
 

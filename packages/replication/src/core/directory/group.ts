@@ -1,6 +1,7 @@
 import { type Actor, VersionVector } from "@coppice/crdt";
 import type { Digest, GroupId, GroupMeta } from "@coppice/storage";
 import { groupSeed } from "../group/digest.ts";
+import { IS_PAGE } from "#page";
 import type { GroupRef } from "../wire/messages.ts";
 import {
   COMPARED,
@@ -237,6 +238,10 @@ export class Group {
     return this.#engine?.meta() ?? this.#meta;
   }
 
+  /** See the functions `canRest` and `restingOf`. Pages, whose groups never rest, lack these two. */
+  declare readonly canRest: boolean;
+  declare readonly resting: () => RestingGroup;
+
   /** The last event that this node has issued in it, as of its last unloading. */
   get issued(): Issued | undefined {
     return this.#issued;
@@ -326,3 +331,18 @@ export function restingOf(group: Group): RestingGroup {
   const { key, snapshotAt, snapshotBytes, journalBytes, issued } = group;
   return { key, meta: group.meta(), snapshotAt, snapshotBytes, journalBytes, issued };
 }
+
+// `Group` is exported for tests, and releases have these as its members.
+if (!IS_PAGE)
+  Object.defineProperties(Group.prototype, {
+    canRest: {
+      get(this: Group): boolean {
+        return canRest(this);
+      },
+    },
+    resting: {
+      value(this: Group): RestingGroup {
+        return restingOf(this);
+      },
+    },
+  });
