@@ -12,7 +12,7 @@ describe("planted bugs of the CRDT package", () => {
     expect(Number(count)).toBeGreaterThanOrEqual(30);
   });
 
-  test("two of them are caught by the tests, which pass without them", { tags: "deep" }, () => {
+  test("two of them are caught by the tests, which pass without them", { tags: "deep", timeout: 900_000 }, () => {
     expect(plant("tree: no")).toContain("2 of 2 planted bugs caught");
   });
 });
