@@ -46,10 +46,19 @@ async function host(directory) {
     const write = database.put(`${name} ${stored.count++}`, bytes).then(() => writes.delete(write));
     writes.add(write);
   };
+  const open = (name) => {
+    if (documents.has(name)) return documents.get(name);
+    const document = new LoroDoc();
+    for (const [, update] of stored.updates.get(name) ?? []) document.import(update);
+    stored.updates.delete(name);
+    document.subscribeLocalUpdates((bytes) => publish(name, bytes));
+    documents.set(name, document);
+    return document;
+  };
   server.on("connection", (socket) =>
     socket.on("message", (message) => {
       const { kind, name, bytes } = decode(message);
-      const document = documents.get(name);
+      const document = open(name);
       if (kind === UPDATE) {
         publish(name, bytes, socket);
         document.import(bytes);
@@ -62,14 +71,7 @@ async function host(directory) {
   );
   return {
     address,
-    async open(name) {
-      const document = new LoroDoc();
-      for (const [, update] of stored.updates.get(name) ?? []) document.import(update);
-      stored.updates.delete(name);
-      document.subscribeLocalUpdates((bytes) => publish(name, bytes));
-      documents.set(name, document);
-      return sharedMap(document);
-    },
+    open: async (name) => sharedMap(open(name)),
     list: async () => [...new Set([...documents.keys(), ...stored.updates.keys()])],
     flush: async () => void (await Promise.all(writes)),
     close: () => database.close(),
