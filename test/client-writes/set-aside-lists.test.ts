@@ -4,7 +4,7 @@ import { defineTable, openTable, setAsideWrites, transact, unchecked } from "cop
 import { sealed } from "coppice/sealed";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { CARDS, SERVER, onSite } from "./site.ts";
+import { CARDS, SERVER, onSite, rowsOf } from "./site.ts";
 
 it.for([
   { unsent: ["unsent"], reloads: false },
@@ -95,4 +95,27 @@ it("lists the keys of an encrypted table only to a reader that can decrypt it", 
     expect(keysIn([state])).toEqual([[], []]);
     const content = await reloaded.readSuperseded(id, epoch, undefined, secrets.type);
     expect(keysIn([content])).toEqual([["second"], ["first"]]);
+  }));
+
+it("a transaction that counts resolves, although a write is refused in a group that it has left unchanged", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.putAll([
+      { board: "p", id: "x", title: "same" },
+      { board: "q", id: "w" },
+    ]);
+    const { node, cards } = await site.open("ann");
+    await site.rest();
+    await node.disconnect("server");
+    await cards.put({ board: "p", id: "y", title: "bad" });
+    const write = transact(
+      () => {
+        cards.put({ board: "p", id: "x", title: "same" });
+        cards.put({ board: "q", id: "z" });
+      },
+      { ack: { replicas: 1 }, timeoutMs: 60_000 },
+    );
+    await node.connect(SERVER);
+    await write;
+    expect(rowsOf(site.server).toSorted()).toEqual(["p.x", "q.w", "q.z"]);
   }));

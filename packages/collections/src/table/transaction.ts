@@ -186,9 +186,13 @@ class Transaction {
       this.#node !== undefined &&
       internalsOf(this.#node).isJudged &&
       (this.#open.size > 1 || this.#renames());
-    const written = Array.from(this.#open.values(), ({ write }) => write.commit(undefined, isBundle));
-    if (isBundle) this.#bundle();
-    this.#acknowledged = [...written, ...Array.from(this.#reliesOn.values(), (acknowledge) => acknowledge())];
+    const writes = Array.from(this.#open.values(), ({ write }) => write);
+    const written = writes.map((write) => write.commit(undefined, isBundle));
+    if (isBundle) this.#bundle(writes);
+    // A client writes again what is unconfirmed. So a refusal in a group without an event says nothing about the other parts.
+    const parts = written.filter((_, index) => writes[index]?.isPart);
+    this.#acknowledged =
+      parts.length > 0 ? parts : [...written, ...Array.from(this.#reliesOn.values(), (acknowledge) => acknowledge())];
     this.#tell();
   }
 
@@ -197,15 +201,11 @@ class Transaction {
     return [...this.#groups].some(([{ table }, { keys }]) => new Set(keys.map((key) => table.rows.has(key))).size > 1);
   }
 
-  #bundle(): void {
+  #bundle(writes: readonly OpenWrite<unknown>[]): void {
     const removing = new Set<unknown>();
     for (const [{ key, table }, { keys }] of this.#groups)
       if (keys.some((each) => !table.rows.has(each))) removing.add(this.#open.get(key)?.write);
-    OpenWrite.bundle(
-      Array.from(this.#open.values(), ({ write }) => write),
-      (write) => removing.has(write),
-      this.carries,
-    );
+    OpenWrite.bundle(writes, (write) => removing.has(write), this.carries);
   }
 
   rollback(): void {

@@ -113,6 +113,11 @@ export class OpenWrite<Mutator> {
     return this.#host.acknowledge(engine, result, hasWritten, this.#options);
   }
 
+  /** Whether `commit` has made an event for `bundle`. */
+  get isPart(): boolean {
+    return this.#event !== undefined;
+  }
+
   /** Notes that a server must accept all of these committed writes, or none. `removes`: whether a write deletes a row. */
   static bundle(
     writes: readonly OpenWrite<unknown>[],
