@@ -103,7 +103,7 @@ export class Pacing {
     if (!IS_PAGE && isBuilt === undefined && guard.budgets?.mustWait(user) === true) return true;
     if (!mayWrite(message)) return false;
     const hasEvents = message.kind === "events" || message.kind === "bundle";
-    if (hasEvents && (!client.events.take(0, now) || this.#awaitsRoom(client, now))) return true;
+    if (hasEvents && (!client.events.take(0, now) || this.#awaitsRoom(client, message, now))) return true;
     const keys = this.#written(client, message);
     const isPaced = limits.clientNewGroupsPerMinuteMax >= PACED_PER_MINUTE_MIN;
     const creates = (key: string): boolean => (groups.get(key)?.phase ?? "deleted") === "deleted";
@@ -131,8 +131,10 @@ export class Pacing {
     return false;
   }
 
-  #awaitsRoom(client: Client, now: number): boolean {
-    if (!client.isWaitingFull) return false;
+  #awaitsRoom(client: Client, message: Message, now: number): boolean {
+    // A write to a forbidden group is refused at once, so it needs no room.
+    if (!client.isWaitingFull || (message.kind === "events" && client.levels.get(message.group.key) === "none"))
+      return false;
     const since = this.#fullSince.get(client) ?? now;
     this.#fullSince.set(client, since);
     return now - since < ROOM_MS;
