@@ -112,7 +112,7 @@ export async function inspect(node: BaseNode): Promise<InspectedGroup[]> {
 async function readStore(node: BaseNode, role: Role): Promise<[readonly SupersededGroup[], readonly GroupFacts[]]> {
   const message =
     "coppice: inspect is waiting for the leader tab, which may be at a breakpoint or show a dialog, or for its storage";
-  // oxlint-disable-next-line no-console -- whoever inspects a node reads the console
+  // oxlint-disable-next-line no-console -- a person who inspects a node reads the console
   const timer = "link" in role.driver ? setTimeout(() => console.warn(message), SLOW_LEADER_MS) : undefined;
   try {
     return [await node.superseded(), await factsOf(role)];

@@ -28,7 +28,7 @@ export class GatheredCursors {
 
   add(entries: readonly AwarenessEntry[], nowMs: number, editors: number): void {
     for (const entry of entries) this.#entries.set(entry.client, entry);
-    // Whoever repeats the state of an editor that has left needs a reply.
+    // A socket that repeats the state of an editor that has left needs a reply.
     if (entries.some(({ state }) => state === GONE)) this.#told = [];
     this.#since = Math.min(this.#since, nowMs);
     if (editors < CROWD_MIN) return this.#due();
