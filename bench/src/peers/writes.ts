@@ -35,41 +35,55 @@ export async function latency(names: readonly SystemName[], way: Way): Promise<F
   );
 }
 
-type Upload = (name: SystemName, host: Worker, client: Worker) => Promise<number>;
+type Round = (name: SystemName, host: Worker, client: Worker) => Promise<number>;
 
 /**
- * Each round has fresh processes, because some systems go on storing long after the last write. A further round counts the
- * client's bytes at a proxy.
+ * Each round has fresh processes, because some systems go on storing long after the last write. With `isCounted`, the result is
+ * the kilobytes that the client has sent through a proxy.
  */
-async function uploads(names: readonly SystemName[], row: Row, upload: Upload): Promise<Figure[]> {
-  const measure = (rounds: number, isCounted: boolean): Promise<Map<SystemName, number[]>> =>
-    inTurns(names, rounds, async (name, cluster) => async () => {
-      using proxy = new CountingProxy();
-      const hosted = await cluster.host(name, { maps: 1, keys: 1 });
-      const address = isCounted ? await proxy.before(hosted.address) : hosted.address;
-      const { client } = await cluster.join(name, { ...hosted, address });
-      proxy.reset();
-      const value = await upload(name, hosted.host, client);
-      if (isCounted) await proxy.quiet();
-      await Promise.all([client.kill(), hosted.host.kill()]);
-      return isCounted ? proxy.up / 1000 : value;
-    });
+function rounds(
+  names: readonly SystemName[],
+  count: number,
+  isCounted: boolean,
+  round: Round,
+): Promise<Map<SystemName, number[]>> {
+  return inTurns(names, count, async (name, cluster) => async () => {
+    using proxy = new CountingProxy();
+    const hosted = await cluster.host(name, { maps: 1, keys: 1 });
+    const address = isCounted ? await proxy.before(hosted.address) : hosted.address;
+    const { client } = await cluster.join(name, { ...hosted, address });
+    proxy.reset();
+    const value = await round(name, hosted.host, client);
+    if (isCounted) await proxy.quiet();
+    await Promise.all([client.kill(), hosted.host.kill()]);
+    return isCounted ? proxy.up / 1000 : value;
+  });
+}
+
+async function uploads(names: readonly SystemName[], row: Row, upload: Round): Promise<Figure[]> {
   return [
-    ...compare(row, await measure(3, false), median),
-    ...compare({ name: `${row.name}, sent`, unit: "kB", ratio: 1 }, await measure(1, true), median),
+    ...compare(row, await rounds(names, 3, false, upload), median),
+    ...compare({ name: `${row.name}, sent`, unit: "kB", ratio: 1 }, await rounds(names, 1, true, upload), median),
   ];
 }
 
-/** From a client to the host. */
-export function burst(names: readonly SystemName[]): Promise<Figure[]> {
-  const row: Row = { name: `${WRITES} single writes reach a peer`, unit: "/s", ratio: 4, isMoreBetter: true };
-  return uploads(names, row, async (name, host, client) => {
-    const keys = name === "automerge-repo" ? FEW_WRITES : WRITES;
-    await host.ask("watch");
-    await host.ask("expect", { key: `new${keys - 1}` });
-    const startNs = await client.ask<number>("write", { prefix: "new", keys });
-    return (keys * 1e9) / ((await host.ask<number>("reached")) - startNs);
-  });
+/** Writes per second. */
+async function rateOfBurst(name: SystemName, writer: Worker, reader: Worker): Promise<number> {
+  const keys = name === "automerge-repo" ? FEW_WRITES : WRITES;
+  await reader.ask("watch");
+  await reader.ask("expect", { key: `new${keys - 1}` });
+  const startNs = await writer.ask<number>("write", { prefix: "new", keys });
+  return (keys * 1e9) / ((await reader.ask<number>("reached")) - startNs);
+}
+
+export async function burst(names: readonly SystemName[]): Promise<Figure[]> {
+  const row = (way: Way): Row => ({ name: `${WRITES} single writes ${way}`, unit: "/s", ratio: 4, isMoreBetter: true });
+  return [
+    ...compare(row("from the host to a client"), await rounds(names, 3, false, rateOfBurst), median),
+    ...(await uploads(names, row("from a client to the host"), (name, host, client) =>
+      rateOfBurst(name, client, host),
+    )),
+  ];
 }
 
 /** A client creates many maps. Not for automerge-repo, which chooses the ids itself. */
