@@ -73,6 +73,10 @@ export function slowChannels() {
     step(): void {
       held?.shift()?.();
     },
+    /** Loses the held messages, as when their sender ends before it has sent them. */
+    drop(): void {
+      held = undefined;
+    },
     release(): void {
       for (const send of held ?? []) send();
       held = undefined;

@@ -1,10 +1,11 @@
 // A follower tab writes while its leader rebases. Its writes must fare as if they had reached the leader before that.
 import { createUndoManager } from "coppice";
 import { transact } from "coppice/collections";
+import { yjsDoc } from "coppice/yjs";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { slowChannels } from "./browser.ts";
-import { type Cards, SERVER, onSite } from "./site.ts";
+import { type Cards, SERVER, onSite, rowsOf } from "./site.ts";
 
 const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 60_000 };
 const X = ["p", "x"] as const;
@@ -25,6 +26,9 @@ const WRITES: Record<string, (cards: Cards) => unknown> = {
   badInsert: (cards) => cards.put({ board: "p", id: "z", title: "bad", n: 3 }),
   correct: (cards) => cards.put({ board: "p", id: "z", title: "corrected", n: 3 }),
   addNew: (cards) => cards.change(Z, (row) => row.n.increment(1)),
+  badMove: (cards) => [cards.delete(X), cards.put({ board: "q", id: "x", title: "bad", n: 5 })],
+  badPair: (cards) => [cards.put({ board: "p", id: "z", title: "bad" }), cards.put({ board: "q", id: "x", n: 2 })],
+  retitle: (cards) => cards.update(["q", "x"], { title: "later" }),
 };
 
 const outcomeOf = (write: PromiseLike<unknown>): Promise<string> =>
@@ -33,8 +37,11 @@ const outcomeOf = (write: PromiseLike<unknown>): Promise<string> =>
     () => "no",
   );
 
-/** The writes after `|` are made when the tab has not heard of the refusal yet. With `isLate` its leader has. */
-function run(course: string, isLate: boolean) {
+/**
+ * The writes after `|` are made when the tab has not heard of the refusal yet. They reach the leader before it has, or after it
+ * has, or only the next leader. With `isShared` another tab makes the writes before `|`.
+ */
+function run(course: string, arrival: "before" | "after" | "next leader", isShared = false) {
   return onSite(async (site) => {
     using channels = slowChannels();
     await site.serve();
@@ -43,25 +50,33 @@ function run(course: string, isLate: boolean) {
       { board: "q", id: "w" },
     ]);
     const leader = await site.openTab("ann");
+    const next = await site.openTab("ann");
     const { node, cards } = await site.openTab("ann");
     await site.rest();
     await leader.node.disconnect("server");
     const history = createUndoManager(cards);
+    let writer = isShared ? next.cards : cards;
     const outcomes: Promise<string>[] = [];
     for (const name of course.split(" ")) {
       if (name !== "|") {
         history.startStep();
         const isUndo = name === "undo" || name === "redo";
-        const write = isUndo ? history[name](CONFIRMED) : transact(() => void WRITES[name]?.(cards), CONFIRMED);
+        const write = isUndo ? history[name](CONFIRMED) : transact(() => void WRITES[name]?.(writer), CONFIRMED);
         outcomes.push(outcomeOf(write));
-      } else if (isLate) {
-        await leader.node.connect(SERVER);
-        channels.hold();
+      } else {
+        writer = cards;
+        if (arrival !== "before") channels.hold(2);
       }
       await sleep(5);
     }
-    if (!isLate) await leader.node.connect(SERVER);
+    await leader.node.connect(SERVER);
     await sleep(300);
+    if (arrival === "next leader") {
+      channels.drop();
+      await site.close("ann 0");
+      await sleep(100);
+      await next.node.connect(SERVER);
+    }
     channels.release();
     expect(await site.rest()).toBe(true);
     const [stored, shown] = [site.server.cards, cards].map((each) =>
@@ -93,23 +108,34 @@ it.for([
   "badOther bad | step undo",
   "badOther good | move undo",
   "badOther | move",
+  "badOther | add",
+  "badMove | retitle",
+  "badPair | retitle",
+  "badOther badPair | retitle add",
 ])("%s", async (course) => {
-  expect(await run(course, true)).toEqual(await run(course, false));
+  // Only the tab that has made a step can undo it.
+  for (const isShared of course.includes("undo") ? [false] : [false, true]) {
+    const expected = await run(course, "before", isShared);
+    expect(await run(course, "after", isShared)).toEqual(expected);
+    expect(await run(course, "next leader", isShared)).toEqual(expected);
+  }
 });
 
 it.for(["bad step | undo", "bad delete | undo", "badAdd delete | undo"])(
   "an undo whose step has gone ahead does not put a refused value back: %s",
   async (course) => {
-    const { stored, promises, listed } = await run(course, true);
-    expect({ promises, listed }).toEqual({ promises: ["no", "yes", "no"], listed: 2 });
-    expect(stored).toEqual([...(course.includes("step") ? ["p.x step 5"] : []), "q.w undefined 0"]);
+    for (const arrival of ["after", "next leader"] as const) {
+      const { stored, promises, listed } = await run(course, arrival);
+      expect({ promises, listed }).toEqual({ promises: ["no", "yes", "no"], listed: 2 });
+      expect(stored).toEqual([...(course.includes("step") ? ["p.x step 5"] : []), "q.w undefined 0"]);
+    }
   },
 );
 
 it.for(["badOther bad step undo", "bad undo redo", "badOther bad undo redo", "badOther bad step undo redo undo"])(
   "each write whose promise rejects is listed once: %s",
   async (course) => {
-    const { promises, listed } = await run(course, false);
+    const { promises, listed } = await run(course, "before");
     expect(listed).toBe(promises.filter((each) => each === "no").length);
   },
 );
@@ -144,3 +170,58 @@ it.for([0, 5, 15, 25])("a tab's promise says whether a write counts that is made
     expect(listed.length).toBe(promises.filter((each) => each === "no").length);
   }),
 );
+
+it.for(["read", "none"])("a tab that has missed the level %s keeps what was forbidden from the server", (level) =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    const type = yjsDoc({ body: "text" });
+    const all = [["cards"], ["pages"]];
+    let isRevoked = false;
+    const revoked = { write: [["cards", "q"]], read: level === "read" ? [["cards"]] : [] };
+    site.types.push(type);
+    site.access = { identify: (id) => ({ id, rules: isRevoked ? revoked : { write: all } }) };
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "x", n: 5 });
+    const [leader, next] = [await site.openTab("ann"), await site.openTab("ann")];
+    const { node, cards } = await site.openTab("ann");
+    const page = await node.open(["pages", "p"], type);
+    const write = (text: string) => page.mutate(({ doc }) => doc.getText("body").insert(0, text), CONFIRMED);
+    await site.rest();
+    await leader.node.disconnect("server");
+    const writes = [transact(() => void move(cards), CONFIRMED), write("forbidden")].map(outcomeOf);
+    await sleep(100);
+    channels.hold(2);
+    writes.push(...[transact(() => void WRITES["retitle"]?.(cards), CONFIRMED), write("later")].map(outcomeOf));
+    isRevoked = true;
+    await leader.node.connect(SERVER);
+    await sleep(1000);
+    isRevoked = false;
+    site.server.node.recheckAccess();
+    await sleep(1000);
+    channels.drop();
+    await site.close("ann 0");
+    await sleep(100);
+    await next.node.connect(SERVER);
+    expect(await site.rest()).toBe(true);
+    expect(await Promise.all(writes)).toEqual(["no", "no", "no", "no"]);
+    expect(rowsOf(site.server)).toEqual(["p.x"]);
+    expect((await site.server.node.open(["pages", "p"], type)).value()).toEqual({ body: "" });
+  }),
+);
+
+it("a tab's write that crosses the deletion of its group is refused and listed", () =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "x" });
+    await site.openTab("ann");
+    const { node, cards } = await site.openTab("ann");
+    await site.rest();
+    channels.hold(1);
+    const outcome = transact(() => void cards.put({ board: "p", id: "y" }), CONFIRMED).catch(({ code }) => code);
+    await site.server.node.delete(["cards", "p"]);
+    await sleep(1000);
+    channels.release();
+    expect(await outcome).toBe("FORBIDDEN");
+    expect((await node.superseded()).flatMap(({ writes = [] }) => writes)).toHaveLength(1);
+  }));

@@ -69,11 +69,10 @@ export class NestedOmissions implements KernelOmissions {
     for (const { key } of rows) this.#insertions.delete(key);
   }
 
-  setAside(event: WrittenEvent, isRefused: boolean, { parts, removes, undoes }: Intent = {}): void {
+  setAside(event: WrittenEvent, { parts, removes, undoes, isRefused, isForeign, isUnsent }: Intent): void {
     const decoded = this.#read(event);
     if (decoded.operations.kinds.some((kind) => kind < 0)) this.#removals.set(decoded, new Set());
     const rows = this.#hasRows ? rowOperations(decoded) : [];
-    const isForeign = this.#facts.isForeign?.(event) === true;
     for (const key of keysWith(rows, "merge")) {
       this.#changed.add(key);
       this.#insertions.delete(key);
@@ -84,7 +83,7 @@ export class NestedOmissions implements KernelOmissions {
     if (undoes) for (const { key } of rows) this.#absent.delete(key);
     for (const key of undoes ? [] : keysWith(rows, "insert")) {
       this.#changed.delete(key);
-      if (!isForeign && this.#facts.isUnsent(event)) this.#insertions.set(key, decoded);
+      if (!isForeign && isUnsent) this.#insertions.set(key, decoded);
       else this.#insertions.delete(key);
       if (isForeign || removes !== undefined || (parts && !isRefused)) this.#absent.set(key, removes !== undefined);
     }

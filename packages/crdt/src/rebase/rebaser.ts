@@ -87,11 +87,12 @@ export interface Intent {
   readonly removes?: boolean | undefined;
   readonly carries?: true | undefined;
   readonly replaces?: readonly (readonly string[])[];
+  readonly isRefused?: boolean;
+  readonly isForeign?: boolean | undefined;
+  readonly isUnsent?: boolean;
 }
 
 export interface OmissionFacts {
-  isUnsent(event: Dot): boolean;
-  isForeign?(event: Dot): boolean;
   /**
    * Undefined if the new state has all that precedes the rebased events. An event of which it has a copy counts as lost, because
    * that copy may not have replaced all that the original had.
@@ -104,8 +105,7 @@ export interface Omissions {
   /** Whether the event must be set aside. */
   bars(event: WrittenEvent, intent?: Intent): boolean;
   counts(event: WrittenEvent, intent?: Intent): void;
-  /** `isRefused`: the server has objected to this very event, so that an update may correct it. */
-  setAside(event: WrittenEvent, isRefused: boolean, intent?: Intent): void;
+  setAside(event: WrittenEvent, intent: Intent): void;
 }
 
 /** The id that a document gives to a value. */

@@ -2,14 +2,14 @@
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
-import { eventsOfAll } from "../core/events/run-parts.ts";
+import { type RunEvent, eventsOfAll } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { StateTransfer } from "../core/group/changes.ts";
 import type { Rebase } from "../core/group/rebase.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 import { DEPENDS, setAsideWrite } from "../core/group/set-aside-writes.ts";
-import { HeldWrites, holdsWrite, writeNumber } from "../core/group/write-ids.ts";
+import { HeldWrites, holdsNumber, writeNumber } from "../core/group/write-ids.ts";
 import type { Outcome } from "../core/group/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
@@ -42,6 +42,11 @@ export class GroupCopy {
   #held: VersionVector | undefined;
   /** Runs of the last rebase that are not in the outbox yet, by actor and last sequence number. */
   #rebased = new Set<string>();
+  /**
+   * The runs of all tabs that this copy shows, and that the server may still refuse. A rebase needs them, and a holder no longer
+   * has those that it or an earlier one has set aside.
+   */
+  #unconfirmed: Run[] = [];
   /** States that this tab has set aside, and that no holder has stored yet. */
   #unstoredStates = 0;
   /** By what follows {@link origin}. */
@@ -116,14 +121,19 @@ export class GroupCopy {
     this.resets = update.resets;
     if (update.isReset) this.#reset(update, state);
     else if (state !== undefined) group.engine?.joinState(state, state.decoded);
-    for (const run of chainRuns(update.runs.map((bytes) => Run.decode(bytes))))
-      group.engine?.receive(run, "holder", false);
-    this.#held = vector;
     const { engine } = group;
+    for (const run of chainRuns(decodeAll(update.runs))) {
+      engine?.receive(run, "holder", false);
+      if (engine?.incarnation.isOwn(run.actor)) this.#unconfirmed.push(run);
+    }
+    this.show(update.unconfirmed);
+    this.#held = vector;
     // The holder cannot speak of writes that it has not got yet.
     const own = vector.includes(group.vector) ? undefined : engine?.unconfirmedFrom;
-    if (engine !== undefined)
-      engine.unconfirmedInTab = own ? Math.min(own, update.unconfirmedFrom ?? own) : update.unconfirmedFrom;
+    const from = own ? Math.min(own, update.unconfirmedFrom ?? own) : update.unconfirmedFrom;
+    if (engine !== undefined) engine.unconfirmedInTab = from;
+    const oldest = this.#unconfirmed.findIndex((run) => run.timeOf(run.count - 1) >= (from ?? Infinity));
+    this.#unconfirmed.splice(0, oldest < 0 ? Infinity : oldest);
     group.isCompared = update.isCompared;
     if (level !== undefined && level !== former) {
       if (this.#mustBeReset()) this.#link.post("write", [[this.describe()], []]);
@@ -135,16 +145,21 @@ export class GroupCopy {
     if (update.presence !== undefined) this.#tell(this.presenceWatchers);
   }
 
+  /** Takes the holder's list of the unconfirmed runs. */
+  show(unconfirmed: readonly Uint8Array[] | undefined): void {
+    if (unconfirmed) this.#unconfirmed = [...decodeAll(unconfirmed), ...this.outbox];
+  }
+
   #reset(update: Update, state: StateTransfer | undefined): void {
     const { group } = this;
     const { table, levels, notes, isJudged } = this.#driver.core;
     const { engine, epoch } = group;
     this.#driver.resets++;
     const own = engine?.issued;
-    const omitted = update.rebase?.omitted;
-    const isNew = (number: number): boolean => notes.in(group).get(number)?.time === undefined;
-    const followsAside = omitted?.some(([number, { omit }]) => omit === "aside" && isNew(number));
-    for (const [number, note] of omitted ?? []) notes.set(group, number, note);
+    const told = update.rebase?.notes;
+    const omitted = told?.filter(([number, { time }]) => time && !notes.in(group).get(number)?.time);
+    for (const [number, note] of told ?? [])
+      if (note.time || !notes.in(group).has(number)) notes.set(group, number, note);
     const isKept = own !== undefined && update.epoch === group.epoch && (state?.vector.get(own.actor) ?? 0) >= own.seq;
     const hasUnstored = this.#hasUnstoredRuns;
     const fresh = engine?.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : [])) ?? [];
@@ -154,11 +169,19 @@ export class GroupCopy {
     const isConfirmed = (event: Dot): boolean =>
       update.rebase?.held !== undefined && !!taken.find(event) && !notes.outcomeOf(group, event, inState);
     const runs = [...this.outbox, ...fresh].filter(({ actor, firstSeq }) => !isConfirmed({ actor, seq: firstSeq }));
-    // The permission has returned before this tab heard of its loss. A rebase could bring forbidden values back.
-    const wasForbidden = omitted?.some(
-      ([, { event }]) => event && holdsWrite(group.vector, event) && !inState.find(event),
+    const seen = new Map<number, RunEvent>();
+    for (const event of eventsOfAll(this.#unconfirmed))
+      if (group.vector.covers(event.actor, event.seq) && notes.outcomeOf(group, event, inState))
+        seen.set(writeNumber(event), event);
+    // Without the event of a write that is set aside, a rebase could not keep its values out.
+    const isBarred = omitted?.some(
+      ([number, { omit, isFinal }]) =>
+        omit === "aside" &&
+        (isFinal || !(engine?.isDocument || seen.has(number))) &&
+        holdsNumber(group.vector, number) &&
+        !holdsNumber(update.vector, number),
     );
-    const rebase = wasForbidden && !engine?.isDocument ? undefined : this.#rebase(update, state, runs, followsAside);
+    const rebase = isBarred ? undefined : this.#rebase(update, state, runs, [...seen.values()]);
     const movesAside = rebase === undefined ? hasUnstored && !isKept : rebase.dropped > 0;
     const untaken = eventsOfAll(runs).filter((event) => !notes.outcomeOf(group, event, taken));
     const cause = rebase ? DEPENDS : "its group was deleted or replaced, or the user may not write to it";
@@ -182,12 +205,12 @@ export class GroupCopy {
       tellsWatchers: update.level !== "none",
     });
     held.merge(group.vector);
-    if (isJudged && omitted !== undefined && epoch === update.epoch)
+    if (isJudged && told)
       for (const [settle, event] of this.awaited) {
         // The state of a forbidden group is empty, so only the holder can tell which of its writes the server has.
         const outcome = notes.outcomeOf(group, event, new HeldWrites(held));
-        if (outcome || update.level !== "none" || untaken.some((each) => writeNumber(each) === writeNumber(event)))
-          settle(outcome);
+        const isGivenUp = !rebase && untaken.some((each) => writeNumber(each) === writeNumber(event));
+        if (isGivenUp || (epoch === update.epoch && (outcome || update.level !== "none"))) settle(outcome);
       }
     if (!movesAside) return;
     const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; its state is set aside`;
@@ -206,7 +229,7 @@ export class GroupCopy {
     { epoch, type, level, rebase }: Update,
     base: StateTransfer | undefined,
     runs: readonly Run[],
-    followsAside?: boolean,
+    seen: readonly RunEvent[],
   ): Rebase | undefined {
     const { engine } = this.group;
     // The holder has taken the first writes of this device into a restored epoch.
@@ -216,24 +239,15 @@ export class GroupCopy {
     if (engine.typeName !== type || level === "read" || level === "none") return undefined;
     if (runs.length === 0) return undefined;
     const taken = rebase === undefined ? engine.vector : unpack(rebase).vector;
-    const input = rebase?.input;
-    const seen =
-      input &&
-      eventsOfAll(input.runs.map((bytes) => Run.decode(bytes))).filter(({ actor, seq }) =>
-        engine.vector.covers(actor, seq),
-      );
-    const isUnsent = (event: Dot): boolean =>
-      seen?.some((each) => each === event) ? input?.isUnsent === true : !taken.covers(event.actor, event.seq);
     return engine.rebase({
       base,
       runs,
-      isUnsent,
-      seen,
-      followsAside: followsAside && !seen,
+      isUnsent: ({ actor, seq }) => rebase?.isSole || !taken.covers(actor, seq),
+      seen: rebase?.notes && !engine.isDocument ? seen : undefined,
       mayWrite: true,
       isExcluded: () => false,
       notes: this.#driver.core.notes.in(this.group),
-      renamed: (event, isCopy) => renamed(rebase?.omitted === undefined ? (rebase?.renames ?? []) : [], event, isCopy),
+      renamed: (event, isCopy) => renamed(rebase?.notes === undefined ? (rebase?.renames ?? []) : [], event, isCopy),
       shift: rebase?.shift,
     });
   }
@@ -242,7 +256,10 @@ export class GroupCopy {
   committed(runs: readonly Run[]): void {
     const issuer = this.group.engine?.incarnation.issuer;
     for (const run of runs)
-      if (this.#rebased.delete(run.actor + run.lastSeq) || run.actor === issuer) this.outbox.push(run);
+      if (this.#rebased.delete(run.actor + run.lastSeq) || run.actor === issuer) {
+        this.outbox.push(run);
+        this.#unconfirmed.push(run);
+      }
   }
 
   presence(): ReadonlyMap<PeerId, Uint8Array> {
@@ -267,4 +284,8 @@ export class GroupCopy {
   #tell<Args extends unknown[]>(watchers: Iterable<(...args: Args) => void>, ...args: Args): void {
     for (const watcher of watchers) this.#driver.subscriptions.guard(this.group, () => watcher(...args));
   }
+}
+
+function decodeAll(runs: readonly Uint8Array[]): Run[] {
+  return runs.map((bytes) => Run.decode(bytes));
 }

@@ -28,11 +28,13 @@ import { keptStates } from "../replica/superseded.ts";
 import type { MutateOptions } from "../replica/write.ts";
 import type { WaitOptions } from "../waiting.ts";
 import { type Copy, type Forwarded, type Packed, pack, packMeta, unpack } from "./messages.ts";
-import { Subscription } from "./subscription.ts";
+import { Subscription, bytesOf } from "./subscription.ts";
 
 export interface PackedGroup extends Omit<LoadedGroup, "row" | "snapshot"> {
   readonly row: Packed<StoredGroup["row"]>;
   readonly snapshot: Packed<GroupSnapshot> | undefined;
+  /** See `Update.unconfirmed`. The first update may already be a reset. */
+  readonly unconfirmed?: readonly Uint8Array[];
 }
 
 export interface HolderCallsEnvironment {
@@ -201,6 +203,7 @@ export class HolderCalls {
     const storage = await this.#driver.committed();
     const copied = this.#environment.isOwn ? this.#copy(id) : undefined;
     if (copied !== undefined) return copied;
+    const unconfirmed = bytesOf(this.#driver.core.groups.get(encodeGroupId(id))?.engine?.ownRuns());
     const stored = await storage.load(id);
     if (stored === undefined) return undefined;
     const { row, snapshot, records, nextPosition, damage } = stored;
@@ -211,6 +214,7 @@ export class HolderCalls {
       records,
       nextPosition,
       damage,
+      unconfirmed,
     };
   }
 

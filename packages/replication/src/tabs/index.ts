@@ -160,7 +160,7 @@ function assemble<Made extends BaseNode>(
     now: () => Math.max(now() + status().clockOffsetMs, status().heardAt ?? 0),
     snapshotIntervalMs: false,
   });
-  const storage = tabStorage({ ...parts, core: () => driver.core, commit: (commit) => driver.handOver(commit) });
+  const storage = tabStorage({ ...parts, driver: () => driver });
   const own = { id, incarnation: bytesToHex(randomBytes(8)), options, storage, pins: [] };
   const node = kind.ofTab(storage, (hooks) => new TabRole(new TabDriver(own, hooks, parts.link, first.status), hooks));
   const driver = roleOf(node).driver as TabDriver;

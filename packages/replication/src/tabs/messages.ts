@@ -14,7 +14,6 @@
 import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
-import type { RebaseInput } from "../core/group/rebase.ts";
 import type { WriteNote } from "../core/group/write-notes.ts";
 import type { Arrival } from "../core/sync/awaited-restores.ts";
 import type { Level } from "../core/wire/messages.ts";
@@ -125,6 +124,8 @@ export interface Update extends Row {
   readonly rebase?: TabRebase | undefined;
   /** See `Transaction.unconfirmedFrom`. A released holder does not send it. */
   readonly unconfirmedFrom?: number | undefined;
+  /** All unconfirmed runs of the store, unless the tab can tell them from earlier updates and from `runs`. */
+  readonly unconfirmed?: readonly Uint8Array[] | undefined;
   readonly runs: readonly Uint8Array[];
   /** The holder's own tab may get `decoded` with an empty body; see `Stepwise.copy`. */
   readonly state: { readonly whole: boolean; readonly body: Uint8Array; readonly decoded?: unknown } | undefined;
@@ -136,16 +137,16 @@ export interface Update extends Row {
 
 /** `vector` covers the tab's runs that this holder or an earlier one may have taken. */
 export interface TabRebase extends Packed<WithVector> {
-  /** The writes of the group that a replacement has omitted, by number. A released holder sends only `renames`. */
-  readonly omitted?: readonly (readonly [number, WriteNote])[];
+  /** The notes of the group's writes, by number. A released holder sends only `renames`. */
+  readonly notes?: readonly (readonly [number, WriteNote])[];
   readonly renames: readonly Rename[] | undefined;
   /** The writes that the store has or that are confirmed, and those that this holder has taken. Unlike `vector`, it lacks the runs that an earlier one only may have taken. */
   readonly held?: Packed<WithVector>["vector"];
   /** For a state that the tab sets aside. By their clocks, two tabs could choose the same, and one state would replace the other. */
   readonly serial?: number;
   readonly shift: TimeShift | undefined;
-  /** Absent for a document, and if this holder has not made the rebase or has nothing left to send. */
-  readonly input?: RebaseInput<Uint8Array> | undefined;
+  /** The last server was sole, so a write that an earlier holder has sent and not stored cannot count twice. */
+  readonly isSole?: boolean | undefined;
   /** See `Replacement.keepsEdits`. Also undefined if the holder has not replaced the state. */
   readonly keepsEdits?: boolean | undefined;
 }

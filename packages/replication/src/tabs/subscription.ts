@@ -20,11 +20,17 @@ export function rowOf(core: Core, group: GroupView): Row {
   return { ...copyMeta(group.meta()), key, isCompared, hasJournalTail, level: core.levels.get(key) };
 }
 
+/** Copies, because of a view the whole buffer would be cloned. */
+export function bytesOf(runs: readonly Run[] = []): Uint8Array[] {
+  return runs.map(({ bytes }) => bytes.slice());
+}
+
 export class Subscription {
   declare readonly group: Group;
   declare readonly host: GroupHost;
   /** Still to be passed on to the tab. */
   readonly broadcasts: (readonly [Uint8Array, PeerId])[] = [];
+  readonly #driver: Driver;
   readonly #core: Core;
   readonly #stops: (() => void)[];
   /** The names under which the tab is present. */
@@ -47,6 +53,7 @@ export class Subscription {
   constructor(driver: Driver, group: Group, host: GroupHost, copy: Copy) {
     this.group = group;
     this.host = host;
+    this.#driver = driver;
     this.#core = driver.core;
     this.#vector = copy.vector.clone();
     for (const { actor, lastSeq } of copy.runs.map((bytes) => Run.decode(bytes))) this.#taken.set(actor, lastSeq);
@@ -109,6 +116,9 @@ export class Subscription {
     const state = decoded === undefined ? encode() : { whole: true, body: new Uint8Array(), decoded };
     const presence = this.#hasPresence ? this.#core.presence.states(group) : undefined;
     const rebase = isReset ? this.#rebase() : undefined;
+    const from = engine?.unconfirmedFrom;
+    // Confirmed runs become unconfirmed again if the server has lost them.
+    const listsAll = runs === undefined || (from ?? Infinity) < (this.#unconfirmedFrom ?? Infinity);
     this.#told = rowOf(this.#core, group);
     this.#vector = group.vector.clone();
     this.#engine = engine;
@@ -118,10 +128,10 @@ export class Subscription {
       ...this.#told,
       isReset,
       resets: isReset ? ++this.#resets : this.#resets,
-      unconfirmedFrom: (this.#unconfirmedFrom = engine?.unconfirmedFrom),
+      unconfirmedFrom: (this.#unconfirmedFrom = from),
+      unconfirmed: listsAll ? bytesOf(engine?.ownRuns()) : undefined,
       rebase,
-      // Of a view, the whole buffer would be cloned.
-      runs: runs?.map(({ bytes }) => bytes.slice()) ?? [],
+      runs: bytesOf(runs),
       state,
       isOpaque,
       presence,
@@ -133,17 +143,16 @@ export class Subscription {
     const { group } = this;
     const former = this.#vector.clone();
     former.merge(this.#taken);
-    const input = group.engine?.rebased;
     const held = this.#core.notes.confirmed(group);
     held.merge(group.vector);
     held.merge(this.#adopted);
     return {
       vector: [...this.#taken],
       held: [...held],
-      omitted: [...this.#core.notes.in(group)].filter(([, { time }]) => time !== undefined),
+      notes: [...this.#core.notes.in(group)],
       serial: this.#core.table.setAside.nextSerial(),
       renames: renamesIn(group.vector, former),
-      input: input && { ...input, runs: input.runs.map(({ bytes }) => bytes.slice()) },
+      isSole: this.#driver.serverLink?.outbox.record.isSole,
       shift: group.engine?.shift,
       keepsEdits: group.engine?.keepsEdits,
     };

@@ -19,7 +19,7 @@ export class TabDriver extends Driver {
   /** How often a copy has been replaced. */
   resets = 0;
   /** By group key. */
-  readonly #copies = new Map<string, GroupCopy>();
+  readonly copies: Map<string, GroupCopy> = new Map();
   /** What a holder of a release has ignored since it was last online; undefined under a newer holder. */
   #ignored: GroupNote[] | undefined;
   /** Those of the runs in the outboxes. A holder that gets a run without its note would send a part of a transaction alone. */
@@ -47,8 +47,8 @@ export class TabDriver extends Driver {
 
   host(group: Group, type: AnyCrdtType, environment: HostEnvironment): GroupHost {
     this.checkListed(type);
-    const copy = this.#copies.get(group.key) ?? new GroupCopy(group, this, this.link);
-    this.#copies.set(group.key, copy);
+    const copy = this.copies.get(group.key) ?? new GroupCopy(group, this, this.link);
+    this.copies.set(group.key, copy);
     const host = new TabHost(copy, type, this, environment);
     if (!copy.isSubscribed) this.core.load(group, () => this.link.post("write", [[copy.describe()], []]), true);
     return host;
@@ -56,14 +56,14 @@ export class TabDriver extends Driver {
 
   /** Lets the holder release a group that this tab failed to open. */
   abandon(key: string): void {
-    if (!this.#copies.has(key)) this.link.post("release", [key]);
+    if (!this.copies.has(key)) this.link.post("release", [key]);
   }
 
   /** Unloads the groups that nobody here needs any more: without a subscription they would fall behind. */
   releaseUnused(): void {
-    for (const [key, copy] of this.#copies) {
+    for (const [key, copy] of this.copies) {
       if (copy.group.handles > 0 || copy.calls > 0 || copy.hasUnstored || copy.group.phase === "loading") continue;
-      this.#copies.delete(key);
+      this.copies.delete(key);
       this.core.notes.unload(key);
       this.#unload(copy.group);
       this.link.post("release", [key]);
@@ -78,8 +78,8 @@ export class TabDriver extends Driver {
 
   /** Hands the holder what is new to it: this tab's own runs, and states that it has moved aside. */
   async handOver({ records = [], superseded = [], notes = [] }: GroupCommit): Promise<void> {
-    for (const { id, bytes } of records) this.#copies.get(encodeGroupId(id))?.committed(decodeRuns(bytes));
-    const written = [...this.#copies.values()].filter(({ outbox }) => outbox.length > 0);
+    for (const { id, bytes } of records) this.copies.get(encodeGroupId(id))?.committed(decodeRuns(bytes));
+    const written = [...this.copies.values()].filter(({ outbox }) => outbox.length > 0);
     if (written.length + superseded.length + notes.length === 0) return;
     for (const note of notes) this.#ignored?.push(note);
     this.#notes = notes;
@@ -100,14 +100,14 @@ export class TabDriver extends Driver {
       for (const { engine } of this.core.active) engine?.dropHeldEdits();
     this.holder = status;
     this.core.role.restores?.follow(status.restore);
-    for (const row of rows) if (!this.#copies.has(row.key)) this.#list(row);
-    for (const key of forgotten) if (!this.#copies.has(key)) this.#forget(key);
-    for (const copy of this.#copies.values()) {
+    for (const row of rows) if (!this.copies.has(row.key)) this.#list(row);
+    for (const key of forgotten) if (!this.copies.has(key)) this.#forget(key);
+    for (const copy of this.copies.values()) {
       if (welcome) copy.postponed = [];
       else if (!isUnstored) copy.catchUp();
     }
     for (const update of updates) {
-      const copy = this.#copies.get(update.key);
+      const copy = this.copies.get(update.key);
       if (copy === undefined) this.#list(update);
       else if (copy.isSubscribed) copy.receive(this.#readable(update, copy.group), isUnstored);
     }
@@ -138,7 +138,7 @@ export class TabDriver extends Driver {
   }
 
   #subscribeAgain(): void {
-    const copies = [...this.#copies.values()].filter(({ isSubscribed }) => isSubscribed);
+    const copies = [...this.copies.values()].filter(({ isSubscribed }) => isSubscribed);
     this.link.post("write", [copies.map((copy) => copy.describe()), [], [...(this.#ignored ?? []), ...this.#notes]]);
     for (const copy of copies) copy.repeatPresence();
   }
@@ -165,7 +165,7 @@ export class TabDriver extends Driver {
 
   saveFacts(): SaveFacts {
     const { isOnline, hasFailed, unsent, setAside } = this.holder.save;
-    const unstored = [...this.#copies].flatMap(([key, copy]) => (copy.hasUnstored ? key : []));
+    const unstored = [...this.copies].flatMap(([key, copy]) => (copy.hasUnstored ? key : []));
     return {
       isOnline,
       hasFailed: hasFailed || this.core.pipeline.failure !== undefined,

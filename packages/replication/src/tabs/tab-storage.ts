@@ -1,34 +1,28 @@
 // The storage of a tab's node: the holder.
 import "@coppice/storage/dispose-symbols";
-import {
-  type BaseGroupStorage,
-  type GroupCommit,
-  type GroupId,
-  type StoredGroup,
-  encodeGroupId,
-} from "@coppice/storage";
-import type { Core } from "../core/core.ts";
+import { type BaseGroupStorage, type GroupId, type StoredGroup, encodeGroupId } from "@coppice/storage";
 import { emptyMeta } from "../core/directory/group.ts";
 import { holderOnly } from "../node/node-storage.ts";
 import type { HolderLink } from "./holder-link.ts";
 import { unpack } from "./messages.ts";
+import type { TabDriver } from "./tab-driver.ts";
 
 export interface TabStorageEnvironment {
   readonly link: HolderLink;
   /** Whether the holder's storage can promise stable storage. */
   readonly canSync: boolean;
-  core(): Core;
-  commit(commit: GroupCommit): Promise<void>;
+  driver(): TabDriver;
   close(): Promise<void>;
 }
 
-export function tabStorage({ link, canSync, core, commit, close }: TabStorageEnvironment): BaseGroupStorage {
+export function tabStorage({ link, canSync, driver, close }: TabStorageEnvironment): BaseGroupStorage {
   const sync = async (): Promise<void> => void (await link.call("node", ["sync", undefined, {}]));
   const load = async (id: GroupId): Promise<StoredGroup | undefined> => {
     const stored = await link.call("load", [id]);
-    const group = core().groups.view(encodeGroupId(id));
+    const group = driver().core.groups.view(encodeGroupId(id));
     if (group === undefined || group.phase === "deleted") return undefined;
     if (stored?.row.epoch === group.epoch) {
+      driver().copies.get(group.key)?.show(stored.unconfirmed);
       return { ...stored, row: unpack(stored.row), snapshot: stored.snapshot && unpack(stored.snapshot) };
     }
     // It was deleted just now, which the subscription will tell. To find nothing would count as damage.
@@ -46,7 +40,7 @@ export function tabStorage({ link, canSync, core, commit, close }: TabStorageEnv
   return {
     durability: () => ({ durable: true, sync: canSync }),
     async commit(contents, options) {
-      await commit(contents);
+      await driver().handOver(contents);
       if (canSync && options?.sync === true) await sync();
     },
     load,

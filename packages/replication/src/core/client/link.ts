@@ -422,9 +422,11 @@ export class ServerLink implements CoreRole {
   #onLogin(server: Peer, reply: CredentialReply): void {
     const wasAccepted = this.credentials.status === "accepted";
     this.#heard++;
+    const [{ record }, isSole] = [this.outbox, server.features.has("sole")];
     server.sentBytesMax = reply.messageBytesMax;
-    if (reply.messageBytesMax !== this.messageBytesMax) {
-      this.outbox.record.messageBytesMax = reply.messageBytesMax;
+    if (reply.messageBytesMax !== this.messageBytesMax || isSole !== record.isSole) {
+      record.messageBytesMax = reply.messageBytesMax;
+      record.isSole = isSole;
       this.outbox.changed();
     }
     this.credentials.onReply(reply);

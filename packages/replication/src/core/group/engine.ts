@@ -22,7 +22,7 @@ import { NOTHING_PENDING, type PendingBuffer, keepWaiting } from "./pending.ts";
 import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
 import { type RunEvent, bytesInRun, eventsOfAll, prefixOf } from "../events/run-parts.ts";
 import { decodeAhead, upcomingDeltas } from "../events/upcoming.ts";
-import { Rebase, type RebaseInput, type RebaseRequest } from "./rebase.ts";
+import { Rebase, type RebaseRequest } from "./rebase.ts";
 import { RecentRuns } from "./recent-runs.ts";
 import type { WriteNote } from "./write-notes.ts";
 import { type Unacknowledged, earliest, unacknowledged } from "./unacknowledged.ts";
@@ -98,7 +98,6 @@ export class GroupEngine extends GroupState {
   degraded = false;
   /** Of the rebase that has made this state. */
   shift: TimeShift | undefined;
-  rebased: RebaseInput | undefined;
   /** Of the replacement that has made this state; see `Replacement.keepsEdits`. */
   declare keepsEdits: boolean | undefined;
   /** The events of the former states whose edits the live document has gone on to hold. */

@@ -42,10 +42,8 @@ export interface RebaseRequest {
   /** Whether an event is excluded only for its size. A document's difference can then carry all of it but its largest values. */
   isTooLarge?(event: RunEvent): boolean;
   readonly notes?: NotesOfGroup;
-  /** For a tab: the events that its leader has rebased, and that the runs may have seen. The notes say which are omitted. */
+  /** For a tab: the unconfirmed events that it shows and that a leader has judged. The notes say which are omitted, and why. */
   readonly seen?: readonly RunEvent[] | undefined;
-  /** For a tab: its leader has set aside writes that are not among those. */
-  readonly followsAside?: boolean | undefined;
   /** See `WriteNotes.mirrors`. */
   mirrors?(undo: WriteNote, step: WriteNote): boolean;
   /** Whether it is certain that no member holds an event. */
@@ -78,13 +76,6 @@ export interface RebaseSource {
 export interface Omitted {
   readonly event: RunEvent;
   note: WriteNote;
-}
-
-/** What a leader's rebase has started from. A tab needs it for the writes that were still on their way. */
-export interface RebaseInput<Runs = Run> {
-  readonly runs: readonly Runs[];
-  /** Whether it is certain that no member holds a write that was set aside. */
-  readonly isUnsent: boolean;
 }
 
 /** The constructor computes the result on a copy of the base, and changes nothing. */
@@ -171,11 +162,6 @@ export class Rebase {
     return this.#request.shift;
   }
 
-  get input(): RebaseInput {
-    const request = this.#request;
-    return { runs: [...request.runs], isUnsent: this.aside.every(({ event }) => request.isUnsent(event)) };
-  }
-
   /** The omitted writes that are set aside. */
   get aside(): Omitted[] {
     return this.omitted.filter(({ note }) => note.omit === "aside");
@@ -250,10 +236,10 @@ export class Rebase {
     const voided = this.#pairs(all, everywhere);
     for (const undo of all) this.#followTrace(undo, events, voided, everywhere);
     const isLost = this.lacksEarlier ? ({ actor, seq }: Dot) => this.#past.known(actor) < seq : undefined;
-    const omissions = this.#rebaser?.omissions?.({ ...request, isLost });
+    const omissions = this.#rebaser?.omissions?.({ isLost });
     for (const event of seen) {
       const note = this.#noteOf(event);
-      if (note?.omit === "aside") omissions?.setAside(event, note.reason !== undefined, note);
+      if (note?.omit === "aside") omissions?.setAside(event, note);
       else if (!note?.omit) omissions?.counts(event, note);
     }
     let hasExcluded = false;
@@ -281,7 +267,6 @@ export class Rebase {
         this.#omit(event, { omit: "void", shares, isNeedless: !everywhere.has(writeNumber(event)) });
       else if (
         !refunded ||
-        (note?.undoes && request.followsAside) ||
         (this.omitted.length + seen.length > 0 && this.#restoredBy(event).some((each) => this.#isAside(each))) ||
         !((!isUnfit && this.#keep(event)) || rewrite(refunded))
       )
@@ -290,13 +275,17 @@ export class Rebase {
       else for (const each of refunded) each.note = { ...each.note, isRefunded: true };
       const last = this.omitted.at(-1);
       if (last?.event !== event) omissions?.counts(event, note);
-      // If an earlier rebase could have copied the write, the server has refused it, or else another part of its transaction.
-      else if (last.note.omit === "aside")
-        omissions?.setAside(
-          event,
-          reason !== undefined || (wasOmitted && !isBarred && !note?.parts && rewrite([])),
-          note,
-        );
+      else if (omissions && last.note.omit === "aside") {
+        // If an earlier rebase could have copied the write, the server has refused it, or else another part of its transaction.
+        const isRefused = reason !== undefined || (wasOmitted && !isBarred && !note?.parts && rewrite([]));
+        last.note = {
+          ...last.note,
+          isRefused,
+          isForeign: request.isForeign?.(event),
+          isUnsent: request.isUnsent(event),
+        };
+        omissions.setAside(event, { ...note, ...last.note });
+      }
       this.#open.delete(writeNumber(event));
     }
     return hasExcluded;
@@ -350,7 +339,7 @@ export class Rebase {
       // A redo fails with the write that it repeats, and for the same reason.
       if (shared && this.#isAside(shared)) continue;
       const restored = this.#restoredBy(undo);
-      const isAside = this.#request.followsAside || restored.some((event) => this.#isAside(event));
+      const isAside = restored.some((event) => this.#isAside(event));
       // A restored device has found the trace of the undo.
       if (isAside && !isVoid(undo)) this.#omit(undo, {});
       const restores = restored.map(({ actor, seq }) => ({ actor, seq }));

@@ -3,6 +3,7 @@
  * actor under which it has the same number. So a version vector tells which writes it holds, however often they were rebased.
  */
 import { type Actor, type Dot, SEQ_MAX, type VersionVector, actorNode } from "@coppice/crdt";
+import type { Run } from "../events/run.ts";
 import { NUMBERS, actorNumber } from "./actor-layout.ts";
 
 const LATER_MAX = 2 ** 16;
@@ -83,6 +84,19 @@ export class HeldWrites {
 
 export function holdsWrite(vector: VersionVector, event: Dot): boolean {
   return new HeldWrites(vector).find(event) !== undefined;
+}
+
+/** Whether consecutive events of an actor include the write with this number. */
+export function hasNumber(
+  { actor, firstSeq, lastSeq }: Pick<Run, "actor" | "firstSeq" | "lastSeq">,
+  number: number,
+): boolean {
+  const seq = (number - actorNumber(actor) + NUMBERS) % NUMBERS;
+  return firstSeq <= seq && seq <= lastSeq;
+}
+
+export function holdsNumber(vector: Iterable<readonly [Actor, number]>, number: number): boolean {
+  return [...vector].some(([actor, lastSeq]) => hasNumber({ actor, firstSeq: 1, lastSeq }, number));
 }
 
 /** Whether `theirs` has copies in place of events of `ours`. A join of both would count these writes twice. */

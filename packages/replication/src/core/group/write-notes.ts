@@ -58,8 +58,14 @@ export interface WriteNote {
   readonly isInToken?: true;
   /** Of the note {@link WHOLE_GROUP}: the last confirmed event of each own actor when the level `none` emptied the group. */
   readonly confirmed?: readonly (readonly [Actor, number])[];
-  /** The event of a write that was set aside without a rebase, with all that followed it. */
-  readonly event?: Dot;
+  /** Of a write that is set aside: the server has objected to this very event, so that an update may correct it. */
+  readonly isRefused?: boolean;
+  /** Of such a write: another user has made it. */
+  readonly isForeign?: boolean | undefined;
+  /** Of such a write: it is certain that no member holds it. */
+  readonly isUnsent?: boolean;
+  /** Of such a write: what a tab has written on top of it is set aside, too. A rebase could bring its values back. */
+  readonly isFinal?: boolean;
   /** The time of the write, once a replacement has omitted it. */
   readonly time?: HybridTime;
   /** When the note was last changed, in Unix milliseconds. */

@@ -524,7 +524,6 @@ export class GroupTable {
     for (const run of rebase?.runs ?? []) next?.adopt(run, former?.vector.get(run.actor) === 0);
     if (next !== undefined) {
       next.shift = rebase?.shift;
-      next.rebased = next.isDocument ? undefined : rebase?.input;
       next.keepsEdits = replacement.keepsEdits && tellsWatchers && engine?.epoch === epoch && group.handles > 0;
     }
     if (engine?.epoch === epoch || engine?.epoch === 1) next?.keepDocument(engine);

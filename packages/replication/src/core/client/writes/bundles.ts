@@ -1,9 +1,9 @@
 // Finds what must travel with a part of a transaction. See "Transactions" in `docs/reference/client-protocol.md`.
-import type { Actor, Dot, VersionVector } from "@coppice/crdt";
+import type { Dot, VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
 import { RunCollector, eventsOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
-import { NUMBERS, actorNumber } from "../../group/actor-layout.ts";
+import { hasNumber, holdsNumber } from "../../group/write-ids.ts";
 import type { WriteNote } from "../../group/write-notes.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
@@ -97,7 +97,7 @@ export class Bundles {
         if (note?.omit === "aside") return "fails";
         if (note?.isNeedless === true) return other && this.fateOf(other, seen);
         if (this.#environment.due.has(key) || (other && isOwed(other, number))) return "waits";
-        return holds(other?.vector ?? [], number) ? undefined : "fails";
+        return holdsNumber(other?.vector ?? [], number) ? undefined : "fails";
       }),
     );
     if (fates.includes("fails")) return "fails";
@@ -243,7 +243,7 @@ export class Bundles {
       }
       // The epoch does not matter: a new device's first writes pass into the server's epoch, and a restored state may have the part.
       const runs = group?.engine?.ownRuns() ?? [];
-      const part = runs.find((each) => has(each, number));
+      const part = runs.find((each) => hasNumber(each, number));
       if (group !== undefined && part !== undefined) {
         const reason = this.#obstacles.get(key);
         if (reason !== undefined && this.#hasWaited(runs[0] ?? part, OBSTACLE_INTERVALS * syncIntervalMs))
@@ -254,7 +254,7 @@ export class Bundles {
       // A server that has lost one part may have lost the others, although it has confirmed them.
       const held = wasLost ? this.#environment.served(key) : (group?.vector ?? []);
       if (held === undefined) return undefined;
-      if (holds(held, number)) continue;
+      if (holdsNumber(held, number)) continue;
       // A new leader takes the groups of a tab one by one.
       if (!this.#hasWaited(run, heartbeatMs)) return undefined;
       return omit({ omit: "aside", reason: "a group of its transaction was deleted or restored" });
@@ -270,18 +270,9 @@ export class Bundles {
   }
 }
 
-function has({ actor, firstSeq, lastSeq }: Pick<Run, "actor" | "firstSeq" | "lastSeq">, number: number): boolean {
-  const seq = (number - actorNumber(actor) + NUMBERS) % NUMBERS;
-  return firstSeq <= seq && seq <= lastSeq;
-}
-
-function holds(vector: Iterable<readonly [Actor, number]>, number: number): boolean {
-  return [...vector].some(([actor, lastSeq]) => has({ actor, firstSeq: 1, lastSeq }, number));
-}
-
 /** In doubt a write counts as unconfirmed. */
 function isOwed({ engine, hasJournalTail }: Group, number: number): boolean {
-  return engine?.ownRuns().some((run) => has(run, number)) ?? hasJournalTail;
+  return engine?.ownRuns().some((run) => hasNumber(run, number)) ?? hasJournalTail;
 }
 
 function firstOf({ actor, firstSeq }: Run): Dot {

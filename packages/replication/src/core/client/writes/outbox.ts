@@ -42,6 +42,8 @@ export interface OutboxRecord {
   heardAt?: number;
   /** The largest message that the last server accepted. */
   messageBytesMax?: number;
+  /** Whether that server has announced the feature `sole`. */
+  isSole?: boolean;
   /** The server process with which all groups with retained runs were compared. See `Retention`. */
   comparedWith?: string | undefined;
   /** By group key. */

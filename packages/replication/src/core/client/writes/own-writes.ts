@@ -617,8 +617,6 @@ export class OwnWrites {
     const forgottenAt = this.#core.notes.sweep(isSettled, now);
     this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt, now);
     for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;
-    for (const { key, engine } of this.#environment.table.active)
-      if (engine?.rebased && isSettled(key)) engine.rebased = undefined;
     const { shared } = this.#environment.table.setAside;
     for (const key of shared.keys()) if (isSettled(key)) shared.delete(key);
     this.records.sweep((key) => groupOf(key)?.phase === "active");

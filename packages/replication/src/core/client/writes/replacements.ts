@@ -65,7 +65,12 @@ export class Replacements {
     const reasonOf = ({ event, note }: Omitted): string =>
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
-    for (const { event, note } of omitted) this.#note(group, event, note);
+    const isOwn = !dropped.some(({ event }) => this.#environment.isForeign(group, event));
+    const holds = level === "read" ? isOwn : !movesAside && levels.entries.get(key)?.isAltered === true;
+    // A document that holds its edits sends them once the user may write again.
+    const isFinal = engine?.isDocument ? !isOwn || !(rebase || holds) : !rebase;
+    // Without a rebase the whole copy is given up, and promises reject with `FORBIDDEN`.
+    for (const { event, note } of omitted) this.#note(group, event, note, { isFinal, reason: rebase && note.reason });
     if (level === "none") this.#noteConfirmed(group, omitted);
     for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
     writes?.push(...this.#failedWith(group, dropped, omitted));
@@ -76,8 +81,6 @@ export class Replacements {
     for (const [index, part] of parts.slice(1).entries())
       this.#core.notes.add(group, part, { needs: [parts[index] as Dot] });
     const former = { epoch: group.epoch, vector: group.vector, kept: theirs };
-    const isOwn = !dropped.some(({ event }) => this.#environment.isForeign(group, event));
-    const holds = level === "read" ? isOwn : !movesAside && levels.entries.get(key)?.isAltered === true;
     // A tab may hear of a rebase only after the user has lost write access, so it decides by its level then.
     const keepsEdits = holds || (rebase && isOwn && engine?.keepsEdits !== false ? undefined : false);
     levels.setAltered(key, false);
@@ -147,11 +150,10 @@ export class Replacements {
   }
 
   /** The other parts of the write's transaction are omitted with it. */
-  #note(group: Group, event: Dot, note: WriteNote): void {
+  #note(group: Group, event: Dot, note: WriteNote, stored: WriteNote): void {
     const { notes } = this.#core;
     const parts = note.isNeedless === true ? [] : (notes.of(group, event)?.parts ?? []);
-    // Without a rebase the whole copy is given up, and promises reject with `FORBIDDEN`.
-    notes.add(group, event, note.event ? { ...note, reason: undefined } : note);
+    notes.add(group, event, { ...note, ...stored });
     this.#omitOthers(group, writeNumber(event), parts, note);
   }
 
@@ -178,7 +180,6 @@ function unconfirmed({ engine }: Group, theirs: VersionVector, plan: Plan | unde
         omit: "aside",
         reason: plan?.invalid.get(event.actor + event.seq),
         time: event.time,
-        event: { actor: event.actor, seq: event.seq },
       },
     }));
 }
