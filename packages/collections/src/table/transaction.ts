@@ -181,15 +181,11 @@ class Transaction {
       for (const [key, before] of new Map(keys.map((each, at) => [each, replaced[at]] as const).toReversed()))
         write.checkRow(key, before, table.rows.get(key));
     }
-    const isBundle =
-      this.#isBundled &&
-      this.#node !== undefined &&
-      internalsOf(this.#node).isJudged &&
-      (this.#open.size > 1 || this.#renames());
+    const isJudged = this.#isBundled && this.#node !== undefined && internalsOf(this.#node).isJudged;
     const writes = Array.from(this.#open.values(), ({ write }) => write);
-    const written = writes.map((write) => write.commit(undefined, isBundle));
-    if (isBundle) this.#bundle(writes);
-    // A client writes again what is unconfirmed. So a refusal in a group without an event says nothing about the other parts.
+    const written = writes.map((write) => write.commit(undefined, isJudged));
+    if (isJudged && (writes.length > 1 || this.#renames())) this.#bundle(writes);
+    // A client writes again what is unconfirmed. So the refusal of an earlier write says nothing about the events of this one.
     const parts = written.filter((_, index) => writes[index]?.isPart);
     this.#acknowledged =
       parts.length > 0 ? parts : [...written, ...Array.from(this.#reliesOn.values(), (acknowledge) => acknowledge())];
