@@ -261,3 +261,16 @@ it("does not bring back a deleted group and its writes if the device ends before
     const listed = (await ann.node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
     expect({ offline, listed, rows: rowsOf(ann) }).toEqual({ offline: [], listed: ["p\0unsent"], rows: ["p.new"] });
   }));
+
+it("a new device writes to a partition that is empty in a later epoch", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "q", id: "old" });
+    await site.server.node.delete(["cards", "q"]);
+    await site.server.node.open(["cards", "q"], CARDS.type, { recreate: true });
+    const { cards } = await site.open("ann");
+    await site.rest();
+    await cards.put({ board: "q", id: "new" });
+    await site.rest();
+    expect(rowsOf(site.server)).toEqual(["q.new"]);
+  }));

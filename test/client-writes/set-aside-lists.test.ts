@@ -1,10 +1,18 @@
 // The list of the writes in a state that is set aside.
-import { type SupersededGroup, createUndoManager, sealedLog } from "coppice";
+import {
+  type SupersededGroup,
+  createGroupStore,
+  createUndoManager,
+  exportGroups,
+  importGroups,
+  sealedLog,
+} from "coppice";
 import { defineTable, openTable, setAsideWrites, transact, unchecked } from "coppice/collections";
 import { sealed } from "coppice/sealed";
 import { expect, it } from "vitest";
+import { renewal } from "../restores/restored.ts";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { CARDS, SERVER, onSite, rowsOf } from "./site.ts";
+import { CARDS, SERVER, type Site, onSite, rowsOf } from "./site.ts";
 
 it.for([
   { unsent: ["unsent"], reloads: false },
@@ -119,3 +127,83 @@ it("a transaction that counts resolves, although a write is refused in a group t
     await write;
     expect(rowsOf(site.server).toSorted()).toEqual(["p.x", "q.w", "q.z"]);
   }));
+
+it.for(["p", "q"])(
+  "a transaction with an empty range resolves if it counts in %s, although an earlier write is refused",
+  (board) =>
+    onSite(async (site) => {
+      await site.serve();
+      const { node, cards } = await site.open("ann");
+      await cards.put({ board, id: "x" });
+      await site.rest();
+      await node.disconnect("server");
+      await cards.put({ board: "p", id: "a", title: "bad" });
+      const write = transact(
+        () => {
+          cards.deleteAll({ eq: ["p"], gte: "z" });
+          cards.change([board, "x"], ({ n }) => n.increment());
+        },
+        { ack: { replicas: 1 }, timeoutMs: 60_000 },
+      );
+      await node.connect(SERVER);
+      await write;
+      expect(site.server.cards.get([board, "x"])?.n).toBe(1);
+    }),
+);
+
+/** Starts a new epoch of each group, with the content that it has now. */
+async function renew(site: Site): Promise<void> {
+  const [source, disk] = [await site.backup("server"), await site.backup("server")];
+  const [from, to] = [createGroupStore(source.backend()), createGroupStore(disk.backend())];
+  for (const store of [from, to]) await store.open();
+  await importGroups(to, exportGroups(from), renewal());
+  for (const store of [from, to]) await store.close();
+  await site.serve(disk);
+}
+
+it.for(
+  ["write", "read"].flatMap((level) => [
+    { level, isConfirmed: false, unsent: [] },
+    { level, isConfirmed: false, unsent: ["unsent"] },
+    { level, isConfirmed: true, unsent: [] },
+  ]),
+)("does not set aside a write that a restore has kept: %j", ({ level, isConfirmed, unsent }) =>
+  onSite(async (site) => {
+    site.access = { onWrite: () => (isConfirmed ? undefined : void node.disconnect("server")) };
+    await site.serve();
+    const { node, cards } = await site.open("ann");
+    await cards.put({ board: "p", id: "kept" });
+    await sleep(3000);
+    for (const id of unsent) await cards.put({ board: "p", id });
+    await site.close("ann");
+    site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"]] } }) };
+    await renew(site);
+    const ann = await site.open("ann");
+    await site.rest();
+    expect(rowsOf(ann)).toEqual(["p.kept"]);
+    const lists = (await ann.node.superseded()).map((state) => setAsideWrites(CARDS, state).map(({ keys }) => keys));
+    expect(lists).toEqual(unsent.map((id) => [[["p", id]]]));
+    expect(site.notices.filter((notice) => /WRITE_REFUSED|MOVED_ASIDE/.test(notice))).toHaveLength(unsent.length);
+  }),
+);
+
+it.for(["restarts", "creates it again"].flatMap((server) => [[], ["unsent"]].map((unsent) => ({ server, unsent }))))(
+  "keeps a deleted group after a reload only for unsent writes: %j",
+  ({ server, unsent }) =>
+    onSite(async (site) => {
+      await site.serve();
+      const { node, cards } = await site.open("ann");
+      await cards.put({ board: "p", id: "confirmed" });
+      await site.rest();
+      await node.disconnect("server");
+      for (const id of unsent) await cards.put({ board: "p", id });
+      await site.close("ann");
+      await site.server.node.delete(["cards", "p"]);
+      if (server === "restarts") await site.serve();
+      else await site.server.node.open(["cards", "p"], CARDS.type, { recreate: true });
+      const ann = await site.open("ann");
+      await site.rest();
+      expect(rowsOf(ann)).toEqual([]);
+      expect(await ann.node.superseded()).toHaveLength(unsent.length);
+    }),
+);

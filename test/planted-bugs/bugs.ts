@@ -110,8 +110,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   core(
     "a later epoch in a vector is ignored",
     "sync/admission",
-    "if (group.epoch < ref.epoch && !this.#core.enterEpoch(group, ref, theirs))",
-    "if (theirs === undefined && group.epoch < ref.epoch && !this.#core.enterEpoch(group, ref, theirs))",
+    "if (group.epoch < ref.epoch && !this.#core.enterEpoch(group, ref, theirs ?? announced(peer, ref)))",
+    "if (theirs === undefined && group.epoch < ref.epoch && !this.#core.enterEpoch(group, ref, theirs ?? announced(peer, ref)))",
   ),
   core("the tail forgets its floor", "group/recent-runs", "if (!vector.includes(this.#floor))", "if (false)"),
   core(

@@ -222,6 +222,10 @@ export class ServerLink implements CoreRole {
     return !this.hasUnsent(group) && !group.engine?.ownRuns().some((run) => run.actor === actor && run.firstSeq <= seq);
   }
 
+  isSettled(group: Group): boolean {
+    return !this.writes.isUnsettled(group);
+  }
+
   hasOtherAuthors(group: Group): boolean {
     return group.engine?.ownRuns().some((run) => this.writes.authors.isForeignRun(group, run)) === true;
   }

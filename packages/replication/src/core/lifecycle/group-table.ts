@@ -1,11 +1,11 @@
 // The life of groups: opened, loaded, unloaded, deleted, recreated.
 import { type AnyCrdtType, SEQ_MAX, type VersionVector, unixMs } from "@coppice/crdt";
 import { type GroupId, StorageError, type StoredGroup, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
-import { isRestoredEpoch } from "../group/restored-epoch.ts";
+import { isRestoredEpoch, spansRestore } from "../group/restored-epoch.ts";
 import { subdocumentPrefix } from "../group/subdocument-ids.ts";
 import { ReplicationError, groupDeleted } from "../../error.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
-import { eventsOf } from "../events/run-parts.ts";
+import { eventsOfAll } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
 import type { StateTransfer } from "../group/changes.ts";
 import { equalDigest } from "../group/digest.ts";
@@ -28,6 +28,8 @@ import type { Section } from "../directory/section.ts";
 export interface TableRole {
   /** Whether a client's group has writes of a former user. Their labels do not pass into another epoch. */
   hasOtherAuthors?(group: Group): boolean;
+  /** Whether a client has nothing left to do with a group: its server has confirmed all writes. */
+  isSettled?(group: Group): boolean;
   /** Whether the whole state is set aside when the group enters that epoch. */
   isCutByRestore?(group: Group, ref: GroupRef, theirs?: VersionVector): boolean;
 }
@@ -195,6 +197,8 @@ export class GroupTable {
       this.#notice("UNKNOWN_TYPE", group, `is of type ${ref.type}, whose code this node does not have`);
     }
     if (group.phase === "deleted") this.#storeDeletion(group);
+    // A restore may have emptied it, and then no event will announce it.
+    else if (ref.epoch > 1) this.tellChanged(ref.key);
     return group;
   }
 
@@ -380,12 +384,20 @@ export class GroupTable {
     group.engine?.settleType();
     // A tombstone tells of the epoch right before it.
     const known = ref.epoch % 2 === 0 && ref.epoch === group.epoch + 1 ? theirs : undefined;
-    const unseen = this.#environment.unseen.count(group, known) || (keepsAll ? group.vector.total() : 0);
+    const isSettled = this.#environment.role().isSettled?.(group);
+    const isRestore = spansRestore(group.epoch, ref.epoch);
+    // A restored state may have a client's write whose confirmation was lost.
+    const kept = isSettled !== undefined && isRestoredEpoch(ref.epoch) ? theirs : undefined;
+    // A deletion takes confirmed writes with it, also if the server no longer knows what it has deleted.
+    const isGone = isSettled && !isRestore && !known?.size;
+    const unseen = isGone
+      ? 0
+      : this.#environment.unseen.count(group, known ?? kept) || (keepsAll ? group.vector.total() : 0);
     const isUnread = (group.phase === "stored" || group.phase === "loading") && group.isStored;
     if (isUnread && (unseen > 0 || group.hasJournalTail)) return false;
     this.#notice("EPOCH_SUPERSEDED", group, `moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`);
     if (this.#keepFirstWrites(group, ref, theirs)) return true;
-    if (unseen > 0) this.#moveAside(group, unseen);
+    if (unseen > 0) this.#moveAside(group, unseen, kept);
     const former = group.vector.clone();
     if (known !== undefined) former.merge(known);
     // A tombstone lists what was deleted on purpose. With the events that a restore has cut, other members would keep none of them.
@@ -423,15 +435,15 @@ export class GroupTable {
     return true;
   }
 
-  #moveAside(group: Group, events: number): void {
+  #moveAside(group: Group, events: number, kept: VersionVector | undefined): void {
     const { engine } = group;
     const about = `epoch ${group.epoch} of group ${formatGroupId(group.id)} had ${events} events that may be nowhere else`;
     if (engine !== undefined) {
       // Only a client keeps all of its unconfirmed runs.
       const runs = this.#environment.engine.unacknowledgedMax() > 1 ? engine.ownRuns() : [];
-      const writes = runs.flatMap((run) =>
-        Array.from(eventsOf(run), (event) => setAsideWrite(engine.type, event, "the group was deleted or restored")),
-      );
+      const writes = eventsOfAll(runs)
+        .filter(({ actor, seq }) => !kept?.covers(actor, seq))
+        .map((event) => setAsideWrite(engine.type, event, "the group was deleted or restored"));
       this.setAside.keep(stateToKeep(engine), writes);
     }
     const what = engine === undefined ? "they cannot be read" : "its state is set aside";

@@ -46,7 +46,7 @@ export class Admission {
       this.#tell(peer, group);
       return "refused";
     }
-    if (group.epoch < ref.epoch && !this.#core.enterEpoch(group, ref, theirs)) {
+    if (group.epoch < ref.epoch && !this.#core.enterEpoch(group, ref, theirs ?? announced(peer, ref))) {
       this.#core.load(group, again);
       return "refused";
     }
@@ -96,4 +96,10 @@ export class Admission {
     group.isPaused = true;
     return true;
   }
+}
+
+/** The vector with which a peer has announced a restore, before the state or the events that this node has then requested. */
+function announced({ requests }: Peer, { key, epoch }: GroupRef): VersionVector | undefined {
+  const message = requests.restored.get(key);
+  return message?.group.epoch === epoch && "vector" in message ? message.vector : undefined;
 }

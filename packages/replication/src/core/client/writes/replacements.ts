@@ -51,13 +51,14 @@ export class Replacements {
   replace(group: Group, { ref, state, rebase, plan, owes, isLacking, cause }: Replacing, then: () => void): void {
     const { table, levels, acknowledgements } = this.#environment;
     const { key, id, engine } = group;
-    const theirs = state?.group.epoch === group.epoch ? state.vector : new VersionVector();
+    // A restored state of a later epoch may have unconfirmed writes, too.
+    const theirs = state && state.group.epoch >= group.epoch ? state.vector : new VersionVector();
     const level = levels.get(key);
     // The server may have only the first events of a run.
     if (level === "none" && plan?.fence?.epoch === group.epoch && !state) theirs.merge(plan.fence.vector);
     const omitted = rebase?.omitted ?? unconfirmed(group, theirs, plan);
     const dropped = omitted.filter(({ note }) => note.omit === "aside");
-    const isRefused = rebase === undefined ? owes : dropped.length > 0;
+    const isRefused = rebase || engine?.ownRuns().length ? dropped.length > 0 : owes;
     const hasMore = isLacking || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
     const movesAside = rebase === undefined ? dropped.length > 0 || hasMore : !rebase.isComplete;
     const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
