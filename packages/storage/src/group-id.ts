@@ -26,10 +26,8 @@ export const GROUP_KEY_BYTES_MAX = 512;
 export const SUBDOCUMENT_MARK = "~subdocument";
 
 const textEncoder = new TextEncoder();
-const textDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const PLAIN = /^[#-}]*$/;
 const HEX = "0123456789abcdef";
-const HEX_BYTE = /^[0-9a-f]{2}$/;
 
 /**
  * The key of a group id. Throws `INVALID_GROUP_ID` for an empty string or tuple, an empty string element, a lone
@@ -221,36 +219,24 @@ function decodeInteger(key: string, at: number): { value: number; end: number } 
   if (sign === "ip") return decodeUint(key, at + 2);
   if (sign !== "in") throw badKey(key);
   const end = at + 3 + 15 - HEX.indexOf(key.charAt(at + 2));
-  const digits = complement(key.slice(at + 2, end));
-  const { value, end: length } = decodeUint(digits, 0);
-  // There is no negative zero, and every digit must be one.
-  if (value === 0 || length !== end - at - 2 || complement(digits) !== key.slice(at + 2, end)) throw badKey(key);
-  return { value: -value, end };
+  const value = -decodeUint(complement(key.slice(at + 2, end)), 0).value;
+  // Each number has one key: this refuses negative zero, and characters that are no digits.
+  if (encodeInteger(value) !== key.slice(at, end)) throw badKey(key);
+  return { value, end };
 }
 
 function decodeText(key: string, start: number, end: number): string {
   const text = key.slice(start, end);
   if (text === "") throw badKey(key);
   if (PLAIN.test(text)) return text;
-  const bytes: number[] = [];
-  for (let at = 0; at < text.length; at++) {
-    const char = text.charAt(at);
-    if (char !== '"' && char !== "~") {
-      if (char < "#" || char > "}") throw badKey(key);
-      bytes.push(text.charCodeAt(at));
-      continue;
-    }
-    const digits = text.slice(at + 1, at + 3);
-    const byte = HEX_BYTE.test(digits) ? Number.parseInt(digits, 16) : -1;
-    if (char === '"' ? byte < 0 || byte > 0x22 : byte < 0x7e) throw badKey(key);
-    bytes.push(byte);
-    at += 2;
-  }
   try {
-    return textDecoder.decode(Uint8Array.from(bytes));
+    // The escapes are those of percent-encoding with other signs. Each text has one key, so any other form is refused.
+    const decoded = decodeURIComponent(text.replaceAll("%", "%25").replace(/["~]/g, "%"));
+    if (encodeText(decoded, false) === text) return decoded;
   } catch (cause) {
     throw badKey(key, { cause });
   }
+  throw badKey(key);
 }
 
 function badKey(key: string, options?: ErrorOptions): StorageError {

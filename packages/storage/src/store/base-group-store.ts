@@ -129,9 +129,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       }
     }
     await this.#removeLooseParts();
-    if (!(await hasRecords(this.backend))) {
+    // The indexes of an empty store are complete. A page has only that of the journals, which takes one read as well.
+    if (!IS_PAGE && !(await hasRecords(this.backend))) {
       this.engine.journals.begin();
-      if (IS_PAGE) return;
       this.states.filter?.complete();
       this.engine.tails?.counted(0);
       this.engine.inventory?.begin();
