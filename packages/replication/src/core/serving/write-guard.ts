@@ -53,7 +53,8 @@ const NOTICES_BURST = 20;
 const FAILED: Objection = { cause: "failed", reason: "the server could not check the write" };
 
 export class WriteGuard {
-  readonly refusals: RefusalLog = new RefusalLog();
+  /** For the dashboard, which a page cannot serve. */
+  readonly refusals: RefusalLog | undefined = IS_PAGE ? undefined : new RefusalLog();
   declare readonly sizes: GroupSizes;
   declare budgets: Budgets | undefined;
   readonly #environment: WriteGuardEnvironment;
@@ -229,7 +230,7 @@ export class WriteGuard {
   }
 
   refused(user: string, group: GroupId, reason: string): void {
-    this.refusals.add(this.#environment.now(), user, group, reason);
+    this.refusals?.add(this.#environment.now(), user, group, reason);
   }
 
   /** Runs `write`, and reports what it has changed in a loaded group. `actor` is the writer, unless that is this node. */

@@ -292,6 +292,7 @@ export class ClientWrites {
 
   /** Records a write or deletion that the gate has dropped. */
   forbidden(client: Client, key: string, needed: Level): void {
+    if (IS_PAGE) return;
     const reason = `this needs the permission to ${needed} the group`;
     this.#environment.guard.refused(userOf(client, key).id, decodeGroupKey(key), reason);
   }
