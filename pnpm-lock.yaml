@@ -584,9 +584,6 @@ importers:
       prom-client:
         specifier: ^15.1.3
         version: 15.1.3
-      uint8arrays:
-        specifier: ^6.1.1
-        version: 6.1.1
     devDependencies:
       '@automerge/automerge':
         specifier: 3.5.0

@@ -35,10 +35,11 @@ export const yjsRebaser: Rebaser<YjsState> = {
   divide: (_state, delta, bytesMax, lost) =>
     readUpdates(delta).flatMap((update) => divideUpdate(update, bytesMax - LENGTH_BYTES, lost).map(deltaOf)),
   adds: (delta, _at, values) =>
-    readUpdates(delta).some((update) => {
-      const { from, to } = Y.parseUpdateMeta(update);
-      return values.some(([client, clock]) => (from.get(client) ?? 0) <= clock && clock < (to.get(client) ?? 0));
-    }),
+    readUpdates(delta)
+      .flatMap((update) => Y.decodeUpdate(update).structs)
+      .some(({ id, length }) =>
+        values.some(([client, clock]) => client === id.client && id.clock <= clock && clock < id.clock + length),
+      ),
   hold(live, { replicated }) {
     if (live.isBound) live.holdBeyond(replicated);
     return live.isBound;

@@ -80,22 +80,6 @@ export interface YjsView {
 /** Changes a document through `doc`, with the usual Yjs API. */
 export type YjsMutator = YjsView;
 
-interface Range {
-  readonly clock: number;
-  readonly len: number;
-}
-
-/** Ranges sorted and joined where they touch. */
-function normalised(ranges: readonly Range[]): Range[] {
-  const joined: { clock: number; len: number }[] = [];
-  for (const { clock, len } of [...ranges].sort((a, b) => a.clock - b.clock)) {
-    const last = joined.at(-1);
-    if (last !== undefined && clock <= last.clock + last.len) last.len = Math.max(last.len, clock + len - last.clock);
-    else joined.push({ clock, len });
-  }
-  return joined;
-}
-
 function applyDelta(state: YjsState, delta: Uint8Array, _at: Stamp, touched?: Set<string>): void {
   applyUpdates(state, readUpdates(delta), touched);
 }
@@ -180,13 +164,13 @@ function writeCanonical({ replicated: doc }: YjsState, writer: Writer): void {
     writer.uint(client);
     writer.uint(clock);
   }
+  // The ranges are in order, and joined where they touch, however the items are split.
   const deletes = [...Y.createDeleteSetFromStructStore(doc.store).clients].sort(([a], [b]) => a - b);
   writer.uint(deletes.length);
   for (const [client, ranges] of deletes) {
-    const joined = normalised(ranges);
     writer.uint(client);
-    writer.uint(joined.length);
-    for (const { clock, len } of joined) {
+    writer.uint(ranges.length);
+    for (const { clock, len } of ranges) {
       writer.uint(clock);
       writer.uint(len);
     }

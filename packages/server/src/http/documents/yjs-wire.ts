@@ -11,7 +11,7 @@
  *
  * Bytes and texts are a length, then so many bytes.
  */
-import { concat } from "uint8arrays/concat";
+import { concatBytes, utf8ToBytes } from "@coppice/replication/internal";
 import { ServerError } from "../../error.ts";
 
 export const MESSAGE_SYNC = 0;
@@ -76,10 +76,10 @@ export function updateIn(message: Uint8Array): Uint8Array | undefined {
 export function wire(...parts: readonly (number | Uint8Array | string)[]): Uint8Array {
   const chunks = parts.flatMap((part) => {
     if (typeof part === "number") return [uint(part)];
-    const bytes = typeof part === "string" ? new TextEncoder().encode(part) : part;
+    const bytes = typeof part === "string" ? utf8ToBytes(part) : part;
     return [uint(bytes.length), bytes];
   });
-  return concat(chunks);
+  return concatBytes(...chunks);
 }
 
 function uint(value: number): Uint8Array {
