@@ -133,11 +133,14 @@ export class Writer {
 
   /** Writes raw bytes from offset `start` on. */
   rest(bytes: Uint8Array, start: number): void {
-    const length = bytes.length - start;
+    this.#copy(bytes, start, bytes.length - start);
+  }
+
+  #copy(bytes: Uint8Array, start: number, length: number): void {
     if (this.#length + length > this.#bytes.length) this.#grow(length);
     const target = this.#bytes;
     const at = this.#length;
-    if (length > COPY_LOOP_MAX) target.set(start === 0 ? bytes : bytes.subarray(start), at);
+    if (length > COPY_LOOP_MAX) target.set(length === bytes.length ? bytes : bytes.subarray(start, start + length), at);
     else for (let index = 0; index < length; index++) target[at + index] = bytes[start + index] as number;
     this.#length += length;
   }
@@ -150,15 +153,7 @@ export class Writer {
 
   /** What another writer holds, without a length. */
   append(other: Writer): void {
-    const length = other.#length;
-    if (this.#length + length > this.#bytes.length) this.#grow(length);
-    const source = other.#bytes;
-    if (length > COPY_LOOP_MAX) {
-      this.#bytes.set(source.subarray(0, length), this.#length);
-    } else {
-      for (let index = 0; index < length; index++) this.#bytes[this.#length + index] = source[index] as number;
-    }
-    this.#length += length;
+    this.#copy(other.#bytes, 0, other.#length);
   }
 
   /** Writes a string with its length. Throws `TypeError` for a lone surrogate, which has no UTF-8 form. */
@@ -437,7 +432,7 @@ export function malformed(message: string, cause?: unknown): CrdtError {
 }
 
 /** Valid until the next call: memory of its own for each text costs more than encoding it. */
-function utf8Of(text: string): Uint8Array {
+export function utf8Of(text: string): Uint8Array {
   if (3 * text.length > utf8.length) return textEncoder.encode(text);
   return utf8.subarray(0, textEncoder.encodeInto(text, utf8).written);
 }

@@ -4,7 +4,7 @@ import { applyIncrement } from "./counter.ts";
 import { OP_CLEAR, OP_DELETE } from "./delta.ts";
 import { DeltaReader, type Details, NO_NUMBERS, Operations, PLAIN, type Path, WRITE } from "./delta-reader.ts";
 import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "./kinds.ts";
-import { insertEntry, nextIndex } from "./log.ts";
+import { insertEntry } from "./log.ts";
 import { applyWrite } from "./register.ts";
 import { type Cancels, applyRemoval } from "./removal.ts";
 import type { KernelState } from "./state.ts";
@@ -120,10 +120,8 @@ export class Applying {
   }
 
   #append(log: LogStore, value: Stored): void {
-    const { actors } = this.#state;
     const { seq, time } = this.#at;
-    const index = nextIndex(log, actors, this.#own, seq, time);
-    insertEntry(log, actors, { actor: this.#own, seq, time, index, value });
+    insertEntry(log, this.#state.actors, { actor: this.#own, seq, time, value });
   }
 
   #write(path: Path, key: string, kind: number, value: Stored, details: Details | undefined): void {

@@ -1,4 +1,4 @@
-import type { Writer } from "../codec.ts";
+import { type Writer, utf8Of } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import type { Transaction } from "../type.ts";
 import { OP_CHILD, OP_SAME } from "./delta.ts";
@@ -148,16 +148,7 @@ function writeStep(delta: Writer, kind: number, key: string): void {
 /** Writes a key. Throws `LIMIT_EXCEEDED` for one that is too long and `TypeError` for a lone surrogate. */
 export function writeKey(writer: Writer, key: string): void {
   // A UTF-16 unit takes at most three bytes: most keys need no count of their bytes.
-  if (key.length * 3 > KEY_BYTES_MAX) checkKeyBytes(key);
+  if (key.length * 3 > KEY_BYTES_MAX && utf8Of(key).length > KEY_BYTES_MAX)
+    throw new CrdtError("LIMIT_EXCEEDED", `a key has more than ${KEY_BYTES_MAX} bytes`);
   writer.string(key);
-}
-
-function checkKeyBytes(key: string): void {
-  let bytes = key.length;
-  for (let index = 0; index < key.length && bytes <= KEY_BYTES_MAX; index++) {
-    const unit = key.charCodeAt(index);
-    // A surrogate pair takes four bytes: two for each of its units.
-    if (unit > 0x7f) bytes += unit > 0x7ff && (unit < 0xd800 || unit > 0xdfff) ? 2 : 1;
-  }
-  if (bytes > KEY_BYTES_MAX) throw new CrdtError("LIMIT_EXCEEDED", `a key has more than ${KEY_BYTES_MAX} bytes`);
 }

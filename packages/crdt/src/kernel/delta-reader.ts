@@ -174,31 +174,26 @@ export class DeltaReader {
       operations.add(path, key, kind, undefined, details);
       return;
     }
-    const first = this.#reader.byte();
     if (shape === SHAPE_LOG) {
-      if (first !== LOG_APPEND) throw malformed(`no operation of a log has the code ${first}`);
+      const code = this.#reader.byte();
+      if (code !== LOG_APPEND) throw malformed(`no operation of a log has the code ${code}`);
       operations.add(path, key, kind, readStored(this.#reader), APPEND);
       return;
     }
-    this.#write(operations, path, kind, key, first);
+    this.#write(operations, path, kind, key);
   }
 
-  #write(operations: Operations, path: Path, kind: number, key: string, first: number): void {
+  #write(operations: Operations, path: Path, kind: number, key: string): void {
+    // The number of overwritten dots is written plus one.
+    const count = this.#reader.uint() - 1;
     let details: Details | undefined;
-    if (first !== 1) {
-      const [actors, seqs] = this.#vector(this.#countFrom(first));
+    if (count !== 0) {
+      if (count < 0) throw malformed("a write without a count");
+      if (count * 2 > this.#reader.left) throw malformed(`${count} dots do not fit`);
+      const [actors, seqs] = this.#vector(count);
       details = { ...PLAIN, actors, seqs };
     }
     operations.add(path, key, kind, readStored(this.#reader), details);
-  }
-
-  // A count of at most 126 dots is one byte; else that byte is the first one of a longer integer.
-  #countFrom(first: number): number {
-    if (first === 0) throw malformed("a write without a count");
-    const count = first < 128 ? first - 1 : first - 129 + 128 * this.#reader.uint();
-    if (count * 2 > this.#reader.left) throw malformed(`${count} dots do not fit`);
-    if (first >= 128 && count < 127) throw malformed("an integer is longer than it needs to be");
-    return count;
   }
 
   #vector(count: number): [number[], number[]] {

@@ -2,7 +2,7 @@ import type { Cursor } from "./cursor.ts";
 import { LOG_APPEND } from "./delta.ts";
 import { UNDONE } from "./recorder.ts";
 import { writeGiven } from "./register.ts";
-import type { ActorTable, LogEntry, LogStore, MapStore } from "./store.ts";
+import type { ActorTable, LogEntry, LogStore, MapStore, RegisterDot } from "./store.ts";
 
 /** Whether `a` stands before `b`: by time, actor, seq and index. */
 function isBefore(actors: ActorTable, a: LogEntry, b: LogEntry): boolean {
@@ -16,33 +16,19 @@ export function sortEntries(actors: ActorTable, entries: LogEntry[]): LogEntry[]
   return entries.sort((a, b) => (isBefore(actors, a, b) ? -1 : 1));
 }
 
-/** Puts an entry in its place: nearly always at or near the end. */
-export function insertEntry(log: LogStore, actors: ActorTable, entry: LogEntry): void {
-  const { entries } = log;
-  log.hasUndone ||= isHiding(entry);
-  let low = 0;
-  let high = entries.length;
-  const last = entries[high - 1];
-  if (last === undefined || isBefore(actors, last, entry)) {
-    entries.push(entry);
-    return;
-  }
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (isBefore(actors, entries[middle] as LogEntry, entry)) low = middle + 1;
-    else high = middle;
-  }
-  entries.splice(low, 0, entry);
-}
-
-/** The index of the next entry that the event `seq` of `actor` appends: its entries stand next to each other. */
-export function nextIndex(log: LogStore, actors: ActorTable, actor: number, seq: number, time: number): number {
+/** Adds an entry of the event `seq` of `actor`, after those that it has already: nearly always at or near the end. */
+export function insertEntry(log: LogStore, actors: ActorTable, { actor, seq, time, value }: RegisterDot): LogEntry {
   const { entries } = log;
   const probe = { actor, seq, time, index: Number.MAX_SAFE_INTEGER, value: undefined };
   let at = entries.length;
   while (at > 0 && isBefore(actors, probe, entries[at - 1] as LogEntry)) at--;
   const last = entries[at - 1];
-  return last !== undefined && last.actor === actor && last.seq === seq ? last.index + 1 : 0;
+  const index = last !== undefined && last.actor === actor && last.seq === seq ? last.index + 1 : 0;
+  const entry = { actor, seq, time, index, value };
+  log.hasUndone ||= isHiding(entry);
+  if (at === entries.length) entries.push(entry);
+  else entries.splice(at, 0, entry);
+  return entry;
 }
 
 /** The value of the entry that hides an earlier one of the same actor. */
@@ -93,8 +79,7 @@ export function appendToLog(cursor: Cursor, value: unknown): void {
     throw error;
   }
   const log = cursor.ensure(transaction) as LogStore;
-  const entry = { actor, seq, time, index: nextIndex(log, state.actors, actor, seq, time), value: stored };
-  insertEntry(log, state.actors, entry);
+  const entry = insertEntry(log, state.actors, { actor, seq, time, value: stored });
   transaction.onRollback(() => {
     visible.delete(log.entries);
     log.entries.splice(log.entries.lastIndexOf(entry), 1);

@@ -233,7 +233,7 @@ function writeOperation(
 
 /** Writes the dots of other actors that are live in a register. */
 export function writeOverwritten(cursor: Cursor, register: RegisterStore, delta: Writer, own: number): void {
-  if (register.more === undefined && (register.actor === own || register.actor === NO_ACTOR)) {
+  if (isAlone(register, own)) {
     delta.byte(1);
     return;
   }

@@ -170,18 +170,14 @@ export class DomainIndex {
     const hashes = new Set<number>();
     const onlyHere = new Set<number>();
     const theirs = new Map(list.entries.map(({ hash, digest }) => [hash, digest]));
-    const ours = new Set<number>();
     const members = this.sorted();
-    const start = lowerBound(members, (row) => this.#rows.records.hash(row) < list.from);
-    let end = start;
-    while (end < members.length && this.hashAt(members, end) <= list.to) end++;
-    for (const { hash, digest } of this.entries(members.subarray(start, end))) {
+    const firstFrom = (hash: number): number => lowerBound(members, (row) => this.#rows.records.hash(row) < hash);
+    for (const { hash, digest } of this.entries(members.subarray(firstFrom(list.from), firstFrom(list.to + 1)))) {
       const other = theirs.get(hash);
-      ours.add(hash);
-      if (other === undefined) onlyHere.add(hash);
+      if (!theirs.delete(hash)) onlyHere.add(hash);
       if (other === undefined || !equalDigest(other, digest)) hashes.add(hash);
     }
-    for (const { hash } of list.entries) if (!ours.has(hash)) hashes.add(hash);
+    for (const hash of theirs.keys()) hashes.add(hash);
     return { hashes, onlyHere };
   }
 
