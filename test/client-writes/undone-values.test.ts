@@ -14,11 +14,12 @@ import {
   sealedLog,
   struct,
 } from "coppice";
+import { transact } from "coppice/collections";
 import { createKey, sealed } from "coppice/sealed";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { browserGlobals, replaceGlobals } from "./browser.ts";
-import { CARDS, type Device, LOG, SERVER, type Site, onSite } from "./site.ts";
+import { CARDS, type Device, LOG, SERVER, type Site, onSite, rowsOf } from "./site.ts";
 
 const ID = ["values", "v"];
 const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 60_000 };
@@ -173,3 +174,40 @@ it.for(Object.keys(SINGLE))("a device that is restored to the time before an und
     expect(listed.length).toBe(2);
   }),
 );
+
+it.for([
+  { board: "p", isFirst: true, isRedone: false },
+  { board: "q", isFirst: true, isRedone: false },
+  { board: "q", isFirst: false, isRedone: false },
+  { board: "q", isFirst: true, isRedone: true },
+])("an undo takes back a deletion that has only repeated a refused one: %o", ({ board, isFirst, isRedone }) =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "x" });
+    const { node, cards } = await site.open("ann");
+    await site.rest();
+    await node.disconnect("server");
+    const remove = () => cards.delete(["p", "x"]);
+    await transact(() => void [remove(), cards.put({ board: "r", id: "y", title: "bad" })]);
+    const history = createUndoManager(cards);
+    const writes = [remove, () => cards.put({ board, id: "z" })];
+    await transact(() => void (isFirst ? writes : writes.toReversed()).map((write) => write()));
+    expect(await history.undo()).toMatchObject({ keys: [[board, "z"]] });
+    if (isRedone) await history.redo();
+    await node.connect(SERVER);
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server)).toEqual([isRedone ? `${board}.z` : "p.x"]);
+  }),
+);
+
+it("a deletion that only repeats another is no step", () =>
+  onSite(async (site) => {
+    await site.serve();
+    const { node, cards } = await site.open("ann");
+    await node.disconnect("server");
+    await cards.put({ board: "p", id: "x" });
+    const history = createUndoManager(cards);
+    await cards.delete(["p", "y"]);
+    await transact(() => void cards.delete(["p", "y"]));
+    expect(history.canUndo).toBe(false);
+  }));

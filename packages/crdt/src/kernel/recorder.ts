@@ -9,6 +9,8 @@ export interface Recorder {
   appended(log: Cursor, value: Stored): void;
   /** @param first the first of the children that were under `key` */
   removed(map: Cursor, key: string, first: Store): void;
+  /** A removal of one key or of all has found nothing, and is written because an earlier one may be refused. */
+  repeated(map: Cursor, key: string | undefined): void;
 }
 
 /**

@@ -203,7 +203,7 @@ export function clearMap(cursor: Cursor): boolean {
  * Writes a removal that has seen nothing, of one key or of all. If an earlier removal is refused, the rebase gives this one
  * what that had removed. The state does not say when something was removed, so any unconfirmed write may have done it.
  */
-function repeatRemoval(cursor: Cursor, transaction: Transaction, key?: string): false {
+export function repeatRemoval(cursor: Cursor, transaction: Transaction, key?: string): false {
   if (transaction.unconfirmedFrom === undefined) return false;
   repeat(transaction, transaction.time, () => {
     const { delta } = transaction;
@@ -212,6 +212,7 @@ function repeatRemoval(cursor: Cursor, transaction: Transaction, key?: string): 
       writeRemoval(cursor, delta, key, new Map(), NO_ACTOR);
       delta.uint(0);
       cursor.open.endOperation(delta, cursor.find() as MapStore | undefined);
+      cursor.recorder?.repeated(cursor, key);
     } catch {
       // A key that cannot be encoded has never been there.
       delta.reset(start);

@@ -47,7 +47,16 @@ export interface GrantRemoval {
   readonly grant: Grant;
 }
 
-export type Change = RegisterChange | Increment | CounterRemoval | LogChange | GrantRemoval;
+/** It changes nothing here, but it removes the key if an earlier removal is refused. So the undo must name its event. */
+export interface RepeatedRemoval {
+  readonly what: "repeated";
+  /** The map. */
+  readonly at: Cursor;
+  /** Undefined for all keys. */
+  readonly key: string | undefined;
+}
+
+export type Change = RegisterChange | Increment | CounterRemoval | LogChange | GrantRemoval | RepeatedRemoval;
 
 /** Whether a cursor is at the body of a list or of a capped counter, as `key` says. */
 export function isBody(at: Cursor | undefined, key: string): at is Cursor {
@@ -77,6 +86,10 @@ export class ChangeRecorder implements Recorder {
     for (let store: Store | undefined = first; store !== undefined; store = store.sibling) {
       if (isAlive(store)) this.#removedStore(map.child(key, store.kind), store);
     }
+  }
+
+  repeated(at: Cursor, key: string | undefined): void {
+    this.add({ what: "repeated", at, key });
   }
 
   // Last to first, because changes are undone in reverse.

@@ -7,7 +7,8 @@ import { appendToLog, hiding, visibleEntries } from "../kernel/log.ts";
 import { mapAt } from "../kernel/map-view.ts";
 import { isRemovable, ownActor, remove } from "../kernel/own-operations.ts";
 import { reveal } from "../kernel/register.ts";
-import { type CounterRow, type CounterStore, type LogStore, isLiveRow } from "../kernel/store.ts";
+import { repeatRemoval } from "../kernel/removal.ts";
+import { type CounterRow, type CounterStore, type LogStore, isChainAlive, isLiveRow } from "../kernel/store.ts";
 import { uniqueId } from "../kernel/unique-id.ts";
 import { LIST } from "../list/list-format.ts";
 import { BoundedCounterCursor } from "../types/bounded-counter.ts";
@@ -95,6 +96,8 @@ export class Reverting {
         return this.#revertAppend(at, change);
       case "entry removed":
         return appendToLog(at, reveal(change.value));
+      case "repeated":
+        return revertRepeat(at, change.key);
       case "grant removed":
         // Under its former id it would meet what was concurrent with its removal, and could pass the limit.
         return writeGrant(at.parent as Cursor, { ...change.grant, id: `${originOf(at.key)}~${uniqueId(at)}` });
@@ -137,6 +140,13 @@ export class Reverting {
     appendToLog(at, hiding(entry));
     this.#recorder.add({ what: "entry removed", at, value });
   }
+}
+
+/** Puts back the absence that the removal has found. A rebase can then omit both events, or sets the undo aside. */
+function revertRepeat(map: Cursor, key: string | undefined): void {
+  const children = mapAt(map)?.children;
+  const found = key === undefined ? [...(children?.values() ?? [])] : [children?.get(key)];
+  if (!found.some((first) => first !== undefined && isChainAlive(first))) repeatRemoval(map, map.begin(), key);
 }
 
 /** Whether a row still counts what its actor added in event `seq`. */

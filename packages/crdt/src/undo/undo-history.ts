@@ -76,6 +76,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   /** The sequence number of the event that has made each change. */
   readonly #seqs = new WeakMap<Change, number>();
   readonly #parts = new WeakMap<KernelState, Part | undefined>();
+  /** The repeated removals with which a batch has begun. They join its step, but make none by themselves. */
+  readonly #repeats = new WeakMap<object, Change[]>();
   #isReverting = false;
 
   /**
@@ -234,8 +236,17 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     const batch = this.#batchOf?.();
     const within = batch ?? change.at.state;
     const isSame = last?.within === within && (batch !== undefined || last.seq === transaction.seq);
+    const repeats = this.#repeats.get(within) ?? [];
+    if (!isSame && change.what === "repeated") {
+      if (batch !== undefined) this.#repeats.set(batch, repeats);
+      return void repeats.push(change);
+    }
     const step = isSame ? last.step : this.#startEvent(transaction, within);
     if (isSame && step.changes.at(-1)?.at.state !== change.at.state) step.isIndivisible = true;
+    for (const repeat of repeats.splice(0)) {
+      if (repeat.at.state !== change.at.state) step.isIndivisible = true;
+      step.changes.push(repeat);
+    }
     step.changes.push(change);
   }
 
@@ -274,7 +285,7 @@ function changesByState({ changes }: Step): Map<KernelState, Change[]> {
 
 function describe(step: Step): UndoStep {
   const keys = new Set<string>();
-  for (let { at } of step.changes) {
+  for (let { at } of step.changes.filter(({ what }) => what !== "repeated")) {
     while (at.parent?.parent !== undefined) at = at.parent;
     const isInternal = isStamp(at) || (at.kind === KIND_BODY && at.key.startsWith("$"));
     if (at.parent !== undefined && !isInternal) keys.add(at.key);
