@@ -5,7 +5,7 @@ import { yjsDoc } from "coppice/yjs";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { slowChannels } from "./browser.ts";
-import { type Cards, SERVER, onSite, rowsOf } from "./site.ts";
+import { CARDS, type Cards, SERVER, onSite, rowsOf } from "./site.ts";
 
 const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 60_000 };
 const X = ["p", "x"] as const;
@@ -225,3 +225,110 @@ it("a tab's write that crosses the deletion of its group is refused and listed",
     expect(await outcome).toBe("FORBIDDEN");
     expect((await node.superseded()).flatMap(({ writes = [] }) => writes)).toHaveLength(1);
   }));
+
+it.for(["missed", "heard"])("a new leader does not leave writes open whose group was deleted: %s", (deletion) =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "x" });
+    const leader = await site.openTab("ann");
+    const { node, cards } = await site.openTab("ann");
+    await site.rest();
+    await leader.node.disconnect("server");
+    const put = (id: string) => transact(() => void cards.put({ board: "p", id }), CONFIRMED).catch(({ code }) => code);
+    const outcomes = [put("stored")];
+    await sleep(10);
+    channels.hold(1);
+    outcomes.push(put("taken"));
+    await sleep(10);
+    // The request for its confirmation, and the write.
+    channels.step();
+    channels.step();
+    await sleep(10);
+    await site.server.node.delete(["cards", "p"]);
+    await leader.node.connect(SERVER);
+    while ((await leader.node.superseded()).length === 0) await sleep(1);
+    if (deletion === "heard") channels.release();
+    else channels.drop();
+    await site.close("ann 0");
+    await node.connect(SERVER);
+    expect(await Promise.all(outcomes)).toEqual(["FORBIDDEN", "FORBIDDEN"]);
+    expect((await node.superseded()).map(({ writes }) => writes?.length)).toEqual([2]);
+  }),
+);
+
+it("a slow tab does not move a row that returns with the author of a lost write", () =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    await site.serve();
+    await site.server.cards.putAll([
+      { board: "p", id: "x", n: 5 },
+      { board: "q", id: "w" },
+    ]);
+    const leader = await site.openTab("ann");
+    const { cards } = await site.openTab("ann");
+    const backup = await site.backup("server");
+    const bob = await site.open("bob");
+    await site.rest();
+    await bob.cards.update(X, { title: "lost" });
+    await site.rest();
+    await site.close("bob");
+    await leader.node.disconnect("server");
+    await site.serve(backup);
+    await cards.update(X, { title: "step" });
+    channels.hold(1);
+    const outcome = outcomeOf(transact(() => void move(cards), CONFIRMED));
+    await leader.node.connect(SERVER);
+    await sleep(8000);
+    channels.release();
+    await site.rest();
+    await site.open("bob");
+    expect(await site.rest()).toBe(true);
+    expect([await outcome, rowsOf(site.server)]).toEqual(["no", ["p.x", "q.w"]]);
+  }));
+
+it("a tab writes to a partition that was created again and is empty", () =>
+  onSite(async (site) => {
+    using _ = slowChannels();
+    await site.serve();
+    const { cards } = await site.openTab("ann");
+    await site.server.cards.put({ board: "p", id: "x" });
+    await site.server.node.delete(["cards", "p"]);
+    (await site.server.node.open(["cards", "p"], CARDS.type, { recreate: true })).close();
+    await site.rest();
+    await transact(() => void cards.put({ board: "p", id: "y" }), CONFIRMED);
+    expect(rowsOf(site.server)).toEqual(["p.y"]);
+  }));
+
+it.for([false, true])("renewCredential divides a tab's writes between two users; a commit is open: %s", (isOpen) =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    let user = "ann";
+    await site.serve();
+    await site.server.cards.putAll(["p", "q", "r"].map((board) => ({ board, id: "w" })));
+    const leader = await site.openTab("device", { credential: () => user });
+    const { node, cards } = await site.openTab("device", { credential: () => user });
+    const signIn = (name: string): void => {
+      user = name;
+      node.renewCredential();
+    };
+    const written = (): string[] => rowsOf(site.server).filter((row) => !row.endsWith("w"));
+    await site.rest();
+    await leader.node.disconnect("server");
+    if (isOpen) channels.hold(1);
+    void cards.put({ board: "p", id: "first" });
+    await sleep(10);
+    void transact(() => void ["p", "q"].map((board) => cards.put({ board, id: "ann" })));
+    signIn("bob");
+    void cards.put({ board: "r", id: "bob" });
+    await sleep(10);
+    channels.release();
+    await sleep(100);
+    await leader.node.connect(SERVER);
+    await sleep(2000);
+    expect(written()).toEqual(["r.bob"]);
+    signIn("ann");
+    expect(await site.rest()).toBe(true);
+    expect(written()).toEqual(["p.ann", "p.first", "q.ann", "r.bob"]);
+  }),
+);

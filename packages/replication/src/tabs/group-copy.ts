@@ -47,6 +47,8 @@ export class GroupCopy {
    * has those that it or an earlier one has set aside.
    */
   #unconfirmed: Run[] = [];
+  /** See {@link settleEnded}. */
+  readonly #ended: (() => void)[] = [];
   /** States that this tab has set aside, and that no holder has stored yet. */
   #unstoredStates = 0;
   /** By what follows {@link origin}. */
@@ -76,8 +78,15 @@ export class GroupCopy {
     return this.outbox.length + this.#rebased.size > 0 || this.group.engine?.incarnation.hasUnpublished === true;
   }
 
+  /** The outbox, and the own runs that still wait for a commit. */
+  unstoredRuns(): readonly Run[] {
+    const { engine } = this.group;
+    engine?.settleType();
+    return (this.#held && engine?.runsSince(this.#held)) ?? this.outbox;
+  }
+
   /** What the holder needs to know of the loaded group. */
-  describe(): Copy {
+  describe(runs: readonly Run[] = this.outbox): Copy {
     const { id, typeName: type, epoch, vector, engine } = this.group;
     // Loading can make events: Yjs tidies up.
     this.#held ??= new VersionVector([...vector].filter(([actor]) => actor !== engine?.incarnation.issuer));
@@ -86,7 +95,7 @@ export class GroupCopy {
       type,
       epoch,
       vector: this.#held,
-      runs: this.outbox.map(({ bytes }) => bytes),
+      runs: runs.map(({ bytes }) => bytes),
       isAltered: this.#mustBeReset(),
       resets: this.resets,
     };
@@ -164,6 +173,7 @@ export class GroupCopy {
     const hasUnstored = this.#hasUnstoredRuns;
     const fresh = engine?.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : [])) ?? [];
     const held = new VersionVector(update.rebase?.held ?? update.rebase?.vector ?? []);
+    if (epoch !== update.epoch) for (const [, { listed = [] }] of told ?? []) held.merge(new VersionVector(listed));
     const [taken, inState] = [new HeldWrites(held), new HeldWrites(update.vector)];
     // An emptied state lacks the writes that were confirmed, and they must not be made again.
     const isConfirmed = (event: Dot): boolean =>
@@ -182,8 +192,8 @@ export class GroupCopy {
         !holdsNumber(update.vector, number),
     );
     const rebase = isBarred ? undefined : this.#rebase(update, state, runs, [...seen.values()]);
-    const movesAside = rebase === undefined ? hasUnstored && !isKept : rebase.dropped > 0;
     const untaken = eventsOfAll(runs).filter((event) => !notes.outcomeOf(group, event, taken));
+    const movesAside = rebase ? rebase.dropped > 0 : isJudged && told ? untaken.length > 0 : hasUnstored && !isKept;
     const cause = rebase ? DEPENDS : "its group was deleted or replaced, or the user may not write to it";
     const aside = rebase?.aside.map(({ event }) => event) ?? untaken;
     const writes = engine && aside.map((event) => setAsideWrite(engine.type, event, cause));
@@ -205,16 +215,33 @@ export class GroupCopy {
       tellsWatchers: update.level !== "none",
     });
     held.merge(group.vector);
-    if (isJudged && told)
-      for (const [settle, event] of this.awaited) {
-        // The state of a forbidden group is empty, so only the holder can tell which of its writes the server has.
-        const outcome = notes.outcomeOf(group, event, new HeldWrites(held));
-        const isGivenUp = !rebase && untaken.some((each) => writeNumber(each) === writeNumber(event));
-        if (isGivenUp || (epoch === update.epoch && (outcome || update.level !== "none"))) settle(outcome);
-      }
+    if (isJudged && told) this.#settle(update, epoch, held, rebase ? [] : untaken);
     if (!movesAside) return;
     const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; its state is set aside`;
     this.#driver.notice("MOVED_ASIDE", message, { group: group.id });
+  }
+
+  /** Settles the promises that the holder cannot, after a reset from `epoch`. */
+  #settle(update: Update, epoch: number, held: VersionVector, givenUp: readonly Dot[]): void {
+    const { group } = this;
+    const told = new Map(update.rebase?.notes);
+    const { notes } = this.#driver.core;
+    for (const [settle, event] of this.awaited) {
+      const number = writeNumber(event);
+      // The state of a forbidden group is empty, so only the holder can tell which of its writes the server has.
+      const outcome = notes.outcomeOf(group, event, new HeldWrites(held));
+      const isGivenUp = givenUp.some((each) => writeNumber(each) === number);
+      if (isGivenUp || (epoch === update.epoch && (outcome || update.level !== "none"))) settle(outcome);
+      // The promise of a needless part follows this client's own deletion.
+      else if (epoch !== update.epoch && !told.get(number)?.isNeedless)
+        this.#ended.push(() => settle(notes.outcomeOf(group, event)));
+    }
+    if (update.rebase?.isFirst) this.settleEnded();
+  }
+
+  /** A new holder would take the awaited writes of an ended epoch for ones that are still on their way. */
+  settleEnded(): void {
+    for (const settle of this.#ended.splice(0)) settle();
   }
 
   async #awaitState(): Promise<void> {

@@ -204,10 +204,14 @@ export class Holder {
 
   #catalogue(): Pick<News, "rows" | "forgotten"> {
     const { groups } = this.#driver.core;
+    const isSame = groups.version === this.#listedVersion;
+    // A group without content reports no change. A tab that lacked its epoch would write to the first one.
+    for (const key of isSame ? [] : groups.keys())
+      if (!this.#listed.has(key) && groups.view(key)?.epoch !== 1) this.#changed.add(key);
     const rows = this.#rows(this.#changed);
     this.#changed.clear();
     for (const { key } of rows) this.#listed.add(key);
-    const forgotten = groups.version === this.#listedVersion ? [] : [...this.#listed].filter((key) => !groups.has(key));
+    const forgotten = isSame ? [] : [...this.#listed].filter((key) => !groups.has(key));
     for (const key of forgotten) this.#listed.delete(key);
     this.#listedVersion = groups.version;
     return { rows, forgotten };

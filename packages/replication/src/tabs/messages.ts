@@ -145,6 +145,8 @@ export interface TabRebase extends Packed<WithVector> {
   /** For a state that the tab sets aside. By their clocks, two tabs could choose the same, and one state would replace the other. */
   readonly serial?: number;
   readonly shift: TimeShift | undefined;
+  /** This is the holder's first update, so an earlier holder has made the replacement. */
+  readonly isFirst?: boolean;
   /** The last server was sole, so a write that an earlier holder has sent and not stored cannot count twice. */
   readonly isSole?: boolean | undefined;
   /** See `Replacement.keepsEdits`. Also undefined if the holder has not replaced the state. */

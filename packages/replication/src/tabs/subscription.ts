@@ -152,6 +152,7 @@ export class Subscription {
       notes: [...this.#core.notes.in(group)],
       serial: this.#core.table.setAside.nextSerial(),
       renames: renamesIn(group.vector, former),
+      isFirst: !this.#told,
       isSole: this.#driver.serverLink?.outbox.record.isSole,
       shift: group.engine?.shift,
       keepsEdits: group.engine?.keepsEdits,

@@ -4,13 +4,15 @@ import { type BaseGroupStorage, type GroupCommit, type GroupNote, encodeGroupId 
 import type { Group } from "../core/directory/group.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import { keptBody } from "../core/group/kept-state.ts";
+import { hasNumber } from "../core/group/write-ids.ts";
+import { recordOf } from "../core/group/write-notes.ts";
 import { Driver, type DriverHooks, type DriverParts } from "../node/driver.ts";
 import type { SaveFacts } from "../node/role.ts";
 import { invalid } from "../option-checks.ts";
 import type { GroupHost, HostEnvironment } from "../replica/group-host.ts";
 import { GroupCopy } from "./group-copy.ts";
 import type { HolderLink } from "./holder-link.ts";
-import { type HolderStatus, type News, type Row, type Update, pack } from "./messages.ts";
+import { type Copy, type HolderStatus, type News, type Row, type Update, pack } from "./messages.ts";
 import { TabHost } from "./tab-host.ts";
 
 export class TabDriver extends Driver {
@@ -88,6 +90,20 @@ export class TabDriver extends Driver {
     for (const copy of written) copy.outbox = [];
   }
 
+  /** Passes on all writes at once, so that the next call does not overtake them. Their commit passes them again. */
+  passWrites(): void {
+    const copies: Copy[] = [];
+    const notes: GroupNote[] = [];
+    for (const copy of this.copies.values()) {
+      const runs = copy.unstoredRuns();
+      if (runs.length === 0) continue;
+      copies.push(copy.describe(runs));
+      for (const [number, note] of this.core.notes.in(copy.group))
+        if (runs.some((run) => hasNumber(run, number))) notes.push(recordOf(copy.group.id, number, note));
+    }
+    if (copies.length > 0) this.link.post("write", [copies, [], notes]);
+  }
+
   /** The holder does not take writes that cross a reset. Their copies follow in another commit, which may cross the next one. */
   override async committed(): Promise<BaseGroupStorage> {
     const { resets } = this;
@@ -103,8 +119,10 @@ export class TabDriver extends Driver {
     for (const row of rows) if (!this.copies.has(row.key)) this.#list(row);
     for (const key of forgotten) if (!this.copies.has(key)) this.#forget(key);
     for (const copy of this.copies.values()) {
-      if (welcome) copy.postponed = [];
-      else if (!isUnstored) copy.catchUp();
+      if (welcome) {
+        copy.postponed = [];
+        copy.settleEnded();
+      } else if (!isUnstored) copy.catchUp();
     }
     for (const update of updates) {
       const copy = this.copies.get(update.key);

@@ -111,6 +111,8 @@ export class TabRole extends LocalRole implements TabCalls {
 
   /** Not repeated after a takeover: a new holder asks for a credential anyway. */
   override renewCredential(): void {
+    // The writes so far belong to the former login.
+    this.driver.passWrites();
     this.onRenewal?.();
     this.driver.link.post("node", ["renewCredential", undefined, {}]);
   }

@@ -237,11 +237,7 @@ export class Rebase {
     for (const undo of all) this.#followTrace(undo, events, voided, everywhere);
     const isLost = this.lacksEarlier ? ({ actor, seq }: Dot) => this.#past.known(actor) < seq : undefined;
     const omissions = this.#rebaser?.omissions?.({ isLost });
-    for (const event of seen) {
-      const note = this.#noteOf(event);
-      if (note?.omit === "aside") omissions?.setAside(event, note);
-      else if (!note?.omit) omissions?.counts(event, note);
-    }
+    if (omissions) this.#recall(seen, omissions);
     let hasExcluded = false;
     this.#source.type.foresee?.(
       this.#state,
@@ -289,6 +285,17 @@ export class Rebase {
       this.#open.delete(writeNumber(event));
     }
     return hasExcluded;
+  }
+
+  /** Repeats what a leader has learned from the events that it has judged. */
+  #recall(seen: readonly RunEvent[], omissions: NonNullable<RebaseContext<unknown>["omissions"]>): void {
+    for (const event of seen) {
+      const note = this.#noteOf(event);
+      // This finds the rows in which it follows a lost write.
+      omissions.bars(event, note);
+      if (note?.omit === "aside") omissions.setAside(event, note);
+      else if (!note?.omit) omissions.counts(event, note);
+    }
   }
 
   #omissionOf(event: Dot): Omitted | undefined {

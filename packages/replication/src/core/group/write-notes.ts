@@ -58,6 +58,8 @@ export interface WriteNote {
   readonly isInToken?: true;
   /** Of the note {@link WHOLE_GROUP}: the last confirmed event of each own actor when the level `none` emptied the group. */
   readonly confirmed?: readonly (readonly [Actor, number])[];
+  /** Of one write that was set aside at the end of an epoch: the last event of each actor that was listed with it. */
+  readonly listed?: readonly (readonly [Actor, number])[];
   /** Of a write that is set aside: the server has objected to this very event, so that an update may correct it. */
   readonly isRefused?: boolean;
   /** Of such a write: another user has made it. */
@@ -82,6 +84,10 @@ const KEPT_MS = 30 * 24 * 3_600_000;
 /** Every start reads all notes, so only so many of confirmed and omitted writes stay. */
 const SETTLED_MAX = 10_000;
 const NONE: NotesOfGroup = new Map();
+
+export function recordOf(id: GroupId, number: number, note: WriteNote): GroupNote {
+  return { id, name: WRITE_NOTE + number, bytes: encodeJson(note) };
+}
 
 export class WriteNotes {
   readonly #groups = new Map<string, Named & { readonly notes: Map<number, WriteNote> }>();
@@ -133,7 +139,7 @@ export class WriteNotes {
     const number = typeof write === "number" ? write : writeNumber(write);
     const note = { ...this.in(group).get(number), ...added, at: this.#now() };
     this.set(group, number, note);
-    this.#store({ id: group.id, name: WRITE_NOTE + number, bytes: encodeJson(note) });
+    this.#store(recordOf(group.id, number, note));
   }
 
   /** Changes only the memory. */

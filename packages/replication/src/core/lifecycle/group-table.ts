@@ -445,6 +445,9 @@ export class GroupTable {
         .filter(({ actor, seq }) => !kept?.covers(actor, seq))
         .map((event) => setAsideWrite(engine.type, event, "the group was deleted or restored"));
       this.setAside.keep(stateToKeep(engine), writes);
+      // A tab may pass these writes to a later leader, and must not list them again.
+      const listed = [...new Map(runs.map(({ actor, lastSeq }) => [actor, lastSeq]))];
+      for (const [actor, seq] of listed.slice(-1)) engine.noted({ actor, seq }, { listed });
     }
     const what = engine === undefined ? "they cannot be read" : "its state is set aside";
     this.#environment.engine.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
