@@ -1,3 +1,4 @@
+import { IS_PAGE } from "#page";
 import { Reader } from "../codec.ts";
 import type { EventWalk } from "../type.ts";
 import { applyOperations, ensureChild } from "./apply.ts";
@@ -13,15 +14,15 @@ import { type CounterStore, type MapStore, RegisterStore, type Stored } from "./
 const OVERWRITES_NOTHING = 1;
 
 /** Read into and applied at once, so one serves all events. */
-const increment = new Increment();
+const increment = /* @__PURE__ */ new Increment();
 
 /** Applies the events of a walk; see `CrdtType.applyAll`. */
 export function applyEvents(state: KernelState, events: EventWalk, touched?: Set<string>): void {
   const reader = new Reader(events.bytes);
-  const usual = new UsualEvents(state, events, reader, touched);
+  // A page gets too few events to gain from the short way.
+  const usual = IS_PAGE ? undefined : new UsualEvents(state, events, reader, touched);
   while (events.next()) {
-    reader.move(events.start, events.end);
-    if (usual.apply()) continue;
+    if (usual?.apply() === true) continue;
     reader.move(events.start, events.end);
     applyOperations(state, reader, events, touched);
   }
@@ -49,6 +50,7 @@ class UsualEvents {
   /** Applies the current event, if it is a usual one. Throws `MALFORMED`; then, as when it is not, nothing is changed. */
   apply(): boolean {
     const { root } = this.#state;
+    this.#reader.move(this.#events.start, this.#events.end);
     if (root.shape === SHAPE_COUNTER) return this.#count(root, root.kind);
     if (root.shape !== SHAPE_MAP) return false;
     const kind = this.#reader.byte() - OP_CHILD;

@@ -1,0 +1,2 @@
+/** See `page-node.ts`. */
+export const IS_PAGE: boolean = true;
