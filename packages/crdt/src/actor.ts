@@ -1,3 +1,4 @@
+import { IS_PAGE } from "#page";
 import { CrdtError } from "./error.ts";
 
 declare const actorBrand: unique symbol;
@@ -52,13 +53,15 @@ export function actorFromBytes(bytes: Uint8Array): Actor {
   return actorAt(bytes, 0);
 }
 
-// The same few actors occur again and again: with one string for each, comparisons are by address.
+// The same few actors occur again and again: with one string for each, comparisons are by address. A page reads too few
+// to gain from it.
 const RECENT_MAX = 256;
-const recentBytes = new Uint8Array(RECENT_MAX * ACTOR_BYTES);
-const recentNames: (Actor | undefined)[] = Array.from({ length: RECENT_MAX }, () => undefined);
+const recentBytes = /* @__PURE__ */ new Uint8Array(RECENT_MAX * ACTOR_BYTES);
+const recentNames: (Actor | undefined)[] = /* @__PURE__ */ Array.from({ length: RECENT_MAX }, () => undefined);
 
 /** The actor whose 16 bytes stand at `offset`. */
 export function actorAt(bytes: Uint8Array, offset: number): Actor {
+  if (IS_PAGE) return textAt(bytes, offset);
   const slot = ((bytes[offset + 15] as number) ^ (bytes[offset + 7] as number)) % RECENT_MAX;
   const known = recentNames[slot];
   if (known !== undefined && isAt(recentBytes, slot * ACTOR_BYTES, bytes, offset)) return known;
@@ -112,13 +115,17 @@ export function soleActor(actor: Actor): Actor[] {
 
 /** Writes the 16 bytes of `actor` into `target` from `offset` on. */
 export function writeActorBytes(actor: Actor, target: Uint8Array, offset: number): void {
+  if (!IS_PAGE && copyRecent(actor, target, offset)) return;
+  for (let index = 0; index < ACTOR_BYTES; index++) target[offset + index] = byteAt(actor, index);
+}
+
+/** Copies the bytes of an actor that was read recently; returns whether it is one. */
+function copyRecent(actor: Actor, target: Uint8Array, offset: number): boolean {
   const slot = (byteAt(actor, 15) ^ byteAt(actor, 7)) % RECENT_MAX;
-  if (recentNames[slot] === actor) {
-    const start = slot * ACTOR_BYTES;
-    for (let index = 0; index < ACTOR_BYTES; index++) target[offset + index] = recentBytes[start + index] as number;
-  } else {
-    for (let index = 0; index < ACTOR_BYTES; index++) target[offset + index] = byteAt(actor, index);
-  }
+  if (recentNames[slot] !== actor) return false;
+  const start = slot * ACTOR_BYTES;
+  for (let index = 0; index < ACTOR_BYTES; index++) target[offset + index] = recentBytes[start + index] as number;
+  return true;
 }
 
 function byteAt(actor: Actor, index: number): number {

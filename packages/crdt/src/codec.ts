@@ -14,6 +14,7 @@
  * A reader never allocates more than its input is long, and throws `CrdtError` `MALFORMED` for everything that a
  * writer could not have written.
  */
+import { IS_PAGE } from "#page";
 import { ACTOR_BYTES, type Actor, actorAt, writeActorBytes } from "./actor.ts";
 import { CrdtError } from "./error.ts";
 
@@ -393,7 +394,8 @@ function longAsciiText(bytes: Uint8Array, at: number, length: number): string | 
 }
 
 function asciiText(bytes: Uint8Array, at: number, length: number): string | undefined {
-  if (length > JOINED_MAX) return longAsciiText(bytes, at, length);
+  // Joining is faster by nanoseconds, which a page does not notice.
+  if (IS_PAGE || length > JOINED_MAX) return longAsciiText(bytes, at, length);
   const end = at + length;
   let text = "";
   let next = at;

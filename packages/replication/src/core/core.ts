@@ -77,7 +77,7 @@ export class Core {
       this.pipeline.note(note);
       this.#wake();
     },
-    () => this.#tickClock.now(),
+    () => this.#writeNow(),
   );
   readonly counts: Counts = noCounts();
   readonly #housekeeping: Housekeeping;
@@ -90,7 +90,10 @@ export class Core {
   readonly actors: Map<number, Actor> = new Map();
   /** For intervals: the wall clock may be set back. */
   readonly #steadyNow: () => number;
-  readonly #tickClock: TickClock;
+  /** Not in a page, which writes too seldom to gain from it. */
+  readonly #tickClock: TickClock | undefined;
+  /** The wall clock for writes. */
+  readonly #writeNow: () => number;
   #nextHeartbeatAt: number;
   readonly #sweeps = new SweepPace();
   #isAwake = false;
@@ -103,7 +106,9 @@ export class Core {
     this.#effects = options.effects;
     if (!IS_PAGE) this.steps = this.#steps;
     this.#steadyNow = steadyClock(() => options.now());
-    this.#tickClock = new TickClock(() => options.now() + (this.role.clockOffsetMs ?? 0));
+    const corrected = (): number => options.now() + (this.role.clockOffsetMs ?? 0);
+    if (!IS_PAGE) this.#tickClock = new TickClock(corrected);
+    this.#writeNow = this.#tickClock?.now ?? corrected;
     this.actors.set(1, options.actor(false));
     this.levels = new OwnLevels(
       () => options.now(),
@@ -216,7 +221,7 @@ export class Core {
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
         recounts: options.features?.includes("vouching") ?? true,
         altered: (key) => this.levels.setAltered(key, true),
-        now: this.#tickClock.now,
+        now: this.#writeNow,
         actor: (fresh, epoch) => (fresh ? options.actor(true) : this.#actorIn(epoch)),
         checkMembership: (group) => options.checkMembership(group),
         builders: new RunBuilders(),
@@ -467,7 +472,7 @@ export class Core {
   readonly #wake = (): void => {
     if (this.#isAwake) return;
     this.#isAwake = true;
-    this.#tickClock.begin();
+    this.#tickClock?.begin();
     this.#effects.wake(this.#isSending || !this.#steps.isEmpty);
   };
 
@@ -575,7 +580,7 @@ export class Core {
     if (!this.#steps.isEmpty && !this.pipeline.hasEnded) this.#steps.advance();
     this.role.resume?.();
     this.#isAwake = false;
-    this.#tickClock.end();
+    this.#tickClock?.end();
     const changed = [...this.#changed];
     if (changed.length > 0) this.#changed.clear();
     // Watchers hear of remote changes first. Own writes are committed before watchers hear of them.

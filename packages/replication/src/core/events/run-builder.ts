@@ -1,4 +1,5 @@
 import { type Actor, type HybridTime, type Stamp, Writer } from "@coppice/crdt";
+import { IS_PAGE } from "#page";
 import { type Dependency, type DependencyRow, Run } from "./run.ts";
 import { UndoLog } from "./undo-log.ts";
 
@@ -98,7 +99,7 @@ export function writeDependencies(writer: Writer, rows: readonly DependencyRow[]
   }
 }
 
-/** A pool of builders: a group uses one only from its first event in a tick to the end of the tick. */
+/** A pool of builders: a group uses one only from its first event in a tick to the end of the tick. A page keeps none. */
 export class RunBuilders {
   readonly #kept: RunBuilder[] = [];
 
@@ -107,6 +108,7 @@ export class RunBuilders {
   }
 
   giveBack(builder: RunBuilder): void {
+    if (IS_PAGE) return;
     if (this.#kept.length < KEPT_MAX && builder.capacity <= KEPT_BYTES_MAX) this.#kept.push(builder);
   }
 }
