@@ -4,7 +4,7 @@ import { transact } from "coppice/collections";
 import { yjsDoc } from "coppice/yjs";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { slowChannels } from "./browser.ts";
+import { replaceGlobals, slowChannels } from "./browser.ts";
 import { CARDS, type Cards, SERVER, onSite, rowsOf } from "./site.ts";
 
 const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 60_000 };
@@ -330,5 +330,34 @@ it.for([false, true])("renewCredential divides a tab's writes between two users;
     signIn("ann");
     expect(await site.rest()).toBe(true);
     expect(written()).toEqual(["p.ann", "p.first", "q.ann", "r.bob"]);
+  }),
+);
+
+it.for(["visibilitychange", "freeze"])("a tab's writes before %s keep their user when another tab signs in", (type) =>
+  onSite(async (site) => {
+    using _ = slowChannels();
+    let user = "ann";
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "w" });
+    const leader = await site.openTab("device", { credential: () => user });
+    const document = new EventTarget();
+    const restore = replaceGlobals({ document });
+    const { cards } = await site.openTab("device", { credential: () => user }).finally(restore);
+    const signIn = (name: string): void => {
+      user = name;
+      leader.node.renewCredential();
+    };
+    await site.rest();
+    await leader.node.disconnect("server");
+    void cards.put({ board: "p", id: "x" });
+    document.dispatchEvent(new Event(type));
+    signIn("bob");
+    await sleep(100);
+    await leader.node.connect(SERVER);
+    await sleep(2000);
+    expect(rowsOf(site.server)).toEqual(["p.w"]);
+    signIn("ann");
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
   }),
 );

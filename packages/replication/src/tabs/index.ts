@@ -9,6 +9,7 @@ import { type BaseNode, roleOf } from "../node/base-node.ts";
 import { noticeListener } from "../node/default-notices.ts";
 import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
+import { browser } from "./browser.ts";
 import { Candidate } from "./candidate.ts";
 import { closeOnRequest, closeTabs } from "./close-tabs.ts";
 import { HolderLink } from "./holder-link.ts";
@@ -129,6 +130,9 @@ async function start<Made extends BaseNode>(
       role.onRenewal = claim;
       claim(options.user !== undefined);
       closeOnRequest(name, tab.node, link.signal);
+      // The user may sign in as another in the next tab, and this one may be frozen by then.
+      for (const type of ["visibilitychange", "freeze"])
+        browser.document?.addEventListener(type, () => tab.driver.passWrites(), { signal: link.signal });
       resolve(tab.node);
     };
     link.open(name).catch(reject);
