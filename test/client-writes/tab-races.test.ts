@@ -361,3 +361,42 @@ it.for(["visibilitychange", "freeze"])("a tab's writes before %s keep their user
     expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
   }),
 );
+
+it.for([
+  { delay: "a change of leader", next: "bob" },
+  { delay: "a change of leader", next: "ann" },
+  { delay: "a reset", next: "bob" },
+  { delay: "a reset", next: "ann" },
+])("a write keeps its user if $delay delays it until $next has signed in", ({ delay, next }) =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    let user = "ann";
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "w" });
+    const leader = await site.openTab("device", { credential: () => user });
+    const { node, cards } = await site.openTab("device", { credential: () => user });
+    const signIn = (name: string): void => {
+      user = name;
+      node.renewCredential();
+    };
+    await site.rest();
+    channels.hold(1);
+    if (delay === "a reset") void leader.cards.put({ board: "p", id: "y", title: "bad" });
+    await sleep(500);
+    void cards.put({ board: "p", id: "x" });
+    signIn(next);
+    await sleep(100);
+    if (delay === "a reset") channels.release();
+    else {
+      channels.drop();
+      await site.close("device 0");
+      await sleep(100);
+      await node.connect(SERVER);
+    }
+    await sleep(2000);
+    expect(rowsOf(site.server)).toEqual(next === "ann" ? ["p.w", "p.x"] : ["p.w"]);
+    signIn("ann");
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
+  }),
+);

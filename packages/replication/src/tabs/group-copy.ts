@@ -30,6 +30,8 @@ export class GroupCopy {
   readonly awaited: Map<(outcome: Outcome) => void, Dot> = new Map();
   /** Own runs that no holder has stored yet. */
   outbox: Run[] = [];
+  /** See `Copy.owners`. It is emptied once all writes are stored. */
+  readonly owners: Map<number, string | undefined> = new Map();
   /** Calls under way that need the subscription. */
   calls = 0;
   /** See `Update.resets`. */
@@ -98,6 +100,7 @@ export class GroupCopy {
       runs: runs.map(({ bytes }) => bytes),
       isAltered: this.#mustBeReset(),
       resets: this.resets,
+      owners: this.owners,
     };
   }
 

@@ -235,6 +235,7 @@ export class Holder {
       heardAt: this.#driver.serverLink?.outbox.record.heardAt,
       sentBytesMax: this.#driver.serverLink?.messageBytesMax,
       user: this.#driver.serverLink?.outbox.record.user,
+      owner: this.#driver.serverLink?.writes.authors.owner,
       isFetchingGroups: isFetchingGroups(this.#driver),
       restore: this.#driver.core.role.restores?.report(),
       save: { isOnline, hasFailed, unsent, setAside },

@@ -100,6 +100,8 @@ export interface HolderStatus {
   readonly sentBytesMax?: number | undefined;
   /** Of a client: the user of the last accepted login. */
   readonly user?: string | undefined;
+  /** Of a client: see `Authors.owner`. */
+  readonly owner?: string | undefined;
   readonly isFetchingGroups: boolean;
   /** Of a member. */
   readonly restore?: Arrival | undefined;
@@ -163,6 +165,8 @@ export interface Copy extends WithVector {
   readonly isAltered: boolean;
   /** The last `Update.resets` that the tab had heard. A released tab does not send it. */
   readonly resets?: number | undefined;
+  /** By number: whose the writes are after which the login may have changed. */
+  readonly owners?: ReadonlyMap<number, string | undefined>;
   /** The tab understands `Update.isOpaque`. */
   readonly readsOpaque?: true;
 }

@@ -7,7 +7,7 @@ import { eventsOf } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
-import { HeldWrites } from "../core/group/write-ids.ts";
+import { HeldWrites, writeNumber } from "../core/group/write-ids.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
 import type { Driver } from "../node/driver.ts";
 import type { GroupHost } from "../replica/group-host.ts";
@@ -67,7 +67,7 @@ export class Subscription {
   }
 
   /** Takes the tab's writes. Those that follow something that is no longer here are rebased by the tab, at its reset. */
-  take({ epoch, type, runs, isAltered, resets = this.#resets }: Copy): void {
+  take({ epoch, type, runs, isAltered, owners, resets = this.#resets }: Copy): void {
     // These writes have crossed a reset, at which the tab rebases them or sets them aside. Only one side may decide.
     if (resets < this.#resets) return;
     const { engine } = this.group;
@@ -79,14 +79,23 @@ export class Subscription {
       const isCopied = this.#core.isJudged && new HeldWrites(engine.vector).findOther(actor, run.firstSeq, lastSeq);
       const isOmitted = !this.#told && [...eventsOf(run)].some((event) => this.#core.notes.of(this.group, event)?.time);
       const isNew = !this.#taken.covers(actor, lastSeq);
+      const isLate = owners?.size && !engine.vector.covers(actor, lastSeq);
       if (isCopied || isOmitted || !engine.adopt(run, isNew)) {
         this.#needsReset = true;
         continue;
       }
+      if (isLate) this.#label(run, owners);
       this.#adopted.set(actor, lastSeq);
       if (isNew) this.#taken.set(actor, lastSeq);
       if (engine === this.#engine && this.#vector.get(actor) < lastSeq) this.#vector.set(actor, lastSeq);
     }
+  }
+
+  /** The run was to arrive before a change of the login. A reset or a change of holder has delayed it. */
+  #label(run: Run, owners: NonNullable<Copy["owners"]>): void {
+    const last = [...eventsOf(run)].findLast((event) => owners.get(writeNumber(event)));
+    const owner = last && owners.get(writeNumber(last));
+    if (owner) this.#driver.serverLink?.writes.authors.arrivedLate(this.group, last, owner);
   }
 
   setPresence(user: string, state: Uint8Array | undefined): void {

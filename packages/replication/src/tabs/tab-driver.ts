@@ -2,9 +2,10 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type BaseGroupStorage, type GroupCommit, type GroupNote, encodeGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
+import { eventsOfAll } from "../core/events/run-parts.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import { keptBody } from "../core/group/kept-state.ts";
-import { hasNumber } from "../core/group/write-ids.ts";
+import { writeNumber } from "../core/group/write-ids.ts";
 import { recordOf } from "../core/group/write-notes.ts";
 import { Driver, type DriverHooks, type DriverParts } from "../node/driver.ts";
 import type { SaveFacts } from "../node/role.ts";
@@ -87,19 +88,26 @@ export class TabDriver extends Driver {
     this.#notes = notes;
     await this.link.call("write", [written.map((copy) => copy.describe()), superseded.map(pack), notes]);
     this.#notes = [];
-    for (const copy of written) copy.outbox = [];
+    for (const copy of written) {
+      copy.outbox = [];
+      if (!copy.hasUnstored) copy.owners.clear();
+    }
   }
 
-  /** Passes on all writes at once, so that the next call does not overtake them. Their commit passes them again. */
+  /** Passes on all writes at once, so that no change of the login overtakes them. Their commit passes them again. */
   passWrites(): void {
     const copies: Copy[] = [];
     const notes: GroupNote[] = [];
     for (const copy of this.copies.values()) {
       const runs = copy.unstoredRuns();
       if (runs.length === 0) continue;
-      copies.push(copy.describe(runs));
-      for (const [number, note] of this.core.notes.in(copy.group))
-        if (runs.some((run) => hasNumber(run, number))) notes.push(recordOf(copy.group.id, number, note));
+      // A holder that takes them from this call knows their user better than this tab.
+      copies.push({ ...copy.describe(runs), owners: new Map(copy.owners) });
+      for (const number of eventsOfAll(runs).map(writeNumber)) {
+        const note = this.core.notes.in(copy.group).get(number);
+        if (note) notes.push(recordOf(copy.group.id, number, note));
+        if (!copy.owners.has(number)) copy.owners.set(number, this.holder.owner);
+      }
     }
     if (copies.length > 0) this.link.post("write", [copies, [], notes]);
   }

@@ -176,6 +176,19 @@ export class Authors {
         (this.#outbox.edit(group).authors ??= []).push([actor, seq, user]);
   }
 
+  /** Whose a write is that is made now; undefined if it passes to the next login. */
+  get owner(): string | undefined {
+    const { pending, user } = this.#outbox.record;
+    return this.expectsLogin && this.#claim === undefined ? undefined : (pending ?? user);
+  }
+
+  /** A tab has made the events up to this one under an earlier {@link owner}, and no leader has taken them in time. */
+  arrivedLate(group: Group, { actor, seq }: Dot, owner: string): void {
+    const { claim, user = owner } = this.#outbox.record;
+    (this.#outbox.edit(group).authors ??= []).push([actor, seq, isSame(owner, claim) ? user : owner]);
+    this.#outbox.changedVitally();
+  }
+
   /** Call when a group was loaded, before anything is written to it. */
   loaded(group: Group): void {
     const user = this.#outbox.notesOf(group)?.author;
