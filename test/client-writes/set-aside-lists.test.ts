@@ -152,11 +152,11 @@ it.for(["p", "q"])(
 );
 
 /** Starts a new epoch of each group, with the content that it has now. */
-async function renew(site: Site): Promise<void> {
+async function renew(site: Site, atMs?: number): Promise<void> {
   const [source, disk] = [await site.backup("server"), await site.backup("server")];
   const [from, to] = [createGroupStore(source.backend()), createGroupStore(disk.backend())];
   for (const store of [from, to]) await store.open();
-  await importGroups(to, exportGroups(from), renewal());
+  await importGroups(to, exportGroups(from), renewal(atMs));
   for (const store of [from, to]) await store.close();
   await site.serve(disk);
 }
@@ -186,6 +186,24 @@ it.for(
     expect(site.notices.filter((notice) => /WRITE_REFUSED|MOVED_ASIDE/.test(notice))).toHaveLength(unsent.length);
   }),
 );
+
+it("rejects an unsent write to a restored group that has nothing in common with the device's", () =>
+  onSite(async (site) => {
+    await site.serve();
+    const { node, cards } = await site.open("ann");
+    await site.rest();
+    await node.disconnect("server");
+    const outcome = transact(() => void cards.put({ board: "p", id: "unsent" }), {
+      ack: { replicas: 1 },
+      timeoutMs: 60_000,
+    }).catch(({ code }: { code: string }) => code);
+    await site.server.cards.put({ board: "p", id: "restored" });
+    await sleep(30_000);
+    await renew(site, Date.now() - 20_000);
+    await node.connect(SERVER);
+    expect(await outcome).toBe("FORBIDDEN");
+    expect(await node.superseded()).toHaveLength(1);
+  }));
 
 it.for(["restarts", "creates it again"].flatMap((server) => [[], ["unsent"]].map((unsent) => ({ server, unsent }))))(
   "keeps a deleted group after a reload only for unsent writes: %j",

@@ -180,8 +180,11 @@ export class Acknowledgements {
       }
       // Members may still confirm a write that was deleted since.
       if (isOfClient ? waiting.epoch >= group.epoch : !isRestore) continue;
-      // The peer may itself be fetching the restored state. Only that state has actors of earlier epochs.
-      const hasState = !isRestore || [...waiting.former].some(([actor]) => group.vector.get(actor) > 0);
+      // A peer that is not sole may itself be fetching the restored state. Only that state has actors of earlier epochs.
+      const hasState =
+        !isRestore ||
+        (isOfClient && this.#core.peers.of(group).some(({ features }) => features.has("sole"))) ||
+        [...waiting.former].some(([actor]) => group.vector.get(actor) > 0);
       if (group.vector.covers(waiting.actor, waiting.seq)) {
         waiting.epoch = group.epoch;
         waiting.answered.clear();
