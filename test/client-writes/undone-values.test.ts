@@ -14,7 +14,7 @@ import {
   sealedLog,
   struct,
 } from "coppice";
-import { transact } from "coppice/collections";
+import { openTable, transact } from "coppice/collections";
 import { createKey, sealed } from "coppice/sealed";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
@@ -210,4 +210,64 @@ it("a deletion that only repeats another is no step", () =>
     await cards.delete(["p", "y"]);
     await transact(() => void cards.delete(["p", "y"]));
     expect(history.canUndo).toBe(false);
+  }));
+
+it.for([false, true])("an undo takes back a put that has only repeated a refused one; redone: %s", (isRedone) =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "x", title: "old" });
+    const { node, cards } = await site.open("ann");
+    await site.rest();
+    await node.disconnect("server");
+    const put = () => cards.put({ board: "p", id: "x", title: "new" });
+    await transact(() => void [put(), cards.put({ board: "r", id: "y", title: "bad" })]);
+    const history = createUndoManager(cards);
+    await transact(() => void [put(), cards.put({ board: "q", id: "z" })]);
+    await history.undo();
+    if (isRedone) await history.redo();
+    await node.connect(SERVER);
+    expect(await site.rest()).toBe(true);
+    expect(site.server.cards.get(["p", "x"])?.title).toBe(isRedone ? "new" : "old");
+    expect(site.server.cards.has(["q", "z"])).toBe(isRedone);
+    // Two parts each of the refused transaction and, without a redo, of the step and its undo.
+    const listed = (await node.superseded()).flatMap(({ writes = [] }) => writes);
+    expect(listed).toHaveLength(isRedone ? 2 : 6);
+  }),
+);
+
+it.for([false, true])(
+  "the undo of a deletion that found no row does not repeat a later one; offline: %s",
+  (isOffline) =>
+    onSite(async (site) => {
+      const reported = new Set<string>();
+      site.access = { onWrite: ({ keys = [] }) => keys.forEach((key) => reported.add(key)) };
+      await site.serve();
+      const { node, cards } = await site.open("ann");
+      const [history, other] = [createUndoManager(cards), await openTable(node, CARDS)];
+      await site.rest();
+      if (isOffline) await node.disconnect("server");
+      other.put({ board: "p", id: "w" });
+      await transact(() => void [cards.delete(["p", "x"]), cards.put({ board: "q", id: "z" })]);
+      await other.put({ board: "p", id: "x", title: "kept" });
+      if (!isOffline) await site.rest();
+      other.delete(["p", "x"]);
+      const undo = history.undo(CONFIRMED);
+      if (isOffline) await node.connect(SERVER);
+      await undo;
+      expect(await site.rest()).toBe(true);
+      expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
+      expect(["p\0w", "p\0x", "q\0z"]).toEqual(expect.arrayContaining([...reported]));
+    }),
+);
+
+it("an undo skips a step of which only a deletion that found no row is left", () =>
+  onSite(async (site) => {
+    await site.serve();
+    const { node, cards } = await site.open("ann");
+    await node.disconnect("server");
+    const [history, other] = [createUndoManager(cards), await openTable(node, CARDS)];
+    await cards.put({ board: "p", id: "w" });
+    await transact(() => void [cards.delete(["p", "x"]), cards.put({ board: "q", id: "z" })]);
+    await other.delete(["q", "z"]);
+    expect(await history.undo()).toMatchObject({ keys: [["p", "w"]] });
   }));

@@ -86,7 +86,12 @@ class KernelRebaser implements Rebaser<KernelState> {
     const rowPlaces = kernelRules.get(this.#name)?.rowPlaces;
     return keys.flatMap((key, index): [string[], boolean?][] => {
       const [kind, path] = [kinds[index] as number, [...(paths[index] as Path).keys]];
-      if (key === STAMP) return [];
+      // See `Reverting.leaveEvent`.
+      if (
+        key === STAMP ||
+        (key === "" && path.length === 1 && this.#name === "rowmap" && details[index]?.code === OP_DELETE)
+      )
+        return [];
       if (kind >= 0 || details[index]?.code === OP_DELETE) path.push(key);
       const shape = shapeOf(kind < 0 ? this.#root.kind : kind);
       const fields = kind === KIND_MVREGISTER ? rowPlaces?.(path, reveal(values[index]), at.time) : undefined;

@@ -8,7 +8,7 @@ import { mapAt } from "../kernel/map-view.ts";
 import { isRemovable, ownActor, remove } from "../kernel/own-operations.ts";
 import { reveal } from "../kernel/register.ts";
 import { repeatRemoval } from "../kernel/removal.ts";
-import { type CounterRow, type CounterStore, type LogStore, isChainAlive, isLiveRow } from "../kernel/store.ts";
+import { type CounterRow, type CounterStore, type LogStore, isLiveRow } from "../kernel/store.ts";
 import { uniqueId } from "../kernel/unique-id.ts";
 import { LIST } from "../list/list-format.ts";
 import { BoundedCounterCursor } from "../types/bounded-counter.ts";
@@ -68,6 +68,18 @@ export class Reverting {
     for (const [, at] of [...markers].sort(([a], [b]) => b.length - a.length)) removeIfUnused(at);
   }
 
+  /**
+   * For a partition in which a step has only repeated unconfirmed writes. A rebase omits the step only if its undo has an event
+   * in each partition. This one removes a field that no row has, so it changes nothing, whatever else is refused.
+   */
+  leaveEvent(changes: readonly Change[]): void {
+    const last = changes.at(-1) as Change;
+    let { at } = last;
+    while (at.parent?.parent !== undefined) at = at.parent;
+    const key = last.what === "repeated" && at.parent === undefined ? last.key : at.key;
+    if (key !== undefined && !isStamp(at)) repeatRemoval(this.root.child(key, KIND_MAP), this.root.begin(), "");
+  }
+
   #place({ parent: above, key, kind }: Cursor): Place {
     if (above === undefined) return this.#root;
     const parent = this.#place(above);
@@ -97,7 +109,7 @@ export class Reverting {
       case "entry removed":
         return appendToLog(at, reveal(change.value));
       case "repeated":
-        return revertRepeat(at, change.key);
+        return;
       case "grant removed":
         // Under its former id it would meet what was concurrent with its removal, and could pass the limit.
         return writeGrant(at.parent as Cursor, { ...change.grant, id: `${originOf(at.key)}~${uniqueId(at)}` });
@@ -140,13 +152,6 @@ export class Reverting {
     appendToLog(at, hiding(entry));
     this.#recorder.add({ what: "entry removed", at, value });
   }
-}
-
-/** Puts back the absence that the removal has found. A rebase can then omit both events, or sets the undo aside. */
-function revertRepeat(map: Cursor, key: string | undefined): void {
-  const children = mapAt(map)?.children;
-  const found = key === undefined ? [...(children?.values() ?? [])] : [children?.get(key)];
-  if (!found.some((first) => first !== undefined && isChainAlive(first))) repeatRemoval(map, map.begin(), key);
 }
 
 /** Whether a row still counts what its actor added in event `seq`. */

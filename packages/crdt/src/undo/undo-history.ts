@@ -195,6 +195,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       if (changes.length === 0) continue;
       for (const [state, own] of byState) {
         const { transaction, actor } = this.#bound.get(this.#parts.get(state)) as Bound;
+        if (!changes.some(({ at }) => at.state === state)) reverters.get(state)?.leaveEvent(own);
         for (const seq of new Set(own.flatMap((change) => this.#seqs.get(change) ?? [])))
           transaction.needs?.({ actor, seq }, true);
       }
