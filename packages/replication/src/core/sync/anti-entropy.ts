@@ -217,6 +217,11 @@ export class AntiEntropy {
 
   /** Whether a message is left aside, and the restored state is requested instead; see `emptiedBy`. */
   awaitsRestore(peer: Peer, message: Events | State | Vector, again: () => void): boolean {
+    const { restored } = peer.requests;
+    const known = restored.get(message.group.key);
+    const isNews = known?.group.epoch !== message.group.epoch;
+    // Pushed events do not tell which of this node's writes the restore has kept.
+    if (!isNews && known?.kind === "events") restored.set(message.group.key, message);
     const group = emptiedBy(this.#core, message);
     if (group === undefined) return false;
     // The beginning of the response may be waiting for the group, too.
@@ -224,8 +229,6 @@ export class AntiEntropy {
       this.#core.load(group, again);
       return true;
     }
-    const { restored } = peer.requests;
-    const isNews = restored.get(group.key)?.group.epoch !== message.group.epoch;
     const intent = message.kind === "vector" ? message.intent : undefined;
     if (isNews) restored.set(group.key, message);
     group.isCompared = false;
