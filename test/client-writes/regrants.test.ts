@@ -105,3 +105,19 @@ it("a tab writes to a partition that a refusal has emptied in another tab", asyn
     restore();
   }
 });
+
+it("a reader who may write after a reload can create the partition that was refused", () =>
+  onSite(async (site) => {
+    let level = "read";
+    site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"]] } }) };
+    await site.serve();
+    (await site.open("ann")).cards.put({ board: "q", id: "refused" });
+    await site.rest();
+    await site.close("ann");
+    level = "write";
+    const { cards } = await site.open("ann");
+    await site.rest();
+    await cards.put({ board: "q", id: "a" });
+    await site.rest();
+    expect(rowsOf(site.server)).toEqual(["q.a"]);
+  }));

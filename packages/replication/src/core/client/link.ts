@@ -456,6 +456,11 @@ export class ServerLink implements CoreRole {
       this.#forgetAnswers(server);
       this.#core.selection.tick();
     }
+    // A page that has ended did not release its selections. Nothing would correct such a level before it has refused a write.
+    const { levels } = this.#environment;
+    for (const [key, { level }] of levels.entries)
+      if (level === "read" && !this.#core.groups.has(key) && !this.#core.selection.selections.has(key))
+        levels.set(key, undefined);
   }
 
   #forgetAnswers(server: Peer): void {
