@@ -219,6 +219,28 @@ it.for(["is busy", "is closed"])("acknowledges a write that a restore has kept, 
   }),
 );
 
+it("a restored device does not list a write whose copy a restore has kept", () =>
+  onSite(async (site) => {
+    await site.serve();
+    site.isOffline = true;
+    const { node, cards } = await site.open("ann");
+    await cards.put({ board: "p", id: "refused", title: "bad" });
+    await cards.put({ board: "p", id: "kept" });
+    const backup = await site.backup("ann");
+    await node.connect(SERVER);
+    await site.rest();
+    await site.close("ann");
+    await sleep(70_000);
+    await renew(site);
+    site.disks.set("ann", backup);
+    site.isOffline = false;
+    const ann = await site.open("ann");
+    await site.rest();
+    expect(rowsOf(ann)).toEqual(["p.kept"]);
+    const listed = (await ann.node.superseded()).flatMap((state) => setAsideWrites(CARDS, state));
+    expect(listed.map(({ keys }) => keys)).toEqual([[["p", "refused"]]]);
+  }));
+
 it("rejects an unsent write to a restored group that has nothing in common with the device's", () =>
   onSite(async (site) => {
     await site.serve();

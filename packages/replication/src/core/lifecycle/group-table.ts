@@ -13,6 +13,7 @@ import { stateToKeep } from "../group/kept-state.ts";
 import type { Rebase } from "../group/rebase.ts";
 import { SetAsideStates } from "./set-aside-states.ts";
 import { type SetAsideWrite, setAsideWrite } from "../group/set-aside-writes.ts";
+import { HeldWrites } from "../group/write-ids.ts";
 import { unknownType } from "../group/unknown-type.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import type { Group } from "../directory/group.ts";
@@ -441,8 +442,10 @@ export class GroupTable {
     if (engine !== undefined) {
       // Only a client keeps all of its unconfirmed runs.
       const runs = this.#environment.engine.unacknowledgedMax() > 1 ? engine.ownRuns() : [];
+      // A device that was restored has the originals of writes that it has rebased since.
+      const held = kept && new HeldWrites(kept);
       const writes = eventsOfAll(runs)
-        .filter(({ actor, seq }) => !kept?.covers(actor, seq))
+        .filter((event) => !held?.find(event))
         .map((event) => setAsideWrite(engine.type, event, "the group was deleted or restored"));
       this.setAside.keep(stateToKeep(engine), writes);
       // A tab may pass these writes to a later leader, and must not list them again.
