@@ -1,6 +1,6 @@
 // A follower tab writes while its leader rebases. Its writes must fare as if they had reached the leader before that.
 import { createUndoManager } from "coppice";
-import { transact } from "coppice/collections";
+import { checkRows, transact } from "coppice/collections";
 import { yjsDoc } from "coppice/yjs";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
@@ -398,5 +398,73 @@ it.for([
     signIn("ann");
     expect(await site.rest()).toBe(true);
     expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
+  }),
+);
+
+it("a large write keeps its user when its tab signs in as another", () =>
+  onSite(async (site) => {
+    using _ = slowChannels();
+    let user = "ann";
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "w" });
+    const { node, cards } = await site.openTab("device", { credential: () => user });
+    await site.rest();
+    await node.disconnect("server");
+    void cards.put({ board: "p", id: "x", title: "x".repeat(300_000) });
+    user = "bob";
+    node.renewCredential();
+    await node.connect(SERVER);
+    await sleep(2000);
+    expect(rowsOf(site.server)).toEqual(["p.w"]);
+    user = "ann";
+    node.renewCredential();
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
+  }));
+
+it.for([
+  { delay: "a change of leader", board: "q" },
+  { delay: "a reset", board: "q" },
+  { delay: "a reset", board: "p" },
+])("a write to $board after a login is the new user's, if $delay delays it", ({ delay, board }) =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    let user = "ann";
+    const senders = new Set<string>();
+    site.access = { checks: [checkRows(CARDS, (row) => void senders.add(`${row.after?.id} by ${row.user.id}`))] };
+    await site.serve();
+    await site.server.cards.putAll(["p", "q"].map((each) => ({ board: each, id: "w" })));
+    const leader = await site.openTab("device", { credential: () => user });
+    const document = new EventTarget();
+    const restore = replaceGlobals({ document });
+    const { node, cards } = await site.openTab("device", { credential: () => user }).finally(restore);
+    const signIn = (name: string): void => {
+      user = name;
+      node.renewCredential();
+    };
+    await site.rest();
+    channels.hold(1);
+    for (const each of delay === "a reset" ? ["p", "q"] : [])
+      void leader.cards.put({ board: each, id: "y", title: "bad" });
+    await sleep(500);
+    void cards.put({ board: "p", id: "ann" });
+    signIn("bob");
+    void cards.put({ board, id: "bob" });
+    document.dispatchEvent(new Event("visibilitychange"));
+    await sleep(100);
+    if (delay === "a reset") channels.release();
+    else {
+      channels.drop();
+      await site.close("device 0");
+      await sleep(100);
+      await node.connect(SERVER);
+    }
+    await sleep(3000);
+    signIn("ann");
+    expect(await site.rest()).toBe(true);
+    // In one group, the former user's write gives way.
+    expect([...senders]).toEqual(board === "p" ? ["bob by bob"] : ["bob by bob", "ann by ann"]);
+    const listed = (await node.superseded()).flatMap(({ writes = [] }) => writes).flatMap(({ keys }) => keys);
+    expect(listed.filter((key) => key.includes("ann"))).toHaveLength(board === "p" ? 1 : 0);
   }),
 );

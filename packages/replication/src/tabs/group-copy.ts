@@ -38,7 +38,7 @@ export class GroupCopy {
   resets: number | undefined = 0;
   /** A reset that the holder could not store, and the updates after it. They are void under the next holder. */
   postponed: Update[] = [];
-  readonly #driver: Driver & { resets: number };
+  readonly #driver: Driver & { resets: number; renewals: number };
   readonly #link: HolderLink;
   /** What the holder is known to have; undefined until the group is loaded. */
   #held: VersionVector | undefined;
@@ -57,7 +57,7 @@ export class GroupCopy {
   readonly #ownPresence = new Map<string, Uint8Array>();
   #presence: ReadonlyMap<PeerId, Uint8Array> = new Map();
 
-  constructor(group: Group, driver: Driver & { resets: number }, link: HolderLink) {
+  constructor(group: Group, driver: Driver & { resets: number; renewals: number }, link: HolderLink) {
     this.group = group;
     this.origin = `${driver.id}/${link.tab}`;
     this.#driver = driver;
@@ -83,8 +83,9 @@ export class GroupCopy {
   /** The outbox, and the own runs that still wait for a commit. */
   unstoredRuns(): readonly Run[] {
     const { engine } = this.group;
-    engine?.settleType();
-    return (this.#held && engine?.runsSince(this.#held)) ?? this.outbox;
+    const fresh = engine?.takeFresh() ?? [];
+    engine?.putBack(fresh);
+    return [...this.outbox, ...fresh.flatMap(({ run, source }) => (source === undefined ? run : []))];
   }
 
   /** What the holder needs to know of the loaded group. */
@@ -101,6 +102,7 @@ export class GroupCopy {
       isAltered: this.#mustBeReset(),
       resets: this.resets,
       owners: this.owners,
+      isRenewing: this.#driver.renewals > 0,
     };
   }
 
@@ -174,14 +176,15 @@ export class GroupCopy {
       if (note.time || !notes.in(group).has(number)) notes.set(group, number, note);
     const isKept = own !== undefined && update.epoch === group.epoch && (state?.vector.get(own.actor) ?? 0) >= own.seq;
     const hasUnstored = this.#hasUnstoredRuns;
-    const fresh = engine?.takeFresh().flatMap(({ run, source }) => (source === undefined ? run : [])) ?? [];
+    const unstored = this.unstoredRuns();
+    engine?.takeFresh();
     const held = new VersionVector(update.rebase?.held ?? update.rebase?.vector ?? []);
     if (epoch !== update.epoch) for (const [, { listed = [] }] of told ?? []) held.merge(new VersionVector(listed));
     const [taken, inState] = [new HeldWrites(held), new HeldWrites(update.vector)];
     // An emptied state lacks the writes that were confirmed, and they must not be made again.
     const isConfirmed = (event: Dot): boolean =>
       update.rebase?.held !== undefined && !!taken.find(event) && !notes.outcomeOf(group, event, inState);
-    const runs = [...this.outbox, ...fresh].filter(({ actor, firstSeq }) => !isConfirmed({ actor, seq: firstSeq }));
+    const runs = unstored.filter(({ actor, firstSeq }) => !isConfirmed({ actor, seq: firstSeq }));
     const seen = new Map<number, RunEvent>();
     for (const event of eventsOfAll(this.#unconfirmed))
       if (group.vector.covers(event.actor, event.seq) && notes.outcomeOf(group, event, inState))

@@ -167,6 +167,8 @@ export interface Copy extends WithVector {
   readonly resets?: number | undefined;
   /** By number: whose the writes are after which the login may have changed. */
   readonly owners?: ReadonlyMap<number, string | undefined>;
+  /** The tab has called `renewCredential`, and no holder has answered. Writes without an owner are the next login's. */
+  readonly isRenewing?: boolean;
   /** The tab understands `Update.isOpaque`. */
   readonly readsOpaque?: true;
 }

@@ -3,7 +3,7 @@ import { VersionVector } from "@coppice/crdt";
 import { copyMeta } from "../core/group/copy-meta.ts";
 import type { Core } from "../core/core.ts";
 import type { Group, GroupView } from "../core/directory/group.ts";
-import { eventsOf } from "../core/events/run-parts.ts";
+import { RunCollector, eventsOf } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -23,6 +23,16 @@ export function rowOf(core: Core, group: GroupView): Row {
 /** Copies, because of a view the whole buffer would be cloned. */
 export function bytesOf(runs: readonly Run[] = []): Uint8Array[] {
   return runs.map(({ bytes }) => bytes.slice());
+}
+
+/** A tab's rebase joins runs, and a client sends a run under one login. */
+function byOwner(run: Run, owners: NonNullable<Copy["owners"]>): Run[] {
+  const collector = new RunCollector(Infinity);
+  return [...eventsOf(run)].flatMap((event) => {
+    const number = writeNumber(event);
+    collector.add(event);
+    return event.seq < run.lastSeq && owners.get(number) === owners.get(number + 1) ? [] : collector.take();
+  });
 }
 
 export class Subscription {
@@ -67,35 +77,33 @@ export class Subscription {
   }
 
   /** Takes the tab's writes. Those that follow something that is no longer here are rebased by the tab, at its reset. */
-  take({ epoch, type, runs, isAltered, owners, resets = this.#resets }: Copy): void {
+  take({ epoch, type, runs, isAltered, owners, isRenewing, resets = this.#resets }: Copy): void {
     // These writes have crossed a reset, at which the tab rebases them or sets them aside. Only one side may decide.
     if (resets < this.#resets) return;
     const { engine } = this.group;
     if (engine?.epoch !== epoch || engine.typeName !== type) return;
     if (isAltered) this.#needsReset = true;
-    for (const run of chainRuns(runs.map((bytes) => Run.decode(bytes)))) {
+    const decoded = runs.map((bytes) => Run.decode(bytes));
+    for (const run of chainRuns(owners?.size ? decoded.flatMap((each) => byOwner(each, owners)) : decoded)) {
       const { actor, lastSeq } = run;
       // An earlier holder has taken the run, and has rebased it or set it aside.
       const isCopied = this.#core.isJudged && new HeldWrites(engine.vector).findOther(actor, run.firstSeq, lastSeq);
       const isOmitted = !this.#told && [...eventsOf(run)].some((event) => this.#core.notes.of(this.group, event)?.time);
       const isNew = !this.#taken.covers(actor, lastSeq);
-      const isLate = owners?.size && !engine.vector.covers(actor, lastSeq);
+      const last = { actor, seq: lastSeq };
+      const authors = engine.vector.covers(actor, lastSeq) ? undefined : this.#driver.serverLink?.writes.authors;
+      const owner = owners?.get(writeNumber(last));
       if (isCopied || isOmitted || !engine.adopt(run, isNew)) {
         this.#needsReset = true;
         continue;
       }
-      if (isLate) this.#label(run, owners);
+      // The run was to arrive before a change of the login. A reset or a change of holder has delayed it.
+      if (owner) authors?.arrivedLate(this.group, last, owner);
+      else if (isRenewing) authors?.wrote(run);
       this.#adopted.set(actor, lastSeq);
       if (isNew) this.#taken.set(actor, lastSeq);
       if (engine === this.#engine && this.#vector.get(actor) < lastSeq) this.#vector.set(actor, lastSeq);
     }
-  }
-
-  /** The run was to arrive before a change of the login. A reset or a change of holder has delayed it. */
-  #label(run: Run, owners: NonNullable<Copy["owners"]>): void {
-    const last = [...eventsOf(run)].findLast((event) => owners.get(writeNumber(event)));
-    const owner = last && owners.get(writeNumber(last));
-    if (owner) this.#driver.serverLink?.writes.authors.arrivedLate(this.group, last, owner);
   }
 
   setPresence(user: string, state: Uint8Array | undefined): void {

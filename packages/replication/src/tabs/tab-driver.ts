@@ -21,6 +21,8 @@ export class TabDriver extends Driver {
   declare holder: HolderStatus;
   /** How often a copy has been replaced. */
   resets = 0;
+  /** The calls of `renewCredential` that the holder's status does not reflect yet. */
+  renewals = 0;
   /** By group key. */
   readonly copies: Map<string, GroupCopy> = new Map();
   /** What a holder of a release has ignored since it was last online; undefined under a newer holder. */
@@ -100,13 +102,13 @@ export class TabDriver extends Driver {
     const notes: GroupNote[] = [];
     for (const copy of this.copies.values()) {
       const runs = copy.unstoredRuns();
-      if (runs.length === 0) continue;
+      if (runs.length === 0 || !copy.isSubscribed) continue;
       // A holder that takes them from this call knows their user better than this tab.
       copies.push({ ...copy.describe(runs), owners: new Map(copy.owners) });
       for (const number of eventsOfAll(runs).map(writeNumber)) {
         const note = this.core.notes.in(copy.group).get(number);
         if (note) notes.push(recordOf(copy.group.id, number, note));
-        if (!copy.owners.has(number)) copy.owners.set(number, this.holder.owner);
+        if (!copy.owners.has(number)) copy.owners.set(number, this.renewals > 0 ? undefined : this.holder.owner);
       }
     }
     if (copies.length > 0) this.link.post("write", [copies, [], notes]);

@@ -111,10 +111,17 @@ export class TabRole extends LocalRole implements TabCalls {
 
   /** Not repeated after a takeover: a new holder asks for a credential anyway. */
   override renewCredential(): void {
-    // The writes so far belong to the former login.
-    this.driver.passWrites();
+    const { driver } = this;
+    // The writes so far belong to the former login, and later ones do not.
+    driver.passWrites();
+    driver.renewals++;
     this.onRenewal?.();
-    this.driver.link.post("node", ["renewCredential", undefined, {}]);
+    driver.link.post("node", ["renewCredential", undefined, {}]);
+    // Any reply brings a status.
+    driver.link.call("tick", []).then(
+      () => driver.renewals--,
+      () => {},
+    );
   }
 
   override addresses(): readonly string[] {
