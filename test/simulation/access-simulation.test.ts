@@ -35,6 +35,10 @@ test("the oracles hold with checks that refuse at random", () => {
   expect(violations(1, 4, true)).toEqual([]);
 });
 
+test("a question that waits in a paused link gets the one answer that hides its group", () => {
+  expect(violations(19_444, 1, true)).toEqual([]);
+});
+
 test("a tenth of the seeds rebase a write, with a sole server and with two members", { tags: "deep" }, () => {
   const outcomes = Array.from({ length: 150 }, (_, index) => new AccessWorld(index + 1).run());
   for (const isSole of [true, false]) {

@@ -38,6 +38,9 @@ export class Member {
   /** Each client with the ids of the messages that it has sent in fragments. */
   readonly #uploads = new Set<string>();
   readonly #links = new Map<string, { readonly link: WireEnd; readonly answers: Answers }>();
+  /** The frames that wait in the intruder's paused links. Other links go on delivering, as a transport may with what it has read. */
+  readonly #unread = new WeakMap<object, Uint8Array[]>();
+  readonly #paused = new WeakSet<object>();
   /** The version of each group's engine when it was last checked. */
   readonly #checked = new WeakMap<object, number>();
   readonly #backups: ModelStore[] = [new ModelStore()];
@@ -62,6 +65,8 @@ export class Member {
         this.#stage.violate("bounds", `selections of ${link.peer} outlive its link`);
     },
     frame: (link, bytes) => {
+      // The answer to a question of the intruder is judged when the member reads that question.
+      if (this.#unread.get(link)?.push(bytes) !== undefined) return;
       const client = this.#clients.linked.get(link.peer);
       for (const message of messagesOf(bytes)) {
         if (message.kind === "fragment") this.#uploads.add(`${link.peer} ${message.id}`);
@@ -144,11 +149,26 @@ export class Member {
           decide: (user, groups, give) => this.#accounts.decide(user, groups, host.whileAlive(give)),
           send: (link, frame) => this.#send(link as WireEnd, frame, true),
           createHash: () => createHash("sha256"),
-          pause: () => {},
-          resume: () => {},
+          pause: (link) => {
+            if (link.peer === "mal" && !this.#unread.has(link)) this.#unread.set(link, []);
+            this.#paused.add(link);
+          },
+          resume: (link) => this.#resume(link as WireEnd),
           drop: (peer) => void this.#stage.timeline.schedule(0, () => this.#links.get(peer)?.link.cut()),
         }),
     );
+  }
+
+  #resume(link: WireEnd): void {
+    this.#paused.delete(link);
+    if (!this.#unread.has(link)) return;
+    const read = (): void => {
+      if (this.#paused.has(link) || this.#links.get(link.peer)?.link !== link) return;
+      const frames = this.#unread.get(link) ?? [];
+      this.#unread.delete(link);
+      for (const bytes of frames) this.door.frame(link, bytes);
+    };
+    this.#stage.timeline.schedule(0, read);
   }
 
   backUp(): void {
