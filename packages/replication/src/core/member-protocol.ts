@@ -3,7 +3,7 @@ import type { VersionVector } from "@coppice/crdt";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
 import { stealRequests, stealWanted } from "./sync/work-stealing.ts";
-import { writerOf } from "./sync/catch-up.ts";
+import { choosePeer } from "./sync/catch-up.ts";
 import { DotConflicts } from "./sync/dot-conflicts.ts";
 import { PeerMeter } from "./peers/peer-meter.ts";
 import { Selectors } from "./peers/selectors.ts";
@@ -116,7 +116,7 @@ export class MemberProtocol implements CoreRole {
       this.#stability,
     );
     antiEntropy.sections = new MemberSections(core);
-    environment.catchUp.writerOf = writerOf;
+    environment.catchUp.choose = choosePeer;
     core.peers.selectors = new Selectors();
     const topics = new UnknownTopics(core);
     core.peers.passesOn = (key) => topics.takes(key);

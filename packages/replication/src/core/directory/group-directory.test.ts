@@ -5,6 +5,7 @@ import { type CatalogueRow, type GroupId, encodeGroupId } from "@coppice/storage
 import { describe, expect, it } from "vitest";
 import { groupHash } from "../group/digest.ts";
 import { countGroups } from "./directory-queries.ts";
+import { DomainSums } from "./domain-sums.ts";
 import { GroupDirectory } from "./group-directory.ts";
 import { listPages } from "./list-pages.ts";
 import { emptyMeta } from "./group.ts";
@@ -36,6 +37,7 @@ function stored(index: number, seq = 1): CatalogueRow {
 
 function directory(groups: number): GroupDirectory {
   const made = new GroupDirectory(() => true);
+  made.sums = new DomainSums(made);
   for (let index = 0; index < groups; index++) made.addStored(stored(index), false);
   return made;
 }
@@ -175,9 +177,9 @@ describe("the directory of groups", () => {
   it("sums the digests of a domain's groups as they change, and leaves out those that have nothing to tell", () => {
     const groups = directory(3);
     groups.add("s-quiet", "s-quiet!", "gcounter", 1);
-    const words = groups.domains.get("words");
+    const words = groups.sums?.indexes.get("words");
     expect(words?.sum()).toEqual({ domain: "words", groups: 3, digest: [0 + 1 + 2, 3] });
-    expect(groups.domains.get("")?.sum().groups).toBe(0);
+    expect(groups.sums?.indexes.get("")?.sum().groups).toBe(0);
     const group = groups.get(keyOf(1));
     group?.restart(2, "gcounter");
     if (group !== undefined) groups.update(group);
@@ -188,9 +190,9 @@ describe("the directory of groups", () => {
   it("does not wait for ever for the digest of a group that cannot be read", () => {
     const groups = directory(2);
     groups.addStored(stored(2), true);
-    expect(groups.knowsDigests(groups.domains.get("words"))).toBe(false);
+    expect(groups.knowsDigests(groups.sums?.indexes.get("words"))).toBe(false);
     groups.get(keyOf(2))?.fail();
-    expect(groups.knowsDigests(groups.domains.get("words"))).toBe(true);
+    expect(groups.knowsDigests(groups.sums?.indexes.get("words"))).toBe(true);
   });
 
   it("lists a domain in pages that agree with the other side's, and says what differs", () => {
@@ -202,9 +204,9 @@ describe("the directory of groups", () => {
     if (changed !== undefined) theirs.update(changed);
     const differing: number[] = [];
     const onlyHere: number[] = [];
-    const index = theirs.domains.get("words");
+    const index = theirs.sums?.indexes.get("words");
     for (const page of index === undefined ? [] : listPages(index)) {
-      const found = ours.domains.get("words")?.compare(page);
+      const found = ours.sums?.indexes.get("words")?.compare(page);
       differing.push(...(found?.hashes ?? []));
       onlyHere.push(...(found?.onlyHere ?? []));
     }

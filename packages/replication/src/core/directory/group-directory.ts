@@ -3,6 +3,7 @@ import { IS_PAGE } from "#page";
 import type { Selections } from "./selections.ts";
 import { equalDigest } from "../group/digest.ts";
 import { DomainIndex } from "./domain-index.ts";
+import type { DomainSums } from "./domain-sums.ts";
 import { Group, type GroupView, canRest, emptyMeta, restingOf } from "./group.ts";
 import { COUNTED, DEGRADED, DELETED, GroupRows, type RowNumber, STORED, JOURNAL_TAIL, VACANT } from "./group-rows.ts";
 import { lowerBound } from "../../lower-bound.ts";
@@ -16,7 +17,13 @@ export interface DirectoryContents {
   readonly rows: GroupRows;
   readonly awake: ReadonlyMap<string, Group>;
   /** By the number that the rows call a domain. */
-  readonly indexes: readonly DomainIndex[];
+  readonly domains: readonly KnownDomain[];
+}
+
+interface KnownDomain {
+  readonly name: string;
+  /** Whether this node replicates it. */
+  readonly isReplicated: boolean;
 }
 
 /** What is known of the groups of a node, by key. */
@@ -50,6 +57,8 @@ export interface Groups {
 export class GroupDirectory implements Groups {
   /** Whether this node replicates a domain. */
   declare readonly isInterestedIn: (domain: string) => boolean;
+  /** Of a member. A client compares only what it has selected. */
+  declare sums: DomainSums | undefined;
   readonly #rows = new GroupRows();
   readonly #records = this.#rows.records;
   readonly #awake = new Map<string, Group>();
@@ -59,10 +68,9 @@ export class GroupDirectory implements Groups {
   /** Rows flagged `VACANT` that are still to be removed. */
   readonly #vacant = new Set<RowNumber>();
   /** Every domain there is a group of, by the number that the rows call it. */
-  readonly #indexes: DomainIndex[] = [];
+  readonly #domains: KnownDomain[] = [];
   /** That number, by what the keys of the domain begin with. */
   readonly #numbers = new Map<string, number>();
-  readonly #domains = new Map<string, DomainIndex>();
   /** Made when somebody first selects all below an id. */
   #order: KeyOrder | undefined;
   #version = 0;
@@ -82,11 +90,6 @@ export class GroupDirectory implements Groups {
 
   get version(): number {
     return this.#version;
-  }
-
-  /** The domains that this node replicates. */
-  get domains(): ReadonlyMap<string, DomainIndex> {
-    return this.#domains;
   }
 
   has(key: string): boolean {
@@ -134,7 +137,7 @@ export class GroupDirectory implements Groups {
   }
 
   contents(): DirectoryContents {
-    return { rows: this.#rows, awake: this.#awake, indexes: this.#indexes };
+    return { rows: this.#rows, awake: this.#awake, domains: this.#domains };
   }
 
   /** Whether the digests of all these groups are known. */
@@ -152,14 +155,14 @@ export class GroupDirectory implements Groups {
     const found = new Set<RowNumber>();
     const take = (row: RowNumber, key: string): void => {
       if (!rows.has(row, COUNTED) || rows.has(row, DELETED) || rows.has(row, VACANT)) return;
-      if (isWanted(key, this.#indexOf(row).name)) found.add(row);
+      if (isWanted(key, this.#domainOf(row).name)) found.add(row);
     };
     for (const key of groups) {
       const row = this.#awake.get(key)?.row ?? this.#records.find(key);
       if (row !== undefined) take(row, key);
     }
     for (const prefix of prefixes) for (const row of this.#below(prefix)) take(row, this.#records.key(row));
-    return DomainIndex.ofSelection(name, rows, found);
+    return new DomainIndex(name, rows, { all: Uint32Array.from(found), has: (row) => found.has(row) });
   }
 
   nextKey(prefix: string, after: string): string | undefined {
@@ -193,11 +196,11 @@ export class GroupDirectory implements Groups {
 
   #read(row: RowNumber): Group {
     const resting = this.#records.read(row, this.#rows.digest(row));
-    return new Group(this.#rows, row, this.#indexOf(row).name, resting);
+    return new Group(this.#rows, row, this.#domainOf(row).name, resting);
   }
 
-  #indexOf(row: RowNumber): DomainIndex {
-    return this.#indexes[this.#rows.domain(row)] as DomainIndex;
+  #domainOf(row: RowNumber): KnownDomain {
+    return this.#domains[this.#rows.domain(row)] as KnownDomain;
   }
 
   /** A group found in the catalogue. `hasJournalTail`: its journal holds more than the row and its `journalEnd` say. */
@@ -213,7 +216,7 @@ export class GroupDirectory implements Groups {
     if (hasJournalTail && epoch % 2 === 1) this.#rows.set(row, JOURNAL_TAIL, true);
     if (catalogued.degraded) this.#rows.set(row, DEGRADED, true);
     // It is loaded next.
-    if (hasJournalTail) this.#awake.set(key, new Group(this.#rows, row, this.#indexOf(row).name, resting));
+    if (hasJournalTail) this.#awake.set(key, new Group(this.#rows, row, this.#domainOf(row).name, resting));
   }
 
   /** A group that was not known so far, with no events. */
@@ -229,14 +232,14 @@ export class GroupDirectory implements Groups {
     const meta = emptyMeta(id, key, type, epoch);
     const resting = { key, meta, snapshotAt: 0, snapshotBytes: 0, journalBytes: 0, issued: undefined };
     const row = this.#add(resting);
-    const group = new Group(this.#rows, row, this.#indexOf(row).name, resting);
+    const group = new Group(this.#rows, row, this.#domainOf(row).name, resting);
     this.#awake.set(key, group);
     return group;
   }
 
   #add(resting: RestingGroup): RowNumber {
     this.#version++;
-    const number = this.#domainOf(resting.key);
+    const number = this.#numberOf(resting.key);
     const row = this.#rows.add(resting, number);
     if (resting.meta.epoch % 2 === 0) this.#rows.set(row, DELETED, true);
     this.#order?.add(row);
@@ -244,27 +247,28 @@ export class GroupDirectory implements Groups {
   }
 
   /** What the rows call the domain of a key. All keys of a domain that is not the default one begin alike. */
-  #domainOf(key: string): number {
+  #numberOf(key: string): number {
     const prefix = key.startsWith("ts") ? key.slice(0, key.indexOf("!", 2)) : "";
     let number = this.#numbers.get(prefix);
     if (number === undefined) {
-      const domain = domainOf(decodeGroupKey(key));
-      number = this.#indexes.length;
-      const index = new DomainIndex(domain, number, this.#rows);
-      this.#indexes.push(index);
+      const name = domainOf(decodeGroupKey(key));
+      const isReplicated = this.isInterestedIn(name);
+      number = this.#domains.push({ name, isReplicated }) - 1;
       this.#numbers.set(prefix, number);
-      if (this.isInterestedIn(domain)) this.#domains.set(domain, index);
+      if (isReplicated) this.sums?.add(name, number);
     }
     return number;
   }
 
   /** Keeps row and domain in step with the group's digest, or gives them another one; returns whether it had changed. */
   update(group: Group, digest: Digest = group.digest()): boolean {
-    const index = this.#domains.get(group.domain);
-    if (index !== undefined) return index.update(group, digest);
-    const isChanged = !equalDigest(this.#rows.digest(group.row), digest);
-    if (isChanged) this.#rows.setDigest(group.row, digest);
-    return isChanged;
+    const { row } = group;
+    if (this.#domainOf(row).isReplicated && !this.#rows.has(row, COUNTED)) {
+      // A group that says nothing yet is left out.
+      if (group.isEmpty && group.epoch === 1) return false;
+    } else if (equalDigest(this.#rows.digest(row), digest)) return false;
+    this.#count(row, digest);
+    return true;
   }
 
   /**
@@ -274,16 +278,19 @@ export class GroupDirectory implements Groups {
   leave(group: Group): void {
     const { key, row } = group;
     this.#version++;
-    this.#domains.get(group.domain)?.leave(row);
+    this.sums?.change(row);
+    this.#rows.set(row, COUNTED, false);
     this.#rows.set(row, VACANT, true);
     this.#vacant.add(row);
     this.#awake.delete(key);
     this.#dozing.set(key, new WeakRef(group));
   }
 
+  /** Gives a row a digest, which counts in sums if its domain is replicated. */
   #count(row: RowNumber, digest: Digest): void {
-    const index = this.#indexOf(row);
-    if (this.isInterestedIn(index.name)) index.count(row, digest);
+    this.sums?.change(row, digest);
+    this.#rows.set(row, COUNTED, this.#domainOf(row).isReplicated);
+    this.#rows.setDigest(row, digest);
   }
 
   /** Looks at the next weak references: some, and one more for each that was added since the last call. */

@@ -8,12 +8,13 @@ const PAGE_GROUPS_MAX = 8192;
 /** Every group of an index, in order of hashes, in pages that together cover all hashes. */
 export function* listPages(index: DomainIndex): Generator<List> {
   const members = index.sorted();
+  const hashAt = (at: number): number => index.hashOf(members[at] as number);
   let from = 0;
   for (let start = 0; start === 0 || start < members.length;) {
     let end = Math.min(start + PAGE_GROUPS_MAX, members.length);
     // Groups that share a hash are one entry.
-    while (end < members.length && index.hashAt(members, end) === index.hashAt(members, end - 1)) end++;
-    const to = end === members.length ? HASH_MAX : index.hashAt(members, end - 1);
+    while (end < members.length && hashAt(end) === hashAt(end - 1)) end++;
+    const to = end === members.length ? HASH_MAX : hashAt(end - 1);
     yield { kind: "list", domain: index.name, from, to, entries: index.entries(members.subarray(start, end)) };
     from = to + 1;
     start = Math.max(end, 1);

@@ -56,7 +56,7 @@ interface Chase {
  */
 export class CatchUp {
   /** Set by a member, which has several peers to choose from. */
-  declare writerOf: typeof writerOf | undefined;
+  declare choose: typeof choosePeer | undefined;
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
   readonly #chases = new Map<Group, Chase>();
@@ -160,22 +160,22 @@ export class CatchUp {
 
   #bestPeer(group: Group, { waiting, tried }: Chase): Peer | undefined {
     const peers = this.#core.peers.of(group).filter((peer) => !tried.has(peer.id));
-    for (const { source } of waiting) {
-      const known = peers.find(({ id }) => id === source);
-      if (known !== undefined) return known;
-    }
-    return (
-      this.writerOf?.(
-        group,
-        Array.from(waiting, ({ point }) => point),
-        peers,
-      ) ?? peers[0]
-    );
+    return this.choose?.(group, waiting, peers) ?? peers[0];
   }
 }
 
+/** A peer that is known to have reached what somebody waits for, else one that has written a missing event. */
+export function choosePeer(group: Group, waiting: ReadonlySet<Waiting>, peers: readonly Peer[]): Peer | undefined {
+  for (const { source } of waiting) {
+    const known = peers.find(({ id }) => id === source);
+    if (known !== undefined) return known;
+  }
+  const points = Array.from(waiting, ({ point }) => point);
+  return writerOf(group, points, peers);
+}
+
 /** A peer that has written an event which the group lacks of these points. */
-export function writerOf(group: Group, points: readonly Point[], peers: readonly Peer[]): Peer | undefined {
+function writerOf(group: Group, points: readonly Point[], peers: readonly Peer[]): Peer | undefined {
   for (const [actor, seq] of points.flatMap(({ vector }) => [...vector])) {
     const writer = group.vector.get(actor) < seq ? peers.find(({ id }) => isActorOf(actor, id)) : undefined;
     if (writer !== undefined) return writer;

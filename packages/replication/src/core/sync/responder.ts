@@ -13,6 +13,7 @@ import { listPages } from "../directory/list-pages.ts";
 import { type Group, refOf } from "../directory/group.ts";
 import { encodeAnyMessage, encodeStateHead } from "../wire/member-codec.ts";
 import type { DomainSum, Hello, Sums, Vector, Want, More } from "../wire/messages.ts";
+import { versionOf } from "../directory/domain-sums.ts";
 import { type Peer, takesList } from "../peers/peer.ts";
 import type { WaitingRequest } from "../peers/peer-responses.ts";
 import { SKETCH_CELLS_MAX } from "../wire/sketch.ts";
@@ -175,7 +176,7 @@ export class Responder {
     const index = this.#antiEntropy.sections.get(peer, name)?.index;
     if (index === undefined) return;
     const cells = index.sketchOf(to).cells(from, to);
-    peer.post(encodeAnyMessage({ kind: "sketch", domain: index.name, version: index.version, from, cells }));
+    peer.post(encodeAnyMessage({ kind: "sketch", domain: index.name, version: versionOf(index), from, cells }));
   }
 
   /** A peer has nothing of these groups: to ask it for them would bring nothing. */
@@ -203,7 +204,7 @@ export class Responder {
     const { index } = section;
     const to = Math.min(upto, 2 * from, SKETCH_CELLS_MAX);
     if (index === undefined || from === 0 || from >= to || to > index.sum().groups) return this.#list(peer, name);
-    this.#sketch(peer, name, version === index.version ? from : 0, to);
+    this.#sketch(peer, name, version === versionOf(index) ? from : 0, to);
   }
 
   #list(peer: Peer, name: string): void {

@@ -1,3 +1,4 @@
+import { DomainSums } from "../directory/domain-sums.ts";
 import type { Section } from "../directory/section.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -23,14 +24,16 @@ export function clientSections(core: CoreEnvironment): Sections {
 
 export class MemberSections implements Sections {
   readonly #core: CoreEnvironment;
+  readonly #sums: DomainSums;
 
   constructor(core: CoreEnvironment) {
     this.#core = core;
+    this.#sums = core.groups.sums = new DomainSums(core.groups);
   }
 
   of(peer: Peer, named: Iterable<string> = []): Section[] {
     this.#core.storage.concealUnstored();
-    const names = this.#isSelection(peer) ? [SELECTION] : this.#core.groups.domains.keys();
+    const names = this.#isSelection(peer) ? [SELECTION] : this.#sums.indexes.keys();
     return [...new Set([...names, ...named])].flatMap((name) => this.get(peer, name) ?? []);
   }
 
@@ -38,7 +41,7 @@ export class MemberSections implements Sections {
     this.#core.storage.concealUnstored();
     if (this.#isSelection(peer)) return name === SELECTION ? this.#selection(peer) : undefined;
     if (!peer.isInterestedIn(name) || !this.#core.groups.isInterestedIn(name)) return undefined;
-    const index = this.#core.groups.domains.get(name);
+    const index = this.#sums.indexes.get(name);
     return { name, index, covers: ({ domain }) => domain === name };
   }
 
