@@ -64,7 +64,7 @@ export function replicaToken(engine: GroupEngine, latest: readonly Dot[] = engin
   if (engine.isDocument && engine.unconfirmedFrom !== undefined)
     for (const event of latest) if (engine.incarnation.isOwn(event.actor)) engine.noted(event, { isInToken: true });
   if (isLong) vector.set(ALL_ACTORS, Math.min(SEQ_MAX, engine.vector.total()));
-  return encodeSessionToken(new Map([[engine.key, { epoch: engine.epoch, vector }]]));
+  return encodeInOrder([[engine.key, { epoch: engine.epoch, vector }]]);
 }
 
 /** Throws `INVALID_TOKEN`. */
