@@ -39,6 +39,7 @@ import { recordHasJournalTail, storedGroup } from "./load-group.ts";
 import { decodeNote, noteKey } from "./formats/group-note.ts";
 import { decodeSuperseded, supersededKey } from "./formats/superseded.ts";
 import { readJournalEnd } from "./journals/journal-end.ts";
+import { createLogEnds } from "./journals/log-ends.ts";
 import { removeMark } from "./journals/journal-tails.ts";
 import { sweepGroup } from "./sweep.ts";
 import type { Inventory } from "./inventory.ts";
@@ -131,7 +132,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     await this.#removeLooseParts();
     // The indexes of an empty store are complete. A page has only that of the journals, which takes one read as well.
     if (!IS_PAGE && !(await hasRecords(this.backend))) {
-      this.engine.journals.begin();
+      this.engine.journals.ends = createLogEnds();
       this.states.filter?.complete();
       this.engine.tails?.counted(0);
       this.engine.inventory?.begin();
@@ -141,7 +142,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   /** A client's core has one commit under way at a time, so none is joined with another. */
   async commit(commit: GroupCommit, { sync = false }: { sync?: boolean } = {}): Promise<void> {
     this.checkOpen();
-    const packing = packCommit(commit, this.codec, this.now(), []);
+    const packing = packCommit(commit, this.codec, this.now());
     if (packing instanceof Promise) packing.catch(() => undefined);
     await this.queue.alone(async () => {
       const refusal = await this.writeBatch([await packing], sync);

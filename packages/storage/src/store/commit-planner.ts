@@ -63,8 +63,7 @@ export class CommitPlanner {
    * loop turn between the slices of a large one: nothing else may use the states meanwhile.
    */
   async plan(commit: PackedCommit): Promise<void> {
-    for (const { key, value } of commit.superseded) this.ops.push({ op: "put", key, value });
-    for (const op of commit.notes) this.ops.push(op);
+    for (const op of commit.ops) this.ops.push(op);
     for (const group of commit.forgotten) this.#forget(group);
     for (const group of commit.created) this.#begin(group);
     for (const record of commit.records) this.#append(record);
@@ -72,7 +71,6 @@ export class CommitPlanner {
       if (from > 0) await nextTurn();
       for (const snapshot of commit.snapshots.slice(from, from + SLICE_SNAPSHOTS)) this.#snapshot(snapshot);
     }
-    for (const { key, value } of commit.receipts) this.#put(key, value);
     for (const group of commit.repaired) this.#repaired(group);
     for (const group of commit.deletions) this.#begin(group);
     if (commit.ends.length === 0) return;

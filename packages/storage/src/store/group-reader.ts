@@ -19,7 +19,7 @@ import { decodeEntry, type JournalEntry } from "./formats/journal-entry.ts";
 import type { PackedBody } from "./formats/packed-body.ts";
 import { joinParts, storedParts } from "./parts/snapshot-parts.ts";
 import { rebuildRecords } from "./record-rebuild.ts";
-import type { StoreEngine } from "./store-engine.ts";
+import { type StoreEngine, readShortLog } from "./store-engine.ts";
 import {
   APART_SPACE,
   apartKey,
@@ -256,7 +256,7 @@ async function readJournal(
   if (!(await engine.journals.reaches(log, state.nextSeq))) return entries;
   let hole: string | undefined;
   let last = -1;
-  const short = IS_PAGE ? undefined : await engine.readShortLog(log, state.nextSeq);
+  const short = IS_PAGE ? undefined : await readShortLog(engine, log, state.nextSeq);
   for await (const page of short ?? engine.backend.readLog(log, state.nextSeq, { ...(signal && { signal }) })) {
     for (const { seq, value } of page) {
       last = seq;

@@ -124,7 +124,12 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
     this.#expire();
     const now = this.now();
     const receipts = commit.receipts ? this.#added.receipts.entries(commit.receipts, now) : [];
-    const packing = packCommit(commit, this.codec, now, receipts);
+    const packing = packCommit(
+      commit,
+      this.codec,
+      now,
+      receipts.map(({ key, value }) => ({ op: "put", key, value })),
+    );
     if (commit.receipts !== undefined) this.#added.receipts.sweep(now);
     const { snapshots } = commit;
     if (snapshots?.some(({ earlier }) => earlier !== undefined) !== true) return packing;

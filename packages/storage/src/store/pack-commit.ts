@@ -21,10 +21,8 @@ export interface PackedCommit {
   readonly repaired: readonly PackedGroup[];
   readonly forgotten: readonly PackedGroup[];
   readonly deletions: readonly PackedEpoch[];
-  /** States to keep, encoded. */
-  readonly superseded: readonly { readonly key: string; readonly value: Uint8Array }[];
-  readonly receipts: readonly Entry[];
-  readonly notes: readonly Op[];
+  /** What needs no planning: states to keep, notes and receipts. */
+  readonly ops: readonly Op[];
 }
 
 export interface PackedGroup {
@@ -77,7 +75,7 @@ export function packCommit(
   commit: GroupCommit,
   codec: Codec,
   now: number,
-  receipts: readonly Entry[],
+  receipts: readonly Op[] = NONE,
 ): MaybeLater<PackedCommit> {
   // All but large bodies is encoded before this returns: the caller may go on changing its vectors.
   for (const group of commit.snapshots ?? NONE) checkEpoch(group, 1);
@@ -86,8 +84,8 @@ export function packCommit(
   const ends = each(commit.ends, packEnd);
   const repaired = each(commit.repaired, packGroup);
   const forgotten = each(commit.forgotten, packGroup);
-  const superseded = each(commit.superseded, (state) => packSuperseded(state, now));
-  const notes = each(commit.notes, encodeNote);
+  const superseded = each(commit.superseded, (state): Op => ({ op: "put", ...packSuperseded(state, now) }));
+  const ops = [...superseded, ...each(commit.notes, encodeNote), ...receipts];
   const snapshots = eachOrLater(commit.snapshots, (group) => packSnapshot(group, codec));
   const records = eachOrLater(commit.records, (record) => packEntry(record, codec));
   const whole = (packed: PackedCommit["snapshots"], entries: PackedCommit["records"]): PackedCommit => {
@@ -97,9 +95,7 @@ export function packCommit(
       ends,
       repaired,
       forgotten,
-      superseded,
-      receipts,
-      notes,
+      ops,
       snapshots: packed,
       records: entries,
     };
@@ -162,7 +158,7 @@ function checkBytes(bytes: Uint8Array): void {
   if (!isBytes(bytes)) throw new TypeError("states and events must be a Uint8Array");
 }
 
-function packSuperseded(state: GroupSnapshot, now: number): PackedCommit["superseded"][number] {
+function packSuperseded(state: GroupSnapshot, now: number): Entry {
   checkBytes(state.body);
   return encodeSuperseded(state, now);
 }

@@ -62,32 +62,24 @@ export async function* scanSlots(
   prefix: string,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<SlotsPage> {
-  let first: { readonly key: string; readonly value: Uint8Array } | undefined;
-  const alone = (): SlotValues => ({ key: groupOf(first?.key ?? ""), values: [first?.value, undefined] });
+  /** The group whose slot 0 came last; slot 1 may be on the next page. */
+  let open: { readonly key: string; readonly values: [Uint8Array, Uint8Array | undefined] } | undefined;
   for await (const page of backend.scan({ prefix: RECORD_SPACE + prefix, ...(signal && { signal }) })) {
     const groups: SlotValues[] = [];
     const strays: { readonly key: string; readonly value: Uint8Array }[] = [];
     for (const entry of page) {
       const { key, value } = entry;
       const slot = key.charCodeAt(key.length - 1) - 48;
-      if (slot === 1 && first !== undefined && isOther(key, first.key)) {
-        groups.push({ key: groupOf(key), values: [first.value, value] });
-        first = undefined;
-        continue;
-      }
-      if (first !== undefined) groups.push(alone());
-      first = slot === 0 ? entry : undefined;
-      if (slot === 1) groups.push({ key: groupOf(key), values: [undefined, value] });
+      const former = open;
+      if (former !== undefined) groups.push(former);
+      open = slot === 0 ? { key: groupOf(key), values: [value, undefined] } : undefined;
+      if (slot === 1 && former?.key === key.slice(RECORD_SPACE.length, -1)) former.values[1] = value;
+      else if (slot === 1) groups.push({ key: groupOf(key), values: [undefined, value] });
       else if (slot !== 0) strays.push(entry);
     }
     yield { groups, strays };
   }
-  if (first !== undefined) yield { groups: [alone()], strays: [] };
-}
-
-/** Whether a key of slot 1 is of the same group as one of slot 0. */
-function isOther(key: string, first: string): boolean {
-  return key.length === first.length && key.startsWith(first.slice(0, -1));
+  if (open !== undefined) yield { groups: [open], strays: [] };
 }
 
 function groupOf(key: string): string {

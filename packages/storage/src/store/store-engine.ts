@@ -17,7 +17,7 @@ export class StoreEngine {
   declare readonly inventory: Inventory | undefined;
   readonly #reader: CoalescedReader<string, Uint8Array | undefined>;
   /** Undefined in a page: IndexedDB reads each log by itself anyway. */
-  readonly #logs: CoalescedReader<LogRange, LogEntry[]> | undefined;
+  declare readonly logs: CoalescedReader<LogRange, LogEntry[]> | undefined;
 
   constructor(backend: StorageBackend, inventory?: Inventory) {
     this.backend = backend;
@@ -25,7 +25,7 @@ export class StoreEngine {
     if (!IS_PAGE) {
       this.tails = new JournalTails(backend);
       this.inventory = inventory;
-      this.#logs = new CoalescedReader((ranges) => backend.readLogs(ranges));
+      this.logs = new CoalescedReader((ranges) => backend.readLogs(ranges));
     }
     this.#reader = new CoalescedReader((keys) => backend.getMany(keys));
   }
@@ -37,14 +37,6 @@ export class StoreEngine {
   /** The values in the order of `keys`. */
   getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
     return this.#reader.getMany(keys);
-  }
-
-  /** A log from `first` on as one page, read together with others; undefined unless it is known to have a few entries. */
-  readShortLog(log: string, first: number): Promise<LogEntry[][]> | undefined {
-    if (IS_PAGE) return undefined;
-    const last = this.journals.last(log);
-    const isShort = last >= first && last - first < SHORT_LOG_MAX;
-    return isShort ? this.#logs?.getMany([{ log, first, last }]) : undefined;
   }
 
   async write(ops: readonly Op[], options?: WriteOptions): Promise<void> {
@@ -60,4 +52,15 @@ export class StoreEngine {
     if (!IS_PAGE && guarded?.removes === true) this.tails?.removed();
     this.journals.written(ops);
   }
+}
+
+/** A log from `first` on as one page, read together with others; undefined unless it is known to have a few entries. */
+export function readShortLog(
+  { journals, logs }: StoreEngine,
+  log: string,
+  first: number,
+): Promise<LogEntry[][]> | undefined {
+  const last = journals.last(log);
+  const isShort = last >= first && last - first < SHORT_LOG_MAX;
+  return isShort ? logs?.getMany([{ log, first, last }]) : undefined;
 }

@@ -66,7 +66,7 @@ export class WriteStateCache {
           group.state = state;
           continue;
         }
-        this.#newInARow = 0;
+        if (!IS_PAGE) this.#newInARow = 0;
         const others = missing.get(group.key);
         if (others === undefined) missing.set(group.key, [group]);
         else others.push(group);

@@ -29,11 +29,6 @@ export class JournalIndex {
     this.#meanwhile = [];
   }
 
-  /** Nothing is stored yet, so there is nothing to list. */
-  begin(): void {
-    this.ends = createLogEnds();
-  }
-
   /** Resolves once {@link last} can be asked. */
   async ready(): Promise<void> {
     if (this.ends !== undefined) return;
