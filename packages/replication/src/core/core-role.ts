@@ -10,6 +10,7 @@ import type { TableRole } from "./lifecycle/group-table.ts";
 import type { Router } from "./peers/router.ts";
 import type { AwaitedRestores } from "./sync/awaited-restores.ts";
 import type { Confirmations } from "./sync/confirmations.ts";
+import type { MemberLists } from "./sync/member-lists.ts";
 import type { MemberMessages, PeerRole } from "./sync/peer-protocol.ts";
 
 /** What `createNode` gives to both roles, and `createClient` does not load. */
@@ -30,6 +31,7 @@ export interface CoreRole extends PeerRole, TableRole, CommitRole {
   readonly confirmations?: Confirmations;
   readonly extras?: Extras | undefined;
   readonly router?: Router;
+  readonly lists?: MemberLists;
   /** The catalogue lists a group. */
   found?(row: CatalogueRow): void;
   /** The group's phase, or its comparison with peers, has changed. */

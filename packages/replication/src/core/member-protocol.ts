@@ -37,6 +37,7 @@ import type { CensusReport } from "./sync/census.ts";
 import { Collection } from "./sync/collection.ts";
 import { ClosedMembership } from "./sync/closed-membership.ts";
 import { Confirmations } from "./sync/confirmations.ts";
+import { type MemberLists, memberLists } from "./sync/member-lists.ts";
 import type { ReadHandle } from "./sync/member-reads.ts";
 import { SERVER_HELLO } from "./sync/peer-protocol.ts";
 import { Responder } from "./sync/responder.ts";
@@ -44,6 +45,7 @@ import { MemberSections } from "./sync/sections.ts";
 import { Stability } from "./sync/stability.ts";
 import type { ClientProtocol, ClientProtocolEnvironment } from "./serving/protocol.ts";
 import { type Verdict, Verification } from "./sync/verification.ts";
+import { responsesOf } from "./peers/peer-responses.ts";
 
 /** Meters kept in all, unless more peers are linked. */
 const METERS_MAX = 256;
@@ -64,6 +66,7 @@ export class MemberProtocol implements CoreRole {
   declare readonly neighbours: Neighbours;
   declare readonly unstored: UnstoredGroups;
   declare readonly router: Router;
+  declare readonly lists: MemberLists;
   declare readonly collection: Collection;
   declare readonly restores: AwaitedRestores;
   readonly changes: ChangeLog = new ChangeLog();
@@ -97,6 +100,7 @@ export class MemberProtocol implements CoreRole {
     this.differences = core.watch.differences = new PeerDifferences(core);
     this.membership = new ClosedMembership(core, rosters);
     this.unstored = new UnstoredGroups(core.groups, self);
+    this.lists = memberLists(core.selection.isPartial);
     this.clock = new ClockGuard(core);
     this.neighbours = new Neighbours(core, environment.heartbeatMs);
     this.router = new Router(core, this.neighbours, self, environment.fewLinks);
@@ -301,8 +305,8 @@ export class MemberProtocol implements CoreRole {
   }
 
   left(peer: Peer): void {
-    peer.responses.waiting.clear();
-    peer.responses.isEncoding = false;
+    responsesOf(peer).waiting.clear();
+    responsesOf(peer).isEncoding = false;
     this.restores.left(peer);
     this.neighbours.beat("link");
   }

@@ -158,7 +158,7 @@ export class FleetClients implements ClientLookups {
   #findPrefixes(client: Client): void {
     this.#changed.delete(client);
     const former = this.#prefixes.get(client);
-    const { prefixes } = client.compared;
+    const { prefixes } = client.compared();
     this.#prefixes.set(client, prefixes);
     for (const selection of prefixes)
       if (former?.has(selection) !== true) this.#find(client, { selection, isPrefix: true });

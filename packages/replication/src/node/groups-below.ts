@@ -60,17 +60,16 @@ async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefin
     [...requests.asked.keys(), ...requests.offers.keys()].some(
       (other) => other.startsWith(key) && core.groups.get(other)?.phase === "deleted",
     );
-  const mayHave = (peer: Peer): boolean => (due && peer.isPartial) || peer.isInterestedIn(domain);
+  const { lists } = core.role;
+  const mayHave = (peer: Peer): boolean => !lists?.lacks(peer, domain, !!due);
   const counts = (peer: Peer): boolean => peer.replicates({ key, domain }) && among?.has(peer.id) !== false;
   for (;;) {
     driver.checkOpen();
     role.checkServed({ id, key });
     const now = performance.now();
-    // A peer of the first release never answers a selection. One that announces features does, however late.
-    const canList = (peer: Peer): boolean =>
-      !core.selection.isPartial || peer.knowsSelections || peer.features.size > 0 || now - startedAt < ALONE_AFTER_MS;
+    const canList = (peer: Peer): boolean => !lists?.mayIgnore(peer) || now - startedAt < ALONE_AFTER_MS;
     const peers = waits.peers((peer) => mayHave(peer) && canList(peer));
-    const heard = peers.filter((peer) => listing.advance(peer, now, !!level));
+    const heard = peers.filter((peer) => listing.advance(peer, now, !!level, lists));
     const listed = heard.length;
     if (level && peers.some(({ requests }) => requests.hasOverflowed)) core.table.checkRoom(1);
     // A client that is leaving its server may have an incomplete list from it.

@@ -83,8 +83,7 @@ export class DomainIndex {
     let cells = SKETCH_CELLS;
     while (cells < length) cells *= SKETCH_GROWTH;
     const sketch = new Sketch(Math.min(cells, SKETCH_CELLS_MAX));
-    for (const row of this.#members.all)
-      sketch.toggle(this.hashOf(row), this.#rows.digest(row));
+    for (const row of this.#members.all) sketch.toggle(this.hashOf(row), this.#rows.digest(row));
     return (this.#sketch = sketch);
   }
 

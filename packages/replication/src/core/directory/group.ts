@@ -175,9 +175,7 @@ export class Group {
   }
 
   /** The released name of `engine`. Only for the core of `./testing`, whose engines are of this class. */
-  get server(): ReleasedEngine | undefined {
-    return this.#engine as ReleasedEngine | undefined;
-  }
+  declare readonly server: ReleasedEngine | undefined;
 
   get typeName(): string {
     return this.#engine?.typeName ?? this.#meta.type;
@@ -335,6 +333,11 @@ export function restingOf(group: Group): RestingGroup {
 // `Group` is exported for tests, and releases have these as its members.
 if (!IS_PAGE)
   Object.defineProperties(Group.prototype, {
+    server: {
+      get(this: Group): GroupEngine | undefined {
+        return this.engine;
+      },
+    },
     canRest: {
       get(this: Group): boolean {
         return canRest(this);

@@ -26,32 +26,27 @@ export class PeerProgress {
 
   /** The sums of a section differ. `theirs` is undefined where the peer did not say how many groups it has. */
   differs(name: string, ours: number, theirs: number = ours): void {
-    const section = this.#section(name);
+    const section = this.of(name);
     section.groups = Math.max(ours, theirs);
     section.lead = Math.max(0, theirs - ours);
   }
 
   /** All that differs in a section is known, and is being requested. */
   compared(name: string): void {
-    const section = this.#section(name);
+    const section = this.of(name);
     section.isCompared = true;
     section.lead = 0;
   }
 
   /** The peer's list of a section has arrived. */
   listed(name: string): void {
-    this.#section(name).isListed = true;
+    this.of(name).isListed = true;
     this.compared(name);
-  }
-
-  /** A released member has passed over a request for its list, as it does while it has no group of the domain. */
-  passedOver(name: string): void {
-    if (!this.#section(name).isListed) this.compared(name);
   }
 
   /** The peer's list of a section was requested. */
   requested(name: string): void {
-    this.#section(name).isCompared = false;
+    this.of(name).isCompared = false;
   }
 
   /** A request has timed out, or a listed group was skipped: only another comparison finds what is missing. */
@@ -64,7 +59,7 @@ export class PeerProgress {
     return [...this.#sections].filter(([, { isCompared }]) => !isCompared);
   }
 
-  #section(name: string): SectionProgress {
+  of(name: string): SectionProgress {
     const section = this.#sections.get(name) ?? { groups: 0, lead: 0, isCompared: false };
     if (this.#sections.size < SECTIONS_MAX) this.#sections.set(name, section);
     return section;

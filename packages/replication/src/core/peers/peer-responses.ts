@@ -1,5 +1,6 @@
 import type { VersionVector } from "@coppice/crdt";
 import type { Group } from "../directory/group.ts";
+import type { Peer } from "./peer.ts";
 
 /** A request of a peer: its epoch and version vector of the group. */
 export interface WaitingRequest {
@@ -21,4 +22,9 @@ export class PeerResponses {
   isEncoding = false;
   /** What that state holds, until the transport has taken all of it. */
   declare coming: (WaitingRequest & { readonly key: string }) | undefined;
+}
+
+/** Made at their first use, by a function that only members load: a client answers no requests. */
+export function responsesOf(peer: Peer): PeerResponses {
+  return (peer.responses ??= new PeerResponses());
 }

@@ -24,25 +24,24 @@ export class PeerTable {
 
   /** The members that replicate a group: only they count as replicas, and are asked for anything. */
   of(group: Pick<Group, "key" | "domain">): Peer[] {
-    return this.#find(group, (peer) => this.#members.get(peer.id) === peer);
+    return this.#find(group, this.#members);
   }
 
   /** All who hear of a group: these members, and the clients that have selected it and may read it. */
   audience(group: Pick<Group, "key" | "domain">): Peer[] {
-    return this.#find(group, (peer) => peer.replicates(group));
+    return this.#find(group);
   }
 
-  #find({ key, domain }: Pick<Group, "key" | "domain">, counts: (selecting: Peer) => boolean): Peer[] {
+  #find(group: Pick<Group, "key" | "domain">, among?: ReadonlyMap<PeerId, Peer>): Peer[] {
     const peers: Peer[] = [];
-    for (const peer of this.#members.values()) if (peer.isInterestedIn(domain)) peers.push(peer);
-    this.selectors?.addTo(peers, key, counts);
+    for (const peer of this.#members.values()) if (peer.isInterestedIn(group.domain)) peers.push(peer);
+    this.selectors?.addTo(peers, group, among);
     return peers;
   }
 
   /** Another link to the same peer takes the place of the one before. */
   add(peer: Peer): void {
-    const former = this.#members.get(peer.id);
-    if (former !== undefined) this.selectors?.deselect(former);
+    this.selectors?.deselect(this.#members.get(peer.id));
     this.#members.set(peer.id, peer);
   }
 

@@ -1,7 +1,7 @@
 import type { VersionVector } from "@coppice/crdt";
 import { IS_PAGE } from "#page";
 import type { Link, PeerId } from "../../transport.ts";
-import { PeerResponses } from "./peer-responses.ts";
+import type { PeerResponses } from "./peer-responses.ts";
 import { Selections } from "../directory/selections.ts";
 import {
   FRAGMENT_BYTES_MAX,
@@ -18,7 +18,6 @@ import type { Hello } from "../wire/messages.ts";
 import { PeerMeter } from "./peer-meter.ts";
 import { PeerProgress } from "./peer-progress.ts";
 import { PeerRequests } from "./peer-requests.ts";
-import { CELL_WORDS, SKETCH_CELLS_MAX } from "../wire/sketch.ts";
 
 /**
  * Responses wait while more than this part of the queue is used: a queued response cannot be left to another node any
@@ -72,7 +71,7 @@ export class Peer {
   #answersBytesMax: number;
   #isBlocked = false;
   /** Domains whose list is queued. */
-  readonly lists: Set<string> = new Set();
+  lists: Set<string> | undefined;
   /** Bytes queued for each group since the transport is blocked. */
   #blockedBytes: Map<string, number> | undefined;
   #fragments = 0;
@@ -87,8 +86,8 @@ export class Peer {
   knowsSelections = false;
   /** Of a server that has accepted no credential yet: whether a message is kept for later; see `Greeting`. */
   holdsBack: ((message: Uint8Array, key: string | undefined) => boolean) | undefined;
-  /** What it has asked for. */
-  readonly responses: PeerResponses = new PeerResponses();
+  /** What it has asked for; see `responsesOf`. */
+  responses: PeerResponses | undefined;
   #requests: PeerRequests | undefined;
   /** Events from it that were new here, and bytes both ways. */
   readonly counts: { events: number; bytesIn: number; bytesOut: number } = { events: 0, bytesIn: 0, bytesOut: 0 };
@@ -96,11 +95,8 @@ export class Peer {
   lastState: { readonly key: string; readonly vector: VersionVector } | undefined;
   lastSyncAt = 0;
   readonly progress: PeerProgress = new PeerProgress();
-  /**
-   * Cells of the peer's sketches by domain, while they are too few to decode. All together are bounded by the longest
-   * sketch.
-   */
-  #sketches: Map<string, PeerSketch> | undefined;
+  /** Cells of the peer's sketches by section, while they are too few to decode; see `Sections.trimSketches`. */
+  sketches: Map<string, PeerSketch> | undefined;
 
   declare readonly meter: PeerMeter;
   /** How far its wall clock is ahead of ours, in milliseconds; undefined before its first heartbeat. */
@@ -121,6 +117,9 @@ export class Peer {
     this.#queueBytesMax = limits.queueBytesMax;
     this.#answersBytesMax = Math.min(FIRST_ANSWERS_BYTES, ANSWERS_PART * limits.queueBytesMax);
   }
+
+  /** Of a client: the part of its selections that it compares. */
+  compared?(): Pick<Selections, "groups" | "prefixes">;
 
   /** Of a client: whether a request must wait for memory. */
   defers?(key: string, isResponse: boolean): boolean;
@@ -162,33 +161,9 @@ export class Peer {
     return this.hello?.domains?.length === 0;
   }
 
-  /** What it compares, if it replicates single groups. */
-  get compared(): Pick<Selections, "groups" | "prefixes"> {
-    return this.selections;
-  }
-
   /** Whether it is to hear of a group. */
   replicates({ key, domain }: Pick<Group, "key" | "domain">): boolean {
     return this.isInterestedIn(domain) || this.selections.covers(key);
-  }
-
-  /** The cells of a domain's sketch that came so far; they are forgotten here. */
-  takeSketch(domain: string): PeerSketch | undefined {
-    const sketch = this.#sketches?.get(domain);
-    this.#sketches?.delete(domain);
-    return sketch;
-  }
-
-  /** Keeps the cells of a sketch until more arrive. Above the limit the oldest are dropped. */
-  keepSketch(domain: string, sketch: PeerSketch): void {
-    (this.#sketches ??= new Map()).set(domain, sketch);
-    let words = 0;
-    for (const { cells } of this.#sketches.values()) words += cells.length;
-    for (const [oldest, { cells }] of this.#sketches) {
-      if (words <= SKETCH_CELLS_MAX * CELL_WORDS) return;
-      words -= cells.length;
-      this.#sketches.delete(oldest);
-    }
   }
 
   /**
@@ -224,7 +199,7 @@ export class Peer {
 
   /** Whether an answer may be queued. */
   get hasRoom(): boolean {
-    return this.#queueBytes < this.#answersBytesMax && this.#unsent === undefined && !this.responses.isEncoding;
+    return this.#queueBytes < this.#answersBytesMax && this.#unsent === undefined && !this.responses?.isEncoding;
   }
 
   /** Queues a part of a response. There was room when the response was started. */
@@ -243,9 +218,7 @@ export class Peer {
   /** Drops what is queued; returns whether there was anything. */
   discardQueue(): boolean {
     this.#queueBytes = this.#answeredBytes = 0;
-    this.#blockedBytes = undefined;
-    // Clearing allocates a new table, even for an empty one.
-    if (this.lists.size > 0) this.lists.clear();
+    this.#blockedBytes = this.lists = undefined;
     const hadAny = this.#queue.length > 0 || this.#unsent !== undefined;
     this.#queue = [];
     this.#unsent = undefined;
@@ -305,7 +278,8 @@ export class Peer {
 }
 
 /** Whether the list of a domain may be queued for a peer: only once until the queue is sent. */
-export function takesList({ lists }: Peer, domain: string): boolean {
+export function takesList(peer: Peer, domain: string): boolean {
+  const lists = (peer.lists ??= new Set());
   if (lists.has(domain)) return false;
   lists.add(domain);
   return true;

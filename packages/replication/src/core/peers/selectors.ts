@@ -1,4 +1,6 @@
 import { groupKeyPrefixes } from "@coppice/storage";
+import type { PeerId } from "../../transport.ts";
+import type { Group } from "../directory/group.ts";
 import type { Peer } from "./peer.ts";
 
 /** Which members and clients have selected which groups. */
@@ -7,9 +9,12 @@ export class Selectors {
   /** How many selections of all peers are prefixes. */
   #prefixes = 0;
 
-  /** Adds those whose selections cover a group, and who pass a test. */
-  addTo(peers: Peer[], key: string, counts: (peer: Peer) => boolean): void {
+  /** Adds those whose selections cover a group: those of `among`, or else all that may hear of it. */
+  addTo(peers: Peer[], group: Pick<Group, "key" | "domain">, among?: ReadonlyMap<PeerId, Peer>): void {
     if (this.#selecting.size === 0) return;
+    const { key } = group;
+    const counts = (peer: Peer): boolean =>
+      among === undefined ? peer.replicates(group) : among.get(peer.id) === peer;
     if (this.#prefixes === 0) return this.#selecting.get(key)?.forEach((peer) => counts(peer) && peers.push(peer));
     const selecting = new Set<Peer>();
     for (const selection of groupKeyPrefixes(key)) {
@@ -24,7 +29,8 @@ export class Selectors {
   }
 
   /** Ends all selections of a member or a client. */
-  deselect(peer: Peer): void {
+  deselect(peer: Peer | undefined): void {
+    if (peer === undefined) return;
     for (const selection of peer.selections) this.select(peer, selection, false);
   }
 

@@ -23,6 +23,7 @@ import type {
 } from "../wire/messages.ts";
 import { Login } from "./login.ts";
 import type { Identity, RightsEnvironment } from "../permissions/rights.ts";
+import { PeerResponses } from "../peers/peer-responses.ts";
 
 /** What all clients of a node share. */
 export interface ClientEnvironment {
@@ -78,6 +79,7 @@ export function mayWrite({ kind }: Message): boolean {
 
 /** A peer with rights. Whatever is queued about a group is checked against them once more, since it may have waited. */
 export class Client extends Peer {
+  override readonly responses: PeerResponses = new PeerResponses();
   readonly #environment: ClientEnvironment;
   declare readonly login: Login;
   /** The part of its actors that names it. */
@@ -165,7 +167,7 @@ export class Client extends Peer {
   }
 
   /** Of a prefix only the parts that rules cover, so that a prefix of everything does not walk over every group. */
-  override get compared(): Pick<Selections, "groups" | "prefixes"> {
+  override compared(): Pick<Selections, "groups" | "prefixes"> {
     const prefixes = new Set<string>();
     for (const { rules } of this.login.rights) {
       for (const rule of rules.levels.keys()) if (this.selections.isBelowPrefix(`${rule}!`)) prefixes.add(rule);

@@ -65,8 +65,8 @@ export class AntiEntropy {
   begin(peer: Peer): void {
     if (this.isFetching(peer)) return;
     peer.lastSyncAt = this.#core.now();
-    const { selection, groups } = this.#core;
-    if (selection.isPartial && !peer.knowsSelections) return this.#responder()?.askSelected(peer);
+    if (this.#responder()?.askSelected(peer) === true) return;
+    const { groups } = this.#core;
     const settled = this.sections.of(peer).filter(({ index }) => groups.knowsDigests(index));
     const sums = settled.map(({ name, index }) => sumOf(name, index));
     peer.post(encodeMessage({ kind: "sums", isReply: false, sums }));
@@ -109,13 +109,16 @@ export class AntiEntropy {
     const section = this.sections.get(peer, name);
     const index = section?.index;
     if (section === undefined || index === undefined) return;
-    const former = peer.takeSketch(name);
+    const sketches = (peer.sketches ??= new Map<string, PeerSketch>());
+    const former = sketches.get(name);
+    sketches.delete(name);
     const known = from === 0 ? cells : joinCells(former, version, from, cells);
     // The domain has changed meanwhile: the next comparison starts again.
     if (known === undefined) return;
     const differing = index.differing(known);
     if (differing === undefined) {
-      peer.keepSketch(name, { version, cells: known });
+      sketches.set(name, { version, cells: known });
+      this.sections.trimSketches?.(sketches);
       const [next, upto] = [known.length / CELL_WORDS, index.enough(known)];
       return peer.post(encodeMessage({ kind: "more", domain: name, version, from: next, upto }));
     }
@@ -133,7 +136,10 @@ export class AntiEntropy {
       if (onlyHere.has(hash) && !isOfClient) continue;
       const groups = this.inSection(section, hash);
       if (groups.length === 0) unknown.push(hash);
-      for (const group of groups) this.#differs(peer, group);
+      for (const group of groups) {
+        this.#responder()?.differs(peer, group);
+        this.request(peer, group);
+      }
     }
     this.missing.listed(peer, section, unknown);
     this.#responder()?.offer(peer, section, onlyHere);
@@ -157,12 +163,6 @@ export class AntiEntropy {
     const difference = section.index.compare(list);
     this.#core.equal(peer, section, difference.hashes, list.from, list.to);
     this.#inquire(peer, section, difference);
-  }
-
-  #differs(peer: Peer, group: Group): void {
-    // One that waits for its turn is not stuck.
-    if (!this.requests.isWaiting(peer, group)) this.#core.watch.differences?.differs(peer, group);
-    this.request(peer, group);
   }
 
   /** Sends a peer the own version vector of a group. `cells`: see `encodeVector`. */

@@ -4,6 +4,7 @@ import { backoffMs } from "@coppice/storage/basics";
 import { ReplicationError } from "../../error.ts";
 import type { Peer } from "../peers/peer.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
+import type { MemberLists } from "./member-lists.ts";
 import { NO_POINT } from "./member-reads.ts";
 import { SELECTION } from "./sections.ts";
 
@@ -34,16 +35,14 @@ export class Listing {
    * Whether a peer's list has arrived, and the groups in it are known here. Otherwise queues the request, if it is due. Groups
    * that the peer does not send are left out, or with `needsAll` throw `NOT_REPLICATED`.
    */
-  advance(peer: Peer, now: number, needsAll: boolean): boolean {
+  advance(peer: Peer, now: number, needsAll: boolean, lists: MemberLists | undefined): boolean {
     if (this.#listed.has(peer)) return true;
     if (!peer.hello || peer.unanswered.has(this.#prefix)) return false;
     const request = this.#requests.get(peer);
     const { progress } = peer;
     const section = peer.isPartial ? SELECTION : this.#section;
     const isFenced = request && !progress.fences.has(request.fence);
-    // A peer that has selected nothing sends no list.
-    if (isFenced && (peer.isPartial ? !peer.selections.size : section !== SELECTION && !peer.features.has("vouching")))
-      progress.passedOver(section);
+    if (isFenced) lists?.fenced(peer, section);
     if (isFenced && !progress.open.some(([name]) => name === section)) {
       if (isFetchingFrom(peer)) {
         // A request for a listed group may still time out, and then the list is needed again.

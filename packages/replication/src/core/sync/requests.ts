@@ -91,11 +91,6 @@ export class Requests {
     this.#take(peer, group);
   }
 
-  /** Whether a peer is asked for a group, or will be once it has a place. */
-  isWaiting({ requests }: Peer, { key }: Group): boolean {
-    return requests.asked.has(key) || requests.offers.has(key);
-  }
-
   /** A part of a response has arrived: the timeouts of the other requests start again. */
   progress(peer: Peer): void {
     peer.requests.progressAt = this.#core.now();

@@ -15,7 +15,7 @@ import { encodeAnyMessage, encodeStateHead } from "../wire/member-codec.ts";
 import type { DomainSum, Hello, Sums, Vector, Want, More } from "../wire/messages.ts";
 import { versionOf } from "../directory/domain-sums.ts";
 import { type Peer, takesList } from "../peers/peer.ts";
-import type { WaitingRequest } from "../peers/peer-responses.ts";
+import { type WaitingRequest, responsesOf } from "../peers/peer-responses.ts";
 import { SKETCH_CELLS_MAX } from "../wire/sketch.ts";
 import type { Section } from "../directory/section.ts";
 import type { GroupEngine } from "../group/engine.ts";
@@ -104,7 +104,7 @@ export class Responder {
    * too: an earlier answer would make the peer ask once more.
    */
   hastens({ responses }: Peer, { group: { key, epoch }, intent }: Vector): boolean {
-    if (intent !== "ask" || epoch !== 0 || !responses.waiting.has(key)) return false;
+    if (intent !== "ask" || epoch !== 0 || !responses?.waiting.has(key)) return false;
     responses.urgent.add(key);
     return true;
   }
@@ -130,12 +130,23 @@ export class Responder {
     return ours.groups;
   }
 
-  /** A peer that knows no selections tells nothing by itself. A client's server always knows them. */
-  askSelected(peer: Peer): void {
+  /**
+   * Asks a peer that knows no selections, since it tells nothing by itself; returns whether it is such a peer. A client's server
+   * always knows them.
+   */
+  askSelected(peer: Peer): boolean {
+    if (!this.#core.selection.isPartial || peer.knowsSelections) return false;
     for (const key of this.#core.selection.selections.groups) {
       const group = this.#core.groups.get(key);
       if (group !== undefined) this.#antiEntropy.ask(peer, group);
     }
+    return true;
+  }
+
+  /** A comparison found a group different. One that is requested, or waits for its turn, is not stuck. */
+  differs(peer: Peer, group: Group): void {
+    const { asked, offers } = peer.requests;
+    if (!asked.has(group.key) && !offers.has(group.key)) this.#core.watch.differences?.differs(peer, group);
   }
 
   /** Has a section compared that a peer has otherwise. */
@@ -186,7 +197,7 @@ export class Responder {
     const before = lacked.get(name) ?? 0;
     this.#lacked.set(peer, lacked.set(name, hashes.size));
     // What it has asked for is on its way; when that is there, it compares again.
-    if (hashes.size === 0 || peer.responses.waiting.size >= OWED_MANY) return;
+    if (hashes.size === 0 || responsesOf(peer).waiting.size >= OWED_MANY) return;
     if (hashes.size > LACKS_MUCH * (index?.sum().groups ?? 0)) return this.#list(peer, name);
     for (const hash of hashes) {
       for (const group of this.#antiEntropy.inSection(section, hash)) {
@@ -310,15 +321,15 @@ export class Responder {
     const { needsState } = request;
     const { engine, key, epoch } = group;
     if (engine?.isLarge !== true || runsFor(engine, request) !== undefined) return false;
-    peer.responses.isEncoding = true;
-    peer.responses.coming = { key, epoch, vector: engine.vector.clone(), needsState };
+    responsesOf(peer).isEncoding = true;
+    responsesOf(peer).coming = { key, epoch, vector: engine.vector.clone(), needsState };
     this.#core.steps.add(this.#encode(peer, group, engine, request));
     return true;
   }
 
   *#encode(peer: Peer, group: Group, engine: GroupEngine, request: WaitingRequest): Steps {
     const { vector: theirs, needsState } = request;
-    const { responses } = peer;
+    const responses = responsesOf(peer);
     // Its link was lost while this waited.
     if (!responses.isEncoding) return;
     const state = { ...engine.meta(), group: refOf(group), whole: theirs.size === 0 };

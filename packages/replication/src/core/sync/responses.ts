@@ -2,7 +2,7 @@ import type { VersionVector } from "@coppice/crdt";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Group } from "../directory/group.ts";
 import type { Peer } from "../peers/peer.ts";
-import type { WaitingRequest } from "../peers/peer-responses.ts";
+import { type WaitingRequest, responsesOf } from "../peers/peer-responses.ts";
 
 /** Groups that are read from storage at the same time for one peer: so many, or so many bytes of them and one more. */
 const READS_MAX = 256;
@@ -37,7 +37,7 @@ export class Responses {
 
   /** Answers a request as soon as there is room. */
   add(peer: Peer, group: Group, vector: VersionVector, needsState = false): void {
-    const { waiting, urgent } = peer.responses;
+    const { waiting, urgent } = responsesOf(peer);
     if (waiting.has(group.key)) urgent.add(group.key);
     else if (waiting.size >= WAITING_MAX) return;
     wait(peer, group.key, { epoch: group.epoch, vector, needsState });
@@ -46,13 +46,15 @@ export class Responses {
 
   /** A peer has sent its version vector. Returns true when that makes a waiting request of it unnecessary. */
   cancel(peer: Peer, group: Group, vector: VersionVector): boolean {
-    return peer.responses.waiting.size > 0 && vector.includes(group.vector) && peer.responses.waiting.delete(group.key);
+    return (
+      responsesOf(peer).waiting.size > 0 && vector.includes(group.vector) && responsesOf(peer).waiting.delete(group.key)
+    );
   }
 
   /** Continues with the waiting requests of a peer. Call when its queue may have room again. */
   resume(peer: Peer): void {
-    const { waiting, urgent, reading } = peer.responses;
-    if (peer.hasRoom) peer.responses.coming = undefined;
+    const { waiting, urgent, reading } = responsesOf(peer);
+    if (peer.hasRoom) responsesOf(peer).coming = undefined;
     if (waiting.size === 0) return urgent.size === 0 ? undefined : urgent.clear();
     // Many at a time: a storage reads them together.
     if (!peer.hasRoom || reading.size > READS_MAX / 2) return;
@@ -71,7 +73,7 @@ export class Responses {
   }
 
   #next(peer: Peer, key: string): void {
-    const { waiting, urgent } = peer.responses;
+    const { waiting, urgent } = responsesOf(peer);
     const request = waiting.get(key);
     urgent.delete(key);
     waiting.delete(key);
@@ -81,7 +83,7 @@ export class Responses {
 
   #answer(peer: Peer, group: Group, request: WaitingRequest): void {
     if (group.epoch !== request.epoch) return this.#environment.end(peer, group);
-    const { urgent, reading } = peer.responses;
+    const { urgent, reading } = responsesOf(peer);
     reading.add(group);
     this.#core.load(group, () => {
       reading.delete(group);
@@ -97,7 +99,8 @@ export class Responses {
 }
 
 /** Lets a request wait. A large state takes longer than a peer waits, and is not to be sent for each repetition. */
-function wait({ responses }: Peer, key: string, request: WaitingRequest): void {
+function wait(peer: Peer, key: string, request: WaitingRequest): void {
+  const responses = responsesOf(peer);
   const { epoch, vector } = request;
   const coming = responses.coming?.key === key && responses.coming.epoch === epoch ? responses.coming : undefined;
   if (responses.waiting.get(key)?.needsState === true && responses.waiting.get(key)?.epoch === epoch) return;

@@ -1,7 +1,9 @@
 import { DomainSums } from "../directory/domain-sums.ts";
 import type { Section } from "../directory/section.ts";
+import type { Selections } from "../directory/selections.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
-import type { Peer } from "../peers/peer.ts";
+import type { Peer, PeerSketch } from "../peers/peer.ts";
+import { CELL_WORDS, SKETCH_CELLS_MAX } from "../wire/sketch.ts";
 
 /** The name of the only section of two nodes of which one selects single groups. */
 export const SELECTION = "";
@@ -12,6 +14,8 @@ export interface Sections {
   of(peer: Peer, named?: Iterable<string>): Section[];
   /** The section of a name; undefined when the two do not compare it. */
   get(peer: Peer, name: string): Section | undefined;
+  /** Drops the oldest of a peer's sketches until all together are no longer than one may be. A client has only one. */
+  trimSketches?(sketches: Map<string, PeerSketch>): void;
 }
 
 /** A client compares only what it has selected. */
@@ -45,12 +49,22 @@ export class MemberSections implements Sections {
     return { name, index, covers: ({ domain }) => domain === name };
   }
 
+  trimSketches(sketches: Map<string, PeerSketch>): void {
+    let words = 0;
+    for (const { cells } of sketches.values()) words += cells.length;
+    for (const [oldest, { cells }] of sketches) {
+      if (words <= SKETCH_CELLS_MAX * CELL_WORDS) return;
+      words -= cells.length;
+      sketches.delete(oldest);
+    }
+  }
+
   #isSelection(peer: Peer): boolean {
     return this.#core.selection.isPartial || peer.isPartial;
   }
 
   #selection(peer: Peer): Section | undefined {
-    if (!this.#core.selection.isPartial) return selectedSection(this.#core, peer, peer.compared);
+    if (!this.#core.selection.isPartial) return selectedSection(this.#core, peer, peer.compared?.() ?? peer.selections);
     // It was told what is selected here, and may not know what to make of that.
     return peer.knowsSelections ? selectedSection(this.#core, peer) : undefined;
   }
@@ -59,7 +73,7 @@ export class MemberSections implements Sections {
 function selectedSection(
   { selection, groups }: CoreEnvironment,
   peer: Peer,
-  selected: Peer["compared"] = selection.selections,
+  selected: Pick<Selections, "groups" | "prefixes"> = selection.selections,
 ): Section {
   const covers: Section["covers"] = (group) =>
     // A server leaves out what it has not decided yet.
