@@ -80,7 +80,7 @@ class Domain implements IndexRows {
   }
 }
 
-/** Differs after every change of a digest in an index. That of a selection, which is made anew each time, follows from its sum. */
+/** Differs after every change of a digest in an index. That of a selection, which is made again each time, follows from its sum. */
 export function versionOf(index: DomainIndex): number {
   const [first, second] = index.sum().digest;
   return index.version ?? (first ^ second) >>> 0;
