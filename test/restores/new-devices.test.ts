@@ -52,10 +52,10 @@ describe.each(["client", "tab of a client"] as const)("a new %s", (role) => {
   test("sets aside what it wrote before the restore, and does not acknowledge the write", async () => {
     const { near } = await meet(role, Date.now() + 3_600_000);
     const here = await near.open("n", gCounter);
-    const outcome = here.mutate((n) => n.increment(), { ...ACK, timeoutMs: 1000 }).catch((error: unknown) => error);
+    const outcome = here.mutate((n) => n.increment(), ACK).catch((error: unknown) => error);
     await near.sync();
     await near.connect("memory:/far");
-    expect(await outcome).toMatchObject({ code: "TIMEOUT" });
+    expect(await outcome).toMatchObject({ code: "FORBIDDEN" });
     await expect.poll(() => here.value(), SOON).toBe(10);
     expect(await near.readSuperseded("n", 1)).toMatchObject({ value: 1 });
   });
