@@ -240,7 +240,7 @@ it.for([false, true])(
   (isOffline) =>
     onSite(async (site) => {
       const reported = new Set<string>();
-      site.access = { onWrite: ({ keys = [] }) => keys.forEach((key) => reported.add(key)) };
+      site.access = { onWrite: ({ keys }) => keys.forEach((key) => reported.add(key)) };
       await site.serve();
       const { node, cards } = await site.open("ann");
       const [history, other] = [createUndoManager(cards), await openTable(node, CARDS)];

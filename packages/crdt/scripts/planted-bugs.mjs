@@ -158,8 +158,8 @@ const BUGS = [
   {
     name: "a log keeps the order of arrival",
     file: "kernel/log.ts",
-    from: "last === undefined || isBefore(actors, last, entry)",
-    to: "true",
+    from: "at > 0 && isBefore(actors, probe, entries[at - 1] as LogEntry)",
+    to: "false",
   },
   { name: "__proto__ sets a prototype", file: "value.ts", from: 'if (key === "__proto__") {', to: "if (false) {" },
   {
