@@ -288,9 +288,9 @@ export class ServerLink implements CoreRole {
 
   /** Below a prefix a group may owe its level to a decision. Of a forbidden copy the client must hear when that changes. */
   #keeps(key: string): boolean {
-    const group = this.#core.groups.get(key);
-    if (group && this.#environment.acknowledgements.isWaiting(group)) return true;
-    if (group && key in this.outbox.record.groups && this.writes.isLacking(group)) return true;
+    if (this.#environment.acknowledgements.isWaiting({ key })) return true;
+    const group = key in this.outbox.record.groups ? this.#core.groups.get(key) : undefined;
+    if (group !== undefined && this.writes.isLacking(group)) return true;
     if (
       this.#held.has(key) ||
       this.#closed.asked.has(key) ||

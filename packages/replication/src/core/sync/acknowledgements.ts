@@ -217,8 +217,8 @@ export class Acknowledgements {
   }
 
   /** Whether any write of the group waits for peers. */
-  isWaiting(group: Group): boolean {
-    return this.#waiting.has(group.key);
+  isWaiting({ key }: Pick<Group, "key">): boolean {
+    return this.#waiting.has(key);
   }
 
   /**
