@@ -187,7 +187,7 @@ it.for(
   }),
 );
 
-it.for(["is busy", "is closed"])("acknowledges a write that a restore has kept, in a group that %s", (situation) =>
+it.for(["is busy", "is closed", "is forbidden by now"])("acknowledges a write that a restore has kept, in a group that %s", (situation) =>
   onSite(async (site) => {
     const cut = (): void => {
       site.network.reset("ann", "server");
@@ -206,7 +206,7 @@ it.for(["is busy", "is closed"])("acknowledges a write that a restore has kept, 
     });
     await sleep(3000);
     if (situation === "is closed") cards.close();
-    site.access = {};
+    site.access = situation === "is forbidden by now" ? { identify: (id) => ({ id, rules: {} }) } : {};
     await renew(site);
     void node.connect(SERVER);
     // Pushed events then announce the restore.

@@ -19,6 +19,7 @@ import { ACTOR_BYTES, VersionVector, actorNode } from "@coppice/crdt";
 import { decodeGroupKey } from "@coppice/storage";
 import { IS_PAGE } from "#page";
 import { type Group, refOf } from "../directory/group.ts";
+import { isRestoredEpoch } from "../group/restored-epoch.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
 import type { Responder } from "../sync/responder.ts";
@@ -129,7 +130,9 @@ export class ClientGate {
   #confirmOwn(client: Client, question: PointMessage, bytes: number): void {
     const { key, epoch } = question;
     const group = this.#core.groups.get(key);
-    const isHeld = group?.epoch === epoch && group.phase !== "failed";
+    // A restore may have kept them. A client draws another actor for each epoch, so the numbers name the same events.
+    const isKept = group !== undefined && group.epoch > epoch && isRestoredEpoch(group.epoch);
+    const isHeld = group !== undefined && (group.epoch === epoch || isKept) && group.phase !== "failed";
     if (isHeld && group.hasJournalTail && !this.#load(client, group)) return client.wait(question, bytes);
     const own = new VersionVector([...question.vector].filter(([actor]) => actorNode(actor) === client.node));
     const vector = isHeld ? commonPart(own, group.vector) : new VersionVector();
