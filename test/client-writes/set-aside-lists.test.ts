@@ -219,7 +219,11 @@ it.for(["is busy", "is closed", "is forbidden by now"])("acknowledges a write th
   }),
 );
 
-it("a restored device does not list a write whose copy a restore has kept", () =>
+it.for([
+  { isRenewed: true, isForbidden: false },
+  { isRenewed: true, isForbidden: true },
+  { isRenewed: false, isForbidden: true },
+])("a restored device does not list a write whose copy the server has: %j", ({ isRenewed, isForbidden }) =>
   onSite(async (site) => {
     await site.serve();
     site.isOffline = true;
@@ -231,12 +235,13 @@ it("a restored device does not list a write whose copy a restore has kept", () =
     await site.rest();
     await site.close("ann");
     await sleep(70_000);
-    await renew(site);
+    if (isForbidden) site.access = { identify: (id) => ({ id, rules: {} }) };
+    await (isRenewed ? renew(site) : site.serve());
     site.disks.set("ann", backup);
     site.isOffline = false;
     const ann = await site.open("ann");
     await site.rest();
-    expect(rowsOf(ann)).toEqual(["p.kept"]);
+    expect(rowsOf(ann)).toEqual(isForbidden ? [] : ["p.kept"]);
     const listed = (await ann.node.superseded()).flatMap((state) => setAsideWrites(CARDS, state));
     expect(listed.map(({ keys }) => keys)).toEqual([[["p", "refused"]]]);
   }));

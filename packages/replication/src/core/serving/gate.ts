@@ -20,6 +20,7 @@ import { decodeGroupKey } from "@coppice/storage";
 import { IS_PAGE } from "#page";
 import { type Group, refOf } from "../directory/group.ts";
 import { isRestoredEpoch } from "../group/restored-epoch.ts";
+import { actorsWith, seqUnder } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
 import type { Responder } from "../sync/responder.ts";
@@ -136,6 +137,7 @@ export class ClientGate {
     if (isHeld && group.hasJournalTail && !this.#load(client, group)) return client.wait(question, bytes);
     const own = new VersionVector([...question.vector].filter(([actor]) => actorNode(actor) === client.node));
     const vector = isHeld ? commonPart(own, group.vector) : new VersionVector();
+    if (isHeld) vector.merge(copiesOf(own, group.vector, client.node));
     client.work.charge(vector.size);
     const reply = (durable: boolean): void => {
       if (client.levels.get(key) !== "none") return;
@@ -269,6 +271,21 @@ export class ClientGate {
 /** Whether a client that has lost its access asks which of its writes count. */
 export function isLastFence(client: Client, { key, isReply, vector }: PointMessage): boolean {
   return !isReply && vector.size > 0 && client.levels.get(key) === "none";
+}
+
+/** Bounds the search for copies. A client has one such actor for each page whose writes are unconfirmed. */
+const LACKED_ACTORS_MAX = 256;
+
+/** The events of `known` that are copies of writes in `own`. A device that was restored has only the originals. */
+function copiesOf(own: VersionVector, known: VersionVector, node: string): VersionVector {
+  const copies = new VersionVector();
+  const lacked = own.aheadOf(known).slice(0, LACKED_ACTORS_MAX);
+  for (const copy of lacked.length === 0 ? [] : actorsWith(known, node))
+    for (const actor of lacked) {
+      const last = Math.min(seqUnder(copy, { actor, seq: own.get(actor) }), known.get(copy));
+      if (last > copies.get(copy) && last > seqUnder(copy, { actor, seq: known.get(actor) })) copies.set(copy, last);
+    }
+  return copies;
 }
 
 function needsState(group: Group, message: GroupMessage | ShortVector): boolean {
