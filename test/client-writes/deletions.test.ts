@@ -274,3 +274,22 @@ it("a new device writes to a partition that is empty in a later epoch", () =>
     await site.rest();
     expect(rowsOf(site.server)).toEqual(["q.new"]);
   }));
+
+it.for(["write", "read"])("a table drops the rows of a re-creation that is refused at the level %s", (level) =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "old" });
+    const ann = await site.open("ann");
+    await site.rest();
+    await site.server.node.delete(["cards", "p"]);
+    await site.rest();
+    await ann.node.disconnect("server");
+    for (const step of ["*p", "+p new"]) await perform(ann, step);
+    site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"]] } }) };
+    await site.serve();
+    await ann.node.connect(SERVER);
+    await site.rest();
+    expect(await ann.node.superseded()).toHaveLength(1);
+    expect(rowsOf(ann)).toEqual([]);
+  }),
+);

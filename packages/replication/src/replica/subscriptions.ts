@@ -121,12 +121,13 @@ export class Subscriptions {
 
   /** Reports each deletion once, after the changes that led to it, even if a peer has already recreated the group. */
   watchDeletion(group: Group, watcher: () => void): () => void {
-    let reported = deletionsOf(group);
+    let former = group.epoch;
     let isWatched = true;
     const stop = this.watchMoves(group, () => {
-      // A deletion that a server has refused is rolled back.
-      const isNew = deletionsOf(group) > reported;
-      reported = deletionsOf(group);
+      // Epochs are odd while a group lives. They go back if a server refuses a deletion or a re-creation.
+      const { epoch } = group;
+      const isNew = epoch >> 1 > former >> 1 || epoch % 2 < former % 2;
+      former = epoch;
       if (isNew) queueMicrotask(() => isWatched && this.guard(group, watcher));
     });
     return () => {
@@ -166,9 +167,4 @@ export class Subscriptions {
     listeners.add(note);
     return () => void listeners.delete(note);
   }
-}
-
-/** How often a group was deleted: epochs are odd while it lives, even once it is deleted. */
-function deletionsOf({ epoch }: Group): number {
-  return epoch >> 1;
 }
