@@ -468,3 +468,66 @@ it.for([
     expect(listed.filter((key) => key.includes("ann"))).toHaveLength(board === "p" ? 1 : 0);
   }),
 );
+
+it("a login counts although its tab has not heard of the new leader yet", () =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    let user = "ann";
+    const senders = new Set<string>();
+    site.access = { checks: [checkRows(CARDS, (row) => void senders.add(`${row.after?.id} by ${row.user.id}`))] };
+    await site.serve();
+    await site.server.cards.putAll(["p", "q"].map((board) => ({ board, id: "w" })));
+    await site.openTab("device", { credential: () => user });
+    const next = await site.openTab("device", { credential: () => user });
+    const { node, cards } = await site.openTab("device", { credential: () => user });
+    const signIn = (name: string): void => {
+      user = name;
+      node.renewCredential();
+    };
+    await site.rest();
+    channels.hold(2);
+    await site.close("device 0");
+    await next.node.connect(SERVER);
+    await sleep(500);
+    void cards.put({ board: "p", id: "ann" });
+    signIn("bob");
+    void cards.put({ board: "q", id: "bob" });
+    await sleep(100);
+    channels.release();
+    await sleep(2000);
+    signIn("ann");
+    expect(await site.rest()).toBe(true);
+    expect([...senders].toSorted()).toEqual(["ann by ann", "bob by bob"]);
+  }));
+
+it.for(["accepted", "refused"])("a hidden tab's late write is sent after its opaque token was %s and replaced", (fate) =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    let serial = 0;
+    let isValid = fate === "accepted";
+    const credential = (): string => `${isValid ? "valid" : "expired"} ${serial++}`;
+    const rules = { write: [["cards"]] };
+    site.access = { identify: (token) => (token.startsWith("valid") ? { id: "ann", rules } : undefined) };
+    await site.serve();
+    site.isOffline = true;
+    const leader = await site.openTab("device", { credential });
+    const document = new EventTarget();
+    const restore = replaceGlobals({ document });
+    const { cards } = await site.openTab("device", { credential }).finally(restore);
+    await cards.put({ board: "p", id: "w" });
+    await sleep(100);
+    channels.hold(1);
+    void leader.cards.put({ board: "p", id: "y", title: "bad" });
+    await leader.node.connect(SERVER);
+    await sleep(1000);
+    isValid = true;
+    leader.node.renewCredential();
+    await sleep(1000);
+    void cards.put({ board: "p", id: "x" });
+    document.dispatchEvent(new Event("visibilitychange"));
+    await sleep(100);
+    channels.release();
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
+  }),
+);

@@ -140,6 +140,8 @@ export class TabDriver extends Driver {
       else if (copy.isSubscribed) copy.receive(this.#readable(update, copy.group), isUnstored);
     }
     if (welcome !== undefined) {
+      // This holder may have fetched its credential before the call. It comes first, because the writes after it are the new login's.
+      if (this.renewals > 0) this.link.post("node", ["renewCredential", undefined, {}]);
       this.#subscribeAgain();
       this.#ignored = "user" in welcome ? undefined : (this.#ignored ?? []);
     }

@@ -109,7 +109,6 @@ export class TabRole extends LocalRole implements TabCalls {
     return this.driver.holder.login;
   }
 
-  /** Not repeated after a takeover: a new holder asks for a credential anyway. */
   override renewCredential(): void {
     const { driver } = this;
     // The writes so far belong to the former login, and later ones do not.

@@ -29,6 +29,8 @@ export class Authors {
   #claim: string | undefined;
   /** A claim that has led to two users. */
   #ambiguous: string | undefined;
+  /** The claims that tabs were told as the {@link owner}, with their present names. That of a refused one is empty. */
+  readonly #told = new Map<string, string>();
 
   /** @param groups lists those that may hold unconfirmed writes or deletions */
   constructor(outbox: Outbox, groups: () => readonly Group[]) {
@@ -109,7 +111,9 @@ export class Authors {
 
   /** An opaque credential that the server refuses names nobody, so the writes made with it count as made without one. */
   refused(): void {
-    if (isOpaque(this.#claim)) this.#setPending(undefined);
+    if (!isOpaque(this.#claim)) return;
+    for (const [told, name] of this.#told) if (name === this.#claim) this.#told.set(told, "");
+    this.#setPending(undefined);
   }
 
   #setPending(pending: string | undefined, isFirst?: boolean): void {
@@ -154,6 +158,7 @@ export class Authors {
     const renamed = <Name extends string | undefined>(name: Name): Name | string =>
       isSame(name, from) ? (this.#outbox.changed(), to) : name;
     this.#outbox.record.pending = renamed(pending);
+    for (const [told, name] of this.#told) if (isSame(name, from)) this.#told.set(told, to);
     for (const notes of Object.values(groups)) {
       for (const field of ["author", "deleter"] as const)
         if (notes[field] !== undefined) notes[field] = renamed(notes[field]);
@@ -179,11 +184,14 @@ export class Authors {
   /** Whose a write is that is made now; undefined if it passes to the next login. */
   get owner(): string | undefined {
     const { pending, user } = this.#outbox.record;
+    if (pending) this.#told.set(pending, pending);
     return this.expectsLogin && this.#claim === undefined ? undefined : (pending ?? user);
   }
 
   /** A tab has made the events up to this one under an earlier {@link owner}, and no leader has taken them in time. */
-  arrivedLate(group: Group, { actor, seq }: Dot, owner: string): void {
+  arrivedLate(group: Group, { actor, seq }: Dot, told: string): void {
+    const owner = this.#told.get(told) ?? told;
+    if (!owner) return;
     const { claim, user = owner } = this.#outbox.record;
     (this.#outbox.edit(group).authors ??= []).push([actor, seq, isSame(owner, claim) ? user : owner]);
     this.#outbox.changedVitally();
