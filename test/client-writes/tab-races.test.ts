@@ -531,3 +531,55 @@ it.for(["accepted", "refused"])("a hidden tab's late write is sent after its opa
     expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
   }),
 );
+
+it("the first write after an offline takeover keeps its user if another signs in at once", () =>
+  onSite(async (site) => {
+    using _ = slowChannels();
+    let user = "ann";
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "w" });
+    await site.openTab("device", { credential: () => user });
+    const { node, cards } = await site.openTab("device", { credential: () => user });
+    const signIn = (name: string): void => {
+      user = name;
+      node.renewCredential();
+    };
+    await site.rest();
+    await site.close("device 0");
+    await sleep(500);
+    void cards.put({ board: "p", id: "x" });
+    signIn("bob");
+    await node.connect(SERVER);
+    await sleep(2000);
+    expect(rowsOf(site.server)).toEqual(["p.w"]);
+    signIn("ann");
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
+  }));
+
+it("a write before a login keeps its user if the leader reconnects with the next credential first", () =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    let user = "ann";
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "w" });
+    const leader = await site.openTab("device", { credential: () => user });
+    const { node, cards } = await site.openTab("device", { credential: () => user });
+    const signIn = (name: string): void => {
+      user = name;
+      node.renewCredential();
+    };
+    await site.rest();
+    await leader.node.disconnect("server");
+    channels.hold(1);
+    void cards.put({ board: "p", id: "x" });
+    signIn("bob");
+    await leader.node.connect(SERVER);
+    await sleep(500);
+    channels.release();
+    await sleep(2000);
+    expect(rowsOf(site.server)).toEqual(["p.w"]);
+    signIn("ann");
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
+  }));

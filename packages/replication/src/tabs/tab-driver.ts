@@ -97,14 +97,15 @@ export class TabDriver extends Driver {
   }
 
   /** Passes on all writes at once, so that no change of the login overtakes them. Their commit passes them again. */
-  passWrites(): void {
+  passWrites(isRenewal?: boolean): void {
     const copies: Copy[] = [];
     const notes: GroupNote[] = [];
     for (const copy of this.copies.values()) {
       const runs = copy.unstoredRuns();
       if (runs.length === 0 || !copy.isSubscribed) continue;
-      // A holder that takes them from this call knows their user better than this tab.
-      copies.push({ ...copy.describe(runs), owners: new Map(copy.owners) });
+      // A holder that takes them from this call knows their user better than this tab, unless the credential has just changed: it
+      // may fetch that one by itself, as when it reconnects.
+      copies.push({ ...copy.describe(runs), owners: isRenewal ? copy.owners : new Map(copy.owners) });
       for (const number of eventsOfAll(runs).map(writeNumber)) {
         const note = this.core.notes.in(copy.group).get(number);
         if (note) notes.push(recordOf(copy.group.id, number, note));
@@ -124,6 +125,7 @@ export class TabDriver extends Driver {
   apply({ welcome, isUnstored, status, rows, forgotten, updates, notices }: News): void {
     if (this.holder.user !== undefined && this.holder.user !== status.user)
       for (const { engine } of this.core.active) engine?.dropHeldEdits();
+    const { owner } = this.holder;
     this.holder = status;
     this.core.role.restores?.follow(status.restore);
     for (const row of rows) if (!this.copies.has(row.key)) this.#list(row);
@@ -142,6 +144,7 @@ export class TabDriver extends Driver {
     if (welcome !== undefined) {
       // This holder may have fetched its credential before the call. It comes first, because the writes after it are the new login's.
       if (this.renewals > 0) this.link.post("node", ["renewCredential", undefined, {}]);
+      else if (owner && !status.owner) this.link.post("learnUser", []);
       this.#subscribeAgain();
       this.#ignored = "user" in welcome ? undefined : (this.#ignored ?? []);
     }

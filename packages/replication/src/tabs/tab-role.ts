@@ -112,7 +112,7 @@ export class TabRole extends LocalRole implements TabCalls {
   override renewCredential(): void {
     const { driver } = this;
     // The writes so far belong to the former login, and later ones do not.
-    driver.passWrites();
+    driver.passWrites(true);
     driver.renewals++;
     this.onRenewal?.();
     driver.link.post("node", ["renewCredential", undefined, {}]);
