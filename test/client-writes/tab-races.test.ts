@@ -500,36 +500,38 @@ it("a login counts although its tab has not heard of the new leader yet", () =>
     expect([...senders].toSorted()).toEqual(["ann by ann", "bob by bob"]);
   }));
 
-it.for(["accepted", "refused"])("a hidden tab's late write is sent after its opaque token was %s and replaced", (fate) =>
-  onSite(async (site) => {
-    using channels = slowChannels();
-    let serial = 0;
-    let isValid = fate === "accepted";
-    const credential = (): string => `${isValid ? "valid" : "expired"} ${serial++}`;
-    const rules = { write: [["cards"]] };
-    site.access = { identify: (token) => (token.startsWith("valid") ? { id: "ann", rules } : undefined) };
-    await site.serve();
-    site.isOffline = true;
-    const leader = await site.openTab("device", { credential });
-    const document = new EventTarget();
-    const restore = replaceGlobals({ document });
-    const { cards } = await site.openTab("device", { credential }).finally(restore);
-    await cards.put({ board: "p", id: "w" });
-    await sleep(100);
-    channels.hold(1);
-    void leader.cards.put({ board: "p", id: "y", title: "bad" });
-    await leader.node.connect(SERVER);
-    await sleep(1000);
-    isValid = true;
-    leader.node.renewCredential();
-    await sleep(1000);
-    void cards.put({ board: "p", id: "x" });
-    document.dispatchEvent(new Event("visibilitychange"));
-    await sleep(100);
-    channels.release();
-    expect(await site.rest()).toBe(true);
-    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
-  }),
+it.for(["accepted", "refused"])(
+  "a hidden tab's late write is sent after its opaque token was %s and replaced",
+  (fate) =>
+    onSite(async (site) => {
+      using channels = slowChannels();
+      let serial = 0;
+      let isValid = fate === "accepted";
+      const credential = (): string => `${isValid ? "valid" : "expired"} ${serial++}`;
+      const rules = { write: [["cards"]] };
+      site.access = { identify: (token) => (token.startsWith("valid") ? { id: "ann", rules } : undefined) };
+      await site.serve();
+      site.isOffline = true;
+      const leader = await site.openTab("device", { credential });
+      const document = new EventTarget();
+      const restore = replaceGlobals({ document });
+      const { cards } = await site.openTab("device", { credential }).finally(restore);
+      await cards.put({ board: "p", id: "w" });
+      await sleep(100);
+      channels.hold(1);
+      void leader.cards.put({ board: "p", id: "y", title: "bad" });
+      await leader.node.connect(SERVER);
+      await sleep(1000);
+      isValid = true;
+      leader.node.renewCredential();
+      await sleep(1000);
+      void cards.put({ board: "p", id: "x" });
+      document.dispatchEvent(new Event("visibilitychange"));
+      await sleep(100);
+      channels.release();
+      expect(await site.rest()).toBe(true);
+      expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
+    }),
 );
 
 it("the first write after an offline takeover keeps its user if another signs in at once", () =>
@@ -557,10 +559,12 @@ it("the first write after an offline takeover keeps its user if another signs in
     expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
   }));
 
-it("a write before a login keeps its user if the leader reconnects with the next credential first", () =>
+it.for(["reconnects", "signs in too"])("a write before a login keeps its user if the leader %s first", (step) =>
   onSite(async (site) => {
     using channels = slowChannels();
     let user = "ann";
+    const senders = new Set<string>();
+    site.access = { checks: [checkRows(CARDS, (row) => void senders.add(row.user.id))] };
     await site.serve();
     await site.server.cards.put({ board: "p", id: "w" });
     const leader = await site.openTab("device", { credential: () => user });
@@ -574,12 +578,13 @@ it("a write before a login keeps its user if the leader reconnects with the next
     channels.hold(1);
     void cards.put({ board: "p", id: "x" });
     signIn("bob");
+    if (step === "signs in too") leader.node.renewCredential();
     await leader.node.connect(SERVER);
     await sleep(500);
     channels.release();
     await sleep(2000);
-    expect(rowsOf(site.server)).toEqual(["p.w"]);
     signIn("ann");
     expect(await site.rest()).toBe(true);
-    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
-  }));
+    expect([...senders]).toEqual(["ann"]);
+  }),
+);
