@@ -187,36 +187,38 @@ it.for(
   }),
 );
 
-it.for(["is busy", "is closed", "is forbidden by now"])("acknowledges a write that a restore has kept, in a group that %s", (situation) =>
-  onSite(async (site) => {
-    const cut = (): void => {
-      site.network.reset("ann", "server");
-      void node.disconnect("server");
-    };
-    site.access = { onWrite: cut };
-    await site.serve();
-    await site.server.cards.put({ board: "p", id: "first" });
-    const { node, cards } = await site.open("ann", {
-      onNotice: ({ code }) => (code === "EPOCH_SUPERSEDED" && situation === "is closed" ? cut() : undefined),
-    });
-    await site.rest();
-    const write = transact(() => void cards.put({ board: "p", id: "kept" }), {
-      ack: { replicas: 1 },
-      timeoutMs: 60_000,
-    });
-    await sleep(3000);
-    if (situation === "is closed") cards.close();
-    site.access = situation === "is forbidden by now" ? { identify: (id) => ({ id, rules: {} }) } : {};
-    await renew(site);
-    void node.connect(SERVER);
-    // Pushed events then announce the restore.
-    for (let i = 0; situation === "is busy" && i < 100; i++, await sleep(2))
-      void site.server.cards.put({ board: "p", id: "first", title: String(i) });
-    await sleep(5000);
-    await node.connect(SERVER);
-    await write;
-    expect(await node.superseded()).toEqual([]);
-  }),
+it.for(["is busy", "is closed", "is forbidden by now"])(
+  "acknowledges a write that a restore has kept, in a group that %s",
+  (situation) =>
+    onSite(async (site) => {
+      const cut = (): void => {
+        site.network.reset("ann", "server");
+        void node.disconnect("server");
+      };
+      site.access = { onWrite: cut };
+      await site.serve();
+      await site.server.cards.put({ board: "p", id: "first" });
+      const { node, cards } = await site.open("ann", {
+        onNotice: ({ code }) => (code === "EPOCH_SUPERSEDED" && situation === "is closed" ? cut() : undefined),
+      });
+      await site.rest();
+      const write = transact(() => void cards.put({ board: "p", id: "kept" }), {
+        ack: { replicas: 1 },
+        timeoutMs: 60_000,
+      });
+      await sleep(3000);
+      if (situation === "is closed") cards.close();
+      site.access = situation === "is forbidden by now" ? { identify: (id) => ({ id, rules: {} }) } : {};
+      await renew(site);
+      void node.connect(SERVER);
+      // Pushed events then announce the restore.
+      for (let i = 0; situation === "is busy" && i < 100; i++, await sleep(2))
+        void site.server.cards.put({ board: "p", id: "first", title: String(i) });
+      await sleep(5000);
+      await node.connect(SERVER);
+      await write;
+      expect(await node.superseded()).toEqual([]);
+    }),
 );
 
 it.for([
@@ -244,7 +246,8 @@ it.for([
     expect(rowsOf(ann)).toEqual(isForbidden ? [] : ["p.kept"]);
     const listed = (await ann.node.superseded()).flatMap((state) => setAsideWrites(CARDS, state));
     expect(listed.map(({ keys }) => keys)).toEqual([[["p", "refused"]]]);
-  }));
+  }),
+);
 
 it("rejects an unsent write to a restored group that has nothing in common with the device's", () =>
   onSite(async (site) => {
