@@ -2,6 +2,7 @@
 import {
   type SupersededGroup,
   createGroupStore,
+  createNode,
   createUndoManager,
   exportGroups,
   importGroups,
@@ -9,6 +10,7 @@ import {
 } from "coppice";
 import { defineTable, openTable, setAsideWrites, transact, unchecked } from "coppice/collections";
 import { sealed } from "coppice/sealed";
+import { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
 import { renewal } from "../restores/restored.ts";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
@@ -285,5 +287,33 @@ it.for(["restarts", "creates it again"].flatMap((server) => [[], ["unsent"]].map
       await site.rest();
       expect(rowsOf(ann)).toEqual([]);
       expect(await ann.node.superseded()).toHaveLength(unsent.length);
+    }),
+);
+
+it.for(["restored", "created again"].flatMap((how) => [true, false].map((isOpen) => ({ how, isOpen }))))(
+  "work without a transport arrives in a later epoch: %j",
+  ({ how, isOpen }) =>
+    onSite(async (site) => {
+      await site.serve();
+      await site.server.cards.put({ board: "p", id: "old" });
+      if (how === "restored") await renew(site);
+      else {
+        await site.server.node.delete(["cards", "p"]);
+        await site.server.node.open(["cards", "p"], CARDS.type, { recreate: true });
+      }
+      await site.server.cards.put({ board: "p", id: "theirs" });
+      const disk = new SimulatedDisk();
+      site.disks.set("ann", disk);
+      const guest = await createNode({ types: site.types, storage: disk.backend() });
+      await (await openTable(guest, CARDS)).put({ board: "p", id: "mine", n: 1 });
+      await guest.close();
+      site.isOffline = true;
+      const { node, cards } = await site.open("ann");
+      if (!isOpen) cards.close();
+      await node.connect(SERVER);
+      expect(await site.rest()).toBe(true);
+      expect(site.server.cards.get(["p", "mine"])?.n).toBe(1);
+      expect(rowsOf(site.server)).toContain("p.theirs");
+      expect(await node.superseded()).toEqual([]);
     }),
 );

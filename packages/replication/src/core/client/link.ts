@@ -395,8 +395,18 @@ export class ServerLink implements CoreRole {
         this.#users = message.users;
         return true;
       default:
-        return message.kind === "members" || this.#takeAboutWrites(server, message);
+        return message.kind === "members" || this.#takeAboutWrites(server, message) || this.#holdBack(server, message);
     }
+  }
+
+  /** True if the message would take a guest's group into a later epoch without its content. */
+  #holdBack(server: Peer, message: Message): boolean {
+    if (!("group" in message)) return false;
+    const group = this.#core.groups.get(message.group.key);
+    if (group === undefined || !this.writes.mustInherit(group, message.group)) return false;
+    this.#core.selection.add(group.key);
+    if (this.writes.records.of(group).plan === undefined) this.writes.plan(server, group);
+    return true;
   }
 
   #takeAboutWrites(server: Peer, message: Message): boolean {

@@ -481,6 +481,12 @@ export class OwnWrites {
     return false;
   }
 
+  /** Whether the server's group is in a later epoch, into which only a rebase can carry what a guest without a link has left. */
+  mustInherit(group: Group, { epoch, type }: GroupRef): boolean {
+    const guest = epoch > group.epoch && epoch % 2 === 1 && type === group.typeName && this.#guestOf(group);
+    return !!guest && actorsWith(group.vector, guest).length > 0;
+  }
+
   #guestOf(group: Group): string | undefined {
     return this.authors.isGuest(group) && this.#mayWrite(group) ? this.#link.outbox.record.guest : undefined;
   }
