@@ -209,7 +209,7 @@ export class OwnWrites {
       hasOnlyForeignWrites: runs.length > 0 && runs.every((run) => this.authors.isForeignRun(group, run)),
       isBarredDeletion:
         // A rebase would wait for keys, and nobody opens the subdocument of a deleted root again.
-        (plan?.isEpochRefused === true && rootOf(group.id, group.typeName) !== undefined) ||
+        isOrphan(group, plan) ||
         (this.epochs.owes(group) && (this.authors.isForeign(group) || this.uploads.bundles.fateOf(group) === "fails")),
       isLacking: this.isLacking(group),
       isAltered: known?.isAltered === true,
@@ -516,7 +516,7 @@ export class OwnWrites {
       if (step === "wait-for-state") plan.overtaken++;
     }
     // A guest has deleted only its own group, so its later writes pass into the server's epoch.
-    const takesWrites = ref.epoch === 0 || (ref.epoch % 2 === 1 && ref.type === group.typeName);
+    const takesWrites = ref.epoch === 0 ? !isOrphan(group, plan) : ref.epoch % 2 === 1 && ref.type === group.typeName;
     if (step === "set-aside" && takesWrites && facts.mayWrite && this.authors.isGuest(group))
       rebase = this.#rebase(server, group, state, plan);
     if (keepsState(step)) {
@@ -656,4 +656,9 @@ function rebasedActors({ engine }: Group, theirs: VersionVector): Set<Actor> {
 /** Every server answers such a hello with a heartbeat. */
 function askForTime(server: Peer): void {
   server.post(encodeMessage({ kind: "hello", protocol: PROTOCOL_VERSION, heard: false, domains: [] }));
+}
+
+/** Whether the server has refused a subdocument as a whole, because the life of its root has ended. */
+function isOrphan(group: Group, plan: Plan | undefined): boolean {
+  return plan?.isEpochRefused === true && rootOf(group.id, group.typeName) !== undefined;
 }
