@@ -588,3 +588,42 @@ it.for(["reconnects", "signs in too"])("a write before a login keeps its user if
     expect([...senders]).toEqual(["ann"]);
   }),
 );
+
+it.for(["read", "write"])(
+  "a write that was passed on ahead of its commit and set aside stays so under a new leader, at the level %s",
+  (later) =>
+    onSite(async (site) => {
+      using channels = slowChannels();
+      let level = "write";
+      site.access = { identify: (id) => ({ id, rules: { write: [["cards", "q"]], read: [], [level]: [["cards"]] } }) };
+      const grant = (granted: string): void => {
+        level = granted;
+        site.server.node.recheckAccess();
+      };
+      await site.serve();
+      await site.server.cards.putAll(["p", "q"].map((board) => ({ board, id: "w" })));
+      await site.openTab("device");
+      const next = await site.openTab("device");
+      const { node, cards } = await site.openTab("device");
+      await site.rest();
+      channels.hold(2);
+      // Its commit gets no answer, so the next one waits.
+      void cards.put({ board: "q", id: "x" });
+      await sleep(10);
+      const write = transact(() => void cards.put({ board: "p", id: "x" }), CONFIRMED);
+      const outcome = Promise.resolve(write).catch(({ code }) => code);
+      node.renewCredential();
+      grant("read");
+      for (let sent = 0; sent < 10; sent++) channels.step();
+      await sleep(1000);
+      grant(later);
+      channels.drop();
+      await site.close("device 0");
+      await next.node.connect(SERVER);
+      expect(await site.rest()).toBe(true);
+      expect(rowsOf(site.server)).toEqual(["p.w", "q.w", "q.x"]);
+      expect(await outcome).toBe("FORBIDDEN");
+      expect(rowsOf({ cards })).toEqual(["p.w", "q.w", "q.x"]);
+      expect((await node.superseded()).flatMap(({ writes }) => writes)).toHaveLength(1);
+    }),
+);

@@ -99,20 +99,25 @@ export class TabDriver extends Driver {
   /** Passes on all writes at once, so that no change of the login overtakes them. Their commit passes them again. */
   passWrites(isRenewal?: boolean): void {
     const copies: Copy[] = [];
-    const notes: GroupNote[] = [];
     for (const copy of this.copies.values()) {
       const runs = copy.unstoredRuns();
       if (runs.length === 0 || !copy.isSubscribed) continue;
       // A holder that takes them from this call knows their user better than this tab, unless the credential has just changed: it
       // may fetch that one by itself, as when it reconnects.
       copies.push({ ...copy.describe(runs), owners: isRenewal ? copy.owners : new Map(copy.owners) });
-      for (const number of eventsOfAll(runs).map(writeNumber)) {
-        const note = this.core.notes.in(copy.group).get(number);
-        if (note) notes.push(recordOf(copy.group.id, number, note));
+      for (const number of eventsOfAll(runs).map(writeNumber))
         if (!copy.owners.has(number)) copy.owners.set(number, this.renewals > 0 ? undefined : this.holder.owner);
-      }
     }
-    if (copies.length > 0) this.link.post("write", [copies, [], notes]);
+    if (copies.length > 0) this.link.post("write", [copies, [], this.#unstoredNotes()]);
+  }
+
+  #unstoredNotes(): GroupNote[] {
+    return [...this.copies.values()].flatMap((copy) =>
+      eventsOfAll(copy.unstoredRuns()).flatMap((event) => {
+        const note = this.core.notes.of(copy.group, event);
+        return note ? recordOf(copy.group.id, writeNumber(event), note) : [];
+      }),
+    );
   }
 
   /** The holder does not take writes that cross a reset. Their copies follow in another commit, which may cross the next one. */
@@ -172,7 +177,9 @@ export class TabDriver extends Driver {
 
   #subscribeAgain(): void {
     const copies = [...this.copies.values()].filter(({ isSubscribed }) => isSubscribed);
-    this.link.post("write", [copies.map((copy) => copy.describe()), [], [...(this.#ignored ?? []), ...this.#notes]]);
+    // Not only the outboxes: the former holder may have set aside what `passWrites` gave it, and this one checks that only now.
+    const described = copies.map((copy) => copy.describe(copy.unstoredRuns()));
+    this.link.post("write", [described, [], [...(this.#ignored ?? []), ...this.#notes, ...this.#unstoredNotes()]]);
     for (const copy of copies) copy.repeatPresence();
   }
 
