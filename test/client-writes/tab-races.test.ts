@@ -627,3 +627,25 @@ it.for(["read", "write"])(
       expect((await node.superseded()).flatMap(({ writes }) => writes)).toHaveLength(1);
     }),
 );
+
+it.for([0, 1, 2, 3, 4])("a tab reports no damage if it closes %i messages into the load of a group", (messages) =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    const codes: string[] = [];
+    await site.serve();
+    const leader = await site.openTab("device");
+    const { node } = await site.openTab("device", { onNotice: ({ code }) => void codes.push(code) });
+    await site.rest();
+    await leader.node.disconnect("server");
+    await sleep(100);
+    channels.hold(1);
+    await leader.cards.put({ board: "p", id: "x" });
+    for (let sent = 0; sent < 20; sent++) {
+      await sleep(1);
+      if (sent === messages) void node.close();
+      channels.step();
+    }
+    await node.close();
+    expect(codes).toEqual([]);
+  }),
+);

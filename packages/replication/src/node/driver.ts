@@ -5,7 +5,6 @@ import {
   type GroupCommit,
   type GroupId,
   type GroupNote,
-  StorageError,
   type StoredGroup,
   domainOf,
   formatGroupId,
@@ -304,8 +303,9 @@ export class Driver {
         logger.debug({ event: "group-loaded", group: formatGroupId(group.id), ms }, "a group was loaded");
       done(stored);
     } catch (error) {
-      // The storage is closing: nobody waits for the group any more.
-      const isClosed = error instanceof StorageError && error.code === "NOT_OPEN";
+      // The storage is closing, or a tab's link to its leader: nobody waits for the group any more.
+      const code = (error as { code?: string } | undefined)?.code;
+      const isClosed = code === "NOT_OPEN" || code === "CLOSED";
       if (!this.#isStopped || !isClosed) failed(error);
     }
   }
