@@ -319,22 +319,24 @@ it.for(["restored", "created again"].flatMap((how) => [true, false].map((isOpen)
     }),
 );
 
-it.for([false, true])("a guest's subdocument is set aside if the account's root has ended; created again: %s", (lives) =>
-  onSite(async (site) => {
-    const [note, root] = [yjsDoc({ body: "text" }), ["values", "note"]];
-    const page = [...root, "~subdocument", "home"];
-    site.types.push(note);
-    await site.serve();
-    await (await site.server.node.open(root, note)).mutate(({ doc }) => doc.getText("body").insert(0, "theirs"));
-    await site.server.node.delete(root);
-    if (lives) (await site.server.node.open(root, note, { recreate: true })).close();
-    const disk = new SimulatedDisk();
-    site.disks.set("ann", disk);
-    const guest = await createNode({ types: site.types, storage: disk.backend() });
-    await (await guest.open(page, note)).mutate(({ doc }) => doc.getText("body").insert(0, "mine"));
-    await guest.close();
-    const { node } = await site.open("ann");
-    expect(await site.rest(10_000)).toBe(true);
-    expect((await node.superseded()).map(({ id }) => id)).toEqual([page]);
-  }),
+it.for([false, true])(
+  "a guest's subdocument is set aside if the account's root has ended; created again: %s",
+  (lives) =>
+    onSite(async (site) => {
+      const [note, root] = [yjsDoc({ body: "text" }), ["values", "note"]];
+      const page = [...root, "~subdocument", "home"];
+      site.types.push(note);
+      await site.serve();
+      await (await site.server.node.open(root, note)).mutate(({ doc }) => doc.getText("body").insert(0, "theirs"));
+      await site.server.node.delete(root);
+      if (lives) (await site.server.node.open(root, note, { recreate: true })).close();
+      const disk = new SimulatedDisk();
+      site.disks.set("ann", disk);
+      const guest = await createNode({ types: site.types, storage: disk.backend() });
+      await (await guest.open(page, note)).mutate(({ doc }) => doc.getText("body").insert(0, "mine"));
+      await guest.close();
+      const { node } = await site.open("ann");
+      expect(await site.rest(10_000)).toBe(true);
+      expect((await node.superseded()).map(({ id }) => id)).toEqual([page]);
+    }),
 );
