@@ -45,3 +45,21 @@ test.for([3, 330])("of %i closed groups, only the revoked and deleted ones are r
   await expect.poll(() => ids.filter((id) => ann.group(id) !== undefined)).toEqual([kept]);
   expect([ann.group(kept)?.events, await ann.superseded()]).toEqual([1, []]);
 });
+
+test("a revoked group is removed although the clock was ahead at the revocation", async () => {
+  await using app = new Application();
+  const [disk, id] = [new SimulatedDisk(), ["notes", "n"]];
+  const server = await app.server({ types: [notes] });
+  const visit = (day: number) =>
+    app.client("ann", { types: [notes], storage: disk.backend(), now: () => Date.now() + day * DAY_MS });
+  app.grant("ann", id, "read");
+  await (await server.open(id, notes)).mutate((map) => map.set("a", "x"));
+  const replica = await (await visit(400)).open(id, notes);
+  await replica.synced();
+  app.grant("ann", id, "none", server);
+  await expect.poll(() => replica.access).toBe("none");
+  await app.stop("ann");
+
+  const ann = await visit(8);
+  await expect.poll(() => ann.group(id)).toBeUndefined();
+});

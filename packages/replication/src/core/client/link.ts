@@ -660,9 +660,9 @@ export class ServerLink implements CoreRole {
     this.writes.epochs.dropTombstones((key) => this.#held.has(key));
     if (storage.isIdle && storage.failure === undefined) this.writes.sweep();
     for (const key of selection.selections.groups) {
-      const isOver =
-        this.#answers.get(key) === "none" && this.#core.wallNow() - (levels.entries.get(key)?.since ?? 0) >= KEPT_MS;
-      if (isOver) this.#remove(groups.get(key));
+      // The clock may have been years ahead at the revocation.
+      const keptMs = Math.abs(this.#core.wallNow() - (levels.entries.get(key)?.since ?? 0));
+      if (this.#answers.get(key) === "none" && keptMs >= KEPT_MS) this.#remove(groups.get(key));
       if (!this.#keeps(key)) selection.unselect(key, groups.get(key));
     }
   }
