@@ -121,3 +121,24 @@ it("a reader who may write after a reload can create the partition that was refu
     await site.rest();
     expect(rowsOf(site.server)).toEqual(["q.a"]);
   }));
+
+it.for([-8, 8])("a revoked copy keeps its retained writes when the device's clock jumps by %i days", (jump) =>
+  onSite(async (site) => {
+    const grant = await serve(site);
+    const backup = await site.backup("server");
+    let days = 0;
+    const { cards } = await site.open("ann", { now: () => Date.now() + days * 86_400_000 });
+    await cards.put({ board: "p", id: "a" });
+    await site.rest();
+    await grant(false);
+    await cards.close();
+    days = jump;
+    await sleep(15_000);
+    await site.close("ann");
+    await grant(true);
+    await site.serve(backup);
+    await site.open("ann");
+    await site.rest();
+    expect(rowsOf(site.server)).toEqual(["p.a"]);
+  }),
+);

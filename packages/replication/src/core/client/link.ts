@@ -662,7 +662,9 @@ export class ServerLink implements CoreRole {
     for (const key of selection.selections.groups) {
       // The clock may have been years ahead at the revocation.
       const keptMs = Math.abs(this.#core.wallNow() - (levels.entries.get(key)?.since ?? 0));
-      if (this.#answers.get(key) === "none" && keptMs >= KEPT_MS) this.#remove(groups.get(key));
+      // Retained runs would go with the copy. They expire by the server's clock, so no jump of this one loses them.
+      const isOver = this.#answers.get(key) === "none" && keptMs >= KEPT_MS && !this.retention.runs.groups.has(key);
+      if (isOver) this.#remove(groups.get(key));
       if (!this.#keeps(key)) selection.unselect(key, groups.get(key));
     }
   }
