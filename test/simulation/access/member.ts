@@ -1,8 +1,15 @@
 // A member of an access world, under the oracles of secrecy, integrity, confirmation and bounds.
-import { VersionVector, actorNode } from "@coppice/crdt";
+import { type Actor, VersionVector, actorNode } from "@coppice/crdt";
 import { createHash } from "node:crypto";
 import type { Level } from "@coppice/replication";
-import { ClientProtocol, type Core, type Group, type Message, WriteGuard } from "@coppice/replication/testing";
+import {
+  ClientProtocol,
+  type Core,
+  type Group,
+  type Message,
+  WriteGuard,
+  writeNumber,
+} from "@coppice/replication/testing";
 import { decodeGroupKey } from "@coppice/storage";
 import { RecentStates } from "../equal-sums.ts";
 import { expanded } from "../features.ts";
@@ -245,12 +252,18 @@ export class Member {
     }
   }
 
-  /** Whether it repeats only an epoch and own events that the client has named in a question. */
+  /** Whether it repeats only an epoch and own writes that the client has named in a question. A rebased copy is the same write. */
   #onlyConfirms(user: string, message: Extract<Message, { kind: "ack" | "remind" | "point" }>): boolean {
     const named = this.#named.get(`${user} ${message.key} ${message.epoch}`);
     const events = message.kind === "point" ? [...message.vector] : [[message.actor, message.seq] as const];
     const node = this.#clients.linked.get(user)?.node;
-    return named !== undefined && events.every(([actor, seq]) => actorNode(actor) === node && named.covers(actor, seq));
+    if (named === undefined) return false;
+    const areNamed = ([actor, seq]: readonly [Actor, number]): boolean =>
+      [...named].some(([original, last]) => {
+        const before = writeNumber({ actor, seq: 0 }) - writeNumber({ actor: original, seq: 0 });
+        return actorNode(original) === node && before >= 0 && before + seq <= last;
+      });
+    return events.every((event) => actorNode(event[0]) === node && areNamed(event));
   }
 
   /** By digest, since a list may have waited in the queue while its group was deleted. */
