@@ -3,17 +3,17 @@ import { openTable } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { browserGlobals, replaceGlobals } from "./browser.ts";
-import { CARDS, type Device, type Site, onSite, rowsOf } from "./site.ts";
+import { CARDS, type Device, SERVER, type Site, onSite, rowsOf } from "./site.ts";
 
 const FORBIDDEN = expect.objectContaining({ code: "FORBIDDEN" });
 
 /** Starts the server. Resolves with a function that grants or revokes the table, and waits until devices have heard. */
-async function serve(site: Site): Promise<(isGranted: boolean) => Promise<void>> {
-  let rules: { write?: string[][] } = { write: [["cards"]] };
+async function serve(site: Site, level = "write"): Promise<(isGranted: boolean) => Promise<void>> {
+  let rules = { [level]: [["cards"]] };
   site.access = { identify: (id) => ({ id, rules }) };
   await site.serve();
   return async (isGranted) => {
-    rules = isGranted ? { write: [["cards"]] } : {};
+    rules = isGranted ? { [level]: [["cards"]] } : {};
     site.server.node.recheckAccess();
     await sleep(2000);
   };
@@ -142,3 +142,76 @@ it.for([-8, 8])("a revoked copy keeps its retained writes when the device's cloc
     expect(rowsOf(site.server)).toEqual(["p.a"]);
   }),
 );
+
+/** Deletes the partition `p` after an offline start with a clock that is `days` ahead, and then connects. */
+async function deleteOffline(site: Site, days: number): Promise<Device> {
+  await site.open("ann");
+  await site.rest();
+  site.isOffline = true;
+  const device = await site.open("ann", { now: () => Date.now() + days * 86_400_000 });
+  site.isOffline = false;
+  await device.node.delete(["cards", "p"]);
+  await device.node.connect(SERVER);
+  await site.rest();
+  return device;
+}
+
+it("a revoked copy leaves although an earlier deletion was made with a clock far ahead", () =>
+  onSite(async (site) => {
+    // The server's clock advances too. `onSite` restores it.
+    const now = Date.now.bind(Date);
+    let days = 0;
+    Date.now = () => now() + days * 86_400_000;
+    const grant = await serve(site, "delete");
+    await site.server.cards.put({ board: "p", id: "x" });
+    const { node, cards } = await deleteOffline(site, 400);
+    await (await openTable(site.server.node, CARDS, { recreate: true })).put({ board: "p", id: "y" });
+    await site.rest();
+    await grant(false);
+    await cards.close();
+    expect(node.group(["cards", "p"])).toBeDefined();
+    days = 8;
+    await sleep(5000);
+    expect(node.group(["cards", "p"])).toBeUndefined();
+  }));
+
+it("a deletion that has waited offline for over a week is retained from its confirmation", () =>
+  onSite(async (site) => {
+    await serve(site, "delete");
+    await site.server.cards.put({ board: "p", id: "x" });
+    const backup = await site.backup("server");
+    await (await deleteOffline(site, -8)).cards.close();
+    await site.rest();
+    await site.close("ann");
+    await site.serve(backup);
+    await site.open("ann");
+    await site.rest();
+    expect(rowsOf(site.server)).toEqual([]);
+  }));
+
+it("a re-created partition keeps its retained writes when it is revoked after a kill", () =>
+  onSite(async (site) => {
+    const grant = await serve(site, "delete");
+    await site.server.cards.put({ board: "p", id: "x" });
+    const { node, cards } = await site.open("ann");
+    await sleep(500);
+    const backup = await site.backup("server");
+    await node.delete(["cards", "p"]);
+    await cards.close();
+    const again = await openTable(node, CARDS, { recreate: true });
+    await sleep(300);
+    await again.put({ board: "p", id: "a" });
+    await sleep(2500);
+    const killed = await site.backup("ann");
+    await site.close("ann");
+    site.disks.set("ann", killed);
+    await grant(false);
+    await site.open("ann");
+    await sleep(5000);
+    await site.close("ann");
+    await grant(true);
+    await site.serve(backup);
+    await site.open("ann");
+    await site.rest();
+    expect(rowsOf(site.server)).toEqual(["p.a"]);
+  }));

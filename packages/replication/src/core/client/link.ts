@@ -356,6 +356,8 @@ export class ServerLink implements CoreRole {
   /** True when the message needs no other handling. */
   take(server: Peer, message: Message): boolean {
     if ("group" in message) this.writes.epochs.heard(message.group);
+    // At the level `none`, nothing else shows that the server has the epoch of a re-created group.
+    if (message.kind === "ack") this.writes.epochs.heard(message);
     if (message.kind === "point") {
       this.#closed.onPoint(message);
       if (this.retention.onPoint(message)) this.writes.epochs.deleted(message.key);
@@ -480,6 +482,7 @@ export class ServerLink implements CoreRole {
 
   #onHeartbeat(server: Peer, { now, hash }: Heartbeat): void {
     this.clock.heard(now);
+    for (const [key, epoch] of this.writes.epochs.tombstones) this.retention.runs.renewDeletion(key, epoch, now);
     if (hash === this.#heard >>> 0) return;
     this.#heard = hash;
     this.#check = undefined;

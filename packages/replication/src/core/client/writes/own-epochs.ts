@@ -19,8 +19,8 @@ export class OwnEpochs {
     this.#table = table;
   }
 
-  /** Keys of the groups whose epoch is tracked. */
-  get tombstones(): ReadonlyMap<string, unknown> {
+  /** The server's epoch of each tracked group, by key. */
+  get tombstones(): ReadonlyMap<string, number> {
     return this.#epochs;
   }
 
@@ -48,7 +48,7 @@ export class OwnEpochs {
   }
 
   /** The server has named a group. */
-  heard({ key, epoch }: GroupRef): void {
+  heard({ key, epoch }: Pick<GroupRef, "key" | "epoch">): void {
     if (this.#epochs.has(key) || (epoch > 0 && epoch % 2 === 0))
       this.#epochs.set(key, Math.max(epoch, this.#epochs.get(key) ?? 0));
   }

@@ -103,6 +103,19 @@ export class RetainedRuns {
     return retained && retained.epoch % 2 === 0 ? retained : undefined;
   }
 
+  /**
+   * Dates a deletion anew that the server, whose epoch is `theirs`, has not confirmed. It may have waited offline for over a week,
+   * and a device that has not heard a server dates it by its own clock.
+   */
+  renewDeletion(key: string, theirs: number, now: number): void {
+    const retained = this.deletionOf(key);
+    const last = retained?.batches.at(-1);
+    if (!retained || !last || theirs >= retained.epoch || Math.abs(now - last.at) <= BATCH_MS) return;
+    while (retained.batches.length > 0) removeOldest(retained);
+    retained.batches.push({ ...last, at: now, pieces: 0 });
+    this.#store(key);
+  }
+
   /** The server's state has replaced the group. */
   replaced(key: string): void {
     if (this.deletionOf(key)) this.#store(key, true);
