@@ -215,3 +215,30 @@ it("a re-created partition keeps its retained writes when it is revoked after a 
     await site.rest();
     expect(rowsOf(site.server)).toEqual(["p.a"]);
   }));
+
+it.for(["client", "tab"])("a revoked copy is emptied after seven days while a %s keeps its table open", (kind) =>
+  onSite(async (site) => {
+    using _ = { [Symbol.dispose]: replaceGlobals(browserGlobals()) };
+    const now = Date.now.bind(Date);
+    let days = 0;
+    Date.now = () => now() + days * 86_400_000;
+    const grant = await serve(site);
+    await site.server.cards.put({ board: "p", id: "x" });
+    if (kind === "tab") await site.openTab("ann");
+    const device = await (kind === "tab" ? site.openTab("ann") : site.open("ann"));
+    await device.cards.put({ board: "p", id: "y" });
+    await site.rest();
+    await grant(false);
+    const events: unknown[] = [];
+    for (days of [6, 8]) {
+      await sleep(5000);
+      events.push(device.node.group(["cards", "p"])?.events);
+    }
+    expect(events).toEqual([2, 0]);
+    expect(await device.node.superseded()).toEqual([]);
+    await grant(true);
+    await device.cards.put({ board: "p", id: "z" });
+    await site.rest();
+    expect([device, site.server].map(rowsOf)).toEqual([0, 1].map(() => ["p.x", "p.y", "p.z"]));
+  }),
+);

@@ -4,7 +4,7 @@ import { type CatalogueRow, decodeGroupKey, domainOf, formatGroupId } from "@cop
 import { ReplicationError } from "../../error.ts";
 import type { Link } from "../../transport.ts";
 import type { CoreRole, Extras } from "../core-role.ts";
-import type { Group } from "../directory/group.ts";
+import { type Group, refOf } from "../directory/group.ts";
 import { isPrefix } from "../directory/selections.ts";
 import type { Run } from "../events/run.ts";
 import type { FreshRun } from "../group/changes.ts";
@@ -673,7 +673,11 @@ export class ServerLink implements CoreRole {
   }
 
   #remove(group: Group | undefined): void {
-    if (group?.handles === 0 && !this.#held.has(group.key) && !group.hasJournalTail && !this.writes.isUnsettled(group))
-      this.#environment.table.forget(group, () => {});
+    if (group === undefined || group.hasJournalTail || this.writes.isUnsettled(group)) return;
+    const { table, levels } = this.#environment;
+    if (group.handles === 0 && !this.#held.has(group.key)) table.forget(group, () => {});
+    // A page may keep its handle for weeks.
+    else if (levels.get(group.key) === "none" && group.engine?.isEmpty === false)
+      table.replace(group, refOf(group), { state: undefined, movesAside: false, tellsWatchers: false });
   }
 }

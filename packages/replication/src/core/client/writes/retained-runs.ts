@@ -104,7 +104,7 @@ export class RetainedRuns {
   }
 
   /**
-   * Dates a deletion anew that the server, whose epoch is `theirs`, has not confirmed. It may have waited offline for over a week,
+   * Dates a deletion again until the server, whose epoch is `theirs`, has it. It may have waited offline for over a week,
    * and a device that has not heard a server dates it by its own clock.
    */
   renewDeletion(key: string, theirs: number, now: number): void {
