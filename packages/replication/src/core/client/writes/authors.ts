@@ -29,7 +29,7 @@ export class Authors {
   #claim: string | undefined;
   /** A claim that has led to two users. */
   #ambiguous: string | undefined;
-  /** The claims that tabs were told as the {@link owner}, with their present names. That of a refused one is empty. */
+  /** The claims that tabs have received as the {@link owner}, with their present names. That of a refused one is empty. */
   readonly #told = new Map<string, string>();
 
   /** @param groups lists those that may hold unconfirmed writes or deletions */
