@@ -73,7 +73,7 @@ it.for([
 });
 
 it.for([
-  { what: "one map", program: CLIENT + MAP, kilobytes: 124 },
+  { what: "one map", program: CLIENT + MAP, kilobytes: 123 },
   { what: "a table and tabs", program: CLIENT + TABS + TABLE, kilobytes: 168.5 },
   { what: "a Yjs document, cursors and tabs", program: CLIENT + TABS + YJS, kilobytes: 157 },
 ])("a page with $what is below $kilobytes kB gzipped", async ({ program, kilobytes }, { annotate }) => {
