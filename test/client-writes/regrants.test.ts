@@ -131,7 +131,7 @@ it.for([-8, 8])("a revoked copy keeps its retained writes when the device's cloc
     await cards.put({ board: "p", id: "a" });
     await site.rest();
     await grant(false);
-    await cards.close();
+    cards.close();
     days = jump;
     await sleep(15_000);
     await site.close("ann");
@@ -168,7 +168,7 @@ it("a revoked copy leaves although an earlier deletion was made with a clock far
     await (await openTable(site.server.node, CARDS, { recreate: true })).put({ board: "p", id: "y" });
     await site.rest();
     await grant(false);
-    await cards.close();
+    cards.close();
     expect(node.group(["cards", "p"])).toBeDefined();
     days = 8;
     await sleep(5000);
@@ -180,7 +180,7 @@ it("a deletion that has waited offline for over a week is retained from its conf
     await serve(site, "delete");
     await site.server.cards.put({ board: "p", id: "x" });
     const backup = await site.backup("server");
-    await (await deleteOffline(site, -8)).cards.close();
+    (await deleteOffline(site, -8)).cards.close();
     await site.rest();
     await site.close("ann");
     await site.serve(backup);
@@ -197,7 +197,7 @@ it("a re-created partition keeps its retained writes when it is revoked after a 
     await sleep(500);
     const backup = await site.backup("server");
     await node.delete(["cards", "p"]);
-    await cards.close();
+    cards.close();
     const again = await openTable(node, CARDS, { recreate: true });
     await sleep(300);
     await again.put({ board: "p", id: "a" });
