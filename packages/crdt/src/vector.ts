@@ -93,6 +93,15 @@ export class VersionVector implements Iterable<[Actor, number]> {
   }
 
   /**
+   * The actors of a vector for which `shared` returns undefined.
+   *
+   * @internal For the other packages of this project.
+   */
+  unshared(): readonly Actor[] {
+    return this.#actors;
+  }
+
+  /**
    * The actors of which this vector has more events than `other`.
    *
    * @internal For the other packages of this project.

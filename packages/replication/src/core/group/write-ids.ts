@@ -34,7 +34,7 @@ const sharedActors = new WeakMap<object, Map<string, readonly Actor[]>>();
 export function actorsWith(vector: VersionVector, prefix: string): Actor[] {
   const long = vector.shared();
   const matches = (actor: Actor): boolean => actor.startsWith(prefix);
-  if (long === undefined) return Array.from(vector, ([actor]) => actor).filter(matches);
+  if (long === undefined) return vector.unshared().filter(matches);
   // Each write of a client causes a search, so the shared entries are searched only once.
   const found = sharedActors.get(long.base) ?? new Map<string, readonly Actor[]>();
   const shared = found.get(prefix) ?? long.base.actors.filter(matches);
@@ -46,8 +46,8 @@ export function actorsWith(vector: VersionVector, prefix: string): Actor[] {
 /** Finds writes in a vector that gets no further actors meanwhile. */
 export class HeldWrites {
   readonly #vector: VersionVector;
-  /** For each actor, the others that may hold its writes, and what they add to its sequence numbers. */
-  readonly #related = new Map<Actor, (readonly [Actor, number])[]>();
+  /** For each actor, the others that may hold its writes. */
+  readonly #related = new Map<Actor, Actor[]>();
 
   constructor(vector: VersionVector) {
     this.#vector = vector;
@@ -70,11 +70,12 @@ export class HeldWrites {
   findOther(actor: Actor, first: number, last: number): Dot | undefined {
     const related =
       this.#related.get(actor) ??
-      actorsWith(this.#vector, actorNode(actor))
-        .map((other) => [other, distance(other, actor)] as const)
-        .filter(([other, shift]) => other !== actor && Math.abs(shift) < SEQ_MAX);
+      actorsWith(this.#vector, actorNode(actor)).filter(
+        (other) => other !== actor && Math.abs(distance(other, actor)) < SEQ_MAX,
+      );
     this.#related.set(actor, related);
-    for (const [other, shift] of related) {
+    for (const other of related) {
+      const shift = distance(other, actor);
       const seq = Math.max(1, first + shift);
       if (seq <= Math.min(last + shift, this.#vector.get(other))) return { actor: other, seq };
     }
