@@ -1,5 +1,6 @@
 // What a client keeps in memory about its writes: one record for each group. What lasts for one link is in `Uploads`.
 import type { Actor, VersionVector } from "@coppice/crdt";
+import type { Link } from "../../../transport.ts";
 import type { Group } from "../../directory/group.ts";
 import type { Run } from "../../events/run.ts";
 import type { Peer } from "../../peers/peer.ts";
@@ -54,8 +55,8 @@ export interface Sent {
   readonly actors: Map<Actor, { sent: number; elsewhere: number }>;
   /** The last event that was sent to a server without the feature `sole`. A fleet's server of 0.2.0 may store it at any time. */
   readonly unfenced: Map<Actor, number>;
-  /** The server process to which the group was last sent. */
-  recipient?: string;
+  /** The link on which the group was last sent. */
+  recipient?: Link;
   /** The change of the outbox that has to be saved before an increment or append is sent. */
   version: number;
 }

@@ -2,6 +2,7 @@ import type { Run } from "../../events/run.ts";
 import type { Peer } from "../../peers/peer.ts";
 import { RESUMABLE_ID_MIN, RESUMED_MAX } from "../../wire/frames.ts";
 import type { Resume } from "../../wire/messages.ts";
+import type { Bundle } from "./bundles.ts";
 
 /**
  * Lets a client continue the upload of a large write on its next link; see `InterruptedUploads` for the server's side. The
@@ -26,9 +27,10 @@ export class ResumableRuns {
     if (this.#held.size < RESUMED_MAX) this.#held.set(id, fragments);
   }
 
-  /** Returns the message to queue for runs: `encoded`, or the one that an earlier link has begun. */
-  messageOf(server: Peer, runs: readonly Run[], encoded: Uint8Array): Uint8Array {
+  /** Returns the message to queue for a bundle: `encoded`, or the one that an earlier link has begun. */
+  messageOf(server: Peer, bundle: Bundle, encoded: Uint8Array): Uint8Array {
     if (encoded.length <= server.fragmentBytes || !server.features.has("resume")) return encoded;
+    const runs = [...bundle.keys()];
     let known = this.#messages.get(runs[0] as Run);
     // A bundle changes when one of its parts is rebased.
     if (known?.runs.length !== runs.length || !known.runs.every((run) => runs.includes(run)))

@@ -1,5 +1,6 @@
 // Knows which of a client's events no member can hold. Only those may be rebased if they would count twice.
 import { type Actor, type Dot, rebaserOf } from "@coppice/crdt";
+import type { Link } from "../../../transport.ts";
 import type { Group } from "../../directory/group.ts";
 import { eventsOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
@@ -67,10 +68,9 @@ export class SentEvents {
     const waiting = this.#outbox.isSaved(sent.version) ? -1 : runs.findIndex(counts);
     const released = waiting < 0 ? runs : runs.slice(0, waiting);
     if (released.length === 0) return released;
-    const recipient = processOf(server);
-    if (sent.recipient !== recipient)
+    if (!isSameProcess(sent.recipient, server))
       for (const reach of sent.actors.values()) reach.elsewhere = Math.max(reach.elsewhere, reach.sent);
-    sent.recipient = recipient;
+    sent.recipient = server.link;
     // Every server of a fleet announces features, so one without any is in no fleet.
     const isUnfenced = server.features.size > 0 && !server.features.has("sole");
     for (const { actor, lastSeq } of released) {
@@ -86,7 +86,7 @@ export class SentEvents {
     const { actors, unfenced, recipient } = this.#of(group);
     if (dropper.features.has("sole") && seq > (unfenced.get(actor) ?? 0)) return true;
     const reach = actors.get(actor);
-    return reach !== undefined && seq > reach.elsewhere && (seq > reach.sent || recipient === processOf(dropper));
+    return reach !== undefined && seq > reach.elsewhere && (seq > reach.sent || isSameProcess(recipient, dropper));
   }
 
   /** Forgets the groups without unconfirmed writes. */
@@ -112,6 +112,6 @@ function mayCountTwice({ engine }: Group, run: Run): boolean {
   return false;
 }
 
-function processOf({ link: { peer, incarnation } }: Peer): string {
-  return `${peer} ${incarnation}`;
+function isSameProcess(former: Link | undefined, { link }: Peer): boolean {
+  return former?.peer === link.peer && former.incarnation === link.incarnation;
 }

@@ -220,7 +220,9 @@ export class Uploads {
       if (isPart(run) && released.length < runs.length) return false;
       if (isPart(run)) upload.waiting = released.slice(index);
       const deleted = new Set<Group>();
-      const bundle = isPart(run) ? this.bundles.gather(server, group, run, deleted) : new Map([[run, group]]);
+      const bundle = isPart(run)
+        ? this.bundles.gather(server, group, run, deleted)
+        : new Map<Run, Group>().set(run, group);
       if (bundle === undefined) return true;
       this.#post(server, group, bundle, deleted);
     }
@@ -235,7 +237,8 @@ export class Uploads {
   }
 
   #post(server: Peer, sender: Group, bundle: Bundle, deleted: Set<Group>): void {
-    const parts = Array.from(bundle, ([run, group]): Events => {
+    const parts: Events[] = [];
+    bundle.forEach((group, run) => {
       const upload = this.#of(group) as Upload;
       if (upload.known.covers(run.actor, run.lastSeq)) rewind(upload, group.engine?.unacknowledged.runs ?? [], run);
       upload.known.set(run.actor, run.lastSeq);
@@ -246,9 +249,9 @@ export class Uploads {
         this.resume(group);
       }
       const wants = this.#environment.acknowledgements.awaited(group, run) ?? "applied";
-      return { kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes };
+      parts.push({ kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes });
     });
-    const deletions = Array.from(deleted, (group): Vector => ({
+    const deletions = [...deleted].map((group): Vector => ({
       kind: "vector",
       intent: "tell",
       group: refOf(group),
@@ -256,7 +259,7 @@ export class Uploads {
     }));
     const isAlone = parts.length + deleted.size === 1;
     const message = encodeMessage(isAlone ? (parts[0] as Events) : { kind: "bundle", parts, deletions });
-    server.answer(this.resumable.messageOf(server, [...bundle.keys()], message), sender.key);
+    server.answer(this.resumable.messageOf(server, bundle, message), sender.key);
     this.#core.watch.sent(sender, message.length);
   }
 
