@@ -75,7 +75,7 @@ export class UserWrites {
     this.#raise(user, replica.id, objection);
     // Within the write, which may still fail before it begins.
     const charged = (mutator: unknown): Results => {
-      if (event !== undefined) this.accounts?.charge(user, engine, event.delta.length, [event]);
+      if (event !== undefined) this.accounts?.charge(user, engine, event.delta.length, () => [event]);
       const results = prepared(mutator);
       const [bytes] = engine.eventBytes;
       if (event === undefined && bytes > 0) this.accounts?.charge(user, engine, bytes);

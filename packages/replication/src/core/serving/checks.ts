@@ -54,9 +54,10 @@ export class ClientChecks {
     const total = later.reduce((sum, { bytes }) => sum + bytes.length, run.bytes.length);
     const charge = (bytes: number): void => client.work.charge(bytes / BYTES_PER_MESSAGE);
     const { sizes } = guard;
-    const hasRoom = isBuiltIn(engine.type)
-      ? sizes.seemsToFit(engine, total)
-      : sizes.hasRoom(engine, total, charge) || (later.length === 0 && sizes.fitsAsCheckpoint(engine, run, charge));
+    let hasRoom = sizes.seemsToFit(engine, total);
+    if (!hasRoom && !isBuiltIn(engine.type))
+      hasRoom =
+        sizes.hasRoom(engine, total, charge) || (later.length === 0 && sizes.fitsAsCheckpoint(engine, run, charge));
     const isTight = !IS_PAGE && guard.budgets?.isTight(user, engine.key, total) === true;
     if (hasRoom && !isTight && !guard.covers(engine.key)) return undefined;
     const hearing = guard.hear(user, engine, !hasRoom, isTight, charge);

@@ -42,7 +42,7 @@ export class GroupSizes {
   seemsToFit(engine: GroupEngine, bytes: number): boolean {
     const max = this.#bytesMax;
     if (engine.bytes + bytes <= max) return true;
-    const measured = this.#measured.get(engine);
+    const measured = bytes > max ? undefined : this.#measured.get(engine);
     return measured !== undefined && measured.bytes <= max && engine.bytes + bytes <= measured.bytes + max * TOLERANCE;
   }
 

@@ -1,11 +1,11 @@
 // Holds back the messages of a client that has to wait: for a rate limit, for its account's share of the time, for its turn in a
 // fleet, or until a large write is built.
-import { type Actor, Reader, actorNode } from "@coppice/crdt";
+import { ACTOR_BYTES, type Actor, Reader, actorNode } from "@coppice/crdt";
 import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { allows } from "../permissions/rules.ts";
-import type { Events, GroupRef, Message } from "../wire/messages.ts";
+import type { Events, Message } from "../wire/messages.ts";
 import { type Client, type WaitingMessage, contentsOf, mayWrite } from "./client.ts";
 import type { ClientLookups } from "./levels.ts";
 import type { UserRate } from "./user-rates.ts";
@@ -142,12 +142,15 @@ export class Pacing {
 
   /** The keys of the groups that a message would change. */
   #written(client: Client, message: Message): string[] {
-    let refs: readonly GroupRef[] = [];
-    if (message.kind === "events") refs = [message.group];
-    else if (message.kind === "bundle") refs = contentsOf(message).map(({ group }) => group);
-    else if (message.kind === "vector" || message.kind === "short")
-      refs = [message.group].filter(({ key, epoch }) => epoch > (this.#core.groups.get(key)?.epoch ?? 1));
-    return refs.map(({ key }) => key).filter((key) => allows(client.levels.get(key) ?? "none", "write"));
+    const mayChange = (key: string): boolean => allows(client.levels.get(key) ?? "none", "write");
+    if (message.kind === "bundle")
+      return contentsOf(message)
+        .map(({ group }) => group.key)
+        .filter(mayChange);
+    if (message.kind !== "events" && message.kind !== "vector" && message.kind !== "short") return [];
+    const { key, epoch } = message.group;
+    const changes = message.kind === "events" || epoch > (this.#core.groups.get(key)?.epoch ?? 1);
+    return changes && mayChange(key) ? [key] : [];
   }
 
   /** Call after the messages of a frame, so that one turn serves them all. */
@@ -180,8 +183,8 @@ function awaitsActor(
   group: Group | undefined,
   { run }: Events,
 ): boolean {
-  const reader = new Reader(run);
-  const actor = reader.actor();
-  if (reader.uint() > 1 || group?.vector.covers(actor, 1) === true || actorNode(actor) !== client.node) return false;
+  if (new Reader(run, ACTOR_BYTES).uint() > 1) return false;
+  const actor = new Reader(run).actor();
+  if (group?.vector.covers(actor, 1) === true || actorNode(actor) !== client.node) return false;
   return environment.mayAddActor?.(client, actor, group) === false;
 }

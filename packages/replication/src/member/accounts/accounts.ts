@@ -255,7 +255,7 @@ export class Accounts implements Budgets {
 
   chargeRun(user: User, engine: GroupEngine, run: Run): void {
     if (engine.vector.covers(run.actor, run.lastSeq)) return;
-    if (!isAutomerge(engine.typeName)) return this.charge(user, engine, run.bytes.length, eventsOf(run));
+    if (!isAutomerge(engine.typeName)) return this.charge(user, engine, run.bytes.length, () => eventsOf(run));
     let bytes = 0;
     for (const { actor, seq, delta } of eventsOf(run))
       if (!engine.vector.covers(actor, seq))
@@ -268,14 +268,13 @@ export class Accounts implements Budgets {
   }
 
   /** Above half of the budget, `events` that are not applied yet count with what they add, less what they replace. */
-  charge(user: User, engine: GroupEngine, bytes: number, events?: Iterable<WrittenEvent>): void {
+  charge(user: User, engine: GroupEngine, bytes: number, events?: () => Iterable<WrittenEvent>): void {
     const account = this.ledger.of(user.id);
-    const isHalfFull = this.#isHalfFull(user, account, bytes);
     let added = bytes;
-    if (isHalfFull && events !== undefined) {
+    if (events !== undefined && this.#isHalfFull(user, account, bytes)) {
       const measure = growthOf(engine);
       added = 0;
-      for (const event of events) if (!engine.vector.covers(event.actor, event.seq)) added += measure(event);
+      for (const event of events()) if (!engine.vector.covers(event.actor, event.seq)) added += measure(event);
     }
     const share = account.shares.get(engine.key) ?? 0;
     account.add(engine.key, Math.max(GROUP_BYTES, (share || GROUP_BYTES) + added) - share);

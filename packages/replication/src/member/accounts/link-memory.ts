@@ -29,10 +29,13 @@ export class LinkMemory {
 
   /** False if the link has grown beyond what the account's other links leave. */
   fits(account: Account, client: Client, held: readonly WaitingMessage[]): boolean {
-    const former = this.#held.get(client.id)?.bytes ?? 0;
+    const counted = this.#held.get(client.id);
+    const bytes = bytesOf(client, held);
+    if (counted?.bytes === bytes && counted.account === account) return true;
+    const former = counted?.bytes ?? 0;
     this.forget(client.id);
     if (!this.#isLinked(client)) return true;
-    const [bytes, others] = [bytesOf(client, held), this.#sums.get(account) ?? 0];
+    const others = this.#sums.get(account) ?? 0;
     this.#held.set(client.id, { account, bytes });
     this.#sums.set(account, others + bytes);
     // A single link has limits of its own, but these allow millions of presence states.
@@ -64,20 +67,20 @@ export class LinkMemory {
 
 function presenceBytes({ present }: Client): number {
   let sum = 0;
-  for (const origins of present.values()) sum += PRESENCE_BYTES * origins.size;
+  if (present.size > 0) for (const origins of present.values()) sum += PRESENCE_BYTES * origins.size;
   return sum;
 }
 
 function bytesOf(client: Client, held: readonly WaitingMessage[]): number {
   const { selections, listed, responses, reassembly, waiting } = client;
-  let sum =
-    reservedBytes(reassembly) + SELECTION_BYTES * Math.max(selections.size, listed.length, responses.waiting.size);
-  sum += presenceBytes(client);
-  for (const list of [held, waiting]) for (const each of list) sum += messageBytes(each);
-  return sum;
+  const selected = SELECTION_BYTES * Math.max(selections.size, listed.length, responses.waiting.size);
+  const unhandled = held.reduce(addMessage, waiting.reduce(addMessage, 0));
+  return reservedBytes(reassembly) + selected + presenceBytes(client) + unhandled;
 }
 
-function messageBytes({ message, bytes }: WaitingMessage): number {
-  if (message.kind === "bundle") return bytes + MESSAGE_BYTES * message.parts.length;
-  return MESSAGE_BYTES + (message.kind === "events" || message.kind === "fragment" ? bytes : DECODED_FACTOR * bytes);
+function addMessage(sum: number, { message, bytes }: WaitingMessage): number {
+  if (message.kind === "bundle") return sum + bytes + MESSAGE_BYTES * message.parts.length;
+  return (
+    sum + MESSAGE_BYTES + (message.kind === "events" || message.kind === "fragment" ? bytes : DECODED_FACTOR * bytes)
+  );
 }
