@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 // Workspace packages resolve to their sources, so a stale build is never what gets tested.
 // Tests that start real processes run `dist`, which `pretest` has just built.
@@ -56,6 +57,16 @@ const FLEET_SETUP = ["test/support/through-fleet.ts"];
 /** These load packages whose export condition `module` leads to files that only a bundler can read. */
 const UNBUNDLED = ["packages/storage/src/backends/s3/settings.test.ts"];
 
+/** Without a cache, vitest begins with the largest files. These are small, and would run alone for minutes at the end. */
+const LONGEST = ["test/planted-bugs/planted-bugs.test.ts", "test/simulation/collection.test.ts"];
+
+class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => (LONGEST.some((path) => moduleId.endsWith(path)) ? 0 : 1);
+    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
+  }
+}
+
 function project(name: string, include: string[], isolate: boolean, setupFiles: string[] = []) {
   const isUnbundled = include === UNBUNDLED;
   const used = conditions.filter((condition) => !isUnbundled || condition !== "module");
@@ -89,8 +100,9 @@ function fleetProject(name: string, include: string[], isolate: boolean) {
 
 export default defineConfig({
   test: {
-    // Many tests wait for timers or processes: it takes three files at a time to keep two cores busy.
-    maxWorkers: Math.max(3, availableParallelism() - 1),
+    // Many tests wait for timers or processes: it takes three files at a time to keep two cores busy, and four in a deep run.
+    maxWorkers: Math.max(isQuick ? 3 : 4, availableParallelism() - 1),
+    sequence: { sequencer: LongestFirst },
     projects: [
       // Files share processes, since importing the packages takes longer than the tests of most files.
       project("shared", ["{packages,test,examples,bench}/**/*.test.ts", "scripts/**/*.test.mjs"], false),
