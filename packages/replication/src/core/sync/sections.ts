@@ -64,7 +64,12 @@ export class MemberSections implements Sections {
   }
 
   #selection(peer: Peer): Section | undefined {
-    if (!this.#core.selection.isPartial) return selectedSection(this.#core, peer, peer.compared?.() ?? peer.selections);
+    const { isPartial, selections } = this.#core.selection;
+    const ofClient = peer.compared?.();
+    if (!isPartial) return selectedSection(this.#core, peer, ofClient ?? peer.selections);
+    // A client takes a list for complete, so it gets none while it has pinned more than this server.
+    if (ofClient !== undefined && [...ofClient.prefixes].every((prefix) => selections.isBelowPrefix(`${prefix}!`)))
+      return selectedSection(this.#core, peer, ofClient);
     // It was told what is selected here, and may not know what to make of that.
     return peer.knowsSelections ? selectedSection(this.#core, peer) : undefined;
   }
