@@ -135,7 +135,7 @@ async function site(setup: (typeof SETUPS)[number], own: NodeOptions["access"] =
   await write(ann, ID, "old");
   await until(() => read(far, pageId(ID))).toBe("old");
   await until(() => saveState(ann).getSnapshot().hasUnsent).toBe(false);
-  return { near, far, ann };
+  return { stage, near, far, ann };
 }
 
 test.for(SETUPS.flatMap((setup) => ["deleted", "created again"].map((state) => [setup, state] as const)))(
@@ -225,6 +225,24 @@ test("a member removes a subdocument that it has accepted while another deleted 
   await fill(near, late, "own");
   await near.connect("memory:/far-member");
   for (const node of [near, far]) await until(() => node.group(late)?.phase).toBe("deleted");
+  await until(() => setAsideIds(near)).toContainEqual(late);
+});
+
+test("it sets its own writes aside also if the other accepts them while a third member is slow", async () => {
+  const { stage, near, far } = await site("a cluster");
+  const slow = await stage.start({ ...QUICK, transport: stage.network.transport("slow") });
+  await near.disconnect(far.id);
+  await far.delete(ID);
+  await near.connect("memory:/slow");
+  const late = [...ID, "~subdocument", "late"];
+  using replica = await near.open(late, note);
+  stage.network.setFaults({ bytesPerSecond: 0 }, "slow", "near-member");
+  await replica.mutate(({ doc }) => doc.getText("body").insert(0, "own"));
+  await near.connect("memory:/far-member");
+  await until(() => near.group(ID)?.phase).toBe("deleted");
+  await until(() => saveState(near).getSnapshot().hasUnsent).toBe(false);
+  stage.network.clearFaults();
+  for (const node of [near, far, slow]) await until(() => node.group(late)?.phase).toBe("deleted");
   await until(() => setAsideIds(near)).toContainEqual(late);
 });
 

@@ -167,12 +167,19 @@ export class MemberRole extends LocalRole {
   /** News of a deletion may be older than a restore whose subdocuments have arrived first, so all peers are asked. */
   protected followDeletion(root: Group): void {
     const { core } = this.driver;
+    const orphans = (): Group[] => this.orphansOf(root.id).map((id) => core.groups.get(encodeGroupId(id)) as Group);
+    // Peers may accept writes until they answer, but they will delete them. So only what they had before counts as seen.
+    const seen = new Map(
+      orphans().map((group) => [group, core.unseen.count(group, undefined) === 0 && group.vector.total()]),
+    );
     const end = (): void => {
-      for (const id of this.isStopped ? [] : this.orphansOf(root.id)) {
-        const group = core.groups.get(encodeGroupId(id)) as Group;
+      for (const group of this.isStopped ? [] : orphans()) {
         if (isRestoredEpoch(group.epoch) && group.epoch > root.epoch) continue;
         // Unlike a deletion of this node's own, this sets aside the writes that nobody else has seen.
-        const enter = (): boolean => core.table.enterEpoch(group, { ...refOf(group), epoch: group.epoch + 1 });
+        const enter = (): boolean => {
+          if (seen.get(group) !== group.vector.total()) group.isUnseen = true;
+          return core.table.enterEpoch(group, { ...refOf(group), epoch: group.epoch + 1 });
+        };
         if (!enter()) core.table.load(group, enter);
       }
     };
