@@ -112,8 +112,13 @@ it("so is the cursor of an editor on the server, as in a gateway", async () => {
   expect(again.provider.awareness.getStates().size).toBe(1);
 });
 
-it("a newcomer gets all cursors, and only an editor whose state is too large for presence repeats it", async () => {
+it("a newcomer gets all cursors, and only an editor whose state is too large for presence repeats it", async ({
+  onTestFinished,
+}) => {
   await using office = await Office.start();
+  // Every editor repeats its state after 15 seconds.
+  vi.useFakeTimers({ toFake: ["setInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
   office.levels.set("reader", "read");
   using small = awareness(await office.replica("ann"));
   using large = awareness(await office.replica("bob"));
@@ -131,6 +136,22 @@ it("a newcomer gets all cursors, and only an editor whose state is too large for
   expect(repeats.map(({ mock }) => mock.calls.length > 0)).toEqual([false, true]);
   await office.unplug("bob");
   await expect.poll(names(small)).not.toContain("Bob");
+});
+
+it("a newcomer gets a state that has just grown too large for presence", async ({ onTestFinished }) => {
+  await using office = await Office.start();
+  const [ann, bob, eve] = [await office.replica("ann"), await office.replica("bob"), await office.replica("eve")];
+  vi.useFakeTimers({ toFake: ["setInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  using witness = awareness(ann);
+  using large = awareness(bob);
+  await office.unplug("eve");
+  large.setLocalState({ name: "Bob", photo: "x".repeat(5000) });
+  await expect.poll(names(witness)).toContain("Bob");
+  await office.plug("eve");
+  await eve.synced();
+  using newcomer = awareness(eve);
+  await expect.poll(names(newcomer)).toContain("Bob");
 });
 
 it("an editor of release 0.2.0, which knows only broadcasts, sees and is seen until it falls silent", async ({

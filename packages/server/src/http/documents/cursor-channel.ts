@@ -30,6 +30,8 @@ const ONLY_UNLISTED = 1;
 const TOO_LARGE = "";
 /** Broadcasts carry every move, so presence can lag. */
 const LIST_MS = 1000;
+/** A longer state may prove too large for presence, which still has a former one: 4 096 bytes, at three for a character. */
+const FITTING_CHARS = 1300;
 /** Editors of one node in presence, whose places all nodes share. */
 const LISTED_MAX = 200;
 
@@ -185,8 +187,8 @@ export class CursorChannel {
 
   #hear(message: Uint8Array): void {
     if (message[0] !== MESSAGE_QUERY_AWARENESS) return this.#environment.heard(entriesOf(message), false);
-    const isWanted = ({ client }: AwarenessEntry): boolean =>
-      message[1] !== ONLY_UNLISTED || this.#listings.get(client)?.extent !== "whole";
+    const isWanted = ({ client, state }: AwarenessEntry): boolean =>
+      message[1] !== ONLY_UNLISTED || this.#listings.get(client)?.extent !== "whole" || state.length > FITTING_CHARS;
     const wanted = this.#environment.own().filter(isWanted);
     if (wanted.length > 0) this.#environment.asked(wanted);
   }
