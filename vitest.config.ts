@@ -1,17 +1,31 @@
+import { createRequire } from "node:module";
 import { availableParallelism } from "node:os";
-import { defineConfig } from "vitest/config";
+import { sep } from "node:path";
+import { type Plugin, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-// Workspace packages resolve to their sources, so a stale build is never what gets tested.
-// Tests that start real processes run `dist`, which `pretest` has just built.
-const conditions = ["@coppice/source", "module", "node", "development|production"];
+/** Set by `npm test`, which has just built the packages: `deep` if it is given `--deep`, and otherwise `quick`. */
+const depth = process.env["COPPICE_TEST_DEPTH"];
+const isQuick = depth === "quick";
+
+// After a build, a test gets the packages that it imports by name from `dist`, which Node.js loads much faster than vitest loads
+// sources. Otherwise it gets their sources, so a stale build is never what gets tested. Processes that tests start always run `dist`.
+const DIST = /\/packages\/[^/]+\/dist\//;
+
+/** Leads a source file's imports such as `#page` to sources, or its package would be loaded twice. */
+const ownSources: Plugin = {
+  name: "own-sources",
+  enforce: "pre",
+  resolveId(id, importer) {
+    if (!id.startsWith("#") || importer?.includes("/src/") !== true || importer.includes("/node_modules/")) return null;
+    const built = createRequire(importer).resolve(id).replaceAll(sep, "/");
+    return built.replace(/(.*)\/dist\/(.*)\.js$/, "$1/src/$2.ts");
+  },
+};
 
 // Time limits are for hangs only: a busy machine is no failure.
 const TEST_TIMEOUT_MS = 180_000;
 const POLL_TIMEOUT_MS = 60_000;
-
-/** Set by `npm test`, unless it is given `--deep`. */
-const isQuick = process.env["COPPICE_TEST_DEPTH"] === "quick";
 
 /** Each gets a process of its own: they replace modules, change global state, or use clients that redial after their end. */
 const ISOLATED = [
@@ -19,7 +33,6 @@ const ISOLATED = [
   "packages/replication/src/tabs/tabs.test.ts",
   "packages/replication/src/client/crowds.test.ts",
   "packages/server/src/http/documents/gathered-cursors.test.ts",
-  "test/acknowledgements/unchanged-writes.test.ts",
   "test/client-writes/*.test.ts",
   "test/restores/*.test.ts",
   "test/docs/docstring-examples.test.ts",
@@ -68,11 +81,15 @@ class LongestFirst extends BaseSequencer {
 }
 
 function project(name: string, include: string[], isolate: boolean, setupFiles: string[] = []) {
-  const isUnbundled = include === UNBUNDLED;
-  const used = conditions.filter((condition) => !isUnbundled || condition !== "module");
+  // The setup files replace source modules.
+  const isBuilt = depth !== undefined && setupFiles.length === 0;
+  const conditions = ["node", "development|production"];
+  if (!isBuilt) conditions.push("@coppice/source");
+  if (include !== UNBUNDLED) conditions.push("module");
   return {
-    resolve: { conditions: used },
-    ssr: { resolve: { conditions: used, externalConditions: ["node"] } },
+    plugins: isBuilt ? [ownSources] : [],
+    resolve: { conditions },
+    ssr: { resolve: { conditions, externalConditions: ["node"] } },
     test: {
       name,
       include,
@@ -82,6 +99,7 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
         ...(isQuick ? ["**/*.deep.test.ts"] : []),
       ],
       isolate,
+      server: { deps: { external: isBuilt ? [DIST] : [] } },
       unstubEnvs: true,
       environment: "node",
       setupFiles: ["scripts/seed-properties.mjs", ...setupFiles],

@@ -15,7 +15,7 @@ async function failuresOf(cases: readonly Case[], fault: Fault): Promise<string[
 }
 
 describe("a client's writes", () => {
-  it("count as in the model, for up to two writes", async () => {
+  it("count as in the model, for up to two writes", { tags: "deep" }, async () => {
     expect(await failuresOf(casesUpTo(2), "none")).toEqual([]);
   });
 

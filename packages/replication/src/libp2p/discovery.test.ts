@@ -71,7 +71,7 @@ describe("a hint", () => {
 });
 
 describe("a network key", () => {
-  it("lets only those talk that hold the same", async () => {
+  it("lets only those talk that hold the same", { tags: "deep" }, async () => {
     const key = createNetworkKey();
     const a = await lab.start({ networkKey: key });
     const b = await lab.start({ networkKey: key });

@@ -368,7 +368,7 @@ test("repeating the cursors of others does not count against an editor's rate", 
   for (const { read } of others) await expect.poll(read).toBe("here");
 });
 
-test("an editor above its rate loses no edit when it closes", async () => {
+test("an editor above its rate loses no edit when it closes", { tags: "deep" }, async () => {
   const served = await serve({ types, limits: { messagesPerSecond: 2 } }, { types });
   const [fast, other] = [edit(served, "n"), edit(served, "n")];
   await expect.poll(() => fast.provider.synced).toBe(true);
