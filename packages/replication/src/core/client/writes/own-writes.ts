@@ -355,7 +355,7 @@ export class OwnWrites {
     const oldest = group.engine?.unacknowledged.runs[0];
     if (oldest === undefined || this.#reported.has(oldest)) return false;
     this.#reported.add(oldest);
-    const message = `writes to group ${formatGroupId(group.id)} stay on this device for now: ${reason}`;
+    const message = `unconfirmed writes to group ${formatGroupId(group.id)} stay on this device for now: ${reason}`;
     this.#core.notice("NOT_REPLICATED", message, { group: group.id });
     return true;
   }
