@@ -39,19 +39,27 @@ test("a question that waits in a paused link gets the one answer that hides its 
   expect(violations(19_444, 1, true)).toEqual([]);
 });
 
-test("a tenth of the seeds rebase a write, with a sole server and with two members", { tags: "deep" }, () => {
-  const outcomes = Array.from({ length: 150 }, (_, index) => new AccessWorld(index + 1).run());
-  for (const isSole of [true, false]) {
-    const worlds = outcomes.filter((outcome) => outcome.isSole === isSole);
-    expect(worlds.length).toBeGreaterThan(40);
-    expect(worlds.filter(({ rebased }) => rebased > 0).length).toBeGreaterThanOrEqual(worlds.length / 10);
-  }
-});
+test(
+  "the oracles hold on 150 seeds, and a tenth rebase a write, with a sole server and with two members",
+  { tags: "deep" },
+  () => {
+    const outcomes = Array.from({ length: 150 }, (_, index) => ({
+      seed: index + 1,
+      ...new AccessWorld(index + 1).run(),
+    }));
+    expect(outcomes.filter(({ violation }) => violation !== undefined)).toEqual([]);
+    for (const isSole of [true, false]) {
+      const worlds = outcomes.filter((outcome) => outcome.isSole === isSole);
+      expect(worlds.length).toBeGreaterThan(40);
+      expect(worlds.filter(({ rebased }) => rebased > 0).length).toBeGreaterThanOrEqual(worlds.length / 10);
+    }
+  },
+);
 
 test.for([5, 105])("the oracles hold with checks on 100 seeds from %i", { tags: "deep" }, (from) => {
   expect(violations(from, 100, true)).toEqual([]);
 });
 
-test.for([11, 111, 211, 311, 411, 511])("the oracles of access hold on 100 seeds from %i", { tags: "deep" }, (from) => {
+test.for([151, 251, 351, 451, 551])("the oracles of access hold on 100 seeds from %i", { tags: "deep" }, (from) => {
   expect(violations(from, 100)).toEqual([]);
 });
