@@ -246,6 +246,33 @@ test("it sets its own writes aside also if the other accepts them while a third 
   await until(() => setAsideIds(near)).toContainEqual(late);
 });
 
+test("it keeps no writes that its peers had, also if the subdocument changes while it waits for them", async () => {
+  const stage = new Stage();
+  const { network } = stage;
+  const start = (name: string, own?: NodeOptions) =>
+    stage.start({ ...QUICK, transport: network.transport(name), ...own });
+  // The node that deletes does not know the subdocument.
+  const [near, third, far] = [await start("near"), await start("third"), await start("far", { replicate: "opened" })];
+  const slow = await start("slow", { domains: ["other"] });
+  for (const node of [third, far, slow]) await node.connect("memory:/near");
+  for (const id of [ID, pageId(ID)]) await fill(near, id, "old");
+  using root = await far.open(ID, note);
+  await until(() => root.value().body).toBe("old");
+  await until(() => read(third, pageId(ID))).toBe("old");
+  await until(() => saveState(near).getSnapshot().hasUnsent).toBe(false);
+  network.setFaults({ bytesPerSecond: 0 }, "slow", "near");
+  network.setFaults({ bytesPerSecond: 0 }, "near", "third");
+  await far.delete(ID);
+  await until(() => near.group(ID)?.phase).toBe("deleted");
+  using page = await third.open(pageId(ID), note);
+  await page.mutate(({ doc }) => doc.getText("body").insert(0, "new "));
+  await until(() => remains(near, pageId(ID))).not.toBe("old");
+  await near.disconnect(third.id);
+  network.clearFaults();
+  await until(() => near.group(pageId(ID))?.phase).toBe("deleted");
+  expect(await setAsideIds(near)).toEqual([]);
+});
+
 test("a server of a fleet removes a subdocument that it has accepted before it heard of the deletion", async () => {
   const stage = new Stage();
   const [journal, polls] = [stage.fleet.journal(), new Valve()];

@@ -1,4 +1,5 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
+import type { VersionVector } from "@coppice/crdt";
 import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
@@ -169,16 +170,15 @@ export class MemberRole extends LocalRole {
     const { core } = this.driver;
     const orphans = (): Group[] => this.orphansOf(root.id).map((id) => core.groups.get(encodeGroupId(id)) as Group);
     // Peers may accept writes until they answer, but they will delete them. So only what they had before counts as seen.
-    const seen = new Map(
-      orphans().map((group) => [group, core.unseen.count(group, undefined) === 0 && group.vector.total()]),
-    );
+    const seen = new Map<Group, VersionVector>();
+    for (const group of orphans()) if (core.unseen.count(group, undefined) === 0) seen.set(group, group.vector.clone());
     const end = (): void => {
       for (const group of this.isStopped ? [] : orphans()) {
         if (isRestoredEpoch(group.epoch) && group.epoch > root.epoch) continue;
         // Unlike a deletion of this node's own, this sets aside the writes that nobody else has seen.
         const enter = (): boolean => {
-          if (seen.get(group) !== group.vector.total()) group.isUnseen = true;
-          return core.table.enterEpoch(group, { ...refOf(group), epoch: group.epoch + 1 });
+          group.isUnseen = true;
+          return core.table.enterEpoch(group, { ...refOf(group), epoch: group.epoch + 1 }, seen.get(group));
         };
         if (!enter()) core.table.load(group, enter);
       }
