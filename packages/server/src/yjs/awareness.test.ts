@@ -122,7 +122,7 @@ it("a newcomer gets all cursors, and only an editor whose state is too large for
   office.levels.set("reader", "read");
   using small = awareness(await office.replica("ann"));
   using large = awareness(await office.replica("bob"));
-  small.setLocalState({ name: "Ann" });
+  small.setLocalState({ name: "Ann", photo: "x".repeat(3000) });
   large.setLocalState({ name: "Bob", photo: "x".repeat(5000) });
   await expect.poll(names(small)).toContain("Bob");
   using reader = awareness(await office.replica("reader"));

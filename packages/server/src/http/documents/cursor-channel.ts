@@ -30,8 +30,6 @@ const ONLY_UNLISTED = 1;
 const TOO_LARGE = "";
 /** Broadcasts carry every move, so presence can lag. */
 const LIST_MS = 1000;
-/** A longer state may prove too large for presence, which still has a former one: 4 096 bytes, at three for a character. */
-const FITTING_CHARS = 1300;
 /** Editors of one node in presence, whose places all nodes share. */
 const LISTED_MAX = 200;
 
@@ -187,8 +185,10 @@ export class CursorChannel {
 
   #hear(message: Uint8Array): void {
     if (message[0] !== MESSAGE_QUERY_AWARENESS) return this.#environment.heard(entriesOf(message), false);
-    const isWanted = ({ client, state }: AwarenessEntry): boolean =>
-      message[1] !== ONLY_UNLISTED || this.#listings.get(client)?.extent !== "whole" || state.length > FITTING_CHARS;
+    // A state that waits for its listing may prove too large for presence.
+    if (this.#timer !== undefined) this.list();
+    const isWanted = ({ client }: AwarenessEntry): boolean =>
+      message[1] !== ONLY_UNLISTED || this.#listings.get(client)?.extent !== "whole";
     const wanted = this.#environment.own().filter(isWanted);
     if (wanted.length > 0) this.#environment.asked(wanted);
   }
