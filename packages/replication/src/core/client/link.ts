@@ -355,7 +355,7 @@ export class ServerLink implements CoreRole {
 
   /** True when the message needs no other handling. */
   take(server: Peer, message: Message): boolean {
-    if ("group" in message) this.writes.epochs.heard(message.group);
+    if ("group" in message) this.writes.epochs.heard(message.group, message.kind === "events");
     // At the level `none`, nothing else shows that the server has the epoch of a re-created group.
     if (message.kind === "ack") this.writes.epochs.heard(message);
     if (message.kind === "point") {

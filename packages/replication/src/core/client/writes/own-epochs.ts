@@ -1,5 +1,4 @@
 // Tracks which of a client's deletions its server has.
-import type { Group } from "../../directory/group.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
@@ -47,8 +46,9 @@ export class OwnEpochs {
     }
   }
 
-  /** The server has named a group. */
-  heard({ key, epoch }: Pick<GroupRef, "key" | "epoch">): void {
+  /** The server has named a group. It also pushes events that it has failed to store, so these confirm no deletion. */
+  heard({ key, epoch }: Pick<GroupRef, "key" | "epoch">, isPushed?: boolean): void {
+    if (isPushed && this.owes(this.#core.groups.get(key) ?? { key, epoch: 0 })) return;
     if (this.#epochs.has(key) || (epoch > 0 && epoch % 2 === 0))
       this.#epochs.set(key, Math.max(epoch, this.#epochs.get(key) ?? 0));
   }
@@ -73,7 +73,7 @@ export class OwnEpochs {
   }
 
   /** Whether the server is not known to have the group's epoch. */
-  owes({ key, epoch }: Group): boolean {
+  owes({ key, epoch }: Pick<GroupRef, "key" | "epoch">): boolean {
     return (this.#epochs.get(key) ?? epoch) < epoch;
   }
 }
