@@ -34,8 +34,11 @@ export class NestedOmissions implements KernelOmissions {
   readonly #absent = new Map<string, boolean>();
   /** Rows whose merged fields have shown an omitted change. */
   readonly #changed = new Set<string>();
-  /** Rows with lost writes of other nodes. No rebased deletion can cover those, so the row returns with their authors. */
-  readonly #returning = new Set<string>();
+  /**
+   * Rows with lost writes of other nodes. No rebased deletion can cover those, so the row returns with their authors. False once
+   * a write that counts has found the row.
+   */
+  readonly #returning = new Map<string, boolean>();
 
   constructor(facts: OmissionFacts, read: (event: WrittenEvent) => Decoded, hasRows: boolean) {
     this.#facts = facts;
@@ -49,7 +52,8 @@ export class NestedOmissions implements KernelOmissions {
     const decoded = this.#read(event);
     const rows = rowOperations(decoded);
     const mayReturn = (dot: Dot): boolean => actorNode(dot.actor) !== actorNode(event.actor) && isLost?.(dot) === true;
-    for (const { key, details } of rows) if (namedIn(details, decoded.actors).some(mayReturn)) this.#returning.add(key);
+    for (const { key, details } of rows)
+      if (namedIn(details, decoded.actors).some(mayReturn)) this.#returning.set(key, true);
     for (const key of keysWith(rows, "delete"))
       if ((carries && this.#changed.has(key)) || (removes && this.#returning.has(key))) return true;
     const whole = keysWith(rows, "insert", "put");
@@ -63,9 +67,10 @@ export class NestedOmissions implements KernelOmissions {
 
   counts(event: WrittenEvent, { replaces = [] }: Intent = {}): void {
     for (const path of replaces) for (const done of this.#removals.values()) done.add(JSON.stringify(path));
-    if (this.#absent.size + this.#insertions.size === 0) return;
+    if (this.#absent.size + this.#insertions.size + this.#returning.size === 0) return;
     const rows = rowOperations(this.#read(event));
     for (const key of keysWith(rows, "insert", "put")) this.#absent.delete(key);
+    for (const key of keysWith(rows, "put", "update")) if (this.#returning.has(key)) this.#returning.set(key, false);
     for (const { key } of rows) this.#insertions.delete(key);
   }
 
@@ -79,7 +84,7 @@ export class NestedOmissions implements KernelOmissions {
     }
     // The update has not found its row, so no later one may insert it.
     for (const key of isRefused || parts ? [] : keysWith(rows, "update"))
-      if (this.#returning.has(key)) this.#absent.set(key, false);
+      if (this.#returning.get(key)) this.#absent.set(key, false);
     if (undoes) for (const { key } of rows) this.#absent.delete(key);
     for (const key of undoes ? [] : keysWith(rows, "insert")) {
       this.#changed.delete(key);
