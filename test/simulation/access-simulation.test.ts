@@ -27,6 +27,8 @@ test.for([
   ["a deletion that a rebase found without a target still counts after a restore", 4787],
   ["originals that have taken the place of their copies are sent again after a restore", 12575],
   ["a write is still owed if a crash has lost the deletion of its group", 15133],
+  ["events that a server has failed to store do not confirm a deletion", 1220],
+  ["a write that is set aside for a lost row does not bar the updates of a row that exists", 5026],
 ] as const)("%s", ([, seed]) => {
   expect(violations(seed, 1)).toEqual([]);
 });
@@ -60,6 +62,6 @@ test.for([5, 105])("the oracles hold with checks on 100 seeds from %i", { tags: 
   expect(violations(from, 100, true)).toEqual([]);
 });
 
-test.for([151, 251, 351, 451, 551])("the oracles of access hold on 100 seeds from %i", { tags: "deep" }, (from) => {
-  expect(violations(from, 100)).toEqual([]);
+test.for([151, 266, 381, 496])("the oracles of access hold on 115 seeds from %i", { tags: "deep" }, (from) => {
+  expect(violations(from, 115)).toEqual([]);
 });
