@@ -1,4 +1,5 @@
 // A revocation takes a copy from the device, and access returns. The device's clock may be set back meanwhile.
+// @module-tag deep
 import { lwwRegister } from "coppice";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";

@@ -1,4 +1,5 @@
 // A rebased write replaces only what its original had seen, also if a later write has replaced more.
+// @module-tag deep
 import { checkValue, lwwMap } from "coppice";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";

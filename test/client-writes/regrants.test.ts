@@ -1,4 +1,5 @@
 // A table's partition is revoked and granted again.
+// @module-tag deep
 import { openTable } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";

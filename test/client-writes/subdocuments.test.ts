@@ -1,4 +1,5 @@
 // Subdocuments end with their root.
+// @module-tag deep
 import { encodeGroupId } from "@coppice/storage";
 import { StatementFailed } from "@coppice/storage/fleet";
 import { type Node, type NodeOptions, createGroupStore, gCounter, memoryStorage, saveState } from "coppice";

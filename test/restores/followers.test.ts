@@ -1,4 +1,5 @@
 // Members and clients that hold a group, and follow its restore or re-creation.
+// @module-tag deep
 import { createGroupStore, exportGroups, gSet, importGroups, lwwMap, planRestore } from "coppice";
 import { describe, expect, test } from "vitest";
 import { Stage } from "../acknowledgements/roles.ts";

@@ -1,4 +1,5 @@
 // Nodes that write to a restored group before they know its epoch.
+// @module-tag deep
 import { gCounter } from "coppice";
 import { yjsDoc } from "coppice/yjs";
 import { describe, expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag deep
 /** The budget of an account, across links, HTTP, restarts and the servers of a fleet. */
 import { once } from "node:events";
 import { type Accounts, NodeInternals } from "@coppice/replication/internal";

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { Random } from "@coppice/crdt/testing";
 import { pnCounter } from "@coppice/crdt";
 import fc from "fast-check";

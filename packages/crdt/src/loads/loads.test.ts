@@ -1,4 +1,5 @@
 // Replicas load one row, and remove repeated loads at any time, while events and states travel in one direction.
+// @module-tag deep
 import { expect, it } from "vitest";
 import * as crdt from "../index.ts";
 import { Random, TestReplica, assertConvergent, syncAll } from "../testing/index.ts";

@@ -1,4 +1,5 @@
 // Groups to which many page loads have written.
+// @module-tag deep
 import { type AnyCrdtType, type MutatorOf, VersionVector, gCounter } from "@coppice/crdt";
 import { expect, test, vi } from "vitest";
 import type { Node } from "../member/node.ts";

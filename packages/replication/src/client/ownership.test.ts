@@ -1,4 +1,5 @@
 // Whose writes a client's storage holds: those from before a sign-up, and those of users who share it.
+// @module-tag deep
 import { setTimeout } from "node:timers/promises";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, test, vi } from "vitest";

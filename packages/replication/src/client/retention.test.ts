@@ -1,4 +1,5 @@
 // A client keeps its confirmed writes, and sends them again to a server that was restored.
+// @module-tag deep
 import { gCounter, orLog } from "@coppice/crdt";
 import { yjsDoc } from "@coppice/crdt/yjs";
 import { type GroupId, createGroupStore } from "@coppice/storage";

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { afterEach, describe, expect, it } from "vitest";
 import { linked, TestPeer } from "../testing/test-peer.ts";
 import { Lab, LOOPBACK, noticed, pause } from "./lab.test-support.ts";

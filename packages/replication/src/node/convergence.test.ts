@@ -1,3 +1,4 @@
+// @module-tag deep
 import { actorFromBytes, gCounter } from "@coppice/crdt";
 import { memoryStorage } from "@coppice/storage";
 import { describe, expect, it } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { type Actor, SEQ_MAX, VersionVector, actorFromBytes, gCounter, hybridTime, lwwMap, orMap } from "@coppice/crdt";
 import { encodeGroupId } from "@coppice/storage";
 import { describe, expect, it } from "vitest";

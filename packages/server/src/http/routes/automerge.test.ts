@@ -1,3 +1,4 @@
+// @module-tag deep
 /** With the client that applications use. */
 import * as A from "@automerge/automerge";
 import { type DocHandle, type DocumentId, type PeerId, Repo } from "@automerge/automerge-repo";

@@ -1,3 +1,4 @@
+// @module-tag deep
 /** Each limit of the server, reached. */
 import { builtinTypes } from "@coppice/crdt";
 import { yjsDoc } from "@coppice/crdt/yjs";
