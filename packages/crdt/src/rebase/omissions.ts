@@ -82,8 +82,8 @@ export class NestedOmissions implements KernelOmissions {
       this.#changed.add(key);
       this.#insertions.delete(key);
     }
-    // The update has not found its row, so no later one may insert it.
-    for (const key of isRefused || parts ? [] : keysWith(rows, "update"))
+    // The update may not have found its row, so no later one may insert it.
+    for (const key of isRefused ? [] : keysWith(rows, "update"))
       if (this.#returning.get(key)) this.#absent.set(key, false);
     if (undoes) for (const { key } of rows) this.#absent.delete(key);
     for (const key of undoes ? [] : keysWith(rows, "insert")) {
