@@ -1,5 +1,5 @@
 // Restores of the server with authors who return late or share a storage, and restores of a device.
-import { checkValue, createUndoManager, orSet, list } from "coppice";
+import { createNode, checkValue, createUndoManager, orSet, list } from "coppice";
 import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
@@ -45,6 +45,69 @@ it.for([
     expect(rowsOf(site.server)).toEqual(rows);
   }),
 );
+
+it("an update inserts no row whose move is lost, also after a transaction that has updated it", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.putAll([
+      { board: "p", id: "x" },
+      { board: "q", id: "y" },
+    ]);
+    const backup = await site.backup("server");
+    const [bob, ann] = [await site.open("bob"), await site.open("ann")];
+    await site.rest();
+    for (const [id, from, board] of [
+      ["y", "q", "p"],
+      ["x", "p", "q"],
+    ] as const)
+      await transact(() => [bob.cards.delete([from, id]), bob.cards.put({ board, id })]);
+    await site.rest();
+    await site.close("bob");
+    await ann.node.disconnect("server");
+    void transact(() => [ann.cards.update(["q", "x"], { title: "1" }), ann.cards.update(["p", "y"], { title: "1" })]);
+    await sleep(600);
+    void ann.cards.update(["q", "x"], { title: "2" });
+    await site.serve(backup);
+    await ann.node.connect(SERVER);
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server)).toEqual(["p.x", "q.y"]);
+    expect((await ann.node.superseded()).flatMap(({ writes }) => writes)).toHaveLength(3);
+  }));
+
+it("another member gets no move out of a partition whose deletion the server has failed to store", () =>
+  onSite(async (site) => {
+    let level = "delete";
+    site.isSole = false;
+    site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"]] } }) };
+    await site.serve();
+    await site.server.cards.putAll([
+      { board: "p", id: "x" },
+      { board: "q", id: "w" },
+    ]);
+    await using other = await createNode({
+      types: site.types,
+      syncIntervalMs: 100,
+      transport: site.network.transport("other"),
+    });
+    await other.connect("memory:/member");
+    const ann = await site.open("ann");
+    await site.rest();
+    const backup = await site.backup("server");
+    const { faults } = site.disks.get("server") ?? expect.unreachable();
+    faults.fail = (operation) => (operation === "write" ? new Error("EIO") : undefined);
+    void transact(() => [ann.cards.delete(["p", "x"]), ann.cards.put({ board: "q", id: "x" })]);
+    await ann.node.delete(["cards", "p"]);
+    await sleep(500);
+    await ann.node.disconnect("server");
+    await other.disconnect(site.server.node.id);
+    faults.fail = undefined;
+    level = "write";
+    await site.serve(backup);
+    await other.connect("memory:/member");
+    await ann.node.connect(SERVER);
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server).filter((row) => row.endsWith(".x"))).toHaveLength(1);
+  }));
 
 /** Both users have written to groups of their own, and Ann has deleted one. Returns who has sent what after the restore. */
 async function shareStorage(site: Site, logins: readonly string[], restarts: boolean): Promise<string[]> {

@@ -173,8 +173,9 @@ export class Core {
         (IS_PAGE || this.role.storesFirst?.(group) !== true),
       ...(!IS_PAGE && {
         // What another member has sent is relayed also while the storage fails.
-        storesFirst: (group, fresh) =>
-          this.role.storesFirst?.(group) === true && (fresh?.source === undefined || !this.peers.has(fresh.source)),
+        storesFirst: (group, fresh, isAny = false) =>
+          (isAny || this.role.storesFirst?.(group) === true) &&
+          (fresh?.source === undefined || !this.peers.has(fresh.source)),
         awaited: () => {
           if (this.#isResting) this.#wake();
         },

@@ -40,8 +40,8 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   /** See `Core.durabilityOf`. */
   durabilityOf(group: Group): Durability;
   publishesAtOnce(group: Group): boolean;
-  /** Whether a group, or that run of it, waits for a synced commit that succeeds; see `CoreRole.storesFirst`. */
-  storesFirst?(group: Group, fresh?: FreshRun): boolean;
+  /** Whether a group, or that run of it, waits for a synced commit that succeeds; see `CoreRole.storesFirst`. `isAny`: in any group. */
+  storesFirst?(group: Group, fresh?: FreshRun, isAny?: boolean): boolean;
   /** See `CoreRole.syncTicket`. */
   syncTicket?(): number;
   /** Somebody has begun to wait for a commit. */
@@ -73,11 +73,11 @@ interface Barrier {
  * leave the node only after the commit that holds them. What changes meanwhile goes into the next commit (group
  * commit). Where a domain publishes at once its events go ahead; states, vectors and acknowledgements wait as ever.
  *
- * The events of a failed commit are published all the same (fresh incarnations make that safe) and its writes are
- * rejected; from then on `failure` is set, until a commit with snapshots of all groups concerned succeeds. Until then
- * no acknowledgement, vector or state of those groups leaves the node, because a peer would take it as confirmation.
- * Whether a failed commit has reached the disk is not known, so each of its groups is read again first: its journal goes
- * on where it really ends.
+ * The events of a failed commit are published all the same (fresh incarnations make that safe), unless it has a
+ * deletion, and its writes are rejected; from then on `failure` is set, until a commit with snapshots of all groups
+ * concerned succeeds. Until then no acknowledgement, vector or state of those groups leaves the node, because a peer
+ * would take it as confirmation. Whether a failed commit has reached the disk is not known, so each of its groups is
+ * read again first: its journal goes on where it really ends.
  */
 export class CommitPipeline {
   readonly #environment: PipelineEnvironment;
@@ -508,7 +508,9 @@ export class CommitPipeline {
     for (const part of commit.parts.values()) {
       if (IS_PAGE || !holdsBack) this.#finish(part);
       else {
-        const waits = (fresh: FreshRun): boolean => this.#environment.storesFirst?.(part.group, fresh) === true;
+        // A deletion leaves only once it is stored. Without it, a row that was moved out of its group would be in both places.
+        const isAny = failure !== undefined && commit.changes.deletions.length > 0;
+        const waits = (fresh: FreshRun): boolean => this.#environment.storesFirst?.(part.group, fresh, isAny) === true;
         const held = part.fresh.filter(waits);
         if (held.length > 0) this.#heldBack.push({ ...part, fresh: held, afterwards: [] });
         this.#finish({ ...part, fresh: part.fresh.filter((fresh) => !waits(fresh)) });
