@@ -1,6 +1,7 @@
 // Restores of the server with authors who return late or share a storage, and restores of a device.
 import { createNode, checkValue, createUndoManager, orSet, list } from "coppice";
 import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/collections";
+import type { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { type Cards, LOG, SERVER, type Site, onSite, rowsOf } from "./site.ts";
@@ -93,7 +94,7 @@ it("another member gets no move out of a partition whose deletion the server has
     const ann = await site.open("ann");
     await site.rest();
     const backup = await site.backup("server");
-    const { faults } = site.disks.get("server") ?? expect.unreachable();
+    const { faults } = site.disks.get("server") as SimulatedDisk;
     faults.fail = (operation) => (operation === "write" ? new Error("EIO") : undefined);
     void transact(() => [ann.cards.delete(["p", "x"]), ann.cards.put({ board: "q", id: "x" })]);
     await ann.node.delete(["cards", "p"]);
