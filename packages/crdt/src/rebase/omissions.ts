@@ -52,6 +52,8 @@ export class NestedOmissions implements KernelOmissions {
     const decoded = this.#read(event);
     const rows = rowOperations(decoded);
     const mayReturn = (dot: Dot): boolean => actorNode(dot.actor) !== actorNode(event.actor) && isLost?.(dot) === true;
+    // The last write that has followed a lost one does not count. The row may be missing, and no update may insert it.
+    for (const { key } of rows) if (this.#returning.get(key) && !this.#absent.has(key)) this.#absent.set(key, false);
     for (const { key, details } of rows)
       if (namedIn(details, decoded.actors).some(mayReturn)) this.#returning.set(key, true);
     for (const key of keysWith(rows, "delete"))
@@ -70,7 +72,7 @@ export class NestedOmissions implements KernelOmissions {
     if (this.#absent.size + this.#insertions.size + this.#returning.size === 0) return;
     const rows = rowOperations(this.#read(event));
     for (const key of keysWith(rows, "insert", "put")) this.#absent.delete(key);
-    for (const key of keysWith(rows, "put", "update")) if (this.#returning.has(key)) this.#returning.set(key, false);
+    for (const { key } of rows) if (this.#returning.has(key)) this.#returning.set(key, false);
     for (const { key } of rows) this.#insertions.delete(key);
   }
 
@@ -82,9 +84,8 @@ export class NestedOmissions implements KernelOmissions {
       this.#changed.add(key);
       this.#insertions.delete(key);
     }
-    // The update may not have found its row, so no later one may insert it.
-    for (const key of isRefused ? [] : keysWith(rows, "update"))
-      if (this.#returning.get(key)) this.#absent.set(key, false);
+    // The server has judged the write, so it had the row.
+    for (const { key } of rows) if (isRefused && this.#returning.has(key)) this.#returning.set(key, false);
     if (undoes) for (const { key } of rows) this.#absent.delete(key);
     for (const key of undoes ? [] : keysWith(rows, "insert")) {
       this.#changed.delete(key);
