@@ -73,8 +73,8 @@ interface Barrier {
  * leave the node only after the commit that holds them. What changes meanwhile goes into the next commit (group
  * commit). Where a domain publishes at once its events go ahead; states, vectors and acknowledgements wait as ever.
  *
- * The events of a failed commit are published all the same (fresh incarnations make that safe), unless it has a
- * deletion, and its writes are rejected; from then on `failure` is set, until a commit with snapshots of all groups
+ * The events of a failed commit are published all the same (fresh incarnations make that safe), unless a deletion
+ * waits, and its writes are rejected; from then on `failure` is set, until a commit with snapshots of all groups
  * concerned succeeds. Until then no acknowledgement, vector or state of those groups leaves the node, because a peer
  * would take it as confirmation. Whether a failed commit has reached the disk is not known, so each of its groups is
  * read again first: its journal goes on where it really ends.
@@ -223,8 +223,8 @@ export class CommitPipeline {
     });
     if (this.#unpublished.size === 0) return this.#unjournalled.size > 0;
     for (const group of this.#unpublished) {
-      // The first other member may have linked since the write.
-      if (!IS_PAGE && this.#environment.storesFirst?.(group) === true) {
+      // The first other member may have linked since the write. A move must not go ahead of the deletion of its origin.
+      if (!IS_PAGE && (this.#next.deletions.length > 0 || this.#environment.storesFirst?.(group) === true)) {
         this.#unpublished.delete(group);
         continue;
       }
@@ -509,7 +509,7 @@ export class CommitPipeline {
       if (IS_PAGE || !holdsBack) this.#finish(part);
       else {
         // A deletion leaves only once it is stored. Without it, a row that was moved out of its group would be in both places.
-        const isAny = failure !== undefined && commit.changes.deletions.length > 0;
+        const isAny = failure !== undefined && this.#deleting.size > 0;
         const waits = (fresh: FreshRun): boolean => this.#environment.storesFirst?.(part.group, fresh, isAny) === true;
         const held = part.fresh.filter(waits);
         if (held.length > 0) this.#heldBack.push({ ...part, fresh: held, afterwards: [] });
