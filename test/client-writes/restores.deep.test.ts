@@ -4,7 +4,7 @@ import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/
 import type { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { type Cards, LOG, SERVER, type Site, onSite, rowsOf } from "./site.ts";
+import { CARDS, type Cards, LOG, SERVER, type Site, onSite, rowsOf } from "./site.ts";
 
 type Write = (cards: Cards, board: string, title: string) => unknown;
 const WRITES: Record<string, Write> = {
@@ -75,39 +75,91 @@ it("an update inserts no row whose move is lost, also after a transaction that h
     expect((await ann.node.superseded()).flatMap(({ writes }) => writes)).toHaveLength(3);
   }));
 
-it("another member gets no move out of a partition whose deletion the server has failed to store", () =>
+it.for(["after-commit", "at-once"] as const)(
+  "another member gets no move out of a partition whose deletion the server has failed to store: %s",
+  (publish) =>
+    onSite(async (site) => {
+      let level = "delete";
+      site.isSole = false;
+      site.policies = { cards: { publish } };
+      site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"]] } }) };
+      await site.serve();
+      await site.server.cards.putAll([
+        { board: "p", id: "x" },
+        { board: "q", id: "w" },
+      ]);
+      await using other = await createNode({
+        types: site.types,
+        syncIntervalMs: 100,
+        transport: site.network.transport("other"),
+      });
+      await other.connect("memory:/member");
+      const ann = await site.open("ann");
+      await site.rest();
+      const backup = await site.backup("server");
+      const { faults } = site.disks.get("server") as SimulatedDisk;
+      faults.fail = (operation) => (operation === "write" ? new Error("EIO") : undefined);
+      void transact(() => [ann.cards.delete(["p", "x"]), ann.cards.put({ board: "q", id: "x" })]);
+      await ann.node.delete(["cards", "p"]);
+      await sleep(500);
+      await ann.node.disconnect("server");
+      await other.disconnect(site.server.node.id);
+      faults.fail = undefined;
+      level = "write";
+      await site.serve(backup);
+      await other.connect("memory:/member");
+      await ann.node.connect(SERVER);
+      expect(await site.rest()).toBe(true);
+      expect(rowsOf(site.server).filter((row) => row.endsWith(".x"))).toHaveLength(1);
+    }),
+);
+
+it("nor does an update after one that was undone", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "x" });
+    const backup = await site.backup("server");
+    const [bob, ann] = [await site.open("bob"), await site.open("ann")];
+    await site.rest();
+    await WRITES["moves"]?.(bob.cards, "p", "");
+    await site.rest();
+    await site.close("bob");
+    await ann.node.disconnect("server");
+    const history = createUndoManager(ann.cards);
+    for (const title of ["1", undefined, "2"]) {
+      void (title === undefined ? history.undo() : ann.cards.update(["q", "x"], { title }));
+      await sleep(600);
+    }
+    await site.serve(backup);
+    await ann.node.connect(SERVER);
+    expect(await site.rest()).toBe(true);
+    expect(rowsOf(site.server)).toEqual(["p.x"]);
+  }));
+
+it("a move does not count if its user may no longer delete its origin, and has created that again", () =>
   onSite(async (site) => {
     let level = "delete";
-    site.isSole = false;
     site.access = { identify: (id) => ({ id, rules: { [level]: [["cards"]] } }) };
     await site.serve();
     await site.server.cards.putAll([
       { board: "p", id: "x" },
       { board: "q", id: "w" },
     ]);
-    await using other = await createNode({
-      types: site.types,
-      syncIntervalMs: 100,
-      transport: site.network.transport("other"),
-    });
-    await other.connect("memory:/member");
     const ann = await site.open("ann");
     await site.rest();
-    const backup = await site.backup("server");
-    const { faults } = site.disks.get("server") as SimulatedDisk;
-    faults.fail = (operation) => (operation === "write" ? new Error("EIO") : undefined);
-    void transact(() => [ann.cards.delete(["p", "x"]), ann.cards.put({ board: "q", id: "x" })]);
-    await ann.node.delete(["cards", "p"]);
-    await sleep(500);
     await ann.node.disconnect("server");
-    await other.disconnect(site.server.node.id);
-    faults.fail = undefined;
+    void WRITES["moves"]?.(ann.cards, "p", "");
+    await ann.node.delete(["cards", "p"]);
+    await ann.node.open(["cards", "p"], CARDS.type, { recreate: true });
+    void ann.cards.put({ board: "p", id: "new" });
     level = "write";
-    await site.serve(backup);
-    await other.connect("memory:/member");
+    await site.serve();
     await ann.node.connect(SERVER);
     expect(await site.rest()).toBe(true);
-    expect(rowsOf(site.server).filter((row) => row.endsWith(".x"))).toHaveLength(1);
+    expect([rowsOf(site.server), rowsOf(ann)]).toEqual([
+      ["p.x", "q.w"],
+      ["p.x", "q.w"],
+    ]);
   }));
 
 /** Both users have written to groups of their own, and Ann has deleted one. Returns who has sent what after the restore. */

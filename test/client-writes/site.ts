@@ -40,6 +40,7 @@ export class Site {
   isOffline = false;
   /** For the nodes that start next. */
   types: NonNullable<ServerOptions["types"]>[number][] = [...COMMON.types];
+  policies: NonNullable<ServerOptions["policies"]> = {};
   access: Partial<NonNullable<ServerOptions["access"]>> = {};
   #server: { readonly node: Awaited<ReturnType<typeof createNode>>; readonly cards: Cards } | undefined;
   readonly #devices = new Map<string, Client>();
@@ -68,6 +69,7 @@ export class Site {
     const node = await createNode({
       ...COMMON,
       types: this.types,
+      policies: this.policies,
       storage: this.#diskOf("server", backup?.clone()).backend(),
       clients: this.network.transport("server"),
       ...(!this.isSole && { transport: this.network.transport("member") }),

@@ -11,6 +11,7 @@ import type { AccessAnswer } from "../../wire/messages.ts";
 
 /** For so many comparison intervals, five minutes by default, a transaction waits for a group that the server does not take. */
 const OBSTACLE_INTERVALS = 60;
+const GONE = "a group of its transaction was deleted or restored";
 
 /** The runs of one message, in order, and their groups. */
 export type Bundle = Map<Run, Group>;
@@ -234,6 +235,8 @@ export class Bundles {
           deleted.add(group);
           parts.push(...this.#tiesOf(group).flatMap((tie) => notes.partsOf(tie)));
         } else if (!this.#hasWaited(run, OBSTACLE_INTERVALS * syncIntervalMs, this.#deletingSince)) return undefined;
+        // The deletion may yet be rolled back, and the row would then be in both groups.
+        else if (note.removes) return omit({ omit: "aside", reason: GONE });
       }
       if (note?.isNeedless === true || this.#unselected.has(key)) continue;
       if (note?.omit !== undefined) return omit({ omit: note.omit, reason: note.reason });
@@ -257,7 +260,7 @@ export class Bundles {
       if (holdsNumber(held, number)) continue;
       // A new leader takes the groups of a tab one by one.
       if (!this.#hasWaited(run, heartbeatMs)) return undefined;
-      return omit({ omit: "aside", reason: "a group of its transaction was deleted or restored" });
+      return omit({ omit: "aside", reason: GONE });
     }
     return open;
   }
