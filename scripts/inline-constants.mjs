@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { publishedPackages } from "./manifest.mjs";
+import { unfoldDeclarations } from "./unfold-declarations.mjs";
 
 /** A longer value is smaller behind its name, unless it is used once. */
 const REPEATED_CHARS_MAX = 12;
@@ -32,7 +33,7 @@ export async function inlinePackages(root) {
     for (const name of existsSync(dist) ? readdirSync(dist, { recursive: true, encoding: "utf8" }) : []) {
       if (!name.endsWith(".js")) continue;
       const code = readFileSync(join(dist, name), "utf8");
-      const inlined = await inlineConstants(code, name);
+      const inlined = await unfoldDeclarations(await inlineConstants(code, name), name);
       if (inlined !== code) writeFileSync(join(dist, name), inlined);
     }
   }
