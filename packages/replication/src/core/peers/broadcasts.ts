@@ -1,4 +1,3 @@
-import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import type { Group } from "../directory/group.ts";
@@ -66,13 +65,10 @@ export class Broadcasts {
   onBroadcast(from: Peer, broadcast: Broadcast): void {
     const { counts } = this.#core;
     const now = this.#core.now();
-    const judgement = from.meter.judgeMessage(broadcast.message.length, now);
-    if (judgement === "abuse") {
-      throw new ReplicationError("LIMIT_EXCEEDED", "it keeps broadcasting more than it may (eventsPerSecondMax)");
-    }
+    const isTaken = from.meter.takesMessage(broadcast.message.length, now);
     const topic = topicOf(this.#core, broadcast.key);
     if (topic === undefined || broadcast.origin === this.#environment.self) return;
-    if (judgement === "later" || !this.#isRoomFor(broadcast)) {
+    if (!isTaken || !this.#isRoomFor(broadcast)) {
       counts.broadcastsDropped++;
       return;
     }

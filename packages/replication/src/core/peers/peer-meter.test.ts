@@ -9,43 +9,43 @@ describe("a peer's meter", () => {
 
   it("takes a second's worth at once, then as fast as the rate", () => {
     const meter = new PeerMeter(rates);
-    expect(meter.judge(100, undefined, 0)).toBe("take");
-    expect(meter.judge(1, undefined, 0)).toBe("later");
-    expect(meter.judge(10, undefined, 99)).toBe("later");
-    expect(meter.judge(10, undefined, 200)).toBe("take");
+    expect(meter.takes(100, undefined, 0)).toBe(true);
+    expect(meter.takes(1, undefined, 0)).toBe(false);
+    expect(meter.takes(10, undefined, 99)).toBe(false);
+    expect(meter.takes(10, undefined, 200)).toBe(true);
   });
 
   it("lets a batch larger than a second's worth through, once", () => {
     const meter = new PeerMeter(rates);
-    expect(meter.judge(5000, undefined, 0)).toBe("take");
-    expect(meter.judge(1, undefined, 10_000)).toBe("later");
-    expect(meter.judge(1, undefined, 60_000)).toBe("take");
+    expect(meter.takes(5000, undefined, 0)).toBe(true);
+    expect(meter.takes(1, undefined, 10_000)).toBe(false);
+    expect(meter.takes(1, undefined, 60_000)).toBe(true);
   });
 
   it("counts new actors a minute", () => {
     const meter = new PeerMeter(rates);
-    expect([0, 1, 2, 3].map((digit) => meter.judge(1, actor(digit), 0))).toEqual(["take", "take", "take", "later"]);
-    expect(meter.judge(1, actor(4), 20_001)).toBe("take");
+    expect([0, 1, 2, 3].map((digit) => meter.takes(1, actor(digit), 0))).toEqual([true, true, true, false]);
+    expect(meter.takes(1, actor(4), 20_001)).toBe(true);
   });
 
   it("counts an actor once, however many groups it wrote in", () => {
     const meter = new PeerMeter(rates);
-    for (let group = 0; group < 50; group++) expect(meter.judge(1, actor(0), 0)).toBe("take");
+    for (let group = 0; group < 50; group++) expect(meter.takes(1, actor(0), 0)).toBe(true);
   });
 
   it("calls it abuse when a minute's worth was ignored", () => {
     const meter = new PeerMeter(rates);
-    meter.judge(100, undefined, 0);
-    const verdicts = Array.from({ length: 100 }, () => meter.judge(100, undefined, 0));
-    expect(verdicts.indexOf("abuse")).toBe(60);
+    meter.takes(100, undefined, 0);
+    for (let second = 0; second < 60; second++) expect(meter.takes(100, undefined, 0)).toBe(false);
+    expect(() => meter.takes(100, undefined, 0)).toThrow("eventsPerSecondMax");
   });
 
   it("calls a steady flood abuse, though a part of it is taken, and a peer somewhat too fast never", () => {
-    const steady = (each: number): string[] => {
+    const steady = (each: number): boolean[] => {
       const meter = new PeerMeter(rates);
-      return Array.from({ length: 6000 }, (_, index) => meter.judge(each, undefined, 50 * index));
+      return Array.from({ length: 6000 }, (_, index) => meter.takes(each, undefined, 50 * index));
     };
-    expect(steady(100)).toContain("abuse");
-    expect(steady(15)).not.toContain("abuse");
+    expect(() => steady(100)).toThrow("eventsPerSecondMax");
+    expect(steady(15)).toContain(false);
   });
 });

@@ -1,13 +1,11 @@
 import type { Actor } from "@coppice/crdt";
+import { ReplicationError } from "../../error.ts";
 
 /** Rate limits of a peer. */
 export interface Rates {
   readonly eventsPerSecondMax: number;
   readonly newActorsPerMinuteMax: number;
 }
-
-/** What to do with a peer's message: take it, ignore it and request it again later, or end the link. */
-export type Judgement = "take" | "later" | "abuse";
 
 /** A peer counts as abusive once it has sent this many seconds' worth of ignored events. */
 const PATIENCE_S = 60;
@@ -41,27 +39,29 @@ export class PeerMeter {
   }
 
   /**
-   * Judges events at a time in milliseconds that never goes back. `actor` is given when it is new in its group; it counts
-   * against the rate only the first time, for one actor may well have written in very many groups.
+   * Whether to take events, at a time in milliseconds that never goes back. `actor` is given when it is new in its group; it counts
+   * against the rate only the first time, for one actor may well have written in very many groups. Throws `LIMIT_EXCEEDED` if the
+   * link is to end.
    */
-  judge(events: number, actor: Actor | undefined, now: number): Judgement {
+  takes(events: number, actor: Actor | undefined, now: number): boolean {
     if (actor !== undefined && !this.#known.has(actor)) {
-      if (!this.#actors.take(1, now)) return "later";
+      if (!this.#actors.take(1, now)) return false;
       if (this.#known.size >= KNOWN_ACTORS_MAX) this.#known.clear();
       this.#known.add(actor);
     }
     if (this.#events.take(events, now)) {
       // Only a part is cancelled at a time, because even of a flood some events are taken.
       this.#ignored = Math.max(0, this.#ignored - FORGIVEN * events);
-      return "take";
+      return true;
     }
     this.#ignored += events;
-    return this.#ignored > PATIENCE_S * this.#rates.eventsPerSecondMax ? "abuse" : "later";
+    if (this.#ignored <= PATIENCE_S * this.#rates.eventsPerSecondMax) return false;
+    throw new ReplicationError("LIMIT_EXCEEDED", "it keeps sending more than it may (eventsPerSecondMax)");
   }
 
-  /** Judges a message of so many bytes that nobody stores. */
-  judgeMessage(bytes: number, now: number): Judgement {
-    return this.judge(Math.ceil((bytes + MESSAGE_OVERHEAD_BYTES) / BYTES_PER_EVENT), undefined, now);
+  /** The same for a message of so many bytes that nobody stores. */
+  takesMessage(bytes: number, now: number): boolean {
+    return this.takes(Math.ceil((bytes + MESSAGE_OVERHEAD_BYTES) / BYTES_PER_EVENT), undefined, now);
   }
 }
 

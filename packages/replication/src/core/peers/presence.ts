@@ -1,6 +1,5 @@
 import { equals } from "uint8arrays/equals";
 import { IS_PAGE } from "#page";
-import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import type { Group } from "../directory/group.ts";
@@ -117,12 +116,7 @@ export class PresenceTable {
   }
 
   onPresence(from: Peer, said: PresenceMessage): void {
-    const now = this.#core.now();
-    const judgement = from.meter.judgeMessage(said.state.length, now);
-    if (judgement === "abuse") {
-      throw new ReplicationError("LIMIT_EXCEEDED", "it keeps sending more presence than it may (eventsPerSecondMax)");
-    }
-    if (judgement === "take") this.accept(from, said);
+    if (from.meter.takesMessage(said.state.length, this.#core.now())) this.accept(from, said);
   }
 
   /** Takes a state and passes it on, without counting it against the peer's rate. */

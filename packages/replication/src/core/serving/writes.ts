@@ -72,7 +72,7 @@ export class ClientWrites {
     this.checks = new ClientChecks(environment.guard);
     const newActorsPerMinuteMax = core.limits.clientNewActorsPerMinuteMax;
     const create = (): PeerMeter => new PeerMeter({ eventsPerSecondMax: 0, newActorsPerMinuteMax });
-    this.#takeActor = userRate(core, create, (meter, now, actor) => meter.judge(0, actor, now) === "take");
+    this.#takeActor = userRate(core, create, (meter, now, actor) => meter.takes(0, actor, now));
   }
 
   /** Judges a later epoch of a group that is loaded, deleted or unknown. A refusal is sent to the client. */
@@ -317,7 +317,7 @@ export class ClientWrites {
   /** A rebase continues under another actor after each omitted write. Those count only against the higher limit of the user. */
   mayAddActor(client: Client, actor: Actor, group: Group | undefined): boolean {
     const isRebased = group && new HeldWrites(group.vector).findOther(actor, -OMITTED_MAX, 0);
-    if (!isRebased && client.actors.judge(0, actor, this.#core.now()) !== "take") return false;
+    if (!isRebased && !client.actors.takes(0, actor, this.#core.now())) return false;
     if (this.#takeActor(client.login.rights, actor)) return true;
     const message = `user ${JSON.stringify(client.user)} writes from too many new pages (clientNewActorsPerMinuteMax); the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);

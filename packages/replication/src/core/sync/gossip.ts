@@ -1,4 +1,3 @@
-import { ReplicationError } from "../../error.ts";
 import type { AntiEntropy } from "./anti-entropy.ts";
 import type { Admission } from "./admission.ts";
 import type { Confirmations } from "./confirmations.ts";
@@ -48,12 +47,9 @@ export class Gossip {
   #admits(peer: Peer, group: Group, run: Run): boolean {
     const isNewInGroup = group.vector.get(run.actor) === 0;
     if (isNewInGroup && this.#admission.isFull(group, group.vector.size + 1)) return false;
-    const judgement = peer.meter.judge(run.count, isNewInGroup ? run.actor : undefined, this.#core.now());
-    if (judgement === "abuse") {
-      throw new ReplicationError("LIMIT_EXCEEDED", "it keeps sending more events than it may (eventsPerSecondMax)");
-    }
-    if (judgement === "later") peer.requests.deferred.add(group.key);
-    return judgement === "take";
+    const isTaken = peer.meter.takes(run.count, isNewInGroup ? run.actor : undefined, this.#core.now());
+    if (!isTaken) peer.requests.deferred.add(group.key);
+    return isTaken;
   }
 
   /** Requests again what was ignored because of the rate limit. */
