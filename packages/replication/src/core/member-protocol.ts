@@ -2,7 +2,7 @@
 import type { VersionVector } from "@coppice/crdt";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
-import { stealRequests, stealWanted } from "./sync/work-stealing.ts";
+import { stealRequests, stealWanted, takeOffers } from "./sync/work-stealing.ts";
 import { choosePeer } from "./sync/catch-up.ts";
 import { DotConflicts } from "./sync/dot-conflicts.ts";
 import { PeerMeter } from "./peers/peer-meter.ts";
@@ -129,6 +129,7 @@ export class MemberProtocol implements CoreRole {
     const conflicts = new DotConflicts(core);
     environment.gossip.onKnown = (...known) => conflicts.check(...known);
     environment.table.changeListeners.add((key) => this.changes.note(key));
+    antiEntropy.requests.onEnded = (key) => takeOffers(core, antiEntropy.requests, key);
     antiEntropy.requests.onIdle = (peer, since) => stealRequests(core, antiEntropy.requests, peer, since);
     antiEntropy.missing.onTick = (now) => stealWanted(core, antiEntropy.missing, now);
     this.#quiet = new QuietComparisons(environment.syncIntervalMs);

@@ -44,11 +44,6 @@ export class PeerProgress {
     this.compared(name);
   }
 
-  /** The peer's list of a section was requested. */
-  requested(name: string): void {
-    this.of(name).isCompared = false;
-  }
-
   /** A request has timed out, or a listed group was skipped: only another comparison finds what is missing. */
   lost(): void {
     for (const section of this.#sections.values()) section.isCompared = false;

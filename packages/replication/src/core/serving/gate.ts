@@ -249,7 +249,7 @@ export class ClientGate {
   #answer(client: Client, group: Group | undefined, request: Vector): void {
     const { antiEntropy, responder } = this.#environment;
     const ref = request.group;
-    if (group === undefined) return antiEntropy.tellUnknown(client, request);
+    if (group === undefined) return responder.tellUnknown(client, request);
     if (ref.epoch === 0 && !group.isEmpty) return this.#sendState(client, group, request);
     if (ref.epoch < group.epoch || group.phase === "deleted") return antiEntropy.tell(client, group, "answer");
     if (ref.type !== group.typeName) return client.post(encodeMessage({ kind: "conflict", group: refOf(group) }));
@@ -261,10 +261,10 @@ export class ClientGate {
 
   /** The whole state in one message, for a client that replaces its own. */
   #sendState(client: Client, group: Group, request: Vector): void {
-    const { antiEntropy, responder } = this.#environment;
+    const { responder } = this.#environment;
     const hasState = group.engine?.hasUnknownType !== true || group.engine.snapshot() !== undefined;
     if (hasState) responder.answerWithState(client, group);
-    else antiEntropy.tellUnknown(client, request);
+    else responder.tellUnknown(client, request);
   }
 }
 

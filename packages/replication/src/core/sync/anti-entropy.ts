@@ -94,7 +94,7 @@ export class AntiEntropy {
         if (!isReply) this.#responder()?.compare(peer, ours, sum?.groups ?? 0);
       }
     }
-    if (!isReply) peer.post(encodeMessage({ kind: "sums", isReply: true, sums: equal }));
+    if (!isReply) this.#responder()?.tellEqual(peer, equal);
   }
 
   /** Whether much of what a peer has listed is still to be asked for: to list it again helps nobody, so that waits. */
@@ -244,7 +244,7 @@ export class AntiEntropy {
     if (intent !== "ask") this.missing.answered(peer, ref.key);
     if (this.awaitsRestore(peer, message, () => this.onVector(peer, message))) return;
     const group = this.#admission.find(ref, vector.size > 0 || ref.epoch > 1);
-    if (group === undefined) return this.tellUnknown(peer, message);
+    if (group === undefined) return this.#responder()?.tellUnknown(peer, message);
     const isNewEpoch = group.epoch < ref.epoch;
     const standing = this.#admission.standing(peer, group, ref, () => this.onVector(peer, message), vector);
     if (standing === "refused") return;
@@ -268,13 +268,6 @@ export class AntiEntropy {
     if (intent === "answer") this.#answered(peer, group, vector, isNewEpoch);
     if (group.vector.includes(vector)) this.#core.compared(group, vector.size > 0);
     else this.request(peer, group, vector);
-  }
-
-  /** Answers a request for a group that is not known here. */
-  tellUnknown(peer: Peer, message: Vector): void {
-    if (message.intent !== "ask") return;
-    const group = { ...message.group, epoch: 0 };
-    peer.post(encodeMessage({ ...message, group, intent: "answer", vector: new VersionVector() }));
   }
 
   onState(peer: Peer, message: State): void {

@@ -57,7 +57,7 @@ export class Listing {
     // An id that is a string is below no selected prefix.
     const fence = request?.fence ?? encodeGroupId(`~fence${++progress.lastFence}`);
     this.#requests.set(peer, { retries, retryAt: now + backoffMs(retries, ...RETRY_MS, 1), fence });
-    progress.requested(section);
+    progress.of(section).isCompared = false;
     peer.post(encodeMessage({ kind: "more", domain: section, version: 0, from: 0, upto: 0 }));
     if (isFenced) return false;
     progress.fences.add(fence);

@@ -40,6 +40,8 @@ export function hasTimedOut({ progressAt }: PeerRequests, askedAt: number, now: 
 export class Requests {
   /** A peer has nothing to answer; see `work-stealing.ts`. */
   declare onIdle: ((peer: Peer, since: number) => void) | undefined;
+  /** No response about a group is expected any more; see `work-stealing.ts`. */
+  declare onEnded: ((key: string) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #send: (peer: Peer, group: Group) => void;
   /** The peer whose response is expected, by group key. */
@@ -141,12 +143,7 @@ export class Requests {
   #ended(peer: Peer, key: string): void {
     if (this.#sources.get(key) !== peer) return;
     this.#sources.delete(key);
-    const group = this.#core.groups.get(key);
-    for (const other of this.#core.peers.members.values()) {
-      if (!other.requests.offers.has(key)) continue;
-      if (group === undefined) other.requests.offers.delete(key);
-      else if (this.#take(other, group)) return;
-    }
+    this.onEnded?.(key);
   }
 
   /** Requests what a peer offers, as long as the number of open requests allows. */
@@ -165,23 +162,15 @@ export class Requests {
   }
 
   /** Requests what a peer offers, unless it has arrived meanwhile or must wait. */
-  #take(peer: Peer, group: Group): boolean {
+  #take(peer: Peer, group: Group): void {
     const { key } = group;
     const { asked, rested, offers, deferred } = peer.requests;
     const vector = offers.get(key);
-    if (vector !== undefined && group.vector.includes(vector)) {
-      offers.delete(key);
-      return false;
-    }
-    // The peer exceeds its rate limit: the group is requested again later.
-    if (deferred.has(key) || asked.has(key) || rested.has(key)) {
-      offers.delete(key);
-      return false;
-    }
+    const hasArrived = vector !== undefined && group.vector.includes(vector);
+    // A deferred group exceeds the peer's rate limit, and is requested again later.
+    if (hasArrived || deferred.has(key) || asked.has(key) || rested.has(key)) return void offers.delete(key);
     const source = this.#sources.get(key);
     const isAsked = source !== undefined && this.#core.peers.members.get(source.id) === source;
-    if (isAsked || peer.requests.open >= requestsMax(this.#core.peers.members.size)) return false;
-    this.ask(peer, group);
-    return true;
+    if (!isAsked && peer.requests.open < requestsMax(this.#core.peers.members.size)) this.ask(peer, group);
   }
 }

@@ -115,6 +115,18 @@ export class Responder {
     else if (this.#responses.cancel(peer, group, vector)) this.#antiEntropy.tell(peer, group, "answer");
   }
 
+  /** Answers a request for a group that is not known here. */
+  tellUnknown(peer: Peer, message: Vector): void {
+    if (message.intent !== "ask") return;
+    const group = { ...message.group, epoch: 0 };
+    peer.post(encodeAnyMessage({ ...message, group, intent: "answer", vector: new VersionVector() }));
+  }
+
+  /** Ends a comparison with the sums that were equal. */
+  tellEqual(peer: Peer, sums: readonly DomainSum[]): void {
+    peer.post(encodeAnyMessage({ kind: "sums", isReply: true, sums }));
+  }
+
   /** Lets a client find out what differs; its sum proves nothing here. Returns how many groups that went through. */
   serveComparison(client: Peer, message: Sums | More): number {
     const [section] = this.#antiEntropy.sections.of(client);
@@ -125,7 +137,7 @@ export class Responder {
       const [theirs] = message.sums;
       const isEqual = theirs?.groups === ours.groups && equalDigest(theirs.digest, ours.digest);
       if (!isEqual) this.compare(client, ours, Math.min(theirs?.groups ?? 0, ours.groups));
-      client.post(encodeAnyMessage({ kind: "sums", isReply: true, sums: isEqual ? [ours] : [] }));
+      this.tellEqual(client, isEqual ? [ours] : []);
     }
     return ours.groups;
   }

@@ -1,9 +1,22 @@
-// Requests from an idle peer the last half of what the busiest peer has not answered since a time. A client has only one peer.
+// Moves requests from one peer to another. A client has only one peer.
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { MissingGroups } from "./missing-groups.ts";
 import { REQUESTS_MAX, RETRY_TIMEOUT_MS, type Requests, requestsMax } from "./requests.ts";
 
+/** Requests a group from the first peer whose offer has waited for another's response. */
+export function takeOffers(core: CoreEnvironment, requests: Requests, key: string): void {
+  const group = core.groups.get(key);
+  for (const peer of core.peers.members.values()) {
+    const { offers } = peer.requests;
+    if (!offers.has(key)) continue;
+    if (group === undefined) offers.delete(key);
+    else requests.offered(peer, group, offers.get(key));
+    if (requests.sourceOf(key) !== undefined) return;
+  }
+}
+
+/** Requests from an idle peer the last half of what the busiest peer has not answered since a time. */
 export function stealRequests(core: CoreEnvironment, requests: Requests, idle: Peer, since: number): void {
   if (idle.requests.offers.size === 0) return;
   const keys = lastHalf(core, (other) =>
