@@ -95,7 +95,7 @@ export class Core {
   /** The wall clock for writes. */
   readonly #writeNow: () => number;
   #nextHeartbeatAt: number;
-  readonly #sweeps = new SweepPace();
+  declare private sweeps: SweepPace | undefined;
   #isAwake = false;
   #isSending = false;
   #isResting = false;
@@ -532,7 +532,7 @@ export class Core {
   tick(): void {
     const now = this.#steadyNow();
     const isBeat = now >= this.#nextHeartbeatAt;
-    const sweeps = isBeat && this.#sweeps.takes(now, this.table.active.size);
+    const sweeps = isBeat && (IS_PAGE || (this.sweeps ??= new SweepPace()).takes(now, this.table.active.size));
     if (isBeat) {
       this.#nextHeartbeatAt = now + this.#options.heartbeatMs;
       this.#protocol.greetAgain();

@@ -40,8 +40,8 @@ export class Housekeeping {
   readonly #options: HousekeepingOptions;
   readonly #environment: HousekeepingEnvironment;
   readonly #comparedAt = new WeakMap<Group, number>();
-  readonly #sweeps = new SweepPace();
-  declare private sweptAt: number | undefined;
+  declare private sweeps: SweepPace | undefined;
+  #sweptAt = -Infinity;
 
   constructor(options: HousekeepingOptions, environment: HousekeepingEnvironment) {
     this.#options = options;
@@ -75,9 +75,9 @@ export class Housekeeping {
   snapshotsDue(): void {
     const now = this.#options.now();
     const { active } = this.#environment.table;
-    if (!IS_PAGE && active.size >= MANY_GROUPS && Math.abs(now - (this.sweptAt ?? -Infinity)) < MANY_SWEEP_MS) return;
-    if (!this.#sweeps.takes(now, active.size)) return;
-    if (!IS_PAGE) this.sweptAt = now;
+    if (active.size >= MANY_GROUPS && Math.abs(now - this.#sweptAt) < MANY_SWEEP_MS) return;
+    if (!IS_PAGE && !(this.sweeps ??= new SweepPace()).takes(now, active.size)) return;
+    this.#sweptAt = now;
     for (const group of active) {
       const snapshotIntervalMs = this.#options.snapshotIntervalMs(group.domain, group.key);
       if (snapshotIntervalMs === undefined || this.#environment.pipeline.isSnapshotting(group)) continue;

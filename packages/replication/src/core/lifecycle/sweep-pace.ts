@@ -1,4 +1,5 @@
-// Keeps periodic looks at all groups from taking a share of the time that grows with their number.
+// Keeps periodic looks at all groups from taking a share of the time that grows with their number. A page needs none: below
+// 20 000 loaded groups, no sweep of each second is put off.
 
 /** Groups that one kind of sweep looks at in a millisecond, on average. */
 const GROUPS_PER_MS = 20;
