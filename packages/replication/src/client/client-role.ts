@@ -41,7 +41,7 @@ export async function prepareClient(
 }
 
 class ClientRole extends LocalRole {
-  override readonly loginWatchers: Watchers<(status: LoginStatus) => void>;
+  declare readonly loginWatchers: Watchers<(status: LoginStatus) => void>;
   readonly #session: ClientSession;
   readonly #link: ServerLink;
   readonly #probes: Probes;

@@ -146,7 +146,8 @@ export class BaseNode implements AsyncDisposable {
   ): Promise<SupersededContent | undefined> {
     this.#driver.checkOpen();
     const state = await findSuperseded(await this.#driver.committed(), id, epoch, serial);
-    const [{ table, groups }, key] = [this.#driver.core, encodeGroupId(id)];
+    const { table, groups } = this.#driver.core;
+    const key = encodeGroupId(id);
     return (
       state && contentOf(state, type?.forGroup?.(key) ?? type ?? table.typeOf(groups.get(key), keptType(state.type)))
     );

@@ -78,7 +78,7 @@ export class Driver {
   declare readonly options: ResolvedNodeOptions;
   declare readonly storage: BaseGroupStorage;
   declare readonly core: Core;
-  readonly serverLink: ServerLink | undefined;
+  declare readonly serverLink: ServerLink | undefined;
   declare readonly setAside: SetAside;
   readonly subscriptions: Subscriptions = new Subscriptions(this);
   /** Notices since the start, by code. */

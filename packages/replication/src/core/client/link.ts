@@ -439,7 +439,8 @@ export class ServerLink implements CoreRole {
   #onLogin(server: Peer, reply: CredentialReply): void {
     const wasAccepted = this.credentials.status === "accepted";
     this.#heard++;
-    const [{ record }, isSole] = [this.outbox, server.features.has("sole")];
+    const { record } = this.outbox;
+    const isSole = server.features.has("sole");
     server.sentBytesMax = reply.messageBytesMax;
     if (reply.messageBytesMax !== this.messageBytesMax || isSole !== record.isSole) {
       record.messageBytesMax = reply.messageBytesMax;

@@ -129,7 +129,8 @@ export class OwnCredentials {
         // The former ones may still be good on a new link.
         if (this.#status !== "pending") return this.#environment.wake();
       } else {
-        [this.#credentials, this.#serial] = [credentials, serial];
+        this.#credentials = credentials;
+        this.#serial = serial;
         if (this.#inherited && credentials.length > 0) {
           this.#replaced.add(this.#inherited);
           this.#inherited = undefined;

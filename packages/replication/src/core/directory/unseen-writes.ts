@@ -15,7 +15,7 @@ import type { GroupRef } from "../wire/messages.ts";
  */
 export class UnseenWrites {
   /** A client sets it; see `Authors.isGuest`. */
-  isGuest: ((group: Group) => boolean) | undefined;
+  declare isGuest: ((group: Group) => boolean) | undefined;
   readonly #nodes: readonly string[];
   /** Domains of which a peer had everything once in this process. */
   readonly #seenDomains = new Set<string>();

@@ -97,19 +97,19 @@ export class GroupEngine extends GroupState {
    */
   degraded = false;
   /** Of the rebase that has made this state. */
-  shift: TimeShift | undefined;
+  declare shift: TimeShift | undefined;
   /** Of the replacement that has made this state; see `Replacement.keepsEdits`. */
   declare keepsEdits: boolean | undefined;
   /** The events of the former states whose edits the live document has gone on to hold. */
   #held: VersionVector | undefined;
 
   /** In a tab: {@link unconfirmedFrom} of the leader tab, lowered by this tab's later writes. */
-  unconfirmedInTab: HybridTime | undefined;
+  declare unconfirmedInTab: HybridTime | undefined;
   /** On a client: the time of the latest state or recorded run. The clock also advances without an event. */
   #latest: HybridTime = 0;
 
   /** While it is set, the type reports the keys that it touches to the result of this, in place of the watchers' set. */
-  tap: ((watched: Set<string> | undefined) => Set<string>) | undefined;
+  declare tap: ((watched: Set<string> | undefined) => Set<string>) | undefined;
 
   /** A group that holds nothing yet; `meta` says what it is. */
   constructor(environment: EngineEnvironment, key: string, meta: GroupMeta, type: AnyCrdtType | undefined) {

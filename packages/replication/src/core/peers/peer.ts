@@ -56,7 +56,7 @@ export class Peer {
   /** Larger messages travel in fragments of this size. */
   fragmentBytes: number = FRAGMENT_BYTES_MAX;
   /** Of the messages that can be resumed; see `Downloads` and `ResumableRuns`. */
-  fragmentStarts: WeakMap<Uint8Array, FragmentStart> | undefined;
+  declare fragmentStarts: WeakMap<Uint8Array, FragmentStart> | undefined;
   readonly #tooLarge: (key: string, bytes: number) => void;
   /** Its first message. Before it arrives, only the own hello is sent. */
   hello: Hello | undefined;
@@ -71,7 +71,7 @@ export class Peer {
   #answersBytesMax: number;
   #isBlocked = false;
   /** Domains whose list is queued. */
-  lists: Set<string> | undefined;
+  declare lists: Set<string> | undefined;
   /** Bytes queued for each group since the transport is blocked. */
   #blockedBytes: Map<string, number> | undefined;
   #fragments = 0;
@@ -85,22 +85,22 @@ export class Peer {
   readonly unanswered: Set<string> = new Set();
   knowsSelections = false;
   /** Of a server that has accepted no credential yet: whether a message is kept for later; see `Greeting`. */
-  holdsBack: ((message: Uint8Array, key: string | undefined) => boolean) | undefined;
+  declare holdsBack: ((message: Uint8Array, key: string | undefined) => boolean) | undefined;
   /** What it has asked for; see `responsesOf`. */
-  responses: PeerResponses | undefined;
+  declare responses: PeerResponses | undefined;
   #requests: PeerRequests | undefined;
   /** Events from it that were new here, and bytes both ways. */
   readonly counts: { events: number; bytesIn: number; bytesOut: number } = { events: 0, bytesIn: 0, bytesOut: 0 };
   /** The vector of its last state, until the end of that response; see `expandVector`. */
-  lastState: { readonly key: string; readonly vector: VersionVector } | undefined;
+  declare lastState: { readonly key: string; readonly vector: VersionVector } | undefined;
   lastSyncAt = 0;
   readonly progress: PeerProgress = new PeerProgress();
   /** Cells of the peer's sketches by section, while they are too few to decode; see `Sections.trimSketches`. */
-  sketches: Map<string, PeerSketch> | undefined;
+  declare sketches: Map<string, PeerSketch> | undefined;
 
   declare readonly meter: PeerMeter;
   /** How far its wall clock is ahead of ours, in milliseconds; undefined before its first heartbeat. */
-  clockAheadMs: number | undefined;
+  declare clockAheadMs: number | undefined;
 
   /** @param tooLarge told of messages of a group that no peer would take */
   constructor(

@@ -63,7 +63,10 @@ export class PresenceTable {
   /** The state of this node in a group, or of one of its users; undefined to leave. */
   set(group: Group, state: Uint8Array | undefined, user?: string): void {
     const { self } = this.#environment;
-    const origin = user === undefined ? self : `${self}${USER_MARK}${user}`;
+    this.#set(group, state, user === undefined ? self : `${self}${USER_MARK}${user}`);
+  }
+
+  #set(group: Group, state: Uint8Array | undefined, origin: string): void {
     const own = this.own.get(group) ?? new Map<string, Own>();
     if (state === undefined ? !own.delete(origin) : this.hasLeft) return;
     if (state !== undefined || own.size > 0) this.own.set(group, own);
@@ -88,10 +91,7 @@ export class PresenceTable {
 
   /** This node leaves a group with all its users. */
   leaveGroup(group: Group): void {
-    const { self } = this.#environment;
-    for (const origin of this.own.get(group)?.keys() ?? []) {
-      this.set(group, undefined, origin === self ? undefined : origin.slice(self.length + USER_MARK.length));
-    }
+    for (const origin of this.own.get(group)?.keys() ?? []) this.#set(group, undefined, origin);
   }
 
   /** The states of all nodes in a group and of their users, this one's included. */

@@ -210,7 +210,8 @@ export class Acknowledgements {
       const seq = seqUnder(run.actor, waiting);
       if (seq < run.firstSeq || seq > run.lastSeq) continue;
       // A tab may have rebased the write before it came here.
-      [waiting.actor, waiting.seq] = [run.actor, seq];
+      waiting.actor = run.actor;
+      waiting.seq = seq;
       if (wants !== "durable") wants = waiting.durable ? "durable" : "applied";
     }
     return wants;

@@ -77,7 +77,7 @@ export class Bundles {
     const { notes } = this.#core;
     const owesFormer = this.#environment.owesEpoch(group);
     for (const [number, { parts, omit, removes, isTied }] of notes.in(group)) {
-      const isMove = removes === true && omit !== "void";
+      const isMove = removes && omit !== "void";
       const ties = (isMove && isOwed(group, number)) || (isTied === true && owesFormer);
       if (parts && (ties || isTied)) notes.add(group, number, { isNeedless: true, isTied: ties });
     }
@@ -96,7 +96,7 @@ export class Bundles {
       notes.partsOf(tie).map(([key, , number]) => {
         const [other, note] = [groups.get(key), notes.in({ key }).get(number)];
         if (note?.omit === "aside") return "fails";
-        if (note?.isNeedless === true) return other && this.fateOf(other, seen);
+        if (note?.isNeedless) return other && this.fateOf(other, seen);
         if (this.#environment.due.has(key) || (other && isOwed(other, number))) return "waits";
         return holdsNumber(other?.vector ?? [], number) ? undefined : "fails";
       }),
@@ -223,12 +223,12 @@ export class Bundles {
       this.#environment.blocked(server, owner);
     };
     const open: Bundle = new Map();
-    const wasLost = this.noteOf(owner, run)?.wasLost === true;
+    const wasLost = this.noteOf(owner, run)?.wasLost;
     const parts = [...this.#partsOf(owner, run)];
     for (const [key, , number] of parts) {
       const [group, note] = [groups.get(key), notes.in({ key }).get(number)];
       // The server may refuse the deletion of the part's group.
-      const isDeleting = note?.isNeedless === true && !note.omit && group && this.#environment.owesEpoch(group);
+      const isDeleting = note?.isNeedless && !note.omit && group && this.#environment.owesEpoch(group);
       if (isDeleting && !deleted.has(group)) {
         // If the deletion is rolled back, no move out of the group can count. So they all travel together.
         if (this.#takesAlong(group)) {
@@ -238,9 +238,9 @@ export class Bundles {
         // The deletion may yet be rolled back, and the row would then be in both groups.
         else if (note.removes) return omit({ omit: "aside", reason: GONE });
       }
-      if (note?.isNeedless === true || this.#unselected.has(key)) continue;
+      if (note?.isNeedless || this.#unselected.has(key)) continue;
       if (note?.omit !== undefined) return omit({ omit: note.omit, reason: note.reason });
-      if (group?.hasJournalTail === true && group.phase !== "failed") {
+      if (group?.hasJournalTail && group.phase !== "failed") {
         this.#core.load(group, () => this.#environment.resume(owner));
         return undefined;
       }

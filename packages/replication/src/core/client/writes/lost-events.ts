@@ -45,7 +45,9 @@ export class LostEvents {
       const waitedMs = (notes.lackedMs ?? 0) + (lack.server === server ? now - lack.at : 0);
       // The wait starts again while the authors are bringing their events back.
       notes.lackedMs = missing < lack.missing ? 0 : waitedMs;
-      [lack.missing, lack.server, lack.at] = [Math.min(missing, lack.missing), server, now];
+      lack.missing = Math.min(missing, lack.missing);
+      lack.server = server;
+      lack.at = now;
       return ++lack.answers;
     }
     if (lack !== undefined) this.forget(group);

@@ -188,7 +188,8 @@ export class Retention {
   onPoint({ key, epoch: theirs }: PointMessage): boolean {
     const deletion = this.runs.deletionOf(key);
     if (deletion === undefined || !this.due.has(key)) return false;
-    const [{ id, epoch, type, batches }, group] = [deletion, this.#core.groups.get(key)];
+    const { id, epoch, type, batches } = deletion;
+    const group = this.#core.groups.get(key);
     const mayRepeat = this.#link.answerTo(key) === "delete" && batches[0]?.user === this.#link.outbox.record.user;
     const isLost = mayRepeat && Math.max(theirs, group?.epoch ?? 0) < epoch;
     const ref = { key, epoch, type };
