@@ -63,3 +63,31 @@ test("a revoked group is removed although the clock was ahead at the revocation"
   const ann = await visit(8);
   await expect.poll(() => ann.group(id)).toBeUndefined();
 });
+
+test("a comparison during the review downloads no closed group", async () => {
+  await using app = new Application();
+  const [disk, id] = [new SimulatedDisk(), ["notes", "n"]];
+  const server = await app.server({ types: [notes] });
+  const visit = (day: number) =>
+    // This client compares at every tick.
+    app.client("ann", {
+      types: [notes],
+      storage: disk.backend(),
+      syncIntervalMs: 10,
+      heartbeatMs: 300,
+      now: () => Date.now() + day * DAY_MS,
+    });
+  app.grant("ann", id, "read");
+  const replica = await server.open(id, notes);
+  await replica.mutate((map) => map.set("a", "x"));
+  await (await (await visit(0)).open(id, notes)).synced();
+  await app.stop("ann");
+  await replica.mutate((map) => map.set("b", "x"));
+
+  const ann = await visit(2);
+  const { serverLink } = openRole(ann).driver;
+  await expect.poll(() => serverLink?.outbox.record.review?.[0]).toBeGreaterThan(Date.now() + DAY_MS);
+  expect(ann.group(id)?.events).toBe(1);
+  const opened = await ann.open(id, notes);
+  await expect.poll(() => opened.value()).toEqual({ a: "x", b: "x" });
+});

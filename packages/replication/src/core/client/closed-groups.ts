@@ -21,7 +21,7 @@ export interface ClosedGroupsEnvironment {
 
 /** A selection brings a group's level, and a `point` its epoch. Neither downloads content. */
 export class ClosedGroups {
-  /** The keys that are selected for the review. */
+  /** The keys that are selected for the review. Their changes are not requested, unless somebody opens the group. */
   readonly asked: Set<string> = new Set();
   readonly #core: CoreEnvironment;
   readonly #environment: ClosedGroupsEnvironment;
@@ -64,8 +64,10 @@ export class ClosedGroups {
 
   onPoint({ key, epoch }: PointMessage): void {
     const group = this.asked.delete(key) ? this.#core.groups.get(key) : undefined;
+    if (group === undefined) return;
+    // While it is selected, any comparison would download its changes.
+    this.#core.selection.settle(group);
     // After a restore, the copy may hold confirmed writes that must be set aside when it is opened.
-    if (group !== undefined && epoch > group.epoch && !spansRestore(group.epoch, epoch))
-      this.#environment.remove(group);
+    if (epoch > group.epoch && !spansRestore(group.epoch, epoch)) this.#environment.remove(group);
   }
 }

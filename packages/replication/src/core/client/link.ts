@@ -137,7 +137,7 @@ export class ServerLink implements CoreRole {
     core.selection.restrict({
       excludes: (key) =>
         (environment.levels.get(key) === "none" && !this.#isRefilling(key)) || this.#answers.get(key) === "unavailable",
-      withholds: (group) => this.writes.hidesEpoch(group),
+      withholds: (group) => this.writes.hidesEpoch(group) || (!group.handles && this.#closed.asked.has(group.key)),
       equal: (group) => this.writes.onEqual(group),
       confirmed: (group, run) => this.retention.confirmed(group, run),
       keeps: (key) => this.#keeps(key),
