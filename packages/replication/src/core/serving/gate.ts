@@ -282,6 +282,8 @@ function copiesOf(own: VersionVector, known: VersionVector, node: string): Versi
   const lacked = own.aheadOf(known).slice(0, LACKED_ACTORS_MAX);
   for (const copy of lacked.length === 0 ? [] : actorsWith(known, node))
     for (const actor of lacked) {
+      // A confirmation covers all earlier events of its actor, so it would tell of writes that were not named.
+      if (seqUnder(copy, { actor, seq: 1 }) > 1) continue;
       const last = Math.min(seqUnder(copy, { actor, seq: own.get(actor) }), known.get(copy));
       if (last > copies.get(copy) && last > seqUnder(copy, { actor, seq: known.get(actor) })) copies.set(copy, last);
     }
