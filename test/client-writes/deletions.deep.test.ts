@@ -293,3 +293,30 @@ it.for(["write", "read"])("a table drops the rows of a re-creation that is refus
     expect(rowsOf(ann)).toEqual([]);
   }),
 );
+
+it.for([40, 55, 70, 85, 100])(
+  "a deletion is reported as refused only if it is, if the level returns after %i ms",
+  (ms) =>
+    onSite(async (site) => {
+      let level: "write" | "delete" = "delete";
+      site.access = { identify: (id) => ({ id }), decide: (_, groups) => groups.map(() => level) };
+      await site.serve();
+      await site.server.cards.putAll(["p", "q"].map((board) => ({ board, id: board })));
+      const ann = await site.open("ann");
+      for (const board of ["p", "q"]) await ann.node.open(["cards", board], CARDS.type);
+      await site.rest();
+      await ann.node.disconnect("server");
+      for (const step of ["p>q p", "-p"]) await perform(ann, step);
+      await sleep(2000);
+      level = "write";
+      await site.serve();
+      void sleep(ms).then(() => {
+        level = "delete";
+        site.server.node.recheckAccess();
+      });
+      await ann.node.connect(SERVER);
+      expect(await site.rest()).toBe(true);
+      const isRefused = site.notices.some((notice) => notice.includes("WRITE_REFUSED"));
+      expect(rowsOf(site.server)).toEqual([isRefused ? "p.p" : "q.p", "q.q"]);
+    }),
+);

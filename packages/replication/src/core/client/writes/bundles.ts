@@ -30,7 +30,7 @@ export interface BundlesEnvironment {
   readonly due: ReadonlySet<string>;
   /** See `OwnEpochs.owes`. False for a guest, whose deletion ends only its own group and is never sent. */
   owesEpoch(group: Group): boolean;
-  /** Whether the server has answered that the user may delete a group, and takes bundles. */
+  /** Whether the server has answered that the user may delete a group, takes bundles, and has not refused the deletion. */
   mayDelete(group: Group): boolean;
   resume(group: Group): void;
   blocked(server: Peer, group: Group): void;

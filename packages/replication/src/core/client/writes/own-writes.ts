@@ -120,8 +120,8 @@ export class OwnWrites {
       served: (key) => link.retention.served(key),
       due: link.retention.due,
       owesEpoch: (group) => this.epochs.owes(group) && !this.authors.isGuest(group),
-      mayDelete: ({ key }) =>
-        link.answering(key)?.features.has("bundle") === true && environment.levels.get(key) === "delete",
+      mayDelete: (group) =>
+        this.#deleteVia(group)?.features.has("bundle") === true && environment.levels.get(group.key) === "delete",
       recipient: (group) => {
         const { plan, replacement } = this.records.of(group);
         const isHeld = plan !== undefined || replacement?.isStored === false || !this.#mayWrite(group);
@@ -177,10 +177,13 @@ export class OwnWrites {
   hidesEpoch(group: Group): boolean {
     if (!this.epochs.owes(group)) return false;
     return (
-      this.#link.answering(group.key) === undefined ||
-      this.authors.isForeign(group) ||
-      this.uploads.bundles.withholds(group)
+      this.#deleteVia(group) === undefined || this.authors.isForeign(group) || this.uploads.bundles.withholds(group)
     );
+  }
+
+  /** A refused deletion is not repeated: the level may have risen, and it would count although it is rolled back. */
+  #deleteVia(group: Group): Peer | undefined {
+    return this.records.of(group).plan?.isEpochRefused ? undefined : this.#link.answering(group.key);
   }
 
   /** For `inspect`. An obstacle counts until the run that has met it is confirmed. */
