@@ -423,3 +423,41 @@ it("a late author's entries and elements stay deleted in a row that is inserted 
       items: ["new"],
     });
   }));
+
+it.for([false, true])(
+  "the next user of a restored device sees a rebased increment once; another is unsent: %s",
+  (hasUnsent) =>
+    onSite(async (site) => {
+      await site.serve();
+      await site.server.cards.put({ board: "p", id: "x", n: 5 });
+      const ann = await site.open("device", { credential: "ann" });
+      await site.rest();
+      await ann.node.disconnect("server");
+      void ann.cards.update(["p", "x"], { title: "bad" });
+      await sleep(600);
+      await ann.cards.change(["p", "x"], ({ n }) => n.increment(10));
+      const backup = await site.backup("device");
+      await ann.node.connect(SERVER);
+      await site.rest();
+      // With a restart, the server answers with its state.
+      await site.server.cards.put({ board: "p", id: "y" });
+      await site.serve();
+      await site.close("device");
+      site.disks.set("device", backup);
+      site.isOffline = true;
+      const offline = await site.open("device", { credential: "ann" });
+      await sleep(600);
+      if (hasUnsent) await offline.cards.put({ board: "p", id: "z" });
+      site.isOffline = false;
+      const bob = await site.open("device", { credential: "bob" });
+      await sleep(5000);
+      expect(bob.cards.get(["p", "x"])?.n).toBe(15);
+      const again = await site.open("device", { credential: "ann" });
+      expect(await site.rest()).toBe(true);
+      for (const device of [again, site.server])
+        expect([device.cards.get(["p", "x"])?.n, rowsOf(device)]).toEqual([
+          15,
+          ["p.x", "p.y", ...(hasUnsent ? ["p.z"] : [])],
+        ]);
+    }),
+);

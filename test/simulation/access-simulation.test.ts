@@ -29,6 +29,8 @@ test.for([
   ["a write is still owed if a crash has lost the deletion of its group", 15133],
   ["events that a server has failed to store do not confirm a deletion", 1220],
   ["a write that is set aside for a lost row does not bar the updates of a row that exists", 5026],
+  ["another user's writes wait while the server has the originals of the present user's copies", 634],
+  ["at the level none, a confirmation covers no write that the client has not named", 14951],
 ] as const)("%s", ([, seed]) => {
   expect(violations(seed, 1)).toEqual([]);
 });

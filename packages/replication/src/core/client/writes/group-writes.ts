@@ -13,6 +13,8 @@ export interface GroupWrites {
   plan?: Plan | undefined;
   /** What the server was first seen to lack some of, and its last answer; see `LostEvents`. */
   lack?: { readonly vector: VersionVector; missing: number; server: Peer; at: number; answers: number } | undefined;
+  /** The last answer, if it holds writes of this client under other actors. */
+  copied?: { readonly server: Peer; readonly vector: VersionVector } | undefined;
   sent?: Sent | undefined;
   /** Why the server has last left writes waiting. */
   obstacle?: string;

@@ -13,6 +13,7 @@ export interface Facts {
   readonly mayConfirm: boolean;
   /** Whether an owed write was sent on this link, so that it may still be on its way. */
   readonly hasSent: boolean;
+  /** The writes that the server holds under other actors do not count here. */
   readonly hasOnlyForeignWrites: boolean;
   /** An owed deletion is foreign, a move out of its group does not count, or a subdocument is refused as a whole. */
   readonly isBarredDeletion: boolean;

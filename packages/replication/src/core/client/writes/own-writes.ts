@@ -197,10 +197,12 @@ export class OwnWrites {
 
   #factsOf(group: Group): Facts {
     const { key, engine } = group;
-    const { plan } = this.records.of(group);
+    const { plan, copied } = this.records.of(group);
     const known = this.#environment.levels.entries.get(key);
     const server = this.#link.answering(key);
     const runs = engine?.ownRuns() ?? [];
+    const held = server && copied?.server === server ? new HeldWrites(copied.vector) : undefined;
+    const unheld = held ? runs.filter(({ actor, lastSeq }) => !held.find({ actor, seq: lastSeq })) : runs;
     return {
       mayRead: known?.level !== "none",
       mayWrite: this.#mayWrite(group),
@@ -209,7 +211,7 @@ export class OwnWrites {
       owes: this.owes(group),
       mayConfirm: runs.length > 0 && server?.features.has("bundle") === true,
       hasSent: this.uploads.hasSent(group),
-      hasOnlyForeignWrites: runs.length > 0 && runs.every((run) => this.authors.isForeignRun(group, run)),
+      hasOnlyForeignWrites: unheld.length > 0 && unheld.every((run) => this.authors.isForeignRun(group, run)),
       isBarredDeletion:
         // A rebase would wait for keys, and nobody opens the subdocument of a deleted root again.
         isOrphan(group, plan) ||
@@ -375,11 +377,15 @@ export class OwnWrites {
     // A document may hold a write twice, but the server refuses the second event.
     const minds = group.engine !== undefined && (!group.engine.isDocument || this.owes(group));
     const isCopied = minds && isSameGroup(group, ref) && hasCopies(vector, group.vector);
+    const record = this.records.of(group);
+    record.copied = isCopied ? { server, vector } : undefined;
     if (isCopied) this.#planForCopies(server, group);
-    const facts = { ...this.#factsOf(group), answer: kindOf(answer, server, group, this.records.of(group).plan) };
+    const facts = { ...this.#factsOf(group), answer: kindOf(answer, server, group, record.plan) };
     if (!keepsState(nextStep(facts)))
       return this.#settle(server, group, answer, facts) || (isCopied && answer.kind === "state");
-    if (answer.kind !== "vector" || !isSameGroup(group, ref) || group.hasJournalTail) return false;
+    // The rebase may have to wait for an author or a key. Joined with their originals meanwhile, the copies would count twice.
+    if (answer.kind !== "vector") return isCopied && !group.engine?.isDocument;
+    if (!isSameGroup(group, ref) || group.hasJournalTail) return false;
     if (rebasedActors(group, vector).size > 0) this.plan(server, group);
     this.uploads.answered(group, vector, this.#compare(server, group, vector));
     return false;
