@@ -1,4 +1,4 @@
-import { pnCounter } from "@coppice/crdt";
+import { orSet, pnCounter } from "@coppice/crdt";
 import { createNode, createUndoManager } from "@coppice/replication";
 import fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
@@ -127,4 +127,56 @@ it("reports every key as it was given", () => {
       expect(keyOfText(definition, keyText(definition, key))).toEqual(key);
     }),
   );
+});
+
+type Cards = Awaited<ReturnType<typeof start>>["mine"];
+const move = (table: Cards, from: string, board: string, id = 1): unknown =>
+  transact(() => [table.put({ ...table.getOrThrow([from, id]), board }), table.delete([from, id])]);
+const rowsOf = (table: Cards): string[] =>
+  Array.from(table.rows(), ({ board, id, text, votes }) => `${board}${id} ${text} ${votes}`);
+
+it.for([
+  { what: "updated", write: (table: Cards) => table.update(["c", 1], { text: "y" }), rows: ["c1 y 5"] },
+  {
+    what: "counted",
+    write: (table: Cards) => table.change(["c", 1], (row) => row.votes.increment(1)),
+    rows: ["c1 x 6"],
+  },
+  { what: "moved on", write: (table: Cards) => move(table, "c", "d"), rows: ["d1 x 5"] },
+  { what: "deleted", write: (table: Cards) => table.delete(["c", 1]), rows: [] },
+  {
+    what: "replaced at its origin",
+    write: (table: Cards) => table.put({ board: "b", id: 1, text: "z" }),
+    rows: ["b1 z 0", "c1 x 5"],
+  },
+])("moves no row back that another has $what, and undoes the rest", async ({ write, rows }) => {
+  const { mine, yours, manager } = await start();
+  await yours.putAll([1, 2].map((id) => ({ board: "a", id, text: "x", votes: 5 })));
+  await move(mine, "a", "b");
+  await transact(() => [move(mine, "b", "c"), move(mine, "a", "c", 2)]);
+  await write(yours);
+  await manager.undo();
+  expect(rowsOf(mine)).toEqual(["a2 x 5", ...rows]);
+  await manager.redo();
+  expect(rowsOf(mine)).toEqual([...rows, "c2 x 5"].sort());
+  await manager.undo();
+  expect([await manager.undo(), manager.canUndo, rowsOf(mine)]).toEqual([undefined, false, ["a2 x 5", ...rows]]);
+});
+
+it("leaves a new row in which another member has changed a merged field", async () => {
+  const tagged = defineTable({
+    name: "tagged",
+    key: "id",
+    schema: unchecked<{ id: string }>(),
+    fields: { tags: orSet<string>() },
+  });
+  await using pair = await Pair.start();
+  const [mine, yours] = [await openTable(pair.a, tagged), await openTable(pair.b, tagged)];
+  const manager = createUndoManager(mine);
+  await transact(() => [mine.put({ id: "x" }), mine.change("x", ({ tags }) => tags.add("mine"))]);
+  await expect.poll(() => yours.has("x")).toBe(true);
+  await yours.change("x", ({ tags }) => tags.add("yours"));
+  await expect.poll(() => mine.get("x")?.tags).toHaveLength(2);
+  await manager.undo();
+  expect(mine.get("x")?.tags).toEqual(["yours"]);
 });

@@ -94,7 +94,7 @@ export class TableUndo implements TableUndoManager<unknown> {
     if (openTransaction() !== undefined) throw new TypeError(`${way}() is a transaction: call it outside transact()`);
     const store = this.#store;
     const { rows: table, definition } = store;
-    return transact(() => {
+    const revert = (): TableWrite<TableUndoStep<unknown> | undefined> | TableUndoStep<unknown> => {
       const shows = new Map<TableGroup | undefined, (key: string) => unknown>();
       const step = this.#history[way]((group) => {
         writeRows(this.author, group, (_mutator, wrote) => void shows.set(group, wrote));
@@ -104,7 +104,8 @@ export class TableUndo implements TableUndoManager<unknown> {
       for (const text of step.keys) shows.get(store.groupIfOpen(text, keyOfText(definition, text)))?.(text);
       for (const [at, text] of step.keys.entries()) checkUnique(table, text, table.rows.get(text), former[at]);
       return this.#describe(step);
-    }, options);
+    };
+    return this.#history.attempt(() => transact(revert, options));
   }
 
   #describe(step: UndoStep): TableUndoStep<unknown> {

@@ -4,6 +4,7 @@ import { KIND_EWFLAG, KIND_LWW } from "../kernel/kinds.ts";
 import { dotsAt, writeOwn } from "../kernel/own-operations.ts";
 import type { RegisterDot } from "../kernel/store.ts";
 import type { Change, ChangeRecorder } from "../undo/changes.ts";
+import { rowKey } from "../undo/moves.ts";
 import type { Reverting } from "../undo/revert.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type Count, type Load, addShared, loadsOf, newCounts, ownLoad, sharedAt, sharedSources } from "./load-note.ts";
@@ -83,10 +84,6 @@ function isPlaceholder(change: Change): boolean {
 
 function isOfField(at: Cursor): boolean {
   return at.parent?.parent !== undefined;
-}
-
-function rowKey(at: Cursor): string {
-  return isOfField(at) ? rowKey(at.parent as Cursor) : at.key;
 }
 
 function without<Dot extends RegisterDot>(dots: readonly Dot[], others: readonly RegisterDot[]): Dot[] {

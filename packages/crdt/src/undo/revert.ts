@@ -2,7 +2,7 @@
 import { addToCounter, findRow, lowerOwn } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import type { AnyNestableType } from "../kernel/kernel-type.ts";
-import { KIND_MAP, isSigned } from "../kernel/kinds.ts";
+import { KIND_MAP, KIND_MVREGISTER, isSigned } from "../kernel/kinds.ts";
 import { appendToLog, hiding, visibleEntries } from "../kernel/log.ts";
 import { mapAt } from "../kernel/map-view.ts";
 import { isRemovable, ownActor, remove } from "../kernel/own-operations.ts";
@@ -54,7 +54,7 @@ export class Reverting {
 
   revert(changes: readonly Change[]): void {
     const markers = new Map<string, Cursor>();
-    for (const change of changes.toReversed()) {
+    for (const change of this.#insertionsFirst(changes).toReversed()) {
       const place = this.#place(change.at);
       this.#revert(place, change);
       this.#reverted.add(change);
@@ -66,6 +66,17 @@ export class Reverting {
     }
     // A step that restored a map may have written its marker after its content. The innermost go first.
     for (const [, at] of [...markers].sort(([a], [b]) => b.length - a.length)) removeIfUnused(at);
+  }
+
+  /** Whether a new row may go shows once its merged fields are undone. An undo has written these before it restored the row. */
+  #insertionsFirst(changes: readonly Change[]): Change[] {
+    const seen = new Set<string>();
+    const insertions = changes.filter((change) => {
+      if (change.what !== "register" || change.at.kind !== KIND_MVREGISTER || isStamp(change.at)) return false;
+      const isFirst = seen.size < seen.add(pathOf(change.at)).size;
+      return isFirst && change.before.length === 0 && this.#place(change.at).parent?.type?.name === "rowmap";
+    });
+    return [...new Set([...insertions, ...changes])];
   }
 
   /**

@@ -8,7 +8,9 @@ import { KIND_BODY } from "../kernel/kinds.ts";
 import type { Recorder } from "../kernel/recorder.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
+import type { RowMapView } from "../types/row-map.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
+import { type Move, movesIn, rowKey } from "./moves.ts";
 import { Reverting } from "./revert.ts";
 import { isStamp } from "./revert-register.ts";
 
@@ -79,6 +81,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   /** The repeated removals with which a batch has begun. They join its step, but make none by themselves. */
   readonly #repeats = new WeakMap<object, Change[]>();
   #isReverting = false;
+  /** During {@link attempt}: the keys of the rows that stay as they are. */
+  readonly #left = new Set<string>();
 
   /**
    * Throws `TypeError` for a type that is not of this package's kernel.
@@ -174,6 +178,38 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     return this.#revert(() => [this.#redoable, this.#undoable], open);
   }
 
+  /**
+   * Runs a transaction of a table that calls {@link undo} or {@link redo}. A moved row that others have changed, moved or deleted
+   * cannot return to its former partition, or it would be in two. That shows only in the result, so the transaction is then rolled
+   * back, and repeated without that row.
+   */
+  attempt<Result>(transaction: () => Result): Result {
+    const { size } = this.#left;
+    try {
+      return transaction();
+    } catch (error) {
+      if (this.#left.size === size) throw error;
+      return this.attempt(transaction);
+    } finally {
+      this.#left.clear();
+    }
+  }
+
+  #has({ state, key }: Cursor): boolean {
+    return (this.#plain.view(state) as RowMapView<unknown>).has(key);
+  }
+
+  /** Returns a function to call after the step is reverted, which throws if a row has not moved back. */
+  #watchMoves({ isIndivisible, changes }: Step): () => void {
+    const moves = isIndivisible ? movesIn(changes).filter(({ from }) => !this.#left.has(from.key)) : [];
+    const unchanged = new Set<Move>(moves.filter(({ from, to }) => !this.#has(from) && this.#has(to)));
+    return () => {
+      const stuck = moves.filter((move) => !unchanged.has(move) || this.#has(move.to));
+      for (const { from, to } of stuck) this.#left.add(from.key).add(to.key);
+      if (stuck.length > 0) throw new Error("a row cannot move back");
+    };
+  }
+
   /** Reverts steps until one has an effect. What that writes is the step that reverts it in turn. */
   #revert(stacks: () => [Step[], Step[]], open: ((part: Part) => void) | undefined): UndoStep | undefined {
     const changes: Change[] = [];
@@ -186,11 +222,15 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       const [from, to] = stacks();
       // Opening a part may have shown that its changes are obsolete.
       if (from.at(-1) !== step) continue;
+      const checkMoves = this.#watchMoves(step);
       for (const [state, own] of byState) {
         const reverter = reverters.get(state) ?? this.#reverter(state, recorder, from, to);
         reverters.set(state, reverter);
-        this.revertPart(reverter, own, this.#parts.get(state) as Part);
+        // Taking back a schema stamp would count as an effect of the step.
+        const kept = this.#left.size === 0 ? own : own.filter(({ at }) => !this.#left.has(rowKey(at)) && !isStamp(at));
+        this.revertPart(reverter, kept, this.#parts.get(state) as Part);
       }
+      checkMoves();
       from.pop();
       if (changes.length === 0) continue;
       for (const [state, own] of byState) {
