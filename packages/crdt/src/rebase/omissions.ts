@@ -32,6 +32,8 @@ export class NestedOmissions implements KernelOmissions {
   readonly #insertions = new Map<string, Decoded>();
   /** Rows that no update may insert. True if the row is still at the origin of a move, so that only another move may. */
   readonly #absent = new Map<string, boolean>();
+  /** The entries of `#absent` whose rows an omitted undo has taken out of view. An omitted redo shows them again. */
+  readonly #hidden = new Map<string, boolean | undefined>();
   /** Rows whose merged fields have shown an omitted change. */
   readonly #changed = new Set<string>();
   /**
@@ -86,7 +88,14 @@ export class NestedOmissions implements KernelOmissions {
     }
     // The server has judged the write, so it had the row.
     for (const { key } of rows) if (isRefused && this.#returning.has(key)) this.#returning.set(key, false);
-    if (undoes) for (const { key } of rows) this.#absent.delete(key);
+    for (const key of undoes ? keysWith(rows, "delete") : []) {
+      this.#hidden.set(key, this.#absent.get(key));
+      this.#absent.delete(key);
+    }
+    for (const key of undoes ? keysWith(rows, "insert") : []) {
+      const entry = this.#hidden.get(key);
+      if (entry !== undefined) this.#absent.set(key, entry);
+    }
     for (const key of undoes ? [] : keysWith(rows, "insert")) {
       this.#changed.delete(key);
       if (!isForeign && isUnsent) this.#insertions.set(key, decoded);
