@@ -74,6 +74,10 @@ class KernelRebaser implements Rebaser<KernelState> {
     return kinds.slice(0, length).every((kind) => (kind < 0 ? this.#root.kind : kind) === KIND_PNCOUNTER);
   }
 
+  removes(delta: Uint8Array, at: Stamp): boolean {
+    return this.#read(delta, at).operations.kinds.some((kind) => kind < 0);
+  }
+
   keysOf(delta: Uint8Array, at: Stamp): string[] {
     if (this.#root.shape !== SHAPE_MAP) return [];
     const { keys, paths } = this.#read(delta, at).operations;
@@ -116,7 +120,8 @@ class KernelRebaser implements Rebaser<KernelState> {
   }
 
   writeNoOp(state: KernelState, transaction: Transaction): void {
-    const [{ root }, { delta }] = [state, transaction];
+    const { root } = state;
+    const { delta } = transaction;
     if (root.shape === SHAPE_COUNTER) kernelRules.get(this.#name)?.add?.(new Cursor(state, transaction, root.kind), 0);
     if (root.shape !== SHAPE_MAP) return;
     // Clears a child without having observed anything. Subscribers are given its key, so that is one which they know.

@@ -1,11 +1,21 @@
 // Rebases the operations of the types that have parts: any of these can be a counter, a log, a list or a tree.
+import type { Dot } from "../dotted-version-vector.ts";
+import type { Cursor } from "../kernel/cursor.ts";
 import { collect, gcInfo } from "../kernel/collect.ts";
 import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { recountRows } from "../kernel/recount.ts";
 import { reveal } from "../kernel/register.ts";
 import type { CancelledRow, Cancels } from "../kernel/removal.ts";
 import type { KernelRules } from "../kernel/rules.ts";
-import { type CounterRow, type CounterStore, type MapStore, inChain, isLiveRow } from "../kernel/store.ts";
+import {
+  type CounterRow,
+  type CounterStore,
+  type MapStore,
+  type Store,
+  inChain,
+  isChainAlive,
+  isLiveRow,
+} from "../kernel/store.ts";
 import { CAPPED } from "../types/capped-format.ts";
 import { rowOf, versionOf } from "../types/row-version.ts";
 import { rewriteAppend } from "./appends.ts";
@@ -13,7 +23,7 @@ import { carryListStructure, lacksTarget } from "./dependencies.ts";
 import { incrementRewriter } from "./increments.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { NestedOmissions } from "./omissions.ts";
-import { type SeenCounters, isRepetition, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
+import { type SeenCounters, dotsOf, isRepetition, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import { hasNoRights } from "./remains.ts";
 import { takeRights } from "./rights.ts";
 import { shiftTimesIn } from "./stored-times.ts";
@@ -43,7 +53,7 @@ export function nestedRewriter(valueOf?: (operation: Operation) => unknown): (op
   );
   return (operation) => {
     const shape = shapeOf(operation.cursor.kind);
-    if (shape === SHAPE_MAP) return rewriteRemoval(operation, seenCounters);
+    if (shape === SHAPE_MAP) return mayBeUndone(operation) || rewriteRemoval(operation, seenCounters);
     if (lacksTarget(operation)) return false;
     if (shape === SHAPE_COUNTER) return rewriteIncrement(operation);
     if (shape === SHAPE_LOG) return rewriteAppend(operation);
@@ -82,6 +92,25 @@ const seenCounters: SeenCounters = (operation, first, former, original) => {
   return found;
 };
 
+/** The stores under the top-level key that an operation concerns. */
+function topOf({ state }: Cursor, { path, key }: Operation): Store | undefined {
+  return (state.root as MapStore).children.get(path.keys[0] ?? key);
+}
+
+/** An undo puts increments and log entries back as new ones. So a key that the former state has may lack originals that count. */
+function mayBeUndone(operation: Operation): boolean | undefined {
+  const top = operation.context.lacksUndo ? topOf(operation.former, operation) : undefined;
+  return top && isChainAlive(top);
+}
+
+/** Whether what the former state has cancelled of a counter's row was cancelled before a removal, as far as that can be told. */
+function wasCancelled(operation: Operation, remover: Dot | undefined): boolean {
+  const { cursor, at } = operation;
+  if (remover?.actor === at.actor) return remover.seq < at.seq;
+  // A row that was written again may have been removed again.
+  return dotsOf(inChain(topOf(cursor, operation), KIND_MVREGISTER)).every(({ time }) => time <= at.time);
+}
+
 /** The part of a counter's row that a removal had seen; false if that cannot be determined. */
 function seenRow(
   operation: Operation,
@@ -89,20 +118,27 @@ function seenRow(
   original: readonly CancelledRow[],
   former: CounterStore | undefined,
 ): CancelledRow | false | undefined {
-  const { cursor, actors, context } = operation;
+  const { cursor, actors, at, context } = operation;
   const actor = cursor.state.actors.name(row.actor);
   const last = context.originOf({ actor, seq: row.last });
+  // It follows its actor's increments, even if it found them cancelled.
+  if (last.actor === at.actor && last.seq <= at.seq) return { ...row };
   const start = context.originOf({ actor, seq: row.start }).seq;
   let named = original.find((cancelled) => actors[cancelled.actor] === last.actor);
   // The original could not name what an omitted or lost removal had already cancelled.
   const twin = former?.rows.find((other) => context.former.actors.name(other.actor) === last.actor);
-  const remover = twin && context.former.actors.names[twin.remover];
-  const isUnnamed = isRepetition(operation) || context.refusedTimes.size > 0;
-  if (twin && (isUnnamed || (remover && context.isLost({ actor: remover, seq: twin.removerSeq }))))
+  const name = twin && context.former.actors.names[twin.remover];
+  const remover = name && { actor: name, seq: twin.removerSeq };
+  const isUnnamed = isRepetition(operation) || context.refusedTimes.size > 0 || (remover && context.isLost(remover));
+  if (twin && isUnnamed && wasCancelled(operation, remover))
     named ??= { ...twin, last: Math.max(twin.cancelled, twin.start - 1), total: twin.baseline };
   if (named === undefined || named.last < start) return undefined;
   if (last.seq <= named.last) return { ...row };
-  if (isRepetition(operation) && (last.actor !== actor || named.last <= row.cancelled)) return undefined;
-  // A rebased row has other totals than the original names.
-  return last.actor === actor && { ...named, actor: row.actor };
+  if (last.actor === actor)
+    return isRepetition(operation) && named.last <= row.cancelled ? undefined : { ...named, actor: row.actor };
+  // A rebased row has other totals than the original names. They follow from what the former state has left of it.
+  if (!isRepetition(operation)) return false;
+  const cancelled = row.last - (last.seq - named.last);
+  if (twin?.last !== last.seq || cancelled <= row.cancelled) return undefined;
+  return { ...row, last: cancelled, total: row.total - (twin.total - twin.baseline) };
 }

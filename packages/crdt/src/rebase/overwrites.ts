@@ -113,7 +113,9 @@ export function rewriteRemoval(operation: Operation, seenCounters: SeenCounters 
   const { cursor, former, details, key } = operation;
   const map = cursor.find() as MapStore | undefined;
   const [formerMap, cancels] = [former.find() as MapStore | undefined, new Map(details.cancels)];
-  const [named, vector] = [namedBy(operation), new Map<number, number>()];
+  // It follows its actor's writes, even if it found them removed.
+  const named = namedBy(operation).set(operation.at.actor, operation.at.seq);
+  const vector = new Map<number, number>();
   const observe = (first: Store | undefined, formerFirst: Store | undefined, place: string[]): void => {
     for (let store = first; store !== undefined; store = store.sibling) {
       const twin = inChain(formerFirst, store.kind);

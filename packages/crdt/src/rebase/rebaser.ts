@@ -31,6 +31,8 @@ export interface RebaseContext<State> {
   readonly refusedTimes: ReadonlySet<HybridTime>;
   /** Set if the new state lacks events from before the rebased ones; `copied` if it has copies of some of them. */
   readonly earlier?: "lost" | "copied" | undefined;
+  /** For `Rebaser.removeAgain`: `former` has a removal and its undo, both of which the new state lacks. */
+  readonly lacksUndo?: boolean;
   /** The event that a rebased one replaces; any other event itself. */
   originOf(event: Dot): Dot;
   /** The event that replaces a rebased one. */
@@ -158,6 +160,8 @@ export interface Rebaser<State> {
   placesOf?(delta: Uint8Array, at: Stamp): Place[];
   /** For each place that an event replaces or removes, and each actor, the last write there that it may have found. */
   targetsOf?(delta: Uint8Array, at: Stamp): [event: Dot, path: readonly string[]][];
+  /** Whether an event removes a key at any depth. */
+  removes?(delta: Uint8Array, at: Stamp): boolean;
   /** Removes the values under these keys that `former` had removed. It writes nothing if there are none. */
   removeAgain?(state: State, keys: Set<string>, transaction: Transaction, context: RebaseContext<State>): boolean;
   /** For types with parts. `open` decrypts an event. */

@@ -9,6 +9,7 @@
  * | 21 to 23 | the process      | random           | the number     | 29 to 31 of the original    |
  * | 24 to 31 | random           | random           | the number     | random                      |
  *
+ * After omitted writes, the two low bits of digit 19 of rebased events are the mark of that gap; see `gaps.ts`.
  * Digits 20 to 31 are the actor's number, from which the ids of a client's writes are counted; see `write-ids.ts`. The epoch is
  * not among the digits: added to the number, it would give two writes one id. A process draws another actor for each epoch.
  */
@@ -56,10 +57,16 @@ export function actorNumber(actor: Actor): number {
 }
 
 /** An actor for rebased events, whose first event has the number `first`. It never looks like that of an original. */
-export function copyActor(fresh: Actor, first: number): Actor {
+export function copyActor(fresh: Actor, first: number, gapMark?: number): Actor {
   const number = ((first + NUMBERS - 1) % NUMBERS).toString(16).padStart(12, "0");
-  const actor = (actorNode(fresh) + fresh.slice(OWN_AT - NUMBER_AT) + number) as Actor;
+  const random = Number.parseInt(fresh.slice(-1), 16);
+  const digit = gapMark === undefined ? random : (random & ~3) | gapMark;
+  const actor = (actorNode(fresh) + fresh.slice(OWN_AT - NUMBER_AT, -1) + digit.toString(16) + number) as Actor;
   return isRecounting(actor) ? withDigits(actor, "0") : actor;
+}
+
+export function gapMarkOf(copy: Actor): number {
+  return Number.parseInt(copy[NUMBER_AT - 1] as string, 16) & 3;
 }
 
 /** The actor that numbers the writes which a node takes over from its former id, the same on every copy of the storage. */

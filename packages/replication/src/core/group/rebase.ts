@@ -21,6 +21,7 @@ import { CausalPast } from "./causal-past.ts";
 import type { StateTransfer } from "./changes.ts";
 import { concurrencyOf } from "./concurrent-writes.ts";
 import { ZERO_DIGEST } from "./digest.ts";
+import { type GapFacts, MAY_REMOVE, UNDONE_REMOVALS, markBefore, markOf, markOfLacking } from "./gaps.ts";
 import { replacedBy } from "./restored-writes.ts";
 import { affectedBy, undonePairs } from "./undone-pairs.ts";
 import { HeldWrites, actorsWith, hasCopies, isSame, seqUnder, writeNumber } from "./write-ids.ts";
@@ -118,6 +119,11 @@ export class Rebase {
   /** The notes that events need if they are copied. */
   readonly #pasts = new Map<Dot, WriteNote>();
   readonly #refusedTimes = new Set<HybridTime>();
+  readonly #facts: GapFacts = {
+    find: (event) => this.#find(event),
+    noteOf: (event) => this.#noteOf(event),
+    removes: (event) => this.#rebaser?.removes?.(event.delta, event) ?? true,
+  };
   /** The event that is being rewritten; its operations may refer to each other. */
   #current: Dot | undefined;
 
@@ -138,18 +144,18 @@ export class Rebase {
     for (const { actor, firstSeq } of runs.toReversed()) earlier.set(actor, firstSeq - 1);
     if (request.guest && this.#inherit(request.guest))
       for (const actor of actorsWith(vector, request.guest)) earlier.set(actor, 0);
-    this.lacksEarlier = earlier.aheadOf(baseVector).some((actor) => {
-      for (let seq = earlier.get(actor); seq > baseVector.get(actor); seq--)
-        if (!this.#find({ actor, seq }) && this.#noteOf({ actor, seq })?.time === undefined) return true;
-      return false;
-    });
+    const marks = earlier
+      .aheadOf(baseVector)
+      .flatMap((actor) => markOfLacking({ actor, seq: earlier.get(actor) }, baseVector.get(actor), this.#facts) ?? []);
+    this.lacksEarlier = marks.length > 0;
     const isCopied = hasCopies(baseVector, earlier);
     const hasExcluded = this.#takeAll({
       ...this.#context(),
       earlier: isCopied ? "copied" : this.lacksEarlier ? "lost" : undefined,
     });
     // A tab, which gives no `mirrors`, does not know whether its leader has omitted a removal.
-    if (isCopied && !this.lacksEarlier && this.omitted.length === 0 && request.mirrors) this.#removeAgain();
+    if (isCopied && request.mirrors)
+      this.#removeAgain([...marks, ...this.omitted.map((each) => markOf(each, this.#facts))]);
     if (request.mirrors && request.mayWrite) this.#leaveTraces();
     this.#settlePairs();
     const isWhole = this.dropped === 0 && !this.lacksEarlier;
@@ -519,10 +525,11 @@ export class Rebase {
   }
 
   /**
-   * Another client has rebased a removal while the server lacked our writes, so its copy does not cover them. The base has all
-   * that the former state had, so what that had removed must not return with these writes.
+   * Another client has rebased a removal while the server lacked our writes, so its copy does not cover them. What the former
+   * state had removed must not return with these writes, unless that removal may not count. `marks`: of all writes that the result lacks.
    */
-  #removeAgain(): void {
+  #removeAgain(marks: readonly number[]): void {
+    if (marks.includes(MAY_REMOVE)) return;
     const rebaser = this.#rebaser;
     const events = eventsOfAll(this.#request.runs);
     const keys = new Set(
@@ -531,7 +538,8 @@ export class Rebase {
     if (keys.size === 0) return;
     const transaction = this.#begin(undefined, this.#source.now);
     this.#current = undefined;
-    if (rebaser?.removeAgain?.(this.#state, keys, transaction, this.#context()) && transaction.hasWritten) this.#end();
+    const context = { ...this.#context(), lacksUndo: marks.includes(UNDONE_REMOVALS) };
+    if (rebaser?.removeAgain?.(this.#state, keys, transaction, context) && transaction.hasWritten) this.#end();
     else transaction.rollback();
   }
 
@@ -576,7 +584,10 @@ export class Rebase {
 
   #newActor(origin: Dot | undefined): Actor {
     const fresh = this.#source.newActor();
-    const actor = origin === undefined ? fresh : copyActor(fresh, writeNumber(origin));
+    const actor =
+      origin === undefined
+        ? fresh
+        : copyActor(fresh, writeNumber(origin), markBefore(origin, this.omitted, this.#facts));
     return this.#source.vector.get(actor) + this.#past.known(actor) > 0 ? this.#newActor(origin) : actor;
   }
 
