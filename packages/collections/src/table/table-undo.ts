@@ -1,6 +1,6 @@
 // Undo and redo of what is written through one table handle, across its partitions.
 import "@coppice/storage/dispose-symbols";
-import { type AnyCrdtType, type UndoHistory, type UndoStep, revertLoads } from "@coppice/crdt";
+import type { AnyCrdtType, UndoHistory, UndoStep } from "@coppice/crdt";
 import type { MutateOptions } from "@coppice/replication";
 import type { CreateHistory } from "@coppice/replication/internal";
 import { keyOfText } from "../order/row-key.ts";
@@ -48,9 +48,8 @@ export class TableUndo implements TableUndoManager<unknown> {
 
   constructor(store: TableStore, createHistory: CreateHistory, onClose: () => void) {
     this.#store = store;
-    this.#history = createHistory(store.definition.type, openTransaction);
-    if (notesLoads(store))
-      this.#history.revertPart = (reverting, changes, group) => revertLoads(reverting, changes, group.events);
+    const eventsOf = notesLoads(store) ? (group: TableGroup): number => group.events : undefined;
+    this.#history = createHistory(store.definition.type, openTransaction, eventsOf);
     this.#stops = [onClose];
     this.author = { version: store.definition.version, recording: (group) => this.#typeFor(group) };
   }

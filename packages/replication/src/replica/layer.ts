@@ -7,6 +7,8 @@ import type { Replica } from "./replica.ts";
 export type CreateHistory = <Part>(
   type: AnyCrdtType,
   batchOf: () => object | undefined,
+  /** For a table that notes loads: the number of a partition's events. */
+  eventsOf?: (part: Part) => number,
 ) => UndoHistory<AnyCrdtType, Part>;
 import type { MutateOptions } from "./write.ts";
 

@@ -1,6 +1,6 @@
 // Undo and redo of what is written through one replica.
 import "@coppice/storage/dispose-symbols";
-import { type AnyCrdtType, UndoHistory, type UndoOptions, type UndoStep } from "@coppice/crdt";
+import { type AnyCrdtType, UndoHistory, type UndoOptions, type UndoStep, revertLoads } from "@coppice/crdt";
 import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
 import { type Layered, isLayered } from "./layer.ts";
 import { Replica } from "./replica.ts";
@@ -43,9 +43,14 @@ export function createUndoManager(replica: Layered | Replica<unknown, unknown>, 
   const { mergeMs = 0, stepsMax = 1 } = options;
   if (typeof mergeMs !== "number" || !(mergeMs >= 0)) throw invalid("mergeMs must be a number of milliseconds");
   if (typeof stepsMax !== "number" || !(stepsMax >= 1)) throw invalid("stepsMax must be at least 1");
-  if (!(replica instanceof Replica))
-    return replica["~layer"].undoManager((type, batchOf) => new UndoHistory(type, options, batchOf));
-  return new UndoManager(replica, new UndoHistory(replica.type, options));
+  if (replica instanceof Replica) return new UndoManager(replica, new UndoHistory(replica.type, options));
+  return replica["~layer"].undoManager(
+    <Part>(type: AnyCrdtType, batchOf: () => object | undefined, eventsOf?: (part: Part) => number) => {
+      const history = new UndoHistory<AnyCrdtType, Part>(type, options, batchOf);
+      if (eventsOf) history.revertPart = (reverting, changes, part) => revertLoads(reverting, changes, eventsOf(part));
+      return history;
+    },
+  );
 }
 
 /** The replicas that have an undo manager. */
