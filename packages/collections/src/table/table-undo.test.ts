@@ -1,4 +1,4 @@
-import { orSet, pnCounter } from "@coppice/crdt";
+import { list, orSet, pnCounter } from "@coppice/crdt";
 import { createNode, createUndoManager } from "@coppice/replication";
 import fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
@@ -180,3 +180,42 @@ it("leaves a new row in which another member has changed a merged field", async 
   await manager.undo();
   expect(mine.get("x")?.tags).toEqual(["yours"]);
 });
+
+const lists = defineTable({
+  name: "lists",
+  key: ["board", "id"],
+  partitionBy: "board",
+  schema: unchecked<{ board: string; id: number; tags?: string[]; items?: string[][] }>(),
+  fields: { tags: orSet<string>(), items: list(orSet<string>()) },
+});
+const openLists = (node: Parameters<typeof openTable>[0]) => openTable(node, lists);
+type Change = Parameters<Awaited<ReturnType<typeof openLists>>["change"]>[1];
+const CHANGES: Record<string, Change> = {
+  "removed a tag": ({ tags }) => tags.delete("a"),
+  "removed an item": ({ items }) => items.delete(0),
+  "moved an item": ({ items }) => items.move(0, 1),
+  "changed an item": ({ items }) => items.at(0).add("c"),
+};
+
+it.for(Object.keys(CHANGES))(
+  "moves a row back after undoing its own change, but not if another member has %s",
+  async (what) => {
+    await using pair = await Pair.start();
+    const [mine, yours] = [await openLists(pair.a), await openLists(pair.b)];
+    const row = { board: "a", id: 1, tags: ["a", "b"], items: [["a"], ["b"]] };
+    await mine.put(row);
+    const manager = createUndoManager(mine);
+    await transact(() => [mine.put({ ...row, board: "b" }), mine.delete(["a", 1])]);
+    await mine.change(["b", 1], CHANGES[what] as Change);
+    await manager.undo();
+    await manager.undo();
+    expect([...mine.rows()]).toEqual([row]);
+    await manager.redo();
+    await pair.converged();
+    await expect.poll(() => [...yours.rows()]).toEqual([{ ...row, board: "b" }]);
+    await yours.change(["b", 1], CHANGES[what] as Change);
+    await expect.poll(() => [...mine.rows()]).toEqual([...yours.rows()]);
+    expect(await manager.undo()).toBeUndefined();
+    expect([...mine.rows()]).toEqual([...yours.rows()]);
+  },
+);

@@ -1,7 +1,9 @@
 // Finds the rows that a step has moved from one partition of a table to another.
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_MVREGISTER } from "../kernel/kinds.ts";
+import { isAlive } from "../kernel/store.ts";
 import type { Change } from "./changes.ts";
+import { pathOf } from "./revert.ts";
 
 /** The register of a row, in its former partition and in its new one. */
 export interface Move {
@@ -36,4 +38,16 @@ export function movesIn(changes: readonly Change[]): Move[] {
     const from = exists ? deleted.get(withoutPartition(to)) : undefined;
     return from !== undefined && from.state !== to.state ? { from, to } : [];
   });
+}
+
+/** The keys of the rows from which something is gone that the changes have left there. */
+export function rowsWithRemovals(changes: readonly Change[]): Set<string> {
+  const last = new Map(changes.filter(({ what }) => what !== "repeated").map((change) => [pathOf(change.at), change]));
+  const isGone = (change: Change): boolean => {
+    const isLeft =
+      change.what === "register" ? change.after.length > 0 : ["increment", "appended"].includes(change.what);
+    const store = change.at.find();
+    return isLeft && !(store && isAlive(store));
+  };
+  return new Set([...last.values()].filter(isGone).map(({ at }) => rowKey(at)));
 }

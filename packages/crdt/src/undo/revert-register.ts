@@ -16,7 +16,7 @@ import { dotsAt, isRemovable, ownActor, remove, removeOwn, writeOwn } from "../k
 import { UNDONE } from "../kernel/recorder.ts";
 import { reveal } from "../kernel/register.ts";
 import { walk } from "../kernel/state-walk.ts";
-import { type RegisterDot, isAlive, isLiveRow } from "../kernel/store.ts";
+import { type MapStore, type RegisterDot, type Store, isAlive, isLiveRow } from "../kernel/store.ts";
 import { ANCHOR, EXISTS, LIST } from "../list/list-format.ts";
 import { ListOrder } from "../list/list-order.ts";
 import { valuesOf } from "../types/mv-register.ts";
@@ -155,19 +155,29 @@ export function revertRow(at: Cursor, change: RegisterChange, rows: RowMapMutato
  * have the same actor, so only their increments and log entries show. Other types may keep a rest of what was undone.
  */
 function hasMergedChanges(row: Cursor): boolean {
-  const fields = mapAt((row.parent as Cursor).child(row.key, KIND_MAP));
+  const fields = mergedFieldsOf(row);
   if (fields === undefined) return false;
-  const own = ownActor(row);
-  let isChanged = [...fields.children.values()].some(
-    (field) => (field.shape === SHAPE_COUNTER || field.shape === SHAPE_LOG) && isAlive(field),
+  const isCounted = (field: Store): boolean => field.shape === SHAPE_COUNTER || field.shape === SHAPE_LOG;
+  return (
+    [...fields.children.values()].some((field) => isCounted(field) && isAlive(field)) ||
+    hasForeignWrites(fields, ownActor(row))
   );
-  walk(fields, {
+}
+
+export function mergedFieldsOf(row: Cursor): MapStore | undefined {
+  return mapAt((row.parent as Cursor).child(row.key, KIND_MAP));
+}
+
+export function hasForeignWrites(store: Store | undefined, own: number): boolean {
+  if (store === undefined) return false;
+  let isFound = false;
+  walk(store, {
     count() {},
     child() {},
-    dot: (actor) => void (isChanged ||= actor !== own),
-    row: (_, counted) => void (isChanged ||= counted.actor !== own && isLiveRow(counted)),
+    dot: (actor) => void (isFound ||= actor !== own),
+    row: (_, row) => void (isFound ||= row.actor !== own && isLiveRow(row)),
   });
-  return isChanged;
+  return isFound;
 }
 
 function fieldOf(row: StoredRow | undefined, field: string): Value | undefined {

@@ -170,7 +170,7 @@ function counts(row: CounterRow, seq: number): boolean {
   return row.start <= seq && row.cancelled < seq && seq <= row.last;
 }
 
-function pathOf({ parent, kind, key }: Cursor): string {
+export function pathOf({ parent, kind, key }: Cursor): string {
   return parent === undefined ? "" : `${pathOf(parent)} ${kind} ${key.length} ${key}`;
 }
 

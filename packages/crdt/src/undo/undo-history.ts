@@ -5,14 +5,15 @@ import { applyDelta } from "../kernel/apply.ts";
 import { Cursor } from "../kernel/cursor.ts";
 import type { AnyNestableType } from "../kernel/kernel-type.ts";
 import { KIND_BODY } from "../kernel/kinds.ts";
+import { ownActor } from "../kernel/own-operations.ts";
 import type { Recorder } from "../kernel/recorder.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
 import type { RowMapView } from "../types/row-map.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
-import { type Move, movesIn, rowKey } from "./moves.ts";
+import { type Move, movesIn, rowKey, rowsWithRemovals } from "./moves.ts";
 import { Reverting } from "./revert.ts";
-import { isStamp } from "./revert-register.ts";
+import { hasForeignWrites, isStamp, mergedFieldsOf } from "./revert-register.ts";
 
 /** How changes are divided into steps, and how many are kept. */
 export interface UndoOptions {
@@ -202,7 +203,11 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   /** Returns a function to call after the step is reverted, which throws if a row has not moved back. */
   #watchMoves({ isIndivisible, changes }: Step): () => void {
     const moves = isIndivisible ? movesIn(changes).filter(({ from }) => !this.#left.has(from.key)) : [];
-    const unchanged = new Set<Move>(moves.filter(({ from, to }) => !this.#has(from) && this.#has(to)));
+    const reduced = rowsWithRemovals(moves.length > 0 ? changes : []);
+    // Undoing the insertion of a list element would take the writes of others in it along.
+    const isChanged = (row: Cursor): boolean =>
+      reduced.has(row.key) || hasForeignWrites(mergedFieldsOf(row), ownActor(row));
+    const unchanged = new Set<Move>(moves.filter(({ from, to }) => !this.#has(from) && !isChanged(to)));
     return () => {
       const stuck = moves.filter((move) => !unchanged.has(move) || this.#has(move.to));
       for (const { from, to } of stuck) this.#left.add(from.key).add(to.key);
