@@ -1,5 +1,5 @@
 // Restores of the server with authors who return late or share a storage, and restores of a device.
-import { createNode, checkValue, createUndoManager, orSet, list } from "coppice";
+import { createNode, checkValue, createUndoManager, gCounter, orMap, orSet, list, pnCounter } from "coppice";
 import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/collections";
 import type { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
@@ -461,3 +461,75 @@ it.for([false, true])(
         ]);
     }),
 );
+
+const PARTS = defineTable({
+  name: "values",
+  key: "id",
+  schema: unchecked<{ id: string; title?: string; n?: number; tags?: string[]; votes?: Record<string, number> }>(),
+  fields: { n: gCounter, tags: orSet<string>(), votes: orMap(pnCounter) },
+});
+const openParts = ({ node }: { node: Parameters<typeof openTable>[0] }) => openTable(node, PARTS);
+type Parts = Awaited<ReturnType<typeof openParts>>;
+
+/** Returns the row `x` before the first restore, and after the last. */
+async function restoreParts(
+  site: Site,
+  steps: (ann: Parts, bob: Parts) => (() => unknown)[],
+  orders: string[],
+): Promise<unknown[]> {
+  site.types.push(PARTS.type);
+  await site.serve();
+  await (await openParts(site.server)).put({ id: "other" });
+  const backup = await site.backup("server");
+  const [ann, bob] = [await openParts(await site.open("ann")), await openParts(await site.open("bob"))];
+  await site.rest();
+  for (const step of steps(ann, bob)) {
+    step();
+    await site.rest();
+  }
+  const before = ann.get("x");
+  for (const order of orders) {
+    await site.close("ann", "bob");
+    await site.serve(backup);
+    for (const user of order.split(" ")) {
+      await site.open(user);
+      expect(await site.rest()).toBe(true);
+    }
+  }
+  return [before, (await openParts(site.server)).get("x")];
+}
+
+it("a repeated removal of inner keys leaves their row when it is rebased again", () =>
+  onSite(async (site) => {
+    const steps = (ann: Parts, bob: Parts) => [
+      () => ann.put({ id: "w" }),
+      () => bob.put({ id: "x", title: "kept", tags: ["a"], votes: { k: 4 } }),
+      () => ann.change("x", ({ tags, votes }) => void [tags.delete("a"), votes.delete("k")]),
+    ];
+    const row = { id: "x", title: "kept", n: 0, tags: [], votes: {} };
+    expect(await restoreParts(site, steps, ["ann bob", "bob ann"])).toEqual([row, row]);
+  }));
+
+it("a late author leaves the increments of a grow-only counter that an undo has lowered", () =>
+  onSite(async (site) => {
+    const steps = (ann: Parts, bob: Parts) => {
+      const history = createUndoManager(ann);
+      return [
+        () => ann.put({ id: "x", n: 1 }),
+        () => bob.update("x", { title: "late" }),
+        () => ann.change("x", ({ n }) => n.increment(10)),
+        () => history.undo(),
+      ];
+    };
+    expect(await restoreParts(site, steps, ["ann bob"])).toMatchObject([{ n: 1 }, { n: 1, title: "late" }]);
+  }));
+
+it("he repeats the removal of his own, if he has inserted the row again", () =>
+  onSite(async (site) => {
+    const steps = (ann: Parts, bob: Parts) => [
+      () => bob.put({ id: "x", n: 1 }),
+      () => ann.delete("x"),
+      () => bob.put({ id: "x", n: 4 }),
+    ];
+    expect(await restoreParts(site, steps, ["ann bob"])).toMatchObject([{ n: 4 }, { n: 4 }]);
+  }));

@@ -163,10 +163,12 @@ class KernelRebaser implements Rebaser<KernelState> {
   ): boolean {
     const operations = new Operations();
     const add = (path: Path, key: string, map: Store | undefined, former: Store | undefined): void => {
-      operations.add(path, key, -1, undefined, { ...PLAIN, code: OP_DELETE });
       const [first, twin] = [map, former].map((each) => (each as MapStore | undefined)?.children.get(key));
-      // A key that was inserted again stays, but not the parts that its former value had.
-      for (let store = twin && isChainAlive(twin) ? first : undefined; store; store = store.sibling) {
+      const stays = twin && isChainAlive(twin);
+      // A key that stays loses the parts that were removed. To name it would make a further rebase remove it.
+      if (!stays || (first?.shape !== SHAPE_MAP && !first?.sibling))
+        operations.add(path, key, -1, undefined, { ...PLAIN, code: OP_DELETE });
+      for (let store = stays ? first : undefined; store; store = store.sibling) {
         const inner = { keys: [...path.keys, key], kinds: [...path.kinds, store.kind] };
         for (const name of store.shape === SHAPE_MAP ? store.children.keys() : [])
           add(inner, name, store, inChain(twin, store.kind));

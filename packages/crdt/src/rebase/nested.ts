@@ -1,8 +1,8 @@
 // Rebases the operations of the types that have parts: any of these can be a counter, a log, a list or a tree.
+import { actorNode } from "../actor.ts";
 import type { Dot } from "../dotted-version-vector.ts";
-import type { Cursor } from "../kernel/cursor.ts";
 import { collect, gcInfo } from "../kernel/collect.ts";
-import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import { KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, isSigned, shapeOf } from "../kernel/kinds.ts";
 import { recountRows } from "../kernel/recount.ts";
 import { reveal } from "../kernel/register.ts";
 import type { CancelledRow, Cancels } from "../kernel/removal.ts";
@@ -11,7 +11,6 @@ import {
   type CounterRow,
   type CounterStore,
   type MapStore,
-  type Store,
   inChain,
   isChainAlive,
   isLiveRow,
@@ -73,7 +72,9 @@ const seenCounters: SeenCounters = (operation, first, former, original) => {
     const { kind } = store;
     const [twin, named] = [inChain(former, kind), original?.find((cancels) => cancels.kind === kind)];
     const live = store.shape === SHAPE_COUNTER ? store.rows.filter(isLiveRow) : [];
-    const seen = live.map((row) => seenRow(operation, row, named?.rows ?? [], twin as CounterStore));
+    const seen = live.map((row) =>
+      seenRow(operation, store as CounterStore, row, named?.rows ?? [], twin as CounterStore),
+    );
     if (seen.includes(false)) return undefined;
     const rows = seen.filter((row) => typeof row === "object");
     const children = new Map<string, readonly Cancels[]>();
@@ -92,28 +93,46 @@ const seenCounters: SeenCounters = (operation, first, former, original) => {
   return found;
 };
 
-/** The stores under the top-level key that an operation concerns. */
-function topOf({ state }: Cursor, { path, key }: Operation): Store | undefined {
-  return (state.root as MapStore).children.get(path.keys[0] ?? key);
-}
-
-/** An undo puts increments and log entries back as new ones. So a key that the former state has may lack originals that count. */
-function mayBeUndone(operation: Operation): boolean | undefined {
-  const top = operation.context.lacksUndo ? topOf(operation.former, operation) : undefined;
-  return top && isChainAlive(top);
+/** An undo puts increments, log entries and grants back as new ones. So the former state may lack originals that count. */
+function mayBeUndone({ former, path, key, context }: Operation): boolean | undefined {
+  if (!context.lacksUndo) return false;
+  const twin = (former.find() as MapStore | undefined)?.children.get(key);
+  return path.keys.includes(CAPPED) || (twin && isChainAlive(twin));
 }
 
 /** Whether what the former state has cancelled of a counter's row was cancelled before a removal, as far as that can be told. */
-function wasCancelled(operation: Operation, remover: Dot | undefined): boolean {
-  const { cursor, at } = operation;
+function wasCancelled({ cursor, path, key, at }: Operation, remover: Dot | undefined): boolean {
   if (remover?.actor === at.actor) return remover.seq < at.seq;
   // A row that was written again may have been removed again.
-  return dotsOf(inChain(topOf(cursor, operation), KIND_MVREGISTER)).every(({ time }) => time <= at.time);
+  const row = (cursor.state.root as MapStore).children.get(path.keys[0] ?? key);
+  return dotsOf(inChain(row, KIND_MVREGISTER)).every(({ time }) => time <= at.time);
+}
+
+/**
+ * The row of a grow-only counter also begins again when an undo lowers it, and then takes over what is left. That was not the case if
+ * the later increments alone make up the former state's row. A node knows only its own increments completely.
+ */
+function hasBegunAfterRemoval(
+  { cursor, at, context }: Operation,
+  store: CounterStore,
+  row: CounterRow,
+  twin: CounterRow,
+): boolean {
+  const originOf = ({ actor, last }: CounterRow): Dot =>
+    context.originOf({ actor: cursor.state.actors.name(actor), seq: last });
+  const { actor, seq } = originOf(row);
+  if (actorNode(actor) !== actorNode(at.actor)) return false;
+  const later = store.rows.filter((other) => originOf(other).actor === actor && originOf(other).seq > seq);
+  return (
+    seq >= twin.start ||
+    later.reduce((sum, { total, baseline }) => sum + total - baseline, 0) >= twin.total - twin.baseline
+  );
 }
 
 /** The part of a counter's row that a removal had seen; false if that cannot be determined. */
 function seenRow(
   operation: Operation,
+  store: CounterStore,
   row: CounterRow,
   original: readonly CancelledRow[],
   former: CounterStore | undefined,
@@ -130,8 +149,11 @@ function seenRow(
   const name = twin && context.former.actors.names[twin.remover];
   const remover = name && { actor: name, seq: twin.removerSeq };
   const isUnnamed = isRepetition(operation) || context.refusedTimes.size > 0 || (remover && context.isLost(remover));
-  if (twin && isUnnamed && wasCancelled(operation, remover))
-    named ??= { ...twin, last: Math.max(twin.cancelled, twin.start - 1), total: twin.baseline };
+  if (twin && isUnnamed && wasCancelled(operation, remover)) {
+    const isEnded =
+      !isRepetition(operation) || isSigned(store.kind) || hasBegunAfterRemoval(operation, store, row, twin);
+    named ??= { ...twin, last: Math.max(twin.cancelled, isEnded ? twin.start - 1 : 0), total: twin.baseline };
+  }
   if (named === undefined || named.last < start) return undefined;
   if (last.seq <= named.last) return { ...row };
   if (last.actor === actor)
