@@ -240,3 +240,17 @@ it("an editor that two nodes list stays until both have removed it", async () =>
   eve.clear("moving");
   await expect.poll(names(ours)).not.toContain("after");
 });
+
+it("a binding finds its own objects in the local state, and a change in place is reported", async () => {
+  await using node = await createNode({});
+  using own = awareness(await node.open("note", type));
+  const cursor = { anchor: 1 };
+  own.setLocalStateField("cursor", cursor);
+  expect(own.getLocalState()?.["cursor"]).toBe(cursor);
+  const changed = vi.fn<() => void>();
+  own.on("change", changed);
+  own.setLocalStateField("cursor", { anchor: 1 });
+  expect(changed).toHaveBeenCalledTimes(0);
+  own.setLocalState(Object.assign(own.getLocalState() ?? {}, { name: "Ann" }));
+  expect(changed).toHaveBeenCalledTimes(1);
+});

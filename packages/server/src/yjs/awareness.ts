@@ -56,6 +56,8 @@ export class Awareness implements Disposable {
   #stops: (() => void)[] = [];
   /** This editor's last announcement, unless that said it has gone. */
   #own: AwarenessEntry[] = [];
+  /** What each state was when it was set. The program may have changed its own in place. */
+  readonly #texts = new WeakMap<AwarenessState, string>();
   #silentChecks = 0;
   #isDestroyed = false;
 
@@ -143,7 +145,7 @@ export class Awareness implements Disposable {
 
   /** Sets this editor's state; `null` removes it. */
   setLocalState(state: AwarenessState | null): void {
-    if (!this.#isDestroyed) this.#show([this.#announce(state)], "local");
+    if (!this.#isDestroyed) this.#show([this.#announce(state)], "local", state);
   }
 
   /** Sets one field of this editor's state. */
@@ -226,7 +228,8 @@ export class Awareness implements Disposable {
     this.#show(this.#others.take(others, undefined, performance.now()).news, "remote");
   }
 
-  #show(entries: readonly AwarenessEntry[], origin: "local" | "remote"): void {
+  /** `own` is kept as it was given: a binding that does not recognize its own objects sets them again, without end. */
+  #show(entries: readonly AwarenessEntry[], origin: "local" | "remote", own?: AwarenessState | null): void {
     if (entries.length === 0) return;
     const change: AwarenessChange = { added: [], updated: [], removed: [] };
     const repeated: number[] = [];
@@ -237,10 +240,11 @@ export class Awareness implements Disposable {
         if (this.states.delete(client)) change.removed.push(client);
         continue;
       }
-      this.states.set(client, state);
+      this.states.set(client, own ?? state);
       this.meta.set(client, { clock, lastUpdated: Date.now() });
       if (before === undefined) change.added.push(client);
-      else (JSON.stringify(before) === text ? repeated : change.updated).push(client);
+      else (this.#texts.get(before) === text ? repeated : change.updated).push(client);
+      this.#texts.set(own ?? state, text);
     }
     if (repeated.length < entries.length) this.emit("change", [change, origin]);
     this.emit("update", [{ ...change, updated: [...change.updated, ...repeated] }, origin]);
