@@ -8,7 +8,7 @@ import { levelStorage } from "coppice/level";
 import { postgresFleet } from "coppice/postgres";
 import { createKey, sealed } from "coppice/sealed";
 import { SimulatedDisk } from "coppice/testing";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
 import { hasPostgres, postgresUrl } from "../support/postgres-server.ts";
 import { ACK, SHAPE, Sink, WAIT, card, cards, database, expectStatus, serve, start } from "./sink.test-support.ts";
@@ -394,4 +394,30 @@ test("bad options are refused with their cause", async () => {
     [{ url: "http://127.0.0.1/", secret: "short" }, "secret must"],
   ] as const)
     expect(() => changeFeed({ name: "a", prefix: [], ...options })).toThrow(message);
+});
+
+test("prints a handler's failure by default, but not that it has opened a group that was just deleted", async () => {
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const deleted: unknown[] = [];
+  const feed = changeFeed({
+    name: "counters",
+    prefix: ["counters"],
+    async handle(changes, node) {
+      for (const { group, isDeletion } of changes) {
+        if (group[1] === "broken") down();
+        if (isDeletion) deleted.push(group);
+        else await node.delete(group).then(() => node.open(group, gCounter));
+      }
+    },
+  });
+  await using node = await createNode({ feeds: [feed] });
+  await (await node.open(["counters", "a"], gCounter)).mutate((counter) => counter.increment(1));
+  await expect.poll(() => deleted, WAIT).toEqual([["counters", "a"]]);
+  const printed = (): string[] => warn.mock.calls.map(String).filter((line) => line.includes("FEED_FAILED"));
+  expect(printed()).toEqual([]);
+  await (await node.open(["counters", "broken"], gCounter)).mutate((counter) => counter.increment(1));
+  await expect
+    .poll(printed, WAIT)
+    .toContain("coppice: FEED_FAILED: the feed counters will try again: group counters/broken: down");
 });

@@ -2,7 +2,7 @@
 import { decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { abortable, backoffMs, withTimeout } from "@coppice/storage/basics";
 import { Bucket } from "../core/peers/peer-meter.ts";
-import { closed } from "../error.ts";
+import { ReplicationError, closed } from "../error.ts";
 import type { FeedStatus, FeedVersion } from "../node/feed.ts";
 import type { FeedEnvironment } from "./capture.ts";
 import { Delivery } from "./delivery.ts";
@@ -51,6 +51,8 @@ export class Consumer {
   #isStopped = false;
   #delivered = 0;
   #failures = 0;
+  /** The last error about a deleted group. Only its repetition is a failure. */
+  #overtaken: string | undefined;
   #error: { readonly message: string; readonly at: number } | undefined;
 
   constructor(environment: FeedEnvironment) {
@@ -324,6 +326,10 @@ export class Consumer {
     const { name, driver } = this.#environment;
     const group = key === undefined ? undefined : decodeGroupKey(key);
     const reason = error instanceof Error ? error.message : String(error);
+    // The handler has opened a group that was just deleted. The next call delivers that deletion.
+    const isOvertaken =
+      error instanceof ReplicationError && error.code === "GROUP_DELETED" && reason !== this.#overtaken;
+    if (isOvertaken) return void (this.#overtaken = reason);
     const message = group === undefined ? reason : `group ${formatGroupId(group)}: ${reason}`;
     this.#failures++;
     this.#error = { message, at: performance.now() };
