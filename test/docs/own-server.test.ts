@@ -6,6 +6,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  readdirSync,
   realpathSync,
   rmSync,
   symlinkSync,
@@ -88,4 +89,10 @@ test("the plugin for Vite leaves hot reloading alone, and survives a restart", {
   appendFileSync(join(folder, "vite.config.js"), "\n");
   await expect.poll(output).toContain("server restarted");
   expect(await writeThrough(port, "b")).toEqual({ a: true, b: true });
+  const stored = readdirSync(join(folder, ".data"), { recursive: true, encoding: "utf8" }).find((name) =>
+    name.endsWith("CURRENT"),
+  );
+  expect((await fetch(`http://localhost:${port}/.data/${stored}`, { headers: { accept: "text/plain" } })).status).toBe(
+    403,
+  );
 });
