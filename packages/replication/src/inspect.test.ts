@@ -70,7 +70,11 @@ test("a write waits for the login, and then for the decision", async () => {
   await ann.connect(SERVER);
   await expect
     .poll(first(ann))
-    .toMatchObject({ unsent: 1, waitingFor: "login", reason: "the server has refused the credential" });
+    .toMatchObject({
+      unsent: 1,
+      waitingFor: "login",
+      reason: "the server has refused the credential, which is wrong or has expired",
+    });
   app.beforeDecision = () => new Promise(() => {});
   app.users.delete("ann");
   ann.renewCredential();

@@ -48,7 +48,7 @@ type Wait = readonly [WaitingFor, string];
 
 const LOGINS = {
   pending: "the server has not answered the credential yet",
-  refused: "the server has refused the credential",
+  refused: "the server has refused the credential, which is wrong or has expired",
   expired: "the credential has expired",
 };
 
