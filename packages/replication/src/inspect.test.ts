@@ -68,13 +68,11 @@ test("a write waits for the login, and then for the decision", async () => {
   const ann = await app.client("ann", {}, []);
   (await ann.open(ID, map)).mutate((m) => m.set("a", "1"));
   await ann.connect(SERVER);
-  await expect
-    .poll(first(ann))
-    .toMatchObject({
-      unsent: 1,
-      waitingFor: "login",
-      reason: "the server has refused the credential, which is wrong or has expired",
-    });
+  await expect.poll(first(ann)).toMatchObject({
+    unsent: 1,
+    waitingFor: "login",
+    reason: "the server has refused the credential, which is wrong or has expired",
+  });
   app.beforeDecision = () => new Promise(() => {});
   app.users.delete("ann");
   ann.renewCredential();
