@@ -178,7 +178,7 @@ it("leaves a new row in which another member has changed a merged field", async 
   await yours.change("x", ({ tags }) => tags.add("yours"));
   await expect.poll(() => mine.get("x")?.tags).toHaveLength(2);
   await manager.undo();
-  expect(mine.get("x")?.tags).toEqual(["yours"]);
+  expect(mine.get("x")?.tags).toEqual(["mine", "yours"]);
 });
 
 const lists = defineTable({
@@ -191,6 +191,7 @@ const lists = defineTable({
 const openLists = (node: Parameters<typeof openTable>[0]) => openTable(node, lists);
 type Change = Parameters<Awaited<ReturnType<typeof openLists>>["change"]>[1];
 const CHANGES: Record<string, Change> = {
+  "added a tag": ({ tags }) => tags.add("c"),
   "removed a tag": ({ tags }) => tags.delete("a"),
   "removed an item": ({ items }) => items.delete(0),
   "moved an item": ({ items }) => items.move(0, 1),
@@ -219,3 +220,36 @@ it.for(Object.keys(CHANGES))(
     expect([...mine.rows()]).toEqual([...yours.rows()]);
   },
 );
+
+it.for(Object.keys(CHANGES).flatMap((what) => ["handle", "member"].map((who) => ({ what, who }))))(
+  "leaves a new row and a moved one of which another $who has $what",
+  async ({ what, who }) => {
+    await using pair = await Pair.start();
+    const [mine, yours] = [await openLists(pair.a), await openLists(who === "handle" ? pair.a : pair.b)];
+    const row = { board: "a", id: 1, tags: ["a", "b"], items: [["a"], ["b"]] };
+    await mine.put(row);
+    const manager = createUndoManager(mine);
+    await mine.put({ ...row, id: 2 });
+    await transact(() => [mine.put({ ...row, board: "b" }), mine.delete(["a", 1])]);
+    await expect.poll(() => [...yours.rows()]).toEqual([...mine.rows()]);
+    for (const { board, id } of [...yours.rows()]) await yours.change([board, id], CHANGES[what] as Change);
+    await expect.poll(() => [...mine.rows()]).toEqual([...yours.rows()]);
+    const rows = [...mine.rows()];
+    await manager.undo();
+    expect([...mine.rows()]).toEqual(rows);
+  },
+);
+
+it.for([
+  { to: { board: "a", id: 2 }, rows: ["a2 y 5"] },
+  { to: { board: "b", id: 2 }, rows: ["b2 y 5"] },
+  // With other content it is no move, so the deletion is undone.
+  { to: { board: "a", id: 2, text: "other" }, rows: ["a1 x 5", "a2 y 0"] },
+])("takes a row with the same content under the key $to.board $to.id for a moved one", async ({ to, rows }) => {
+  const { mine, yours, manager } = await start();
+  await yours.putAll([1].map((id) => ({ board: "a", id, text: "x", votes: 5 })));
+  await transact(() => [mine.put({ ...mine.getOrThrow(["a", 1]), ...to }), mine.delete(["a", 1])]);
+  await yours.update([to.board, to.id], { text: "y" });
+  await manager.undo();
+  expect(rowsOf(mine)).toEqual(rows);
+});

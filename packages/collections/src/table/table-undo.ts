@@ -50,6 +50,7 @@ export class TableUndo implements TableUndoManager<unknown> {
     this.#store = store;
     const eventsOf = notesLoads(store) ? (group: TableGroup): number => group.events : undefined;
     this.#history = createHistory(store.definition.type, openTransaction, eventsOf);
+    this.#history.keyFields = store.definition.keyFields;
     this.#stops = [onClose];
     this.author = { version: store.definition.version, recording: (group) => this.#typeFor(group) };
   }

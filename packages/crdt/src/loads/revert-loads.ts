@@ -54,21 +54,23 @@ export function revertLoads(reverting: Reverting, changes: readonly Change[], kn
     rows.set(key, step);
     step.add(change);
   }
-  const kept = new Set<Change>();
+  const left = reverting.leftAlone(changes);
   for (const [key, step] of rows) {
     if (step.written.length === 0) continue;
     const note = reverting.root.child(key, KIND_LWW);
     const shared = step.restoresShared || step.existed === true ? [] : sharedSources(dotsAt(sharedAt(note)));
-    if (!step.written.some(({ sources }) => sources.some((each) => shared.includes(each))))
-      withdraw(note, step.written);
+    const hasMet = step.written.some(({ sources }) => sources.some((each) => shared.includes(each)));
+    if (!hasMet && step.changes.some((change) => left.has(change))) rows.delete(key);
+    else if (!hasMet) withdraw(note, step.written);
     else {
-      for (const change of step.changes.slice(0, step.loading)) kept.add(change);
+      for (const change of step.changes) left.delete(change);
+      for (const change of step.changes.slice(0, step.loading)) left.add(change);
       rows.delete(key);
       keepStep(note);
     }
   }
   for (const { at } of changes.filter(isPlaceholder)) keepStep(reverting.root.child(at.key, KIND_LWW));
-  reverting.revert(changes.filter((change) => !kept.has(change)));
+  reverting.revert(changes, left);
   for (const [key, step] of rows)
     if (step.removed.length > 0) restore(reverting.root.child(key, KIND_LWW), step, known);
 }

@@ -109,3 +109,7 @@ export class ChangeRecorder implements Recorder {
     }
   }
 }
+
+export function pathOf({ parent, kind, key }: Cursor): string {
+  return parent === undefined ? "" : `${pathOf(parent)} ${kind} ${key.length} ${key}`;
+}

@@ -1,22 +1,12 @@
 // Undoes a change of a register: of a plain one, and of those that rows, trees, lists and schemas are made of.
 import type { Cursor } from "../kernel/cursor.ts";
-import {
-  KIND_DWFLAG,
-  KIND_EWFLAG,
-  KIND_LWW,
-  KIND_MAP,
-  KIND_MVREGISTER,
-  KIND_TREE,
-  SHAPE_COUNTER,
-  SHAPE_LOG,
-} from "../kernel/kinds.ts";
+import { KIND_DWFLAG, KIND_EWFLAG, KIND_LWW, KIND_MVREGISTER, KIND_TREE } from "../kernel/kinds.ts";
 import { liveKeys, mapAt } from "../kernel/map-view.ts";
 import { endPosition } from "../kernel/position.ts";
 import { dotsAt, isRemovable, ownActor, remove, removeOwn, writeOwn } from "../kernel/own-operations.ts";
 import { UNDONE } from "../kernel/recorder.ts";
 import { reveal } from "../kernel/register.ts";
-import { walk } from "../kernel/state-walk.ts";
-import { type MapStore, type RegisterDot, type Store, isAlive, isLiveRow } from "../kernel/store.ts";
+import type { RegisterDot } from "../kernel/store.ts";
 import { ANCHOR, EXISTS, LIST } from "../list/list-format.ts";
 import { ListOrder } from "../list/list-order.ts";
 import { valuesOf } from "../types/mv-register.ts";
@@ -138,7 +128,7 @@ export function revertRow(at: Cursor, change: RegisterChange, rows: RowMapMutato
   const others = dots.filter((dot) => dot.actor !== ownActor(at));
   // With what others wrote concurrently, and the change has hidden.
   const merged = mergedRow([...others, ...change.before]);
-  if (merged === undefined) return isEqualValue(now, after) && !hasMergedChanges(at) ? remove(at) : undefined;
+  if (merged === undefined) return isEqualValue(now, after) ? remove(at) : undefined;
   const row = new Map(Object.entries(now));
   for (const field of Object.keys({ ...before, ...after })) {
     const isWritten = (value: Value | undefined): boolean => isEqualValue(value, fieldOf(after, field));
@@ -148,36 +138,6 @@ export function revertRow(at: Cursor, change: RegisterChange, rows: RowMapMutato
     else row.set(field, value);
   }
   rows.set(at.key, Object.fromEntries(row), filledFields(change.after), []);
-}
-
-/**
- * Whether others have changed the merged fields of a row, of which the own changes are undone already. Other handles of this node
- * have the same actor, so only their increments and log entries show. Other types may keep a rest of what was undone.
- */
-function hasMergedChanges(row: Cursor): boolean {
-  const fields = mergedFieldsOf(row);
-  if (fields === undefined) return false;
-  const isCounted = (field: Store): boolean => field.shape === SHAPE_COUNTER || field.shape === SHAPE_LOG;
-  return (
-    [...fields.children.values()].some((field) => isCounted(field) && isAlive(field)) ||
-    hasForeignWrites(fields, ownActor(row))
-  );
-}
-
-export function mergedFieldsOf(row: Cursor): MapStore | undefined {
-  return mapAt((row.parent as Cursor).child(row.key, KIND_MAP));
-}
-
-export function hasForeignWrites(store: Store | undefined, own: number): boolean {
-  if (store === undefined) return false;
-  let isFound = false;
-  walk(store, {
-    count() {},
-    child() {},
-    dot: (actor) => void (isFound ||= actor !== own),
-    row: (_, row) => void (isFound ||= row.actor !== own && isLiveRow(row)),
-  });
-  return isFound;
 }
 
 function fieldOf(row: StoredRow | undefined, field: string): Value | undefined {

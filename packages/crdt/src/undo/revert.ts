@@ -18,7 +18,8 @@ import { CAPPED } from "../types/capped-format.ts";
 import type { RowMapMutator } from "../types/row-map.ts";
 import { checkStamp, readStamp } from "../types/schema-stamp.ts";
 import { isEqualValue } from "../value-equality.ts";
-import { type Change, type ChangeRecorder, type Increment, type LogChange, isBody } from "./changes.ts";
+import { type Change, type ChangeRecorder, type Increment, type LogChange, isBody, pathOf } from "./changes.ts";
+import { type OwnEvents, changesToLeave } from "./new-rows.ts";
 import { isMarker, isStamp, removeIfUnused, revertRegister, revertRow } from "./revert-register.ts";
 
 /** A cursor of the open event, and the type declared for it, if any. */
@@ -36,12 +37,14 @@ export class Reverting {
   readonly #recorder: ChangeRecorder;
   readonly #from: Stack;
   readonly #to: Stack;
+  readonly #own: OwnEvents;
   readonly #reverted = new Set<Change>();
   /** The increments of each stack by the path of their counter, the latest first; made when first needed. */
   readonly #increments = new Map<Stack, Map<string, Increment[]>>();
 
   /** Steps are taken `from` one stack, and what reverts them in turn goes `to` the other. */
-  constructor(root: Cursor, type: AnyNestableType, from: Stack, to: Stack) {
+  constructor(root: Cursor, type: AnyNestableType, from: Stack, to: Stack, own: OwnEvents) {
+    this.#own = own;
     this.#root = { at: root, type };
     this.#recorder = root.recorder as ChangeRecorder;
     this.#from = from;
@@ -52,9 +55,10 @@ export class Reverting {
     return this.#root.at;
   }
 
-  revert(changes: readonly Change[]): void {
+  revert(changes: readonly Change[], left: ReadonlySet<Change> = this.leftAlone(changes)): void {
     const markers = new Map<string, Cursor>();
-    for (const change of this.#insertionsFirst(changes).toReversed()) {
+    for (const change of changes.toReversed()) {
+      if (left.has(change)) continue;
       const place = this.#place(change.at);
       this.#revert(place, change);
       this.#reverted.add(change);
@@ -68,15 +72,15 @@ export class Reverting {
     for (const [, at] of [...markers].sort(([a], [b]) => b.length - a.length)) removeIfUnused(at);
   }
 
-  /** Whether a new row may go shows once its merged fields are undone. An undo has written these before it restored the row. */
-  #insertionsFirst(changes: readonly Change[]): Change[] {
+  /** The changes of the rows that the step has inserted, and that stay. */
+  leftAlone(changes: readonly Change[]): Set<Change> {
     const seen = new Set<string>();
     const insertions = changes.filter((change) => {
       if (change.what !== "register" || change.at.kind !== KIND_MVREGISTER || isStamp(change.at)) return false;
       const isFirst = seen.size < seen.add(pathOf(change.at)).size;
       return isFirst && change.before.length === 0 && this.#place(change.at).parent?.type?.name === "rowmap";
     });
-    return [...new Set([...insertions, ...changes])];
+    return changesToLeave(insertions, changes, this.#own);
   }
 
   /**
@@ -168,10 +172,6 @@ export class Reverting {
 /** Whether a row still counts what its actor added in event `seq`. */
 function counts(row: CounterRow, seq: number): boolean {
   return row.start <= seq && row.cancelled < seq && seq <= row.last;
-}
-
-export function pathOf({ parent, kind, key }: Cursor): string {
-  return parent === undefined ? "" : `${pathOf(parent)} ${kind} ${key.length} ${key}`;
 }
 
 function incrementsByPath(stack: Stack): Map<string, Increment[]> {

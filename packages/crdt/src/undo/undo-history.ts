@@ -5,15 +5,15 @@ import { applyDelta } from "../kernel/apply.ts";
 import { Cursor } from "../kernel/cursor.ts";
 import type { AnyNestableType } from "../kernel/kernel-type.ts";
 import { KIND_BODY } from "../kernel/kinds.ts";
-import { ownActor } from "../kernel/own-operations.ts";
 import type { Recorder } from "../kernel/recorder.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
 import type { RowMapView } from "../types/row-map.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
-import { type Move, movesIn, rowKey, rowsWithRemovals } from "./moves.ts";
+import { type Move, movesIn, rowKey } from "./moves.ts";
+import { OwnEvents } from "./new-rows.ts";
 import { Reverting } from "./revert.ts";
-import { hasForeignWrites, isStamp, mergedFieldsOf } from "./revert-register.ts";
+import { isStamp } from "./revert-register.ts";
 
 /** How changes are divided into steps, and how many are kept. */
 export interface UndoOptions {
@@ -54,6 +54,7 @@ interface Bound {
   readonly state: KernelState;
   readonly transaction: Transaction;
   readonly actor: Actor;
+  readonly events: OwnEvents;
 }
 
 /**
@@ -66,6 +67,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   readonly type: Type;
   /** Reverts the changes of one part. Tables replace it. */
   revertPart = (reverting: Reverting, changes: readonly Change[], _part: Part): void => reverting.revert(changes);
+  /** Set by a table, which calls {@link undo} and {@link redo} within {@link attempt}. */
+  keyFields: readonly string[] | undefined;
   readonly #mergeMs: number;
   readonly #stepsMax: number;
   #undoable: Step[] = [];
@@ -111,8 +114,9 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       const { actor } = transaction;
       const bound = this.#bound.get(part);
       // Changes name the dots of one actor in one state.
-      if (state !== bound?.state || actor !== bound.actor) this.forget(part);
-      this.#bound.set(part, { state, transaction, actor });
+      const isSame = state === bound?.state && actor === bound.actor;
+      if (!isSame) this.forget(part);
+      this.#bound.set(part, { state, transaction, actor, events: isSame ? bound.events : new OwnEvents() });
       this.#parts.set(state, part);
       return kernel.mutator(state, transaction, recorder);
     };
@@ -181,7 +185,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
 
   /**
    * Runs a transaction of a table that calls {@link undo} or {@link redo}. A moved row that others have changed, moved or deleted
-   * cannot return to its former partition, or it would be in two. That shows only in the result, so the transaction is then rolled
+   * cannot return to its former key, or it would exist twice. That shows only in the result, so the transaction is then rolled
    * back, and repeated without that row.
    */
   attempt<Result>(transaction: () => Result): Result {
@@ -202,12 +206,13 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
 
   /** Returns a function to call after the step is reverted, which throws if a row has not moved back. */
   #watchMoves({ isIndivisible, changes }: Step): () => void {
-    const moves = isIndivisible ? movesIn(changes).filter(({ from }) => !this.#left.has(from.key)) : [];
-    const reduced = rowsWithRemovals(moves.length > 0 ? changes : []);
-    // Undoing the insertion of a list element would take the writes of others in it along.
-    const isChanged = (row: Cursor): boolean =>
-      reduced.has(row.key) || hasForeignWrites(mergedFieldsOf(row), ownActor(row));
-    const unchanged = new Set<Move>(moves.filter(({ from, to }) => !this.#has(from) && !isChanged(to)));
+    const { keyFields } = this;
+    const areTogether = (one: Change, other: Change): boolean =>
+      one.at.state === other.at.state ? this.#seqs.get(one) === this.#seqs.get(other) : isIndivisible === true;
+    const moves = keyFields
+      ? movesIn(changes, { keyFields, areTogether }).filter(({ from }) => !this.#left.has(from.key))
+      : [];
+    const unchanged = new Set<Move>(moves.filter(({ from, to }) => !this.#has(from) && this.#has(to)));
     return () => {
       const stuck = moves.filter((move) => !unchanged.has(move) || this.#has(move.to));
       for (const { from, to } of stuck) this.#left.add(from.key).add(to.key);
@@ -252,7 +257,10 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
 
   #recorder(add: (change: Change) => void): ChangeRecorder {
     return new ChangeRecorder((change) => {
-      this.#seqs.set(change, (change.at.transaction as Transaction).seq);
+      const transaction = change.at.transaction as Transaction;
+      const remove = this.#bound.get(this.#parts.get(change.at.state))?.events.add(transaction.seq);
+      if (remove) transaction.onRollback(remove);
+      this.#seqs.set(change, transaction.seq);
       add(change);
     });
   }
@@ -268,11 +276,11 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   }
 
   #reverter(state: KernelState, recorder: ChangeRecorder, from: Step[], to: Step[]): Reverting {
-    const { transaction } = this.#bound.get(this.#parts.get(state)) as Bound;
+    const { transaction, events } = this.#bound.get(this.#parts.get(state)) as Bound;
     const [undoable, redoable] = [[...this.#undoable], [...this.#redoable]];
     transaction.onRollback(() => ([this.#undoable, this.#redoable] = [undoable, redoable]));
     const root = new Cursor(state, transaction, state.root.kind, undefined, "", recorder);
-    return new Reverting(root, this.#plain as AnyNestableType, from, to);
+    return new Reverting(root, this.#plain as AnyNestableType, from, to, events);
   }
 
   #record(change: Change): void {

@@ -1,0 +1,92 @@
+// Finds the rows that a step has inserted, and whose merged fields others have changed since. Its undo leaves those rows whole.
+import { counterValue } from "../kernel/counter.ts";
+import type { Cursor } from "../kernel/cursor.ts";
+import { KIND_MAP, SHAPE_COUNTER } from "../kernel/kinds.ts";
+import { mapAt } from "../kernel/map-view.ts";
+import { ownActor } from "../kernel/own-operations.ts";
+import { walk } from "../kernel/state-walk.ts";
+import { type MapStore, type Store, isAlive, isLiveRow } from "../kernel/store.ts";
+import { type Change, pathOf } from "./changes.ts";
+
+const RANGES_MAX = 10_000;
+
+/** The events of one writer. All handles of a node write as one actor, so the actor does not tell. */
+export class OwnEvents {
+  /** The first and last sequence number of each range. The oldest are dropped, and then count as those of others. */
+  readonly #ranges: [number, number][] = [];
+
+  /** Returns a function that takes a new event back. */
+  add(seq: number): (() => void) | undefined {
+    const last = this.#ranges.at(-1);
+    if (last?.[1] === seq) return undefined;
+    const range: [number, number] = last?.[1] === seq - 1 ? last : [seq, seq];
+    if (range !== last && this.#ranges.push(range) > RANGES_MAX) this.#ranges.shift();
+    range[1] = seq;
+    return () => void range[1]--;
+  }
+
+  has(seq: number): boolean {
+    return seq <= (this.#ranges.findLast(([first]) => first <= seq)?.[1] ?? 0);
+  }
+}
+
+function fieldsOf(row: Cursor): Cursor {
+  return (row.parent as Cursor).child(row.key, KIND_MAP);
+}
+
+/** The changes that concern a row of `insertions` whose merged fields others have changed. */
+export function changesToLeave(insertions: readonly Change[], changes: readonly Change[], own: OwnEvents): Set<Change> {
+  if (insertions.length === 0) return new Set();
+  const [reduced, sums] = [mapsWithRemovals(changes), sumsOf(changes)];
+  const isChanged = (row: Cursor): boolean => {
+    const [at, fields] = [fieldsOf(row), mapAt(fieldsOf(row))];
+    // The increments of one actor share a row, so a later own one hides those of another handle.
+    const isRecounted = ([name, field]: [string, Store]): boolean =>
+      field.shape === SHAPE_COUNTER && counterValue(field) !== (sums.get(pathOf(at.child(name, field.kind))) ?? 0);
+    return (
+      reduced.has(pathOf(at)) ||
+      hasForeignWrites(fields, ownActor(row), own) ||
+      [...(fields?.children ?? [])].some(isRecounted)
+    );
+  };
+  const paths = new Set(insertions.flatMap(({ at }) => (isChanged(at) ? [pathOf(at), pathOf(fieldsOf(at))] : [])));
+  const isBelow = (at: Cursor | undefined): boolean =>
+    at !== undefined && (paths.has(pathOf(at)) || isBelow(at.parent));
+  return new Set(paths.size > 0 ? changes.filter(({ at }) => isBelow(at)) : []);
+}
+
+/** What the changes have left in each counter. */
+function sumsOf(changes: readonly Change[]): Map<string, number> {
+  const sums = new Map<string, number>();
+  for (const change of changes) {
+    if (change.what === "increment") sums.set(pathOf(change.at), (sums.get(pathOf(change.at)) ?? 0) + change.amount);
+    if (change.what === "counter removed") sums.delete(pathOf(change.at));
+  }
+  return sums;
+}
+
+/** The paths of the maps from which something is gone that the changes have left there, at any depth. */
+function mapsWithRemovals(changes: readonly Change[]): Set<string> {
+  const last = new Map(changes.filter(({ what }) => what !== "repeated").map((change) => [pathOf(change.at), change]));
+  const paths = new Set<string>();
+  for (const change of last.values()) {
+    const isLeft =
+      change.what === "register" ? change.after.length > 0 : ["increment", "appended"].includes(change.what);
+    const store = change.at.find();
+    if (isLeft && !(store && isAlive(store))) for (let at = change.at.parent; at; at = at.parent) paths.add(pathOf(at));
+  }
+  return paths;
+}
+
+function hasForeignWrites(fields: MapStore | undefined, actor: number, own: OwnEvents): boolean {
+  if (fields === undefined) return false;
+  let isFound = false;
+  const check = (writer: number, seq: number): void => void (isFound ||= writer !== actor || !own.has(seq));
+  walk(fields, {
+    count() {},
+    child() {},
+    dot: check,
+    row: (_, row) => (isLiveRow(row) ? check(row.actor, row.last) : undefined),
+  });
+  return isFound;
+}
