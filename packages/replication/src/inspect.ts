@@ -141,7 +141,7 @@ function setAsideReason(states: readonly SupersededGroup[]): string | undefined 
   const latest = states.toSorted((a, b) => a.keptAt - b.keptAt).at(-1);
   if (latest === undefined) return undefined;
   if (isReadableCopy(latest)) return "set aside: a copy of what this device could decrypt before the key changed";
-  return `set aside: ${latest.writes?.at(-1)?.reason ?? "the group was deleted, restored or replaced"}`;
+  return `set aside: ${latest.writes?.at(-1)?.reason ?? "a copy with writes that the server lacked after a deletion or restore"}`;
 }
 
 function storageWait({ hasFailed, isOnline }: SaveFacts): Wait | undefined {
