@@ -232,7 +232,7 @@ it.for(Object.keys(CHANGES).flatMap((what) => ["handle", "member"].map((who) => 
     await mine.put({ ...row, id: 2 });
     await transact(() => [mine.put({ ...row, board: "b" }), mine.delete(["a", 1])]);
     await expect.poll(() => [...yours.rows()]).toEqual([...mine.rows()]);
-    for (const { board, id } of [...yours.rows()]) await yours.change([board, id], CHANGES[what] as Change);
+    for (const { board, id } of Array.from(yours.rows())) await yours.change([board, id], CHANGES[what] as Change);
     await expect.poll(() => [...mine.rows()]).toEqual([...yours.rows()]);
     const rows = [...mine.rows()];
     await manager.undo();
