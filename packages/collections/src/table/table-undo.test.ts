@@ -1,4 +1,4 @@
-import { list, orSet, pnCounter } from "@coppice/crdt";
+import { list, orMap, orSet, pnCounter } from "@coppice/crdt";
 import { createNode, createUndoManager } from "@coppice/replication";
 import fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
@@ -245,6 +245,7 @@ it.for([
   { to: { board: "b", id: 2 }, rows: ["b2 y 5"] },
   // With other content it is no move, so the deletion is undone.
   { to: { board: "a", id: 2, text: "other" }, rows: ["a1 x 5", "a2 y 0"] },
+  { to: { board: "a", id: 2, votes: 0 }, rows: ["a1 x 5", "a2 y 0"] },
 ])("takes a row with the same content under the key $to.board $to.id for a moved one", async ({ to, rows }) => {
   const { mine, yours, manager } = await start();
   await yours.putAll([1].map((id) => ({ board: "a", id, text: "x", votes: 5 })));
@@ -252,4 +253,35 @@ it.for([
   await yours.update([to.board, to.id], { text: "y" });
   await manager.undo();
   expect(rowsOf(mine)).toEqual(rows);
+});
+
+it("finds each of several renamed rows, also in a step of several writes", async () => {
+  const { node, yours } = await start();
+  const mine = await openTable(node, cards);
+  const manager = createUndoManager(mine, { mergeMs: Infinity });
+  await yours.putAll([1, 2].map((id) => ({ board: "a", id, text: "x", votes: id })));
+  for (const row of Array.from(mine.rows()))
+    await Promise.all([mine.delete(["a", row.id]), mine.put({ ...row, id: row.id + 2 })]);
+  await mine.put({ board: "a", id: 9, text: "audit" });
+  await yours.change(["a", 4], ({ votes }) => votes.increment(10));
+  await manager.undo();
+  expect(rowsOf(mine)).toEqual(["a1 x 1", "a4 x 12"]);
+});
+
+it("leaves a new row with another handle's increment of a nested counter, although an own one has followed it", async () => {
+  const polls = defineTable({
+    name: "polls",
+    key: "id",
+    schema: unchecked<{ id: string; votes?: Record<string, number> }>(),
+    fields: { votes: orMap(pnCounter) },
+  });
+  const { node } = await start();
+  const [mine, yours] = [await openTable(node, polls), await openTable(node, polls)];
+  const manager = createUndoManager(mine);
+  await mine.put({ id: "x", votes: { a: 1 } });
+  await yours.change("x", ({ votes }) => votes.at("a").increment(10));
+  await mine.change("x", ({ votes }) => votes.at("a").increment(100));
+  await manager.undo();
+  await manager.undo();
+  expect(mine.get("x")?.votes).toEqual({ a: 11 });
 });

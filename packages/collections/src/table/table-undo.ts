@@ -50,9 +50,12 @@ export class TableUndo implements TableUndoManager<unknown> {
     this.#store = store;
     const eventsOf = notesLoads(store) ? (group: TableGroup): number => group.events : undefined;
     this.#history = createHistory(store.definition.type, openTransaction, eventsOf);
-    this.#history.keyFields = store.definition.keyFields;
     this.#stops = [onClose];
-    this.author = { version: store.definition.version, recording: (group) => this.#typeFor(group) };
+    this.author = {
+      version: store.definition.version,
+      recording: (group) => this.#typeFor(group),
+      wrote: this.#history.trackMoves(store.definition.keyFields),
+    };
   }
 
   /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */

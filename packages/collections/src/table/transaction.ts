@@ -50,6 +50,8 @@ export interface Author {
   readonly version: TableDefinition["version"];
   /** Set while an undo manager records the writes: the type whose mutators record those to a group. */
   readonly recording?: (group: TableGroup) => AnyCrdtType;
+  /** Tells the undo history of each row that is written. */
+  readonly wrote?: (key: string, before: AnyRow | undefined, after: AnyRow | undefined) => void;
 }
 
 /** The event that a transaction has open in a group. */
@@ -139,6 +141,7 @@ class Transaction {
     const mutator = this.#mutator(author, group);
     const wrote = (key: string): AnyRow | undefined => {
       const row = group.show(mutator, key);
+      author.wrote?.(key, group.table.rows.get(key), row);
       writes.replaced.push(group.moveOn(key, row));
       writes.keys.push(key);
       return row;
@@ -264,6 +267,7 @@ export function writeRow<Result>(
     stamp(author, open.mutator);
     change(open.mutator);
     row = group.show(open.mutator, key);
+    author.wrote?.(key, group.table.rows.get(key), row);
     if (open.isPrechecked) open.checkRow(key, group.table.rows.get(key), row);
   } catch (error) {
     open.rollback();

@@ -1,11 +1,12 @@
 // Finds the rows that a step has inserted, and whose merged fields others have changed since. Its undo leaves those rows whole.
 import { counterValue } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
-import { KIND_MAP, SHAPE_COUNTER } from "../kernel/kinds.ts";
+import { KIND_MAP, SHAPE_COUNTER, SHAPE_MAP } from "../kernel/kinds.ts";
 import { mapAt } from "../kernel/map-view.ts";
 import { ownActor } from "../kernel/own-operations.ts";
 import { walk } from "../kernel/state-walk.ts";
-import { type MapStore, type Store, isAlive, isLiveRow } from "../kernel/store.ts";
+import { type MapStore, isAlive, isLiveRow } from "../kernel/store.ts";
+import { ADDED, TAKEN } from "../types/bounded-rights.ts";
 import { type Change, pathOf } from "./changes.ts";
 
 const RANGES_MAX = 10_000;
@@ -40,19 +41,26 @@ export function changesToLeave(insertions: readonly Change[], changes: readonly 
   const [reduced, sums] = [mapsWithRemovals(changes), sumsOf(changes)];
   const isChanged = (row: Cursor): boolean => {
     const [at, fields] = [fieldsOf(row), mapAt(fieldsOf(row))];
-    // The increments of one actor share a row, so a later own one hides those of another handle.
-    const isRecounted = ([name, field]: [string, Store]): boolean =>
-      field.shape === SHAPE_COUNTER && counterValue(field) !== (sums.get(pathOf(at.child(name, field.kind))) ?? 0);
-    return (
-      reduced.has(pathOf(at)) ||
-      hasForeignWrites(fields, ownActor(row), own) ||
-      [...(fields?.children ?? [])].some(isRecounted)
-    );
+    return reduced.has(pathOf(at)) || hasForeignWrites(fields, ownActor(row), own) || isRecounted(at, sums);
   };
   const paths = new Set(insertions.flatMap(({ at }) => (isChanged(at) ? [pathOf(at), pathOf(fieldsOf(at))] : [])));
   const isBelow = (at: Cursor | undefined): boolean =>
     at !== undefined && (paths.has(pathOf(at)) || isBelow(at.parent));
   return new Set(paths.size > 0 ? changes.filter(({ at }) => isBelow(at)) : []);
+}
+
+/** Whether a counter below a map differs from `sums`. An actor's increments share a row, so a later own one hides another handle's. */
+function isRecounted(map: Cursor, sums: ReadonlyMap<string, number>): boolean {
+  let bounded = 0;
+  for (const [key, store] of mapAt(map)?.children ?? []) {
+    const at = map.child(key, store.kind);
+    if (store.shape === SHAPE_MAP && isRecounted(at, sums)) return true;
+    const surplus = store.shape === SHAPE_COUNTER ? counterValue(store) - (sums.get(pathOf(at)) ?? 0) : 0;
+    // The undo of a bounded counter adds to the opposite sum.
+    if (key === ADDED || key === TAKEN) bounded += key === ADDED ? surplus : -surplus;
+    else if (surplus !== 0) return true;
+  }
+  return bounded !== 0;
 }
 
 /** What the changes have left in each counter. */

@@ -10,7 +10,7 @@ import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
 import type { RowMapView } from "../types/row-map.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
-import { type Move, movesIn, rowKey } from "./moves.ts";
+import { type Move, Moves, rowKey } from "./moves.ts";
 import { OwnEvents } from "./new-rows.ts";
 import { Reverting } from "./revert.ts";
 import { isStamp } from "./revert-register.ts";
@@ -67,8 +67,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   readonly type: Type;
   /** Reverts the changes of one part. Tables replace it. */
   revertPart = (reverting: Reverting, changes: readonly Change[], _part: Part): void => reverting.revert(changes);
-  /** Set by a table, which calls {@link undo} and {@link redo} within {@link attempt}. */
-  keyFields: readonly string[] | undefined;
+  #moves: Moves | undefined;
   readonly #mergeMs: number;
   readonly #stepsMax: number;
   #undoable: Step[] = [];
@@ -183,6 +182,12 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     return this.#revert(() => [this.#redoable, this.#undoable], open);
   }
 
+  /** For a table, which must call the result for each row that it writes, and undo and redo within {@link attempt}. */
+  trackMoves(keyFields: readonly string[]): Moves["wrote"] {
+    const moves = (this.#moves = new Moves(keyFields));
+    return (key, before, after) => moves.wrote(key, before, after);
+  }
+
   /**
    * Runs a transaction of a table that calls {@link undo} or {@link redo}. A moved row that others have changed, moved or deleted
    * cannot return to its former key, or it would exist twice. That shows only in the result, so the transaction is then rolled
@@ -205,13 +210,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   }
 
   /** Returns a function to call after the step is reverted, which throws if a row has not moved back. */
-  #watchMoves({ isIndivisible, changes }: Step): () => void {
-    const { keyFields } = this;
-    const areTogether = (one: Change, other: Change): boolean =>
-      one.at.state === other.at.state ? this.#seqs.get(one) === this.#seqs.get(other) : isIndivisible === true;
-    const moves = keyFields
-      ? movesIn(changes, { keyFields, areTogether }).filter(({ from }) => !this.#left.has(from.key))
-      : [];
+  #watchMoves({ changes }: Step): () => void {
+    const moves = this.#moves?.in(changes).filter(({ from }) => !this.#left.has(from.key)) ?? [];
     const unchanged = new Set<Move>(moves.filter(({ from, to }) => !this.#has(from) && this.#has(to)));
     return () => {
       const stuck = moves.filter((move) => !unchanged.has(move) || this.#has(move.to));
@@ -261,6 +261,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       const remove = this.#bound.get(this.#parts.get(change.at.state))?.events.add(transaction.seq);
       if (remove) transaction.onRollback(remove);
       this.#seqs.set(change, transaction.seq);
+      this.#moves?.recorded(change);
       add(change);
     });
   }
