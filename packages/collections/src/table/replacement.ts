@@ -8,7 +8,14 @@ import type { TableStore } from "./store.ts";
 import { checkUnique, isNeedless, rowAfter, storeRow } from "./store-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
-import { type Author, type TableWrite, nothingWritten, transact, transactByGroup, writeRows } from "./transaction.ts";
+import {
+  type Author,
+  type TableWrite,
+  nothingWritten,
+  transactByGroup,
+  transactWhole,
+  writeRows,
+} from "./transaction.ts";
 import type { uniqueRefusals } from "./unique-refusals.ts";
 
 interface WantedRow {
@@ -65,7 +72,7 @@ export class Replacement {
     for (const [key, { group, write }] of planned)
       if (!group.hasUnconfirmed && isNeedless(group, key, write)) planned.delete(key);
     const unconfirmed = [...store.groups].filter((group) => group.hasUnconfirmed);
-    return (this.#mayMove(planned) ? transact : transactByGroup)(() => {
+    return (this.#mayMove(planned) ? transactWhole : transactByGroup)(() => {
       // It also relies on the absence of all other rows.
       void nothingWritten(store.groups, undefined);
       const former = new Map<string, AnyRow | undefined>();

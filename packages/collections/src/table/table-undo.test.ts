@@ -153,12 +153,12 @@ it.for([
   const { mine, yours, manager } = await start();
   await yours.putAll([1, 2].map((id) => ({ board: "a", id, text: "x", votes: 5 })));
   await move(mine, "a", "b");
-  await transact(() => [move(mine, "b", "c"), move(mine, "a", "c", 2)]);
+  await transact(() => [move(mine, "b", "c"), mine.update(["a", 2], { text: "edited" })]);
   await write(yours);
   await manager.undo();
   expect(rowsOf(mine)).toEqual(["a2 x 5", ...rows]);
   await manager.redo();
-  expect(rowsOf(mine)).toEqual([...rows, "c2 x 5"].sort());
+  expect(rowsOf(mine)).toEqual(["a2 edited 5", ...rows]);
   await manager.undo();
   expect([await manager.undo(), manager.canUndo, rowsOf(mine)]).toEqual([undefined, false, ["a2 x 5", ...rows]]);
 });
@@ -240,32 +240,43 @@ it.for(Object.keys(CHANGES).flatMap((what) => ["handle", "member"].map((who) => 
   },
 );
 
-it.for([
-  { to: { board: "a", id: 2 }, rows: ["a2 y 5"] },
-  { to: { board: "b", id: 2 }, rows: ["b2 y 5"] },
-  // With other content it is no move, so the deletion is undone.
-  { to: { board: "a", id: 2, text: "other" }, rows: ["a1 x 5", "a2 y 0"] },
-  { to: { board: "a", id: 2, votes: 0 }, rows: ["a1 x 5", "a2 y 0"] },
-])("takes a row with the same content under the key $to.board $to.id for a moved one", async ({ to, rows }) => {
-  const { mine, yours, manager } = await start();
-  await yours.putAll([1].map((id) => ({ board: "a", id, text: "x", votes: 5 })));
-  await transact(() => [mine.put({ ...mine.getOrThrow(["a", 1]), ...to }), mine.delete(["a", 1])]);
-  await yours.update([to.board, to.id], { text: "y" });
-  await manager.undo();
-  expect(rowsOf(mine)).toEqual(rows);
-});
+const rename = (table: Cards, from: number, id: number, fields = {}): unknown => [
+  table.put({ ...table.getOrThrow(["a", from]), id, ...fields }),
+  table.delete(["a", from]),
+];
+const RENAMES: Record<string, (table: Cards) => unknown> = {
+  "renamed a row": (table) => rename(table, 2, 3),
+  "renamed and edited a row": (table) => rename(table, 2, 3, { text: "edited" }),
+  "renamed two rows": (table) => [rename(table, 2, 3), rename(table, 1, 4)],
+  "given a row the former key of another": (table) => [rename(table, 2, 3), rename(table, 1, 2)],
+  "given it the changed row's former key": (table) => [rename(table, 1, 4), rename(table, 2, 1)],
+};
 
-it("finds each of several renamed rows, also in a step of several writes", async () => {
-  const { node, yours } = await start();
-  const mine = await openTable(node, cards);
-  const manager = createUndoManager(mine, { mergeMs: Infinity });
-  await yours.putAll([1, 2].map((id) => ({ board: "a", id, text: "x", votes: id })));
-  for (const row of Array.from(mine.rows()))
-    await Promise.all([mine.delete(["a", row.id]), mine.put({ ...row, id: row.id + 2 })]);
-  await mine.put({ board: "a", id: 9, text: "audit" });
-  await yours.change(["a", 4], ({ votes }) => votes.increment(10));
+it.for(Object.keys(RENAMES).flatMap((what) => ["text", "votes"].map((field) => ({ what, field }))))(
+  "leaves the rows of a transaction that has $what, once another has changed the $field",
+  async ({ what, field }) => {
+    const { mine, yours, manager } = await start();
+    await yours.putAll([1, 2].map((id) => ({ board: "a", id, text: "x", votes: id })));
+    const first = rowsOf(mine);
+    await transact(() => void RENAMES[what]?.(mine));
+    await manager.undo();
+    expect(rowsOf(mine)).toEqual(first);
+    await manager.redo();
+    const key = ["a", Array.from(mine.rows()).find(({ votes }) => votes === 2)?.id ?? 0] as const;
+    await (field === "text" ? yours.update(key, { text: "y" }) : yours.change(key, ({ votes }) => votes.increment(10)));
+    const changed = rowsOf(mine);
+    await manager.undo();
+    expect(rowsOf(mine)).toEqual(changed);
+  },
+);
+
+it("restores the rows that replaceAll has deleted, although another has changed a new one", async () => {
+  const { mine, yours, manager } = await start();
+  await yours.putAll([1, 2].map((id) => ({ board: "a", id, text: "old" })));
+  await mine.replaceAll([1, 3].map((id) => ({ board: "b", id, text: "new" })));
+  await yours.update(["b", 3], { text: "y" });
   await manager.undo();
-  expect(rowsOf(mine)).toEqual(["a1 x 1", "a4 x 12"]);
+  expect(rowsOf(mine)).toEqual(["a1 old 0", "a2 old 0", "b3 y 0"]);
 });
 
 it("leaves a new row with another handle's increment of a nested counter, although an own one has followed it", async () => {

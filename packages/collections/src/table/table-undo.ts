@@ -51,11 +51,7 @@ export class TableUndo implements TableUndoManager<unknown> {
     const eventsOf = notesLoads(store) ? (group: TableGroup): number => group.events : undefined;
     this.#history = createHistory(store.definition.type, openTransaction, eventsOf);
     this.#stops = [onClose];
-    this.author = {
-      version: store.definition.version,
-      recording: (group) => this.#typeFor(group),
-      wrote: this.#history.trackMoves(store.definition.keyFields),
-    };
+    this.author = { version: store.definition.version, recording: (group) => this.#typeFor(group) };
   }
 
   /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */

@@ -50,8 +50,6 @@ export interface Author {
   readonly version: TableDefinition["version"];
   /** Set while an undo manager records the writes: the type whose mutators record those to a group. */
   readonly recording?: (group: TableGroup) => AnyCrdtType;
-  /** Tells the undo history of each row that is written. */
-  readonly wrote?: (key: string, before: AnyRow | undefined, after: AnyRow | undefined) => void;
 }
 
 /** The event that a transaction has open in a group. */
@@ -75,6 +73,8 @@ interface GroupWrites {
 class Transaction {
   /** See `WriteNote.carries`. */
   carries: true | undefined;
+  /** Whether a program has called `transact`; see `UndoHistory`. */
+  readonly isOfProgram: boolean;
   readonly #options: MutateOptions | undefined;
   /** Whether a server must accept the writes to all groups, or none. */
   readonly #isBundled: boolean;
@@ -88,7 +88,8 @@ class Transaction {
   #failure: { readonly error: unknown } | undefined;
   #acknowledged: readonly unknown[] = [];
 
-  constructor(options: MutateOptions | undefined, isBundled = false) {
+  constructor(options: MutateOptions | undefined, isBundled = false, isOfProgram = false) {
+    this.isOfProgram = isOfProgram;
     this.#options = options;
     this.#isBundled = isBundled;
   }
@@ -141,7 +142,6 @@ class Transaction {
     const mutator = this.#mutator(author, group);
     const wrote = (key: string): AnyRow | undefined => {
       const row = group.show(mutator, key);
-      author.wrote?.(key, group.table.rows.get(key), row);
       writes.replaced.push(group.moveOn(key, row));
       writes.keys.push(key);
       return row;
@@ -267,7 +267,6 @@ export function writeRow<Result>(
     stamp(author, open.mutator);
     change(open.mutator);
     row = group.show(open.mutator, key);
-    author.wrote?.(key, group.table.rows.get(key), row);
     if (open.isPrechecked) open.checkRow(key, group.table.rows.get(key), row);
   } catch (error) {
     open.rollback();
@@ -319,7 +318,7 @@ export function writeRows(
  */
 export function transact<Result>(fn: () => TableWrite<Result> | Result, options?: MutateOptions): TableWrite<Result> {
   if (typeof fn !== "function") throw new TypeError(`transact takes a function, not ${typeof fn}`);
-  return run(fn, options, true);
+  return run(fn, options, true, true);
 }
 
 /** A transaction of a bulk operation: a server accepts or refuses the writes to each group separately. */
@@ -327,13 +326,19 @@ export function transactByGroup<Result>(fn: () => TableWrite<Result> | Result): 
   return run(fn, undefined, false);
 }
 
+/** A bulk operation that a server accepts whole or not at all. Its undo restores the deleted rows in any case. */
+export function transactWhole<Result>(fn: () => TableWrite<Result> | Result): TableWrite<Result> {
+  return run(fn, undefined, true);
+}
+
 function run<Result>(
   fn: () => TableWrite<Result> | Result,
   options: MutateOptions | undefined,
   isBundled: boolean,
+  isOfProgram = false,
 ): TableWrite<Result> {
   const outer = current;
-  const transaction = outer ?? new Transaction(options, isBundled);
+  const transaction = outer ?? new Transaction(options, isBundled, isOfProgram);
   current = transaction;
   try {
     const result = resultOf(fn());

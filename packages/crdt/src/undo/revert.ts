@@ -5,7 +5,7 @@ import type { AnyNestableType } from "../kernel/kernel-type.ts";
 import { KIND_MAP, KIND_MVREGISTER, isSigned } from "../kernel/kinds.ts";
 import { appendToLog, hiding, visibleEntries } from "../kernel/log.ts";
 import { mapAt } from "../kernel/map-view.ts";
-import { isRemovable, ownActor, remove } from "../kernel/own-operations.ts";
+import { dotsAt, isRemovable, ownActor, remove } from "../kernel/own-operations.ts";
 import { reveal } from "../kernel/register.ts";
 import { repeatRemoval } from "../kernel/removal.ts";
 import { type CounterRow, type CounterStore, type LogStore, isLiveRow } from "../kernel/store.ts";
@@ -19,6 +19,7 @@ import type { RowMapMutator } from "../types/row-map.ts";
 import { checkStamp, readStamp } from "../types/schema-stamp.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type Change, type ChangeRecorder, type Increment, type LogChange, isBody, pathOf } from "./changes.ts";
+import { insertsOrDeletes } from "./moves.ts";
 import { type OwnEvents, changesToLeave } from "./new-rows.ts";
 import { isMarker, isStamp, removeIfUnused, revertRegister, revertRow } from "./revert-register.ts";
 
@@ -33,6 +34,8 @@ type Stack = readonly { readonly changes: readonly Change[] }[];
 
 /** The undoing of steps within one event. */
 export class Reverting {
+  /** Whether the last `revert` has not taken back an insertion or deletion of a row as it was made, because of the writes of others. */
+  hasMissedRow = false;
   readonly #root: Place;
   readonly #recorder: ChangeRecorder;
   readonly #from: Stack;
@@ -58,9 +61,12 @@ export class Reverting {
   revert(changes: readonly Change[], left: ReadonlySet<Change> = this.leftAlone(changes)): void {
     const markers = new Map<string, Cursor>();
     for (const change of changes.toReversed()) {
+      const row = insertsOrDeletes(change) ? change : undefined;
+      if (row && (left.has(change) || !isAsIn(row.at, row.after))) this.hasMissedRow = true;
       if (left.has(change)) continue;
       const place = this.#place(change.at);
       this.#revert(place, change);
+      if (row && !isAsIn(row.at, row.before)) this.hasMissedRow = true;
       this.#reverted.add(change);
       if (change.what !== "register" || !isMarker(place.at)) continue;
       markers.delete(pathOf(place.at));
@@ -72,14 +78,17 @@ export class Reverting {
     for (const [, at] of [...markers].sort(([a], [b]) => b.length - a.length)) removeIfUnused(at);
   }
 
-  /** The changes of the rows that the step has inserted, and that stay. */
+  /** The changes of the rows that the step has inserted, and that stay. Call it first for each step. */
   leftAlone(changes: readonly Change[]): Set<Change> {
     const seen = new Set<string>();
-    const insertions = changes.filter((change) => {
-      if (change.what !== "register" || change.at.kind !== KIND_MVREGISTER || isStamp(change.at)) return false;
+    const [insertions, replacements]: [Change[], Change[]] = [[], []];
+    for (const change of changes) {
+      if (change.what !== "register" || change.at.kind !== KIND_MVREGISTER || isStamp(change.at)) continue;
       const isFirst = seen.size < seen.add(pathOf(change.at)).size;
-      return isFirst && change.before.length === 0 && this.#place(change.at).parent?.type?.name === "rowmap";
-    });
+      if (change.before.length > 0 || this.#place(change.at).parent?.type?.name !== "rowmap") continue;
+      (isFirst ? insertions : replacements).push(change);
+    }
+    this.hasMissedRow = changesToLeave(replacements, changes, this.#own).size > 0;
     return changesToLeave(insertions, changes, this.#own);
   }
 
@@ -167,6 +176,11 @@ export class Reverting {
     appendToLog(at, hiding(entry));
     this.#recorder.add({ what: "entry removed", at, value });
   }
+}
+
+/** Whether a row exists, or not, as it did with these writes. */
+function isAsIn(row: Cursor, dots: readonly unknown[]): boolean {
+  return dotsAt(row).length > 0 === dots.length > 0;
 }
 
 /** Whether a row still counts what its actor added in event `seq`. */

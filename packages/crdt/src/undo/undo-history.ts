@@ -8,9 +8,8 @@ import { KIND_BODY } from "../kernel/kinds.ts";
 import type { Recorder } from "../kernel/recorder.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
-import type { RowMapView } from "../types/row-map.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
-import { type Move, Moves, rowKey } from "./moves.ts";
+import { movedKeys, rowKey } from "./moves.ts";
 import { OwnEvents } from "./new-rows.ts";
 import { Reverting } from "./revert.ts";
 import { isStamp } from "./revert-register.ts";
@@ -39,6 +38,8 @@ interface Step {
   readonly changes: Change[];
   /** Whether it has a batch that changed several parts, such as the move of a row. */
   isIndivisible?: boolean;
+  /** Whether it has a batch that a program has made with `transact`. */
+  isTransaction?: boolean;
 }
 
 /** What the next write has to know to find its step. */
@@ -67,7 +68,6 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   readonly type: Type;
   /** Reverts the changes of one part. Tables replace it. */
   revertPart = (reverting: Reverting, changes: readonly Change[], _part: Part): void => reverting.revert(changes);
-  #moves: Moves | undefined;
   readonly #mergeMs: number;
   readonly #stepsMax: number;
   #undoable: Step[] = [];
@@ -90,7 +90,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   /**
    * Throws `TypeError` for a type that is not of this package's kernel.
    *
-   * @param batchOf identifies the events of several parts that are kept or rolled back together; they make one step
+   * @param batchOf identifies the events of several parts that are kept or rolled back together; they make one step. Its
+   *   property `isOfProgram` is true for a call of `transact`
    */
   constructor(type: Type, { mergeMs = 0, stepsMax = 1000 }: UndoOptions = {}, batchOf?: () => object | undefined) {
     const plain = type.encryption?.inner ?? type;
@@ -182,16 +183,9 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     return this.#revert(() => [this.#redoable, this.#undoable], open);
   }
 
-  /** For a table, which must call the result for each row that it writes, and undo and redo within {@link attempt}. */
-  trackMoves(keyFields: readonly string[]): Moves["wrote"] {
-    const moves = (this.#moves = new Moves(keyFields));
-    return (key, before, after) => moves.wrote(key, before, after);
-  }
-
   /**
-   * Runs a transaction of a table that calls {@link undo} or {@link redo}. A moved row that others have changed, moved or deleted
-   * cannot return to its former key, or it would exist twice. That shows only in the result, so the transaction is then rolled
-   * back, and repeated without that row.
+   * Runs a transaction of a table that calls {@link undo} or {@link redo}. If others have changed a moved row, it would end up under
+   * two keys. That shows only while the step is reverted, so the transaction is then rolled back, and repeated without these rows.
    */
   attempt<Result>(transaction: () => Result): Result {
     const { size } = this.#left;
@@ -205,19 +199,14 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     }
   }
 
-  #has({ state, key }: Cursor): boolean {
-    return (this.#plain.view(state) as RowMapView<unknown>).has(key);
-  }
-
-  /** Returns a function to call after the step is reverted, which throws if a row has not moved back. */
-  #watchMoves({ changes }: Step): () => void {
-    const moves = this.#moves?.in(changes).filter(({ from }) => !this.#left.has(from.key)) ?? [];
-    const unchanged = new Set<Move>(moves.filter(({ from, to }) => !this.#has(from) && this.#has(to)));
-    return () => {
-      const stuck = moves.filter((move) => !unchanged.has(move) || this.#has(move.to));
-      for (const { from, to } of stuck) this.#left.add(from.key).add(to.key);
-      if (stuck.length > 0) throw new Error("a row cannot move back");
-    };
+  /** Throws if a transaction's deletions and insertions can be reverted only in part. */
+  #checkMoves({ isTransaction, changes }: Step, reverters: readonly Reverting[]): void {
+    const keys = isTransaction ? movedKeys(changes) : [];
+    const left = keys.filter((key) => this.#left.has(key));
+    if (left.length === keys.length) return;
+    if (left.length === 0 && !reverters.some(({ hasMissedRow }) => hasMissedRow)) return;
+    for (const key of keys) this.#left.add(key);
+    throw new Error("a row cannot move back");
   }
 
   /** Reverts steps until one has an effect. What that writes is the step that reverts it in turn. */
@@ -232,7 +221,6 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       const [from, to] = stacks();
       // Opening a part may have shown that its changes are obsolete.
       if (from.at(-1) !== step) continue;
-      const checkMoves = this.#watchMoves(step);
       for (const [state, own] of byState) {
         const reverter = reverters.get(state) ?? this.#reverter(state, recorder, from, to);
         reverters.set(state, reverter);
@@ -240,7 +228,10 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
         const kept = this.#left.size === 0 ? own : own.filter(({ at }) => !this.#left.has(rowKey(at)) && !isStamp(at));
         this.revertPart(reverter, kept, this.#parts.get(state) as Part);
       }
-      checkMoves();
+      this.#checkMoves(
+        step,
+        Array.from(byState.keys(), (state) => reverters.get(state) as Reverting),
+      );
       from.pop();
       if (changes.length === 0) continue;
       for (const [state, own] of byState) {
@@ -261,7 +252,6 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       const remove = this.#bound.get(this.#parts.get(change.at.state))?.events.add(transaction.seq);
       if (remove) transaction.onRollback(remove);
       this.#seqs.set(change, transaction.seq);
-      this.#moves?.recorded(change);
       add(change);
     });
   }
@@ -298,6 +288,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     }
     const step = isSame ? last.step : this.#startEvent(transaction, within);
     if (isSame && step.changes.at(-1)?.at.state !== change.at.state) step.isIndivisible = true;
+    if (batch !== undefined && "isOfProgram" in batch && batch.isOfProgram === true) step.isTransaction = true;
     for (const repeat of repeats.splice(0)) {
       if (repeat.at.state !== change.at.state) step.isIndivisible = true;
       step.changes.push(repeat);
