@@ -149,18 +149,17 @@ it.for([
     write: (table: Cards) => table.put({ board: "b", id: 1, text: "z" }),
     rows: ["b1 z 0", "c1 x 5"],
   },
-])("moves no row back that another has $what, and undoes the rest", async ({ write, rows }) => {
+])("moves no row back that another has $what, and undoes an earlier step", async ({ write, rows }) => {
   const { mine, yours, manager } = await start();
   await yours.putAll([1, 2].map((id) => ({ board: "a", id, text: "x", votes: 5 })));
+  await mine.update(["a", 2], { text: "edited" });
   await move(mine, "a", "b");
-  await transact(() => [move(mine, "b", "c"), mine.update(["a", 2], { text: "edited" })]);
+  await move(mine, "b", "c");
   await write(yours);
   await manager.undo();
-  expect(rowsOf(mine)).toEqual(["a2 x 5", ...rows]);
+  expect([manager.canUndo, rowsOf(mine)]).toEqual([false, ["a2 x 5", ...rows]]);
   await manager.redo();
   expect(rowsOf(mine)).toEqual(["a2 edited 5", ...rows]);
-  await manager.undo();
-  expect([await manager.undo(), manager.canUndo, rowsOf(mine)]).toEqual([undefined, false, ["a2 x 5", ...rows]]);
 });
 
 it("leaves a new row in which another member has changed a merged field", async () => {
@@ -295,4 +294,29 @@ it("leaves a new row with another handle's increment of a nested counter, althou
   await manager.undo();
   await manager.undo();
   expect(mine.get("x")?.votes).toEqual({ a: 11 });
+});
+
+it("leaves a transaction that has moved a row onto another, and the earlier steps with its keys", async () => {
+  const { mine, yours, manager } = await start();
+  await yours.putAll([1, 2, 3].map((id) => ({ board: "a", id, text: `row ${id}`, votes: id })));
+  await mine.delete(["a", 3]);
+  await transact(() => [
+    mine.put({ ...mine.getOrThrow(["a", 2]), id: 3 }),
+    mine.put({ board: "a", id: 2, text: "row 1" }),
+    mine.delete(["a", 1]),
+  ]);
+  await yours.change(["a", 3], ({ votes }) => votes.increment(10));
+  await manager.undo();
+  await manager.undo();
+  expect(rowsOf(mine)).toEqual(["a2 row 1 2", "a3 row 2 12"]);
+});
+
+it("adds nothing of a deleted row to another that has taken its key", async () => {
+  const { mine, yours, manager } = await start();
+  await yours.put({ board: "a", id: 1, text: "old" });
+  await yours.change(["a", 1], ({ votes }) => votes.increment(7));
+  await mine.delete(["a", 1]);
+  await yours.put({ board: "a", id: 1, text: "new" });
+  await manager.undo();
+  expect(rowsOf(mine)).toEqual(["a1 new 0"]);
 });

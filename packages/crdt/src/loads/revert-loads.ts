@@ -56,7 +56,11 @@ export function revertLoads(reverting: Reverting, changes: readonly Change[], kn
   }
   const left = reverting.leftAlone(changes);
   for (const [key, step] of rows) {
-    if (step.written.length === 0) continue;
+    if (step.written.length === 0) {
+      // A deleted load must return, so that `restore` can compare it with the one that has taken its key.
+      if (step.removed.length > 0) for (const change of step.changes) left.delete(change);
+      continue;
+    }
     const note = reverting.root.child(key, KIND_LWW);
     const shared = step.restoresShared || step.existed === true ? [] : sharedSources(dotsAt(sharedAt(note)));
     const hasMet = step.written.some(({ sources }) => sources.some((each) => shared.includes(each)));

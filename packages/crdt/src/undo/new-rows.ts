@@ -1,13 +1,15 @@
-// Finds the rows that a step has inserted, and whose merged fields others have changed since. Its undo leaves those rows whole.
+// Finds the rows that the undo of a step leaves whole: new ones whose merged fields others have changed, and those that have taken a key.
 import { counterValue } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_MAP, SHAPE_COUNTER, SHAPE_MAP } from "../kernel/kinds.ts";
 import { mapAt } from "../kernel/map-view.ts";
-import { ownActor } from "../kernel/own-operations.ts";
+import { dotsAt, ownActor } from "../kernel/own-operations.ts";
+import { reveal } from "../kernel/register.ts";
 import { walk } from "../kernel/state-walk.ts";
-import { type MapStore, isAlive, isLiveRow } from "../kernel/store.ts";
+import { type MapStore, type RegisterDot, isAlive, isLiveRow } from "../kernel/store.ts";
 import { ADDED, TAKEN } from "../types/bounded-rights.ts";
-import { type Change, pathOf } from "./changes.ts";
+import { versionOf } from "../types/row-version.ts";
+import { type Change, type RegisterChange, pathOf } from "./changes.ts";
 
 const RANGES_MAX = 10_000;
 
@@ -35,15 +37,27 @@ function fieldsOf(row: Cursor): Cursor {
   return (row.parent as Cursor).child(row.key, KIND_MAP);
 }
 
-/** The changes that concern a row of `insertions` whose merged fields others have changed. */
-export function changesToLeave(insertions: readonly Change[], changes: readonly Change[], own: OwnEvents): Set<Change> {
-  if (insertions.length === 0) return new Set();
+/** The insertions of the rows whose merged fields others have changed. */
+export function changedRows(insertions: readonly Change[], changes: readonly Change[], own: OwnEvents): Change[] {
+  if (insertions.length === 0) return [];
   const [reduced, sums] = [mapsWithRemovals(changes), sumsOf(changes)];
   const isChanged = (row: Cursor): boolean => {
     const [at, fields] = [fieldsOf(row), mapAt(fieldsOf(row))];
     return reduced.has(pathOf(at)) || hasForeignWrites(fields, ownActor(row), own) || isRecounted(at, sums);
   };
-  const paths = new Set(insertions.flatMap(({ at }) => (isChanged(at) ? [pathOf(at), pathOf(fieldsOf(at))] : [])));
+  return insertions.filter(({ at }) => isChanged(at));
+}
+
+/** Whether another row was put under the key of a deleted one. The merged fields of both would mix. */
+export function isKeyTaken({ at, before, after }: RegisterChange): boolean {
+  const isNewer = ({ value, time }: RegisterDot): boolean =>
+    before.every((dot) => dot.time < (versionOf(reveal(value), time)?.base ?? 0));
+  return after.length === 0 && dotsAt(at).length > 0 && dotsAt(at).every(isNewer);
+}
+
+/** All changes of the rows that `rows` are changes of. */
+export function changesOf(rows: readonly Change[], changes: readonly Change[]): Set<Change> {
+  const paths = new Set(rows.flatMap(({ at }) => [pathOf(at), pathOf(fieldsOf(at))]));
   const isBelow = (at: Cursor | undefined): boolean =>
     at !== undefined && (paths.has(pathOf(at)) || isBelow(at.parent));
   return new Set(paths.size > 0 ? changes.filter(({ at }) => isBelow(at)) : []);

@@ -15,12 +15,20 @@ import { BoundedCounterCursor } from "../types/bounded-counter.ts";
 import { ADDED, TAKEN } from "../types/bounded-rights.ts";
 import { readGrants, writeGrant } from "../types/capped-counter.ts";
 import { CAPPED } from "../types/capped-format.ts";
-import type { RowMapMutator } from "../types/row-map.ts";
+import { type RowMapMutator, mergedRow } from "../types/row-map.ts";
 import { checkStamp, readStamp } from "../types/schema-stamp.ts";
 import { isEqualValue } from "../value-equality.ts";
-import { type Change, type ChangeRecorder, type Increment, type LogChange, isBody, pathOf } from "./changes.ts";
-import { insertsOrDeletes } from "./moves.ts";
-import { type OwnEvents, changesToLeave } from "./new-rows.ts";
+import {
+  type Change,
+  type ChangeRecorder,
+  type Increment,
+  type LogChange,
+  type RegisterChange,
+  isBody,
+  pathOf,
+} from "./changes.ts";
+import { isOfRow } from "./moves.ts";
+import { type OwnEvents, changedRows, changesOf, isKeyTaken } from "./new-rows.ts";
 import { isMarker, isStamp, removeIfUnused, revertRegister, revertRow } from "./revert-register.ts";
 
 /** A cursor of the open event, and the type declared for it, if any. */
@@ -34,7 +42,7 @@ type Stack = readonly { readonly changes: readonly Change[] }[];
 
 /** The undoing of steps within one event. */
 export class Reverting {
-  /** Whether the last `revert` has not taken back an insertion or deletion of a row as it was made, because of the writes of others. */
+  /** Whether the last `revert` has met a row that others have changed. */
   hasMissedRow = false;
   readonly #root: Place;
   readonly #recorder: ChangeRecorder;
@@ -61,12 +69,13 @@ export class Reverting {
   revert(changes: readonly Change[], left: ReadonlySet<Change> = this.leftAlone(changes)): void {
     const markers = new Map<string, Cursor>();
     for (const change of changes.toReversed()) {
-      const row = insertsOrDeletes(change) ? change : undefined;
-      if (row && (left.has(change) || !isAsIn(row.at, row.after))) this.hasMissedRow = true;
+      const row = isOfRow(change) ? change : undefined;
+      if (row && (left.has(change) || !isEqualValue(mergedRow(dotsAt(row.at)), mergedRow(row.after))))
+        this.hasMissedRow = true;
       if (left.has(change)) continue;
       const place = this.#place(change.at);
       this.#revert(place, change);
-      if (row && !isAsIn(row.at, row.before)) this.hasMissedRow = true;
+      if (row && row.before.length === 0 && dotsAt(row.at).length > 0) this.hasMissedRow = true;
       this.#reverted.add(change);
       if (change.what !== "register" || !isMarker(place.at)) continue;
       markers.delete(pathOf(place.at));
@@ -78,18 +87,22 @@ export class Reverting {
     for (const [, at] of [...markers].sort(([a], [b]) => b.length - a.length)) removeIfUnused(at);
   }
 
-  /** The changes of the rows that the step has inserted, and that stay. Call it first for each step. */
+  /** The changes of the new rows that stay, and of the deleted ones whose keys are taken. Call it first for each step. */
   leftAlone(changes: readonly Change[]): Set<Change> {
-    const seen = new Set<string>();
+    const last = new Map<string, RegisterChange>();
     const [insertions, replacements]: [Change[], Change[]] = [[], []];
     for (const change of changes) {
       if (change.what !== "register" || change.at.kind !== KIND_MVREGISTER || isStamp(change.at)) continue;
-      const isFirst = seen.size < seen.add(pathOf(change.at)).size;
-      if (change.before.length > 0 || this.#place(change.at).parent?.type?.name !== "rowmap") continue;
-      (isFirst ? insertions : replacements).push(change);
+      if (this.#place(change.at).parent?.type?.name !== "rowmap") continue;
+      const path = pathOf(change.at);
+      if (change.before.length === 0) (last.has(path) ? replacements : insertions).push(change);
+      last.set(path, change);
     }
-    this.hasMissedRow = changesToLeave(replacements, changes, this.#own).size > 0;
-    return changesToLeave(insertions, changes, this.#own);
+    this.hasMissedRow = changedRows(replacements, changes, this.#own).length > 0;
+    return changesOf(
+      [...changedRows(insertions, changes, this.#own), ...[...last.values()].filter(isKeyTaken)],
+      changes,
+    );
   }
 
   /**
@@ -176,11 +189,6 @@ export class Reverting {
     appendToLog(at, hiding(entry));
     this.#recorder.add({ what: "entry removed", at, value });
   }
-}
-
-/** Whether a row exists, or not, as it did with these writes. */
-function isAsIn(row: Cursor, dots: readonly unknown[]): boolean {
-  return dotsAt(row).length > 0 === dots.length > 0;
 }
 
 /** Whether a row still counts what its actor added in event `seq`. */

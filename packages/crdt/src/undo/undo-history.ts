@@ -9,7 +9,7 @@ import type { Recorder } from "../kernel/recorder.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
-import { movedKeys, rowKey } from "./moves.ts";
+import { MoveWatch, isOfRow, withoutMove } from "./moves.ts";
 import { OwnEvents } from "./new-rows.ts";
 import { Reverting } from "./revert.ts";
 import { isStamp } from "./revert-register.ts";
@@ -38,8 +38,8 @@ interface Step {
   readonly changes: Change[];
   /** Whether it has a batch that changed several parts, such as the move of a row. */
   isIndivisible?: boolean;
-  /** Whether it has a batch that a program has made with `transact`. */
-  isTransaction?: boolean;
+  /** Whether it has a call of `transact` that deletes one row and writes another. */
+  mayMove?: boolean;
 }
 
 /** What the next write has to know to find its step. */
@@ -84,8 +84,9 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   /** The repeated removals with which a batch has begun. They join its step, but make none by themselves. */
   readonly #repeats = new WeakMap<object, Change[]>();
   #isReverting = false;
-  /** During {@link attempt}: the keys of the rows that stay as they are. */
-  readonly #left = new Set<string>();
+  readonly #moves = new WeakMap<object, MoveWatch>();
+  /** The step that has ended the current {@link attempt}. */
+  #stuck: Step | undefined;
 
   /**
    * Throws `TypeError` for a type that is not of this package's kernel.
@@ -184,29 +185,21 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   }
 
   /**
-   * Runs a transaction of a table that calls {@link undo} or {@link redo}. If others have changed a moved row, it would end up under
-   * two keys. That shows only while the step is reverted, so the transaction is then rolled back, and repeated without these rows.
+   * Runs a transaction of a table that calls {@link undo} or {@link redo}. Half of a move would double a row or lose one. Whether all
+   * of it can be reverted shows only on the way, so the transaction is otherwise rolled back, and repeated without that step.
    */
   attempt<Result>(transaction: () => Result): Result {
-    const { size } = this.#left;
-    try {
-      return transaction();
-    } catch (error) {
-      if (this.#left.size === size) throw error;
-      return this.attempt(transaction);
-    } finally {
-      this.#left.clear();
+    for (;;) {
+      try {
+        return transaction();
+      } catch (error) {
+        const stuck = this.#stuck;
+        if (stuck === undefined) throw error;
+        this.#stuck = undefined;
+        this.#undoable = withoutMove(this.#undoable, stuck);
+        this.#redoable = withoutMove(this.#redoable, stuck);
+      }
     }
-  }
-
-  /** Throws if a transaction's deletions and insertions can be reverted only in part. */
-  #checkMoves({ isTransaction, changes }: Step, reverters: readonly Reverting[]): void {
-    const keys = isTransaction ? movedKeys(changes) : [];
-    const left = keys.filter((key) => this.#left.has(key));
-    if (left.length === keys.length) return;
-    if (left.length === 0 && !reverters.some(({ hasMissedRow }) => hasMissedRow)) return;
-    for (const key of keys) this.#left.add(key);
-    throw new Error("a row cannot move back");
   }
 
   /** Reverts steps until one has an effect. What that writes is the step that reverts it in turn. */
@@ -224,14 +217,11 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       for (const [state, own] of byState) {
         const reverter = reverters.get(state) ?? this.#reverter(state, recorder, from, to);
         reverters.set(state, reverter);
-        // Taking back a schema stamp would count as an effect of the step.
-        const kept = this.#left.size === 0 ? own : own.filter(({ at }) => !this.#left.has(rowKey(at)) && !isStamp(at));
-        this.revertPart(reverter, kept, this.#parts.get(state) as Part);
+        this.revertPart(reverter, own, this.#parts.get(state) as Part);
+        if (!step.mayMove || !reverter.hasMissedRow) continue;
+        this.#stuck = step;
+        throw new Error("a row cannot move back");
       }
-      this.#checkMoves(
-        step,
-        Array.from(byState.keys(), (state) => reverters.get(state) as Reverting),
-      );
       from.pop();
       if (changes.length === 0) continue;
       for (const [state, own] of byState) {
@@ -288,7 +278,11 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     }
     const step = isSame ? last.step : this.#startEvent(transaction, within);
     if (isSame && step.changes.at(-1)?.at.state !== change.at.state) step.isIndivisible = true;
-    if (batch !== undefined && "isOfProgram" in batch && batch.isOfProgram === true) step.isTransaction = true;
+    if (batch !== undefined && "isOfProgram" in batch && batch.isOfProgram === true && isOfRow(change)) {
+      const moves = this.#moves.get(batch) ?? new MoveWatch();
+      this.#moves.set(batch, moves);
+      if (moves.add(change)) step.mayMove = true;
+    }
     for (const repeat of repeats.splice(0)) {
       if (repeat.at.state !== change.at.state) step.isIndivisible = true;
       step.changes.push(repeat);
