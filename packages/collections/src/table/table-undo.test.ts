@@ -320,3 +320,36 @@ it("adds nothing of a deleted row to another that has taken its key", async () =
   await manager.undo();
   expect(rowsOf(mine)).toEqual(["a1 new 0"]);
 });
+
+it.for([
+  { what: "put a row under its key", write: (table: Cards) => table.put({ board: "a", id: 1, text: "new" }) },
+  { what: "moved the other row", write: (table: Cards) => move(table, "a", "b", 2) },
+])("leaves a transaction that has folded a row into another, once another has $what", async ({ write }) => {
+  const { mine, yours, manager } = await start();
+  await yours.putAll([1, 2].map((id) => ({ board: "a", id, text: "x" })));
+  await transact(() => [mine.change(["a", 2], ({ votes }) => votes.increment(5)), mine.delete(["a", 1])]);
+  await write(yours);
+  const rows = rowsOf(mine);
+  await manager.undo();
+  expect(rowsOf(mine)).toEqual(rows);
+});
+
+it.for(["another has taken it", "a move is forgotten"])(
+  "undoes no earlier step on the new owner of a key if %s",
+  async (why) => {
+    const { node, mine, yours, manager } = await start();
+    await yours.putAll([
+      { board: "a", id: 1, text: "old" },
+      { board: "b", id: 2 },
+    ]);
+    await mine.update(["a", 1], { text: undefined });
+    if (why === "another has taken it") await Promise.all([mine.delete(["a", 1]), yours.put({ board: "a", id: 1 })]);
+    else {
+      await transact(() => [move(mine, "a", "b"), mine.put({ board: "a", id: 1 }), mine.delete(["b", 2])]);
+      await node.delete(["cards", "b"]);
+    }
+    await manager.undo();
+    await manager.undo();
+    expect(mine.get(["a", 1])).toEqual({ board: "a", id: 1, votes: 0 });
+  },
+);

@@ -15,34 +15,58 @@ export function isOfRow(change: Change): change is RegisterChange {
   return change.what === "register" && at.kind === KIND_MVREGISTER && at.parent?.parent === undefined && !isStamp(at);
 }
 
-/** Watches the changes of one transaction. */
-export class MoveWatch {
-  readonly #keys = new Set<string>();
-  #deletes = false;
-  #writes = false;
+/** The rows that one call of `transact` has changed. */
+export class TransactedRows {
+  readonly keys: Set<string> = new Set();
+  readonly #deleted = new Set<string>();
+  #writesRow = false;
 
-  /** Returns whether the transaction has by now deleted one row and written another. */
-  add(change: RegisterChange): boolean {
-    if (change.after.length === 0) this.#deletes = true;
-    else this.#writes = true;
-    return this.#keys.add(change.at.key).size > 1 && this.#deletes && this.#writes;
+  add(change: Change): void {
+    if (change.what === "repeated" || isStamp(change.at)) return;
+    this.keys.add(rowKey(change.at));
+    if (!isOfRow(change)) return;
+    if (change.after.length === 0) this.#deleted.add(change.at.key);
+    else this.#writesRow = true;
+  }
+
+  /** Whether it has deleted one row and written another. */
+  get mayMove(): boolean {
+    const { size } = this.keys;
+    return this.#deleted.size > 0 && size > 1 && (this.#writesRow || size > this.#deleted.size);
   }
 }
 
-/** The steps without `stuck`, and without what those beneath it have done to its rows: their keys may now belong to other rows. */
-export function withoutMove<Step extends { readonly changes: Change[]; readonly mayMove?: boolean }>(
-  steps: readonly Step[],
-  stuck: Step,
-): Step[] {
-  const keys = new Set<string>();
-  const isKept = ({ at }: Change): boolean => isStamp(at) || !keys.has(rowKey(at));
-  const kept: Step[] = [];
+interface Step {
+  readonly changes: Change[];
+  readonly transactions?: TransactedRows[];
+}
+
+export function mayMove({ transactions }: Step): boolean {
+  return transactions?.some((each) => each.mayMove) === true;
+}
+
+export function keysOf(changes: Iterable<Change>): string[] {
+  return [...changes].flatMap(({ what, at }) => (what === "repeated" || isStamp(at) ? [] : rowKey(at)));
+}
+
+/**
+ * The steps without what they have done under some keys, which may now belong to other rows. A transaction over several rows goes
+ * whole, and so does a step that `isDropped`. Their keys then join the others for the steps beneath.
+ */
+export function withoutRows<Each extends Step>(
+  steps: readonly Each[],
+  rows: readonly string[],
+  isDropped?: (step: Each) => boolean,
+): Each[] {
+  const keys = new Set(rows);
+  const isKept = ({ at }: Change): boolean => !keys.has(rowKey(at));
+  const kept: Each[] = [];
   for (const step of steps.toReversed()) {
-    if (step === stuck || (step.mayMove && !step.changes.every(isKept)))
-      for (const { at } of step.changes) keys.add(rowKey(at));
+    const isTorn = step.transactions?.some((each) => each.keys.size > 1 && [...each.keys].some((key) => keys.has(key)));
     const changes = step.changes.filter(isKept);
-    if (changes.length === step.changes.length) kept.push(step);
-    else if (changes.some(({ at }) => !isStamp(at))) kept.push({ ...step, changes });
+    if (isTorn || isDropped?.(step)) for (const key of keysOf(step.changes)) keys.add(key);
+    else if (changes.length === step.changes.length) kept.push(step);
+    else if (keysOf(changes).length > 0) kept.push({ ...step, changes });
   }
   return kept.reverse();
 }

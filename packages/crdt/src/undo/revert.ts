@@ -27,7 +27,7 @@ import {
   isBody,
   pathOf,
 } from "./changes.ts";
-import { isOfRow } from "./moves.ts";
+import { isOfRow, rowKey } from "./moves.ts";
 import { type OwnEvents, changedRows, changesOf, isKeyTaken } from "./new-rows.ts";
 import { isMarker, isStamp, removeIfUnused, revertRegister, revertRow } from "./revert-register.ts";
 
@@ -44,6 +44,8 @@ type Stack = readonly { readonly changes: readonly Change[] }[];
 export class Reverting {
   /** Whether the last `revert` has met a row that others have changed. */
   hasMissedRow = false;
+  /** The changes that it has left out, because their rows stay. */
+  left: ReadonlySet<Change> = new Set();
   readonly #root: Place;
   readonly #recorder: ChangeRecorder;
   readonly #from: Stack;
@@ -67,6 +69,7 @@ export class Reverting {
   }
 
   revert(changes: readonly Change[], left: ReadonlySet<Change> = this.leftAlone(changes)): void {
+    this.left = left;
     const markers = new Map<string, Cursor>();
     for (const change of changes.toReversed()) {
       const row = isOfRow(change) ? change : undefined;
@@ -98,7 +101,12 @@ export class Reverting {
       if (change.before.length === 0) (last.has(path) ? replacements : insertions).push(change);
       last.set(path, change);
     }
-    this.hasMissedRow = changedRows(replacements, changes, this.#own).length > 0;
+    const isOrphan = ({ what, at }: Change): boolean => {
+      const row = this.root.child(rowKey(at), KIND_MVREGISTER);
+      return what !== "repeated" && !isStamp(at) && !last.has(pathOf(row)) && dotsAt(row).length === 0;
+    };
+    const isTable = this.#root.type?.name === "rowmap";
+    this.hasMissedRow = changedRows(replacements, changes, this.#own).length > 0 || (isTable && changes.some(isOrphan));
     return changesOf(
       [...changedRows(insertions, changes, this.#own), ...[...last.values()].filter(isKeyTaken)],
       changes,

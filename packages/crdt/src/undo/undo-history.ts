@@ -9,7 +9,7 @@ import type { Recorder } from "../kernel/recorder.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
-import { MoveWatch, isOfRow, withoutMove } from "./moves.ts";
+import { TransactedRows, keysOf, mayMove, withoutRows } from "./moves.ts";
 import { OwnEvents } from "./new-rows.ts";
 import { Reverting } from "./revert.ts";
 import { isStamp } from "./revert-register.ts";
@@ -38,8 +38,7 @@ interface Step {
   readonly changes: Change[];
   /** Whether it has a batch that changed several parts, such as the move of a row. */
   isIndivisible?: boolean;
-  /** Whether it has a call of `transact` that deletes one row and writes another. */
-  mayMove?: boolean;
+  transactions?: TransactedRows[];
 }
 
 /** What the next write has to know to find its step. */
@@ -84,7 +83,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   /** The repeated removals with which a batch has begun. They join its step, but make none by themselves. */
   readonly #repeats = new WeakMap<object, Change[]>();
   #isReverting = false;
-  readonly #moves = new WeakMap<object, MoveWatch>();
+  readonly #transactions = new WeakMap<object, TransactedRows>();
   /** The step that has ended the current {@link attempt}. */
   #stuck: Step | undefined;
 
@@ -139,8 +138,10 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     const isKept = (change: Change): boolean => !isStale(change);
     const rest = (steps: Step[]): Step[] => {
       const torn = steps.findLastIndex((step) => step.isIndivisible && step.changes.some(isStale));
-      return steps
-        .filter((step, index) => index > torn || !step.isIndivisible)
+      const dropped = new Set(steps.slice(0, torn + 1).filter((step) => step.isIndivisible));
+      const isDropped = (step: Step): boolean => dropped.has(step) && mayMove(step);
+      return (dropped.size > 0 ? withoutRows(steps, [], isDropped) : steps)
+        .filter((step) => !dropped.has(step))
         .map((step) => (step.changes.some(isStale) ? { ...step, changes: step.changes.filter(isKept) } : step))
         .filter(({ changes }) => changes.length > 0);
     };
@@ -196,8 +197,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
         const stuck = this.#stuck;
         if (stuck === undefined) throw error;
         this.#stuck = undefined;
-        this.#undoable = withoutMove(this.#undoable, stuck);
-        this.#redoable = withoutMove(this.#redoable, stuck);
+        this.#undoable = withoutRows(this.#undoable, [], (step) => step === stuck);
+        this.#redoable = withoutRows(this.#redoable, [], (step) => step === stuck);
       }
     }
   }
@@ -214,15 +215,20 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       const [from, to] = stacks();
       // Opening a part may have shown that its changes are obsolete.
       if (from.at(-1) !== step) continue;
+      const left: string[][] = [];
       for (const [state, own] of byState) {
         const reverter = reverters.get(state) ?? this.#reverter(state, recorder, from, to);
         reverters.set(state, reverter);
         this.revertPart(reverter, own, this.#parts.get(state) as Part);
-        if (!step.mayMove || !reverter.hasMissedRow) continue;
+        left.push(keysOf(reverter.left));
+        if (!reverter.hasMissedRow || !mayMove(step)) continue;
         this.#stuck = step;
         throw new Error("a row cannot move back");
       }
       from.pop();
+      // In place, because the reverters know this array. Only the keys of a table name rows.
+      const keys = open === undefined ? [] : left.flat();
+      if (keys.length > 0) for (const earlier of withoutRows(from.splice(0), keys)) from.push(earlier);
       if (changes.length === 0) continue;
       for (const [state, own] of byState) {
         const { transaction, actor } = this.#bound.get(this.#parts.get(state)) as Bound;
@@ -278,10 +284,11 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     }
     const step = isSame ? last.step : this.#startEvent(transaction, within);
     if (isSame && step.changes.at(-1)?.at.state !== change.at.state) step.isIndivisible = true;
-    if (batch !== undefined && "isOfProgram" in batch && batch.isOfProgram === true && isOfRow(change)) {
-      const moves = this.#moves.get(batch) ?? new MoveWatch();
-      this.#moves.set(batch, moves);
-      if (moves.add(change)) step.mayMove = true;
+    if (batch !== undefined && "isOfProgram" in batch && batch.isOfProgram === true) {
+      const rows = this.#transactions.get(batch) ?? new TransactedRows();
+      if (step.transactions?.at(-1) !== rows) (step.transactions ??= []).push(rows);
+      this.#transactions.set(batch, rows);
+      rows.add(change);
     }
     for (const repeat of repeats.splice(0)) {
       if (repeat.at.state !== change.at.state) step.isIndivisible = true;
@@ -296,13 +303,15 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     const { last, label } = writing;
     const now = unixMs(transaction.time);
     const isMerged = last !== undefined && now - last.unixMs < this.#mergeMs;
-    const step = isMerged ? last.step : { label, unixMs: now, changes: [] };
+    const step: Step = isMerged ? last.step : { label, unixMs: now, changes: [] };
     const { length } = step.changes;
+    const transactions = step.transactions?.length ?? 0;
     const forgotten = !isMerged && undoable.push(step) > this.#stepsMax ? undoable.shift() : undefined;
     this.#redoable = [];
     this.#writing = { last: { step, seq: transaction.seq, unixMs: now, within } };
     transaction.onRollback(() => {
       step.changes.length = length;
+      step.transactions?.splice(transactions);
       // `forget` may have replaced the stack meanwhile.
       if (!isMerged && this.#undoable.at(-1) === step) this.#undoable.pop();
       if (forgotten !== undefined && this.#undoable === undoable) undoable.unshift(forgotten);
