@@ -353,3 +353,18 @@ it.for(["another has taken it", "a move is forgotten"])(
     expect(mine.get(["a", 1])).toEqual({ board: "a", id: 1, votes: 0 });
   },
 );
+
+it("forgets an earlier step over two partitions whole, also if it shares a key with a forgotten move", async () => {
+  const { node, mine, yours, manager } = await start();
+  await yours.putAll([
+    { board: "a", id: 1 },
+    { board: "b", id: 2 },
+  ]);
+  await mine.replaceAll([
+    { board: "a", id: 1, text: "edited" },
+    { board: "a", id: 2 },
+  ]);
+  await move(mine, "a", "b");
+  await node.delete(["cards", "b"]);
+  expect([await manager.undo(), rowsOf(mine)]).toEqual([undefined, ["a2 undefined 0"]]);
+});

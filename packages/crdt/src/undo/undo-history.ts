@@ -139,9 +139,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     const rest = (steps: Step[]): Step[] => {
       const torn = steps.findLastIndex((step) => step.isIndivisible && step.changes.some(isStale));
       const dropped = new Set(steps.slice(0, torn + 1).filter((step) => step.isIndivisible));
-      const isDropped = (step: Step): boolean => dropped.has(step) && mayMove(step);
-      return (dropped.size > 0 ? withoutRows(steps, [], isDropped) : steps)
-        .filter((step) => !dropped.has(step))
+      return (dropped.size > 0 ? withoutRows(steps, [], (step) => dropped.has(step)) : steps)
         .map((step) => (step.changes.some(isStale) ? { ...step, changes: step.changes.filter(isKept) } : step))
         .filter(({ changes }) => changes.length > 0);
     };
