@@ -1,8 +1,9 @@
 // Undos in a log and a grow-only counter, which only the actor of the step can express.
 import { checkValue, createUndoManager } from "coppice";
+import { openTable, transact } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { BOTH, SERVER, onSite } from "./site.ts";
+import { BOTH, CARDS, SERVER, onSite } from "./site.ts";
 
 const ID = ["values", "v"];
 const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 60_000 };
@@ -45,3 +46,26 @@ it.for([
     expect([value.sum, value.log.length]).toEqual([sum, sum]);
   }),
 );
+
+it("a transaction that throws brings back no step that a rebase has dropped", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.putAll(["p", "q"].map((board) => ({ board, id: "x", n: 5 })));
+    const { node, cards } = await site.open("ann");
+    await site.rest();
+    const history = createUndoManager(cards);
+    const add = (board: string, amount: number): unknown => cards.change([board, "x"], ({ n }) => n.increment(amount));
+    await transact(() => [add("p", 3), add("q", -3)]);
+    await history.undo();
+    await site.rest();
+    void (await openTable(node, CARDS)).update(["q", "x"], { title: "bad" });
+    await site.rest();
+    const failing = (): never => {
+      for (const board of ["p", "q"]) add(board, 1);
+      throw new Error("no");
+    };
+    expect(() => transact(failing)).toThrow("no");
+    expect(await history.redo()).toBeUndefined();
+    await site.rest();
+    expect(Array.from(site.server.cards.rows(), ({ n }) => n)).toEqual([5, 5]);
+  }));

@@ -9,7 +9,7 @@ import type { Recorder } from "../kernel/recorder.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
-import { TransactedRows, keysOf, mayMove, withoutRows } from "./moves.ts";
+import { TransactedRows, isOfRow, keysOf, mayMove, withoutRows } from "./moves.ts";
 import { OwnEvents } from "./new-rows.ts";
 import { Reverting } from "./revert.ts";
 import { isStamp } from "./revert-register.ts";
@@ -49,6 +49,11 @@ interface Writing {
   readonly last?: { readonly step: Step; readonly seq: number; readonly unixMs: number; readonly within: object };
 }
 
+/** A list of what `forget` does to a stack, which grows at its end. A rollback holds its place in it. */
+interface Forgetting {
+  next?: Forgetting & { rest(steps: Step[]): Step[] };
+}
+
 /** The latest mutator of a part. */
 interface Bound {
   readonly state: KernelState;
@@ -72,6 +77,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   #undoable: Step[] = [];
   #redoable: Step[] = [];
   #writing: Writing = {};
+  #forgetting: Forgetting = {};
   readonly #given: Type;
   /** The given type, or the one that it encrypts. */
   readonly #plain: AnyCrdtType;
@@ -137,14 +143,26 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     const isStale = ({ at }: Change): boolean => at.state === state;
     const isKept = (change: Change): boolean => !isStale(change);
     const rest = (steps: Step[]): Step[] => {
-      const torn = steps.findLastIndex((step) => step.isIndivisible && step.changes.some(isStale));
-      const dropped = new Set(steps.slice(0, torn + 1).filter((step) => step.isIndivisible));
+      const torn = steps.findLastIndex((step) => isWhole(step) && step.changes.some(isStale));
+      const dropped = new Set(steps.slice(0, torn + 1).filter(isWhole));
       return (dropped.size > 0 ? withoutRows(steps, [], (step) => dropped.has(step)) : steps)
         .map((step) => (step.changes.some(isStale) ? { ...step, changes: step.changes.filter(isKept) } : step))
         .filter(({ changes }) => changes.length > 0);
     };
     this.#undoable = rest(this.#undoable);
     this.#redoable = rest(this.#redoable);
+    this.#forgetting.next = { rest };
+    this.#forgetting = this.#forgetting.next;
+  }
+
+  /** Returns a function that gives a stack back after a rollback. A part may be forgotten in the middle of a transaction. */
+  #keep(steps: Step[]): () => Step[] {
+    const start = this.#forgetting;
+    return () => {
+      let kept = steps;
+      for (let { next } = start; next !== undefined; { next } = next) kept = next.rest(kept);
+      return kept;
+    };
   }
 
   get canUndo(): boolean {
@@ -262,8 +280,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
 
   #reverter(state: KernelState, recorder: ChangeRecorder, from: Step[], to: Step[]): Reverting {
     const { transaction, events } = this.#bound.get(this.#parts.get(state)) as Bound;
-    const [undoable, redoable] = [[...this.#undoable], [...this.#redoable]];
-    transaction.onRollback(() => ([this.#undoable, this.#redoable] = [undoable, redoable]));
+    const [undoable, redoable] = [this.#keep([...this.#undoable]), this.#keep([...this.#redoable])];
+    transaction.onRollback(() => ([this.#undoable, this.#redoable] = [undoable(), redoable()]));
     const root = new Cursor(state, transaction, state.root.kind, undefined, "", recorder);
     return new Reverting(root, this.#plain as AnyNestableType, from, to, events);
   }
@@ -297,7 +315,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
 
   /** Finds the step of an event at its first change; a rollback leaves the stacks as they were. */
   #startEvent(transaction: Transaction, within: object): Step {
-    const [writing, undoable, redoable] = [this.#writing, this.#undoable, this.#redoable];
+    const [writing, undoable, redoable] = [this.#writing, this.#undoable, this.#keep(this.#redoable)];
     const { last, label } = writing;
     const now = unixMs(transaction.time);
     const isMerged = last !== undefined && now - last.unixMs < this.#mergeMs;
@@ -313,11 +331,19 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       // `forget` may have replaced the stack meanwhile.
       if (!isMerged && this.#undoable.at(-1) === step) this.#undoable.pop();
       if (forgotten !== undefined && this.#undoable === undoable) undoable.unshift(forgotten);
-      this.#redoable = redoable;
+      this.#redoable = redoable();
       this.#writing = writing;
     });
     return step;
   }
+}
+
+/** Writes that `mergeMs` has joined may be a move, too. */
+function isWhole({ isIndivisible, changes }: Step): boolean {
+  const isOfSeveral = changes.some(({ at }) => at.state !== changes[0]?.at.state);
+  return (
+    isIndivisible === true || (isOfSeveral && changes.some((change) => isOfRow(change) && change.after.length === 0))
+  );
 }
 
 function changesByState({ changes }: Step): Map<KernelState, Change[]> {
