@@ -69,3 +69,19 @@ it("a transaction that throws brings back no step that a rebase has dropped", ()
     await site.rest();
     expect(Array.from(site.server.cards.rows(), ({ n }) => n)).toEqual([5, 5]);
   }));
+
+it("a transaction is a step of its own if a rebase has dropped the one that it would join", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.putAll(["p", "q"].map((board) => ({ board, id: "x", n: 5 })));
+    const { cards } = await site.open("ann");
+    await site.rest();
+    const history = createUndoManager(cards, { mergeMs: Infinity });
+    void cards.update(["q", "x"], { title: "bad" });
+    await site.rest();
+    await transact(() => ["p", "q"].map((board) => cards.change([board, "x"], ({ n }) => n.increment(1))));
+    await cards.change(["p", "x"], ({ n }) => n.increment(10));
+    await history.undo();
+    await site.rest();
+    expect([history.canUndo, Array.from(site.server.cards.rows(), ({ n }) => n)]).toEqual([false, [5, 5]]);
+  }));

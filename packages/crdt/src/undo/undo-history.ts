@@ -45,8 +45,14 @@ interface Step {
 interface Writing {
   /** For the next step. */
   readonly label?: string | undefined;
-  /** The step that is still open, with the number and time of its last event, and the batch or state it belongs to. */
-  readonly last?: { readonly step: Step; readonly seq: number; readonly unixMs: number; readonly within: object };
+  /** The step that is still open, with its last event: where its changes start, its number and time, and its batch or state. */
+  readonly last?: {
+    readonly step: Step;
+    readonly start: number;
+    readonly seq: number;
+    readonly unixMs: number;
+    readonly within: object;
+  };
 }
 
 /** A list of what `forget` does to a stack, which grows at its end. A rollback holds its place in it. */
@@ -138,7 +144,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     if (state === undefined) return;
     const { last, label } = this.#writing;
     // The part may be the second one of a batch, whose step then continues.
-    if (last !== undefined && last.within === this.#batchOf?.()) last.step.isIndivisible = true;
+    if (last !== undefined && last.within === this.#batchOf?.()) this.#separate(last).isIndivisible = true;
     else this.startStep(label);
     const isStale = ({ at }: Change): boolean => at.state === state;
     const isKept = (change: Change): boolean => !isStale(change);
@@ -153,6 +159,24 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     this.#redoable = rest(this.#redoable);
     this.#forgetting.next = { rest };
     this.#forgetting = this.#forgetting.next;
+  }
+
+  /** Returns a step with only the open batch. The step that it has joined may be about to be dropped. */
+  #separate(last: NonNullable<Writing["last"]>): Step {
+    const { step: joined, start, within } = last;
+    const first = joined.changes[start];
+    if (start === 0 || first === undefined) return joined;
+    const transactions = this.#transactions.has(within) ? (joined.transactions?.splice(-1) ?? []) : [];
+    const step: Step = {
+      label: joined.label,
+      unixMs: last.unixMs,
+      changes: joined.changes.splice(start),
+      transactions,
+    };
+    this.#undoable.push(step);
+    this.#writing = { last: { ...last, step, start: 0 } };
+    first.at.transaction?.onRollback(() => (this.#undoable = this.#undoable.filter((each) => each !== step)));
+    return step;
   }
 
   /** Returns a function that gives a stack back after a rollback. A part may be forgotten in the middle of a transaction. */
@@ -318,13 +342,13 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     const [writing, undoable, redoable] = [this.#writing, this.#undoable, this.#keep(this.#redoable)];
     const { last, label } = writing;
     const now = unixMs(transaction.time);
-    const isMerged = last !== undefined && now - last.unixMs < this.#mergeMs;
+    const isMerged = last !== undefined && last.step === undoable.at(-1) && now - last.unixMs < this.#mergeMs;
     const step: Step = isMerged ? last.step : { label, unixMs: now, changes: [] };
     const { length } = step.changes;
     const transactions = step.transactions?.length ?? 0;
     const forgotten = !isMerged && undoable.push(step) > this.#stepsMax ? undoable.shift() : undefined;
     this.#redoable = [];
-    this.#writing = { last: { step, seq: transaction.seq, unixMs: now, within } };
+    this.#writing = { last: { step, start: length, seq: transaction.seq, unixMs: now, within } };
     transaction.onRollback(() => {
       step.changes.length = length;
       step.transactions?.splice(transactions);
