@@ -19,6 +19,7 @@ export const PROGRAM_PAGES: readonly string[] = [
   "guides/editors.md",
   "guides/storage.md",
   "reference/nodes.md",
+  "reference/yjs-clients.md",
   "guides/undo.md",
   "guides/encryption.md",
   "guides/peer-apps.md",
