@@ -3,7 +3,7 @@ import { checkValue, createUndoManager } from "coppice";
 import { openTable, transact } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { BOTH, CARDS, SERVER, onSite } from "./site.ts";
+import { BOTH, CARDS, SERVER, onSite, rowsOf } from "./site.ts";
 
 const ID = ["values", "v"];
 const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 60_000 };
@@ -85,3 +85,23 @@ it("a transaction is a step of its own if a rebase has dropped the one that it w
     await site.rest();
     expect([history.canUndo, Array.from(site.server.cards.rows(), ({ n }) => n)]).toEqual([false, [5, 5]]);
   }));
+
+it.for([false, true])(
+  "an earlier rebase does not divide the writes that mergeMs joins; with transact: %s",
+  (isTransacted) =>
+    onSite(async (site) => {
+      await site.serve();
+      await site.server.cards.putAll(["p", "q", "r"].map((board) => ({ board, id: board })));
+      const { cards } = await site.open("ann");
+      await site.rest();
+      const history = createUndoManager(cards, { mergeMs: 500 });
+      void cards.update(["q", "q"], { title: "bad" });
+      await site.rest();
+      void cards.delete(["p", "p"]);
+      if (isTransacted)
+        await transact(() => [cards.put({ board: "r", id: "p" }), cards.update(["q", "q"], { title: "" })]);
+      else await cards.put({ board: "q", id: "p" });
+      await history.undo();
+      expect(rowsOf({ cards })).toEqual(["p.p", "q.q", "r.r"]);
+    }),
+);

@@ -142,11 +142,11 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   forget(part: Part | undefined): void {
     const state = this.#bound.get(part)?.state;
     if (state === undefined) return;
-    const { last, label } = this.#writing;
-    // The part may be the second one of a batch, whose step then continues.
-    if (last !== undefined && last.within === this.#batchOf?.()) this.#separate(last).isIndivisible = true;
-    else this.startStep(label);
     const isStale = ({ at }: Change): boolean => at.state === state;
+    const { last } = this.#writing;
+    // The part may be the second one of a batch, whose step then continues.
+    if (last !== undefined && last.within === this.#batchOf?.())
+      (last.step.changes.some(isStale) ? this.#separate(last) : last.step).isIndivisible = true;
     const isKept = (change: Change): boolean => !isStale(change);
     const rest = (steps: Step[]): Step[] => {
       const torn = steps.findLastIndex((step) => isWhole(step) && step.changes.some(isStale));
