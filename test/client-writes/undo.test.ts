@@ -105,3 +105,17 @@ it.for([false, true])(
       expect(rowsOf({ cards })).toEqual(["p.p", "q.q", "r.r"]);
     }),
 );
+
+it("writes after a rebase do not join a step from before it", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.putAll(["p", "q"].map((board) => ({ board, id: board })));
+    const { cards } = await site.open("ann");
+    await site.rest();
+    const history = createUndoManager(cards, { mergeMs: Infinity });
+    void cards.update(["q", "q"], { title: "bad" });
+    await site.rest();
+    await Promise.all([cards.delete(["p", "p"]), cards.put({ board: "q", id: "p" })]);
+    await history.undo();
+    expect(rowsOf({ cards })).toEqual(["p.p", "q.q"]);
+  }));

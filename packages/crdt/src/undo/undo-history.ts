@@ -39,6 +39,8 @@ interface Step {
   /** Whether it has a batch that changed several parts, such as the move of a row. */
   isIndivisible?: boolean;
   transactions?: TransactedRows[];
+  /** Those that it has changed while it was open. */
+  states?: Set<KernelState>;
 }
 
 /** What the next write has to know to find its step. */
@@ -66,6 +68,7 @@ interface Bound {
   readonly transaction: Transaction;
   readonly actor: Actor;
   readonly events: OwnEvents;
+  readonly identity: unknown;
 }
 
 /**
@@ -78,6 +81,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   readonly type: Type;
   /** Reverts the changes of one part. Tables replace it. */
   revertPart = (reverting: Reverting, changes: readonly Change[], _part: Part): void => reverting.revert(changes);
+  /** With parts: something that changes when the state of a part is replaced. Otherwise that shows only at the next write to it. */
+  identityOf: ((part: Part) => unknown) | undefined;
   readonly #mergeMs: number;
   readonly #stepsMax: number;
   #undoable: Step[] = [];
@@ -128,7 +133,10 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       // Changes name the dots of one actor in one state.
       const isSame = state === bound?.state && actor === bound.actor;
       if (!isSame) this.forget(part);
-      this.#bound.set(part, { state, transaction, actor, events: isSame ? bound.events : new OwnEvents() });
+      const [events, identity] = isSame
+        ? [bound.events, bound.identity]
+        : [new OwnEvents(), this.identityOf?.(part as Part)];
+      this.#bound.set(part, { state, transaction, actor, events, identity });
       this.#parts.set(state, part);
       return kernel.mutator(state, transaction, recorder);
     };
@@ -335,6 +343,15 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       step.changes.push(repeat);
     }
     step.changes.push(change);
+    if (this.#mergeMs > 0) (step.states ??= new Set()).add(change.at.state);
+  }
+
+  /** Such a step will be dropped, and must not take the first half of a later move along. */
+  #isOutdated({ states = new Set() }: Step): boolean {
+    return [...states].some((state) => {
+      const part = this.#parts.get(state);
+      return this.#bound.get(part)?.identity !== this.identityOf?.(part as Part);
+    });
   }
 
   /** Finds the step of an event at its first change; a rollback leaves the stacks as they were. */
@@ -342,7 +359,11 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     const [writing, undoable, redoable] = [this.#writing, this.#undoable, this.#keep(this.#redoable)];
     const { last, label } = writing;
     const now = unixMs(transaction.time);
-    const isMerged = last !== undefined && last.step === undoable.at(-1) && now - last.unixMs < this.#mergeMs;
+    const isMerged =
+      last !== undefined &&
+      last.step === undoable.at(-1) &&
+      now - last.unixMs < this.#mergeMs &&
+      !this.#isOutdated(last.step);
     const step: Step = isMerged ? last.step : { label, unixMs: now, changes: [] };
     const { length } = step.changes;
     const transactions = step.transactions?.length ?? 0;
