@@ -119,3 +119,18 @@ it("writes after a rebase do not join a step from before it", () =>
     await history.undo();
     expect(rowsOf({ cards })).toEqual(["p.p", "q.q"]);
   }));
+
+it("a move by two joined writes is undone whole, although another partition is rebased between them", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.putAll(["p", "q", "r"].map((board) => ({ board, id: board })));
+    const { cards } = await site.open("ann");
+    await site.rest();
+    const history = createUndoManager(cards, { mergeMs: Infinity });
+    void cards.update(["r", "r"], { title: "bad" });
+    void cards.delete(["p", "p"]);
+    await site.rest();
+    await cards.put({ board: "q", id: "p" });
+    await history.undo();
+    expect(rowsOf({ cards })).toEqual(["p.p", "q.q", "r.r"]);
+  }));

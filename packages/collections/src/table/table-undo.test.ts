@@ -368,3 +368,17 @@ it("forgets an earlier step over two partitions whole, also if it shares a key w
   await node.delete(["cards", "b"]);
   expect([await manager.undo(), rowsOf(mine)]).toEqual([undefined, ["a2 undefined 0"]]);
 });
+
+it("forgets a rename by two joined writes whole, if a forgotten move has used its former key", async () => {
+  const { node, yours } = await start();
+  const mine = await openTable(node, cards);
+  const manager = createUndoManager(mine, { mergeMs: Infinity });
+  await yours.putAll(["a", "b"].map((board) => ({ board, id: 1, text: board })));
+  rename(mine, 1, 2);
+  manager.startStep();
+  await move(mine, "b", "a");
+  await move(mine, "a", "b");
+  await node.delete(["cards", "b"]);
+  await manager.undo();
+  expect(rowsOf(mine)).toEqual(["a2 a 0"]);
+});

@@ -45,6 +45,20 @@ export function mayMove({ transactions }: Step): boolean {
   return transactions?.some((each) => each.mayMove) === true;
 }
 
+function insertsOrDeletes(change: Change): boolean {
+  return isOfRow(change) && change.before.length > 0 !== change.after.length > 0;
+}
+
+/** Whether leaving out some changes of a step may leave half of a move that was made without `transact`. */
+export function mayHalveMove(changes: readonly Change[], isLeftOut: (change: Change) => boolean): boolean {
+  const rows = changes.filter(insertsOrDeletes);
+  const deletes = (change: Change): boolean => isOfRow(change) && change.after.length === 0;
+  const [out, kept] = [rows.filter(isLeftOut), rows.filter((change) => !isLeftOut(change))];
+  return [true, false].some(
+    (kind) => out.some((each) => deletes(each) === kind) && kept.some((each) => deletes(each) !== kind),
+  );
+}
+
 export function keysOf(changes: Iterable<Change>): string[] {
   return [...changes].flatMap(({ what, at }) => (what === "repeated" || isStamp(at) ? [] : rowKey(at)));
 }
@@ -64,7 +78,8 @@ export function withoutRows<Each extends Step>(
   for (const step of steps.toReversed()) {
     const isTorn = step.transactions?.some((each) => each.keys.size > 1 && [...each.keys].some((key) => keys.has(key)));
     const changes = step.changes.filter(isKept);
-    if (isTorn || isDropped?.(step)) for (const key of keysOf(step.changes)) keys.add(key);
+    if (isTorn || isDropped?.(step) || mayHalveMove(step.changes, (change) => !isKept(change)))
+      for (const key of keysOf(step.changes)) keys.add(key);
     else if (changes.length === step.changes.length) kept.push(step);
     else if (keysOf(changes).length > 0) kept.push({ ...step, changes });
   }

@@ -9,7 +9,7 @@ import type { Recorder } from "../kernel/recorder.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
-import { TransactedRows, isOfRow, keysOf, mayMove, withoutRows } from "./moves.ts";
+import { TransactedRows, keysOf, mayHalveMove, mayMove, withoutRows } from "./moves.ts";
 import { OwnEvents } from "./new-rows.ts";
 import { Reverting } from "./revert.ts";
 import { isStamp } from "./revert-register.ts";
@@ -157,6 +157,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       (last.step.changes.some(isStale) ? this.#separate(last) : last.step).isIndivisible = true;
     const isKept = (change: Change): boolean => !isStale(change);
     const rest = (steps: Step[]): Step[] => {
+      const isWhole = (step: Step): boolean => step.isIndivisible === true || mayHalveMove(step.changes, isStale);
       const torn = steps.findLastIndex((step) => isWhole(step) && step.changes.some(isStale));
       const dropped = new Set(steps.slice(0, torn + 1).filter(isWhole));
       return (dropped.size > 0 ? withoutRows(steps, [], (step) => dropped.has(step)) : steps)
@@ -165,6 +166,10 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     };
     this.#undoable = rest(this.#undoable);
     this.#redoable = rest(this.#redoable);
+    // The next write may join what is left of the open step.
+    const [open, top] = [this.#writing.last, this.#undoable.at(-1)];
+    if (open && top && top.changes.at(-1) === open.step.changes.findLast(isKept))
+      this.#writing = { ...this.#writing, last: { ...open, step: top } };
     this.#forgetting.next = { rest };
     this.#forgetting = this.#forgetting.next;
   }
@@ -346,24 +351,24 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     if (this.#mergeMs > 0) (step.states ??= new Set()).add(change.at.state);
   }
 
-  /** Such a step will be dropped, and must not take the first half of a later move along. */
-  #isOutdated({ states = new Set() }: Step): boolean {
-    return [...states].some((state) => {
+  /** Otherwise the first half of a move could join the open step, and be dropped with it at the second. */
+  #forgetReplaced(): void {
+    const states = this.#writing.last?.step.states;
+    for (const state of states ?? []) {
       const part = this.#parts.get(state);
-      return this.#bound.get(part)?.identity !== this.identityOf?.(part as Part);
-    });
+      if (this.#bound.get(part)?.identity === this.identityOf?.(part as Part)) continue;
+      states?.delete(state);
+      this.forget(part);
+    }
   }
 
   /** Finds the step of an event at its first change; a rollback leaves the stacks as they were. */
   #startEvent(transaction: Transaction, within: object): Step {
+    this.#forgetReplaced();
     const [writing, undoable, redoable] = [this.#writing, this.#undoable, this.#keep(this.#redoable)];
     const { last, label } = writing;
     const now = unixMs(transaction.time);
-    const isMerged =
-      last !== undefined &&
-      last.step === undoable.at(-1) &&
-      now - last.unixMs < this.#mergeMs &&
-      !this.#isOutdated(last.step);
+    const isMerged = last !== undefined && last.step === undoable.at(-1) && now - last.unixMs < this.#mergeMs;
     const step: Step = isMerged ? last.step : { label, unixMs: now, changes: [] };
     const { length } = step.changes;
     const transactions = step.transactions?.length ?? 0;
@@ -381,14 +386,6 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     });
     return step;
   }
-}
-
-/** Writes that `mergeMs` has joined may be a move, too. */
-function isWhole({ isIndivisible, changes }: Step): boolean {
-  const isOfSeveral = changes.some(({ at }) => at.state !== changes[0]?.at.state);
-  return (
-    isIndivisible === true || (isOfSeveral && changes.some((change) => isOfRow(change) && change.after.length === 0))
-  );
 }
 
 function changesByState({ changes }: Step): Map<KernelState, Change[]> {
