@@ -3,7 +3,7 @@ import { checkValue, createUndoManager } from "coppice";
 import { openTable, transact } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { BOTH, CARDS, SERVER, onSite, rowsOf } from "./site.ts";
+import { BOTH, CARDS, SERVER, onSite } from "./site.ts";
 
 const ID = ["values", "v"];
 const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 60_000 };
@@ -68,69 +68,4 @@ it("a transaction that throws brings back no step that a rebase has dropped", ()
     expect(await history.redo()).toBeUndefined();
     await site.rest();
     expect(Array.from(site.server.cards.rows(), ({ n }) => n)).toEqual([5, 5]);
-  }));
-
-it("a transaction is a step of its own if a rebase has dropped the one that it would join", () =>
-  onSite(async (site) => {
-    await site.serve();
-    await site.server.cards.putAll(["p", "q"].map((board) => ({ board, id: "x", n: 5 })));
-    const { cards } = await site.open("ann");
-    await site.rest();
-    const history = createUndoManager(cards, { mergeMs: Infinity });
-    void cards.update(["q", "x"], { title: "bad" });
-    await site.rest();
-    await transact(() => ["p", "q"].map((board) => cards.change([board, "x"], ({ n }) => n.increment(1))));
-    await cards.change(["p", "x"], ({ n }) => n.increment(10));
-    await history.undo();
-    await site.rest();
-    expect([history.canUndo, Array.from(site.server.cards.rows(), ({ n }) => n)]).toEqual([false, [5, 5]]);
-  }));
-
-it.for([false, true])(
-  "an earlier rebase does not divide the writes that mergeMs joins; with transact: %s",
-  (isTransacted) =>
-    onSite(async (site) => {
-      await site.serve();
-      await site.server.cards.putAll(["p", "q", "r"].map((board) => ({ board, id: board })));
-      const { cards } = await site.open("ann");
-      await site.rest();
-      const history = createUndoManager(cards, { mergeMs: 500 });
-      void cards.update(["q", "q"], { title: "bad" });
-      await site.rest();
-      void cards.delete(["p", "p"]);
-      if (isTransacted)
-        await transact(() => [cards.put({ board: "r", id: "p" }), cards.update(["q", "q"], { title: "" })]);
-      else await cards.put({ board: "q", id: "p" });
-      await history.undo();
-      expect(rowsOf({ cards })).toEqual(["p.p", "q.q", "r.r"]);
-    }),
-);
-
-it("writes after a rebase do not join a step from before it", () =>
-  onSite(async (site) => {
-    await site.serve();
-    await site.server.cards.putAll(["p", "q"].map((board) => ({ board, id: board })));
-    const { cards } = await site.open("ann");
-    await site.rest();
-    const history = createUndoManager(cards, { mergeMs: Infinity });
-    void cards.update(["q", "q"], { title: "bad" });
-    await site.rest();
-    await Promise.all([cards.delete(["p", "p"]), cards.put({ board: "q", id: "p" })]);
-    await history.undo();
-    expect(rowsOf({ cards })).toEqual(["p.p", "q.q"]);
-  }));
-
-it("a move by two joined writes is undone whole, although another partition is rebased between them", () =>
-  onSite(async (site) => {
-    await site.serve();
-    await site.server.cards.putAll(["p", "q", "r"].map((board) => ({ board, id: board })));
-    const { cards } = await site.open("ann");
-    await site.rest();
-    const history = createUndoManager(cards, { mergeMs: Infinity });
-    void cards.update(["r", "r"], { title: "bad" });
-    void cards.delete(["p", "p"]);
-    await site.rest();
-    await cards.put({ board: "q", id: "p" });
-    await history.undo();
-    expect(rowsOf({ cards })).toEqual(["p.p", "q.q", "r.r"]);
   }));

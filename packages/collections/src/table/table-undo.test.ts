@@ -382,3 +382,21 @@ it("forgets a rename by two joined writes whole, if a forgotten move has used it
   await manager.undo();
   expect(rowsOf(mine)).toEqual(["a2 a 0"]);
 });
+
+it("leaves a swap by two joined writes whole, and restores the rest of a deletion, if another has taken a key", async () => {
+  const { node, yours } = await start();
+  const mine = await openTable(node, cards);
+  const manager = createUndoManager(mine, { mergeMs: Infinity });
+  await yours.putAll([1, 2, 3, 4].map((id) => ({ board: id < 3 ? "a" : "b", id, text: `row ${id}` })));
+  await mine.deleteAll({ eq: ["b"] });
+  manager.startStep();
+  await Promise.all([1, 2].map((id) => mine.update(["a", id], { text: `row ${3 - id}` })));
+  manager.startStep();
+  await Promise.all([mine.delete(["a", 1]), mine.put({ board: "b", id: 3, text: "new" })]);
+  await Promise.all([
+    yours.put({ board: "a", id: 1, text: "yours" }),
+    yours.change(["b", 3], (row) => row.votes.increment(1)),
+  ]);
+  await manager.undo();
+  expect(rowsOf(mine)).toEqual(["a1 yours 0", "a2 row 1 0", "b3 new 1", "b4 row 4 0"]);
+});

@@ -49,7 +49,7 @@ export class TableUndo implements TableUndoManager<unknown> {
   constructor(store: TableStore, createHistory: CreateHistory, onClose: () => void) {
     this.#store = store;
     const eventsOf = notesLoads(store) ? (group: TableGroup): number => group.events : undefined;
-    this.#history = createHistory(store.definition.type, openTransaction, (group) => group.replica, eventsOf);
+    this.#history = createHistory(store.definition.type, openTransaction, eventsOf);
     this.#stops = [onClose];
     this.author = { version: store.definition.version, recording: (group) => this.#typeFor(group) };
   }

@@ -9,7 +9,7 @@ import type { Recorder } from "../kernel/recorder.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
-import { TransactedRows, keysOf, mayHalveMove, mayMove, withoutRows } from "./moves.ts";
+import { TransactedRows, keysOf, mayMove, withoutRows } from "./moves.ts";
 import { OwnEvents } from "./new-rows.ts";
 import { Reverting } from "./revert.ts";
 import { isStamp } from "./revert-register.ts";
@@ -36,30 +36,15 @@ interface Step {
   readonly label: string | undefined;
   readonly unixMs: number;
   readonly changes: Change[];
-  /** Whether it has a batch that changed several parts, such as the move of a row. */
-  isIndivisible?: boolean;
   transactions?: TransactedRows[];
-  /** Those that it has changed while it was open. */
-  states?: Set<KernelState>;
 }
 
 /** What the next write has to know to find its step. */
 interface Writing {
   /** For the next step. */
   readonly label?: string | undefined;
-  /** The step that is still open, with its last event: where its changes start, its number and time, and its batch or state. */
-  readonly last?: {
-    readonly step: Step;
-    readonly start: number;
-    readonly seq: number;
-    readonly unixMs: number;
-    readonly within: object;
-  };
-}
-
-/** A list of what `forget` does to a stack, which grows at its end. A rollback holds its place in it. */
-interface Forgetting {
-  next?: Forgetting & { rest(steps: Step[]): Step[] };
+  /** The step that is still open, with its last event: its number and time, and its batch or state. */
+  readonly last?: { readonly step: Step; readonly seq: number; readonly unixMs: number; readonly within: object };
 }
 
 /** The latest mutator of a part. */
@@ -67,8 +52,14 @@ interface Bound {
   readonly state: KernelState;
   readonly transaction: Transaction;
   readonly actor: Actor;
+  /** Replaced when the changes of the part are forgotten. */
   readonly events: OwnEvents;
-  readonly identity: unknown;
+}
+
+/** The event that has made a change. */
+interface Origin {
+  readonly events: OwnEvents;
+  readonly seq: number;
 }
 
 /**
@@ -81,21 +72,19 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   readonly type: Type;
   /** Reverts the changes of one part. Tables replace it. */
   revertPart = (reverting: Reverting, changes: readonly Change[], _part: Part): void => reverting.revert(changes);
-  /** With parts: something that changes when the state of a part is replaced. Otherwise that shows only at the next write to it. */
-  identityOf: ((part: Part) => unknown) | undefined;
   readonly #mergeMs: number;
   readonly #stepsMax: number;
   #undoable: Step[] = [];
   #redoable: Step[] = [];
   #writing: Writing = {};
-  #forgetting: Forgetting = {};
+  /** Whether a stack may have a step with a forgotten change. */
+  #mayBeStale = false;
   readonly #given: Type;
   /** The given type, or the one that it encrypts. */
   readonly #plain: AnyCrdtType;
   readonly #batchOf: (() => object | undefined) | undefined;
   readonly #bound = new Map<Part | undefined, Bound>();
-  /** The sequence number of the event that has made each change. */
-  readonly #seqs = new WeakMap<Change, number>();
+  readonly #origins = new WeakMap<Change, Origin>();
   readonly #parts = new WeakMap<KernelState, Part | undefined>();
   /** The repeated removals with which a batch has begun. They join its step, but make none by themselves. */
   readonly #repeats = new WeakMap<object, Change[]>();
@@ -131,12 +120,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       const { actor } = transaction;
       const bound = this.#bound.get(part);
       // Changes name the dots of one actor in one state.
-      const isSame = state === bound?.state && actor === bound.actor;
-      if (!isSame) this.forget(part);
-      const [events, identity] = isSame
-        ? [bound.events, bound.identity]
-        : [new OwnEvents(), this.identityOf?.(part as Part)];
-      this.#bound.set(part, { state, transaction, actor, events, identity });
+      if (state !== bound?.state || actor !== bound.actor) this.forget(part);
+      this.#bound.set(part, { state, transaction, actor, events: this.#bound.get(part)?.events ?? new OwnEvents() });
       this.#parts.set(state, part);
       return kernel.mutator(state, transaction, recorder);
     };
@@ -144,74 +129,47 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   }
 
   /**
-   * Forgets the changes of one part. An indivisible step is dropped whole, and so are those beneath it: reverting an earlier
-   * move of the same row would leave the row in two parts.
+   * Forgets the changes of one part. A step with such a change is dropped whole, also with the writes that join it later: the rest
+   * might be half of a move.
    */
   forget(part: Part | undefined): void {
-    const state = this.#bound.get(part)?.state;
-    if (state === undefined) return;
-    const isStale = ({ at }: Change): boolean => at.state === state;
-    const { last } = this.#writing;
-    // The part may be the second one of a batch, whose step then continues.
-    if (last !== undefined && last.within === this.#batchOf?.())
-      (last.step.changes.some(isStale) ? this.#separate(last) : last.step).isIndivisible = true;
-    const isKept = (change: Change): boolean => !isStale(change);
-    const rest = (steps: Step[]): Step[] => {
-      const isWhole = (step: Step): boolean => step.isIndivisible === true || mayHalveMove(step.changes, isStale);
-      const torn = steps.findLastIndex((step) => isWhole(step) && step.changes.some(isStale));
-      const dropped = new Set(steps.slice(0, torn + 1).filter(isWhole));
-      return (dropped.size > 0 ? withoutRows(steps, [], (step) => dropped.has(step)) : steps)
-        .map((step) => (step.changes.some(isStale) ? { ...step, changes: step.changes.filter(isKept) } : step))
-        .filter(({ changes }) => changes.length > 0);
-    };
-    this.#undoable = rest(this.#undoable);
-    this.#redoable = rest(this.#redoable);
-    // The next write may join what is left of the open step.
-    const [open, top] = [this.#writing.last, this.#undoable.at(-1)];
-    if (open && top && top.changes.at(-1) === open.step.changes.findLast(isKept))
-      this.#writing = { ...this.#writing, last: { ...open, step: top } };
-    this.#forgetting.next = { rest };
-    this.#forgetting = this.#forgetting.next;
+    const bound = this.#bound.get(part);
+    if (bound === undefined) return;
+    this.#bound.set(part, { ...bound, events: new OwnEvents() });
+    this.#mayBeStale = true;
   }
 
-  /** Returns a step with only the open batch. The step that it has joined may be about to be dropped. */
-  #separate(last: NonNullable<Writing["last"]>): Step {
-    const { step: joined, start, within } = last;
-    const first = joined.changes[start];
-    if (start === 0 || first === undefined) return joined;
-    const transactions = this.#transactions.has(within) ? (joined.transactions?.splice(-1) ?? []) : [];
-    const step: Step = {
-      label: joined.label,
-      unixMs: last.unixMs,
-      changes: joined.changes.splice(start),
-      transactions,
-    };
-    this.#undoable.push(step);
-    this.#writing = { last: { ...last, step, start: 0 } };
-    first.at.transaction?.onRollback(() => (this.#undoable = this.#undoable.filter((each) => each !== step)));
-    return step;
+  /** The steps to undo and to redo. Stale ones are dropped only here, because a part may be forgotten within a transaction. */
+  #stacks(): [Step[], Step[]] {
+    if (this.#mayBeStale) {
+      const isForgotten = (change: Change): boolean =>
+        this.#origins.get(change)?.events !== this.#boundTo(change.at.state).events;
+      this.#drop(({ changes }) => changes.some(isForgotten));
+      this.#mayBeStale = false;
+    }
+    return [this.#undoable, this.#redoable];
   }
 
-  /** Returns a function that gives a stack back after a rollback. A part may be forgotten in the middle of a transaction. */
-  #keep(steps: Step[]): () => Step[] {
-    const start = this.#forgetting;
-    return () => {
-      let kept = steps;
-      for (let { next } = start; next !== undefined; { next } = next) kept = next.rest(kept);
-      return kept;
-    };
+  #drop(isDropped: (step: Step) => boolean): void {
+    this.#undoable = withoutRows(this.#undoable, [], isDropped);
+    this.#redoable = withoutRows(this.#redoable, [], isDropped);
+  }
+
+  #boundTo(state: KernelState): Bound {
+    return this.#bound.get(this.#parts.get(state)) as Bound;
   }
 
   get canUndo(): boolean {
-    return this.#undoable.length > 0;
+    return this.#stacks()[0].length > 0;
   }
 
   get canRedo(): boolean {
-    return this.#redoable.length > 0;
+    return this.#stacks()[1].length > 0;
   }
 
   steps(): { readonly undo: readonly UndoStep[]; readonly redo: readonly UndoStep[] } {
-    return { undo: this.#undoable.map(describe).toReversed(), redo: this.#redoable.map(describe).toReversed() };
+    const [undo, redo] = this.#stacks();
+    return { undo: undo.map(describe).toReversed(), redo: redo.map(describe).toReversed() };
   }
 
   startStep(label?: string): void {
@@ -230,12 +188,12 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
    * @param open with parts: begins an event of a part through {@link typeFor}, unless one is open
    */
   undo(open?: (part: Part) => void): UndoStep | undefined {
-    return this.#revert(() => [this.#undoable, this.#redoable], open);
+    return this.#revert(() => this.#stacks(), open);
   }
 
   /** As {@link undo}. */
   redo(open?: (part: Part) => void): UndoStep | undefined {
-    return this.#revert(() => [this.#redoable, this.#undoable], open);
+    return this.#revert(() => this.#stacks().reverse() as [Step[], Step[]], open);
   }
 
   /**
@@ -250,8 +208,7 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
         const stuck = this.#stuck;
         if (stuck === undefined) throw error;
         this.#stuck = undefined;
-        this.#undoable = withoutRows(this.#undoable, [], (step) => step === stuck);
-        this.#redoable = withoutRows(this.#redoable, [], (step) => step === stuck);
+        this.#drop((step) => step === stuck);
       }
     }
   }
@@ -284,9 +241,9 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       if (keys.length > 0) for (const earlier of withoutRows(from.splice(0), keys)) from.push(earlier);
       if (changes.length === 0) continue;
       for (const [state, own] of byState) {
-        const { transaction, actor } = this.#bound.get(this.#parts.get(state)) as Bound;
+        const { transaction, actor } = this.#boundTo(state);
         if (!changes.some(({ at }) => at.state === state)) reverters.get(state)?.leaveEvent(own);
-        for (const seq of new Set(own.flatMap((change) => this.#seqs.get(change) ?? [])))
+        for (const seq of new Set(own.flatMap((change) => this.#origins.get(change)?.seq ?? [])))
           transaction.needs?.({ actor, seq }, true);
       }
       to.push({ ...step, changes });
@@ -298,9 +255,10 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   #recorder(add: (change: Change) => void): ChangeRecorder {
     return new ChangeRecorder((change) => {
       const transaction = change.at.transaction as Transaction;
-      const remove = this.#bound.get(this.#parts.get(change.at.state))?.events.add(transaction.seq);
+      const [{ events }, { seq }] = [this.#boundTo(change.at.state), transaction];
+      const remove = events.add(seq);
       if (remove) transaction.onRollback(remove);
-      this.#seqs.set(change, transaction.seq);
+      this.#origins.set(change, { events, seq });
       add(change);
     });
   }
@@ -316,9 +274,9 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   }
 
   #reverter(state: KernelState, recorder: ChangeRecorder, from: Step[], to: Step[]): Reverting {
-    const { transaction, events } = this.#bound.get(this.#parts.get(state)) as Bound;
-    const [undoable, redoable] = [this.#keep([...this.#undoable]), this.#keep([...this.#redoable])];
-    transaction.onRollback(() => ([this.#undoable, this.#redoable] = [undoable(), redoable()]));
+    const { transaction, events } = this.#boundTo(state);
+    const [undoable, redoable] = [[...this.#undoable], [...this.#redoable]];
+    transaction.onRollback(() => ([this.#undoable, this.#redoable, this.#mayBeStale] = [undoable, redoable, true]));
     const root = new Cursor(state, transaction, state.root.kind, undefined, "", recorder);
     return new Reverting(root, this.#plain as AnyNestableType, from, to, events);
   }
@@ -336,52 +294,42 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       return void repeats.push(change);
     }
     const step = isSame ? last.step : this.#startEvent(transaction, within);
-    if (isSame && step.changes.at(-1)?.at.state !== change.at.state) step.isIndivisible = true;
+    if (step !== this.#undoable.at(-1)) {
+      // The open step was dropped. The rows of this write must also leave the steps beneath.
+      this.#undoable.push(step);
+      this.#mayBeStale = true;
+    }
     if (batch !== undefined && "isOfProgram" in batch && batch.isOfProgram === true) {
       const rows = this.#transactions.get(batch) ?? new TransactedRows();
       if (step.transactions?.at(-1) !== rows) (step.transactions ??= []).push(rows);
       this.#transactions.set(batch, rows);
       rows.add(change);
     }
-    for (const repeat of repeats.splice(0)) {
-      if (repeat.at.state !== change.at.state) step.isIndivisible = true;
-      step.changes.push(repeat);
-    }
+    for (const repeat of repeats.splice(0)) step.changes.push(repeat);
     step.changes.push(change);
-    if (this.#mergeMs > 0) (step.states ??= new Set()).add(change.at.state);
-  }
-
-  /** Otherwise the first half of a move could join the open step, and be dropped with it at the second. */
-  #forgetReplaced(): void {
-    const states = this.#writing.last?.step.states;
-    for (const state of states ?? []) {
-      const part = this.#parts.get(state);
-      if (this.#bound.get(part)?.identity === this.identityOf?.(part as Part)) continue;
-      states?.delete(state);
-      this.forget(part);
-    }
   }
 
   /** Finds the step of an event at its first change; a rollback leaves the stacks as they were. */
   #startEvent(transaction: Transaction, within: object): Step {
-    this.#forgetReplaced();
-    const [writing, undoable, redoable] = [this.#writing, this.#undoable, this.#keep(this.#redoable)];
+    const writing = this.#writing;
     const { last, label } = writing;
     const now = unixMs(transaction.time);
-    const isMerged = last !== undefined && last.step === undoable.at(-1) && now - last.unixMs < this.#mergeMs;
+    const isMerged = last !== undefined && now - last.unixMs < this.#mergeMs;
+    const [undoable, redoable] = isMerged ? [this.#undoable, this.#redoable] : this.#stacks();
     const step: Step = isMerged ? last.step : { label, unixMs: now, changes: [] };
     const { length } = step.changes;
     const transactions = step.transactions?.length ?? 0;
     const forgotten = !isMerged && undoable.push(step) > this.#stepsMax ? undoable.shift() : undefined;
     this.#redoable = [];
-    this.#writing = { last: { step, start: length, seq: transaction.seq, unixMs: now, within } };
+    this.#writing = { last: { step, seq: transaction.seq, unixMs: now, within } };
     transaction.onRollback(() => {
       step.changes.length = length;
       step.transactions?.splice(transactions);
-      // `forget` may have replaced the stack meanwhile.
+      // Reading the stack may have replaced it meanwhile.
       if (!isMerged && this.#undoable.at(-1) === step) this.#undoable.pop();
       if (forgotten !== undefined && this.#undoable === undoable) undoable.unshift(forgotten);
-      this.#redoable = redoable();
+      this.#redoable = redoable;
+      this.#mayBeStale ||= redoable.length > 0;
       this.#writing = writing;
     });
     return step;

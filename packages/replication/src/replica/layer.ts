@@ -7,7 +7,6 @@ import type { Replica } from "./replica.ts";
 export type CreateHistory = <Part>(
   type: AnyCrdtType,
   batchOf: () => object | undefined,
-  replicaOf: (part: Part) => Replica<unknown, unknown>,
   /** For a table that notes loads: the number of a partition's events. */
   eventsOf?: (part: Part) => number,
 ) => UndoHistory<AnyCrdtType, Part>;

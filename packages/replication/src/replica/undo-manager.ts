@@ -2,7 +2,7 @@
 import "@coppice/storage/dispose-symbols";
 import { type AnyCrdtType, UndoHistory, type UndoOptions, type UndoStep, revertLoads } from "@coppice/crdt";
 import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
-import { type CreateHistory, type Layered, isLayered } from "./layer.ts";
+import { type Layered, isLayered } from "./layer.ts";
 import { Replica } from "./replica.ts";
 import type { MutateOptions, Write } from "./write.ts";
 
@@ -44,22 +44,13 @@ export function createUndoManager(replica: Layered | Replica<unknown, unknown>, 
   if (typeof mergeMs !== "number" || !(mergeMs >= 0)) throw invalid("mergeMs must be a number of milliseconds");
   if (typeof stepsMax !== "number" || !(stepsMax >= 1)) throw invalid("stepsMax must be at least 1");
   if (replica instanceof Replica) return new UndoManager(replica, new UndoHistory(replica.type, options));
-  const createHistory: CreateHistory = (type, batchOf, replicaOf, eventsOf) => {
-    const history = new UndoHistory<AnyCrdtType, Parameters<typeof replicaOf>[0]>(type, options, batchOf);
-    history.identityOf = (part) => stateOf(replicaOf(part));
-    if (eventsOf) history.revertPart = (reverting, changes, part) => revertLoads(reverting, changes, eventsOf(part));
-    return history;
-  };
-  return replica["~layer"].undoManager(createHistory);
-}
-
-/** Undefined if the replica is closed, deleted or forbidden. */
-function stateOf(replica: Replica<unknown, unknown>): unknown {
-  try {
-    return Replica.host(replica).engine().state;
-  } catch {
-    return undefined;
-  }
+  return replica["~layer"].undoManager(
+    <Part>(type: AnyCrdtType, batchOf: () => object | undefined, eventsOf?: (part: Part) => number) => {
+      const history = new UndoHistory<AnyCrdtType, Part>(type, options, batchOf);
+      if (eventsOf) history.revertPart = (reverting, changes, part) => revertLoads(reverting, changes, eventsOf(part));
+      return history;
+    },
+  );
 }
 
 /** The replicas that have an undo manager. */
