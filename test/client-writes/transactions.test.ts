@@ -172,6 +172,36 @@ it("sets a move aside that carries a refused increment", async () => {
   await site.endsWith("p.x=5");
 });
 
+it.for([
+  { board: "q", id: "x" },
+  { board: "p", id: "y" },
+  { board: "p", id: "x" },
+])(
+  "sets a move to $board.$id aside that carries a refused increment, although its origin has a row again",
+  async (target) => {
+    await using site = await start();
+    const { table } = site;
+    refused(site, () => add(site, 100));
+    void transact(() => {
+      const row = table.getOrThrow(X);
+      return [table.delete(X), table.put({ ...row, ...target }), table.put({ board: "p", id: "x", n: 0 })];
+    });
+    await site.endsWith("p.x=5");
+  },
+);
+
+it("deletes no row that a refused transaction would have moved away from the key", async () => {
+  await using site = await start();
+  const { table } = site;
+  refused(site, () => [
+    table.delete(X),
+    table.put({ board: "p", id: "y", n: 5 }),
+    table.put({ board: "p", id: "x", n: 0 }),
+  ]);
+  void table.delete(X);
+  await site.endsWith("p.x=5");
+});
+
 it.for(["p", "q"])("keeps one row after a refused move to another key on the board %s", async (board) => {
   await using site = await start();
   const { table } = site;

@@ -49,7 +49,7 @@ export interface Author {
   /** The version of the program's schema. */
   readonly version: TableDefinition["version"];
   /** Set while an undo manager records the writes: the type whose mutators record those to a group. */
-  readonly recording?: (group: TableGroup) => AnyCrdtType;
+  readonly recording?: (group: TableGroup) => AnyCrdtType | undefined;
 }
 
 /** The event that a transaction has open in a group. */
@@ -83,6 +83,8 @@ class Transaction {
   /** Of the group that was written to last. */
   #latest: OpenWrite<GroupMutator> | undefined;
   #node: BaseNode | undefined;
+  /** The keys of the groups in which it has deleted a row, even if another row has then taken that key. */
+  readonly #removing = new Set<string>();
   readonly #reliesOn = new Map<TableGroup, () => unknown>();
   /** Why it cannot be kept, though its callback may go on. */
   #failure: { readonly error: unknown } | undefined;
@@ -100,6 +102,10 @@ class Transaction {
     if (relied !== undefined && this.#options?.ack !== "memory") internalsOf(relied.node).checkStorage();
     await Promise.all(this.#acknowledged);
   };
+
+  get hasBegun(): boolean {
+    return this.#open.size > 0;
+  }
 
   /** Whether an event has become so large that further rows should go into another. */
   get isLarge(): boolean {
@@ -144,6 +150,7 @@ class Transaction {
       const row = group.show(mutator, key);
       writes.replaced.push(group.moveOn(key, row));
       writes.keys.push(key);
+      if (row === undefined) this.#removing.add(group.key);
       return row;
     };
     const writes: GroupWrites = { mutator, wrote, keys: [], replaced: [] };
@@ -187,7 +194,7 @@ class Transaction {
     const isJudged = this.#isBundled && this.#node !== undefined && internalsOf(this.#node).isJudged;
     const writes = Array.from(this.#open.values(), ({ write }) => write);
     const written = writes.map((write) => write.commit(undefined, isJudged));
-    if (isJudged && (writes.length > 1 || this.#renames())) this.#bundle(writes);
+    if (isJudged) this.#bundle(writes);
     // A client writes again what is unconfirmed. So the refusal of an earlier write says nothing about the events of this one.
     const parts = written.filter((_, index) => writes[index]?.isPart);
     this.#acknowledged =
@@ -195,16 +202,20 @@ class Transaction {
     this.#tell();
   }
 
-  /** Whether it deletes one row and writes another. */
-  #renames(): boolean {
-    return [...this.#groups].some(([{ table }, { keys }]) => new Set(keys.map((key) => table.rows.has(key))).size > 1);
+  /** Whether it has several rows in one group, and leaves one of them. */
+  #mayRename(): boolean {
+    return [...this.#groups].some(
+      ([{ table }, { keys }]) => keys.some((key) => key !== keys[0]) && keys.some((key) => table.rows.has(key)),
+    );
   }
 
   #bundle(writes: readonly OpenWrite<unknown>[]): void {
-    const removing = new Set<unknown>();
-    for (const [{ key, table }, { keys }] of this.#groups)
-      if (keys.some((each) => !table.rows.has(each))) removing.add(this.#open.get(key)?.write);
-    OpenWrite.bundle(writes, (write) => removing.has(write), this.carries);
+    const removes = this.#removing.size > 0;
+    const mayMove = writes.length > 1 || (removes && this.#mayRename());
+    const removing = new Set(Array.from(mayMove ? this.#removing : [], (key) => this.#open.get(key)?.write as unknown));
+    // A row that is put back under its own key is no move, but it may carry values, too.
+    const carries = removes ? this.carries : undefined;
+    if (mayMove || carries) OpenWrite.bundle(writes, (write) => removing.has(write), carries);
   }
 
   rollback(): void {
@@ -226,6 +237,11 @@ let current: Transaction | undefined;
 /** A row of the open transaction has values for merged fields, which may have been read from another row. */
 export function noteMergedValues(): void {
   if (current !== undefined) current.carries = true;
+}
+
+/** The transaction whose callback is running, if it has written already. */
+export function begunTransaction(): object | undefined {
+  return current?.hasBegun === true ? current : undefined;
 }
 
 /** Identifies the transaction whose callback is running. */

@@ -131,7 +131,8 @@ export class OpenWrite<Mutator> {
       const listed = index === 0 || parts.length <= LISTED_MAX ? parts : parts.slice(0, 1);
       write.#engine.noted(event, {
         ...(parts.length > 1 && { parts: listed }),
-        ...(isMove && { removes: removes(write), carries }),
+        ...(isMove && { removes: removes(write) }),
+        ...(carries && { carries }),
       });
     }
   }

@@ -27,7 +27,7 @@ export interface WriteNote {
   readonly parts?: readonly Part[];
   /** Of a move, in one group or several: whether this part deletes a row. */
   readonly removes?: boolean | undefined;
-  /** Of a move: it gives values to merged fields, which may be those of the rows that it deletes. */
+  /** Of a transaction that deletes rows: it gives values to merged fields, which may be those of these rows. */
   readonly carries?: true | undefined;
   /** Of a part: the others count without it. It is void by itself; or it has no `omit`, and this client has deleted its group. */
   readonly isNeedless?: boolean;
