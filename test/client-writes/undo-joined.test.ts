@@ -3,7 +3,7 @@ import { createUndoManager, lwwMap, checkValue } from "coppice";
 import { transact } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { onSite } from "./site.ts";
+import { SERVER, onSite, rowsOf } from "./site.ts";
 
 const MOVES = {
   "to a free key": { target: { board: "q", id: "y" }, moved: "q.x=B q.y=A" },
@@ -77,7 +77,7 @@ it("the writes that join a dropped step take their rows from earlier steps, and 
     await sleep(200);
     await cards.update(["q", "q"], { title: "corrected" });
     expect(keys()).toEqual(["p,p p,second", "r,r"]);
-    expect(() => transact(() => [rename("second", "third"), expect.fail("no")])).toThrow("no");
+    expect(() => transact(() => [rename("second", "third"), history.canUndo, expect.fail("no")])).toThrow("no");
     expect(keys()).toEqual(["p,p p,second", "r,r"]);
     rename("second", "third");
     await sleep(500);
@@ -100,4 +100,18 @@ it("a move between the keys of a map stays whole if the group is rebased between
     await site.rest();
     await map.mutate((each) => each.set("to", "value"));
     expect([await history.undo(), map.value()]).toEqual([undefined, { to: "value" }]);
+  }));
+
+it("without mergeMs, a write joins no step whose time was ahead", () =>
+  onSite(async (site) => {
+    await site.serve();
+    site.isOffline = true;
+    const { node, cards } = await site.open("ann", { now: () => Date.now() + 7_200_000 });
+    const history = createUndoManager(cards);
+    await cards.put({ board: "p", id: "early" });
+    await node.connect(SERVER);
+    await site.rest();
+    await cards.put({ board: "p", id: "late" });
+    await history.undo();
+    expect(rowsOf({ cards })).toEqual(["p.early"]);
   }));

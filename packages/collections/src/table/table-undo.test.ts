@@ -400,3 +400,24 @@ it("leaves a swap by two joined writes whole, and restores the rest of a deletio
   await manager.undo();
   expect(rowsOf(mine)).toEqual(["a1 yours 0", "a2 row 1 0", "b3 new 1", "b4 row 4 0"]);
 });
+
+it.for([
+  { call: "startStep", rows: ["a1 x 0"] },
+  { call: "clear", rows: ["b1 x 0"] },
+  { call: "createUndoManager", rows: ["b1 x 0"] },
+] as const)("undoes no half of a transaction that calls $call", async ({ call, rows }) => {
+  const { yours } = await start();
+  await yours.put({ board: "a", id: 1, text: "x" });
+  let manager = call === "createUndoManager" ? undefined : createUndoManager(yours);
+  await transact(() => {
+    void yours.delete(["a", 1]);
+    if (call === "createUndoManager") manager = createUndoManager(yours);
+    else manager?.[call]();
+    void yours.put({ board: "b", id: 1, text: "x" });
+  });
+  await yours.update(["b", 1], { text: "later" });
+  await manager?.undo();
+  expect(rowsOf(yours)).toEqual(["b1 x 0"]);
+  await manager?.undo();
+  expect([rowsOf(yours), manager?.canUndo]).toEqual([rows, false]);
+});

@@ -8,7 +8,15 @@ import { notesLoads } from "./load-source.ts";
 import type { TableStore } from "./store.ts";
 import { checkUnique } from "./store-row.ts";
 import type { TableGroup } from "./table-group.ts";
-import { type Author, type TableWrite, nothingWritten, openTransaction, transact, writeRows } from "./transaction.ts";
+import {
+  type Author,
+  type TableWrite,
+  begunTransaction,
+  nothingWritten,
+  openTransaction,
+  transact,
+  writeRows,
+} from "./transaction.ts";
 
 /** What one `undo` or `redo` of a table changes. */
 export interface TableUndoStep<Key> extends Omit<UndoStep, "keys"> {
@@ -51,7 +59,12 @@ export class TableUndo implements TableUndoManager<unknown> {
     const eventsOf = notesLoads(store) ? (group: TableGroup): number => group.events : undefined;
     this.#history = createHistory(store.definition.type, openTransaction, eventsOf);
     this.#stops = [onClose];
-    this.author = { version: store.definition.version, recording: (group) => this.#typeFor(group) };
+    // The rest of a transaction might be half of a move.
+    const begun = begunTransaction();
+    this.author = {
+      version: store.definition.version,
+      recording: (group) => (begun !== undefined && begun === openTransaction() ? undefined : this.#typeFor(group)),
+    };
   }
 
   /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */

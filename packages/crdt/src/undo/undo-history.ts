@@ -43,7 +43,9 @@ interface Step {
 interface Writing {
   /** For the next step. */
   readonly label?: string | undefined;
-  /** The step that is still open, with its last event: its number and time, and its batch or state. */
+  /** Whether no further event may join the last step. */
+  readonly isClosed?: true;
+  /** The latest step, with its last event: its number and time, and its batch or state. */
   readonly last?: { readonly step: Step; readonly seq: number; readonly unixMs: number; readonly within: object };
 }
 
@@ -172,11 +174,14 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     return { undo: undo.map(describe).toReversed(), redo: redo.map(describe).toReversed() };
   }
 
+  /** An open event or batch stays in its step. */
   startStep(label?: string): void {
-    this.#writing = { label };
+    this.#writing = { ...this.#writing, label, isClosed: true };
   }
 
   clear(): void {
+    // This covers the rest of an open batch, and what a rollback brings back.
+    for (const part of this.#bound.keys()) this.forget(part);
     this.#undoable = [];
     this.#redoable = [];
     this.startStep(this.#writing.label);
@@ -312,12 +317,13 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   /** Finds the step of an event at its first change; a rollback leaves the stacks as they were. */
   #startEvent(transaction: Transaction, within: object): Step {
     const writing = this.#writing;
-    const { last, label } = writing;
+    const { last, label, isClosed } = writing;
     const now = unixMs(transaction.time);
-    const isMerged = last !== undefined && now - last.unixMs < this.#mergeMs;
+    // A rebase may have set the clock back.
+    const isMerged = last !== undefined && !isClosed && Math.max(now - last.unixMs, 0) < this.#mergeMs;
     const [undoable, redoable] = isMerged ? [this.#undoable, this.#redoable] : this.#stacks();
     const step: Step = isMerged ? last.step : { label, unixMs: now, changes: [] };
-    const { length } = step.changes;
+    const [length, depth] = [step.changes.length, undoable.length];
     const transactions = step.transactions?.length ?? 0;
     const forgotten = !isMerged && undoable.push(step) > this.#stepsMax ? undoable.shift() : undefined;
     this.#redoable = [];
@@ -325,11 +331,11 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     transaction.onRollback(() => {
       step.changes.length = length;
       step.transactions?.splice(transactions);
-      // Reading the stack may have replaced it meanwhile.
-      if (!isMerged && this.#undoable.at(-1) === step) this.#undoable.pop();
-      if (forgotten !== undefined && this.#undoable === undoable) undoable.unshift(forgotten);
-      this.#redoable = redoable;
-      this.#mayBeStale ||= redoable.length > 0;
+      if (forgotten !== undefined) undoable.unshift(forgotten);
+      undoable.length = depth;
+      // Reading the stacks may have replaced them meanwhile.
+      this.#mayBeStale ||= this.#undoable !== undoable;
+      [this.#undoable, this.#redoable] = [undoable, redoable];
       this.#writing = writing;
     });
     return step;
