@@ -47,7 +47,8 @@ export function storeRow(
   const needsRow =
     group.isJudged &&
     Object.entries(merged ?? {}).some(([field, value]) => !isEqualValue(value, emptyValue(typeOf(field))));
-  if (needsRow) noteMergedValues();
+  // An empty value may be the result of a write, too.
+  if (merged !== undefined) noteMergedValues();
   const shown = needsRow ? mutator.get(key) : undefined;
   const isRepeated = shown && Object.entries(merged ?? {}).every(([field, value]) => isEqualValue(value, shown[field]));
   let differs = mutator.set(key, row as StoredRow, filled, named, isRepeated ? "values" : needsRow);
