@@ -68,6 +68,9 @@ function needOf(
   const index = counts.length;
   const hasRow = states[index]?.p !== undefined;
   const showedRow = (at: number): boolean => shown[at]?.p !== undefined;
+  // The row has stayed at the target of the move. A write to its origin would double it, or delete nothing.
+  if (writes[index - 2] === "move" && writes[index - 1] === "undo" && counts[index - 2] && !counts[index - 1])
+    return "missing";
   if (writes[index] === "add") return hasRow ? "met" : "missing";
   if (writes[index] === "undo") return counts[stepOf(index, shown)] === true ? "met" : "doubtful";
   if (writes[index] !== "insert") return "met";

@@ -72,7 +72,8 @@ export class Replacement {
     for (const [key, { group, write }] of planned)
       if (!group.hasUnconfirmed && isNeedless(group, key, write)) planned.delete(key);
     const unconfirmed = [...store.groups].filter((group) => group.hasUnconfirmed);
-    return (this.#mayMove(planned) ? transactWhole : transactByGroup)(() => {
+    // Rows may go from one key to another, unless this is a first load.
+    return (table.rows.size + unconfirmed.length > 0 ? transactWhole : transactByGroup)(() => {
       // It also relies on the absence of all other rows.
       void nothingWritten(store.groups, undefined);
       const former = new Map<string, AnyRow | undefined>();
@@ -97,17 +98,6 @@ export class Replacement {
       // Only now: values may have gone from one row to another.
       for (const [key, row] of former) checkUnique(table, key, table.rows.get(key), row);
     });
-  }
-
-  /** Whether one partition gains a row while another loses one. A server must then accept both changes or neither. */
-  #mayMove(planned: ReadonlyMap<string, { readonly group: TableGroup }>): boolean {
-    const store = this.#store;
-    const gaining = new Set<TableGroup>();
-    for (const [key, { group }] of planned) if (store.rows.rows.get(key) === undefined) gaining.add(group);
-    if (gaining.size === 0) return false;
-    for (const [key, row] of store.rows.rows)
-      if (this.#isUnwanted(key, row) && (gaining.size > 1 || !gaining.has(store.groupOfRow(key, row)))) return true;
-    return false;
   }
 
   #planRow(input: AnyRow, part: RowPart | undefined, find: FindStored): RowWrite {

@@ -3,11 +3,11 @@ import { type Actor, actorNode } from "../actor.ts";
 import type { Dot } from "../dotted-version-vector.ts";
 import { type Details, PLAIN } from "../kernel/delta-reader.ts";
 import { OP_DELETE } from "../kernel/delta.ts";
-import { SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import { KIND_MVREGISTER, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { reveal } from "../kernel/register.ts";
 import type { Cancels } from "../kernel/removal.ts";
-import { type MapStore, type Stored, isChainAlive } from "../kernel/store.ts";
+import { type MapStore, type RegisterStore, type Stored, inChain } from "../kernel/store.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import type { Decoded, KernelOmissions, RewriteOperations } from "../kernel/rebased-operation.ts";
 import type { Intent, OmissionFacts, WrittenEvent } from "./rebaser.ts";
@@ -34,6 +34,10 @@ export class NestedOmissions implements KernelOmissions {
   readonly #absent = new Map<string, boolean>();
   /** The entries of `#absent` whose rows an omitted undo has taken out of view. An omitted redo shows them again. */
   readonly #hidden = new Map<string, boolean | undefined>();
+  /** Rows that exist although the writer has deleted them. True if that deletion was part of a move. */
+  readonly #undeleted = new Map<string, boolean | undefined>();
+  /** Rows whose plain fields an omitted write of several rows has set. They may have shown the content of another row. */
+  readonly #exchanged = new Set<string>();
   /** Rows whose merged fields have shown an omitted change. */
   readonly #changed = new Set<string>();
   /**
@@ -48,9 +52,10 @@ export class NestedOmissions implements KernelOmissions {
     this.#hasRows = hasRows;
   }
 
-  bars(event: WrittenEvent, { removes, carries, replaces }: Intent = {}): boolean {
+  bars(event: WrittenEvent, { removes, carries, replaces, undoes }: Intent = {}): boolean {
     const { isLost } = this.#facts;
-    if (!this.#hasRows || (this.#absent.size === 0 && !carries && isLost === undefined)) return false;
+    if (!this.#hasRows || (this.#absent.size + this.#undeleted.size === 0 && !removes && !carries && !isLost))
+      return false;
     const decoded = this.#read(event);
     const rows = rowOperations(decoded);
     const mayReturn = (dot: Dot): boolean => actorNode(dot.actor) !== actorNode(event.actor) && isLost?.(dot) === true;
@@ -58,27 +63,38 @@ export class NestedOmissions implements KernelOmissions {
     for (const { key } of rows) if (this.#returning.get(key) && !this.#absent.has(key)) this.#absent.set(key, false);
     for (const { key, details } of rows)
       if (namedIn(details, decoded.actors).some(mayReturn)) this.#returning.set(key, true);
-    for (const key of keysWith(rows, "delete"))
-      if ((carries && this.#changed.has(key)) || (removes && this.#returning.has(key))) return true;
-    const whole = keysWith(rows, "insert", "put");
+    const [deleted, whole] = [keysWith(rows, "delete"), keysWith(rows, "insert", "put")];
+    for (const key of deleted)
+      if ((carries && this.#changed.has(key)) || (removes && (this.#returning.has(key) || this.#exchanged.has(key))))
+        return true;
+    for (const key of whole) if (this.#absent.get(key) && this.#changed.has(key)) return true;
+    // A replacement of all rows also completes the omitted moves, with the values that those have carried.
+    if (replaces?.some(isRoot))
+      return [...this.#undeleted].some(([key, isMoved]) => isMoved && (this.#changed.has(key) || whole.has(key)));
     return rows.some(({ key, effect }) => {
-      if (whole.has(key)) return this.#absent.get(key) && removes === undefined;
-      if (effect !== "delete" || removes) return this.#absent.has(key);
+      if (removes && deleted.has(key)) return this.#absent.has(key);
+      // A move or an undo must not overwrite a row that has stayed.
+      if (whole.has(key) && (removes !== undefined || undoes) && this.#undeleted.has(key)) return true;
+      if (whole.has(key)) return removes === undefined && this.#absent.get(key);
       // A plain deletion of an absent row has its effect, unless that row stays at the origin of a move.
-      return this.#absent.get(key) && !(replaces && this.#removals.size > 0);
+      return effect === "delete" ? this.#absent.get(key) : this.#absent.has(key);
     });
   }
 
-  counts(event: WrittenEvent, { replaces = [] }: Intent = {}): void {
+  counts(event: WrittenEvent, { replaces = [], undoes }: Intent = {}): void {
     for (const path of replaces) for (const done of this.#removals.values()) done.add(JSON.stringify(path));
-    if (this.#absent.size + this.#insertions.size + this.#returning.size === 0) return;
+    if (this.#absent.size + this.#insertions.size + this.#returning.size + this.#undeleted.size === 0) return;
     const rows = rowOperations(this.#read(event));
+    for (const key of keysWith(rows, "delete")) this.#undeleted.delete(key);
     for (const key of keysWith(rows, "insert", "put")) this.#absent.delete(key);
+    for (const key of undoes ? [] : keysWith(rows, "insert")) if (this.#undeleted.has(key)) this.#changed.add(key);
     for (const { key } of rows) if (this.#returning.has(key)) this.#returning.set(key, false);
     for (const { key } of rows) this.#insertions.delete(key);
   }
 
-  setAside(event: WrittenEvent, { parts, removes, undoes, isRefused, isForeign, isUnsent }: Intent): void {
+  setAside(event: WrittenEvent, intent: Intent): void {
+    const { parts, undoes, isRefused, isForeign, isUnsent } = intent;
+    const removes = intent.replaces?.some(isRoot) || intent.removes;
     const decoded = this.#read(event);
     if (decoded.operations.kinds.some((kind) => kind < 0)) this.#removals.set(decoded, new Set());
     const rows = this.#hasRows ? rowOperations(decoded) : [];
@@ -86,18 +102,26 @@ export class NestedOmissions implements KernelOmissions {
       this.#changed.add(key);
       this.#insertions.delete(key);
     }
+    const hasSeveral = parts !== undefined || rows.some(({ key }) => key !== rows[0]?.key);
+    for (const key of hasSeveral ? keysWith(rows, "put", "update") : []) this.#exchanged.add(key);
     // The server has judged the write, so it had the row.
     for (const { key } of rows) if (isRefused && this.#returning.has(key)) this.#returning.set(key, false);
-    for (const key of undoes ? keysWith(rows, "delete") : []) {
+    // Unless its step is omitted, too, the undo of a move leaves the row at the target.
+    const movedBack = new Set(rows.map(({ key }) => key).filter((key) => hasSeveral && !this.#undeleted.has(key)));
+    for (const key of keysWith(rows, "delete")) {
+      if (!this.#absent.has(key)) this.#undeleted.set(key, removes);
+      if (!undoes) continue;
       this.#hidden.set(key, this.#absent.get(key));
       this.#absent.delete(key);
     }
     for (const key of undoes ? keysWith(rows, "insert") : []) {
-      const entry = this.#hidden.get(key);
+      const entry = movedBack.has(key) || this.#hidden.get(key);
       if (entry !== undefined) this.#absent.set(key, entry);
     }
     for (const key of undoes ? [] : keysWith(rows, "insert")) {
-      this.#changed.delete(key);
+      // The values of a row that is still there are not those of the insertion.
+      if (this.#undeleted.has(key)) this.#changed.add(key);
+      else this.#changed.delete(key);
       if (!isForeign && isUnsent) this.#insertions.set(key, decoded);
       else this.#insertions.delete(key);
       if (isForeign || removes !== undefined || (parts && !isRefused)) this.#absent.set(key, removes !== undefined);
@@ -106,7 +130,8 @@ export class NestedOmissions implements KernelOmissions {
 
   rewrite(event: Decoded, rewrite: RewriteOperations, { replaces = [] }: Intent = {}): boolean {
     for (const path of replaces) {
-      const only = (operation: Operation): boolean => this.#isRemovalBelow(path, operation);
+      const kept = keysWith(this.#hasRows ? rowOperations(event) : [], "insert", "put", "update");
+      const only = (operation: Operation): boolean => this.#isRemovalBelow(path, operation, kept, event.time);
       for (const [omitted, done] of this.#removals)
         if (!done.has(JSON.stringify(path)) && !rewrite(omitted, { only })) return false;
     }
@@ -123,13 +148,20 @@ export class NestedOmissions implements KernelOmissions {
     );
   }
 
-  #isRemovalBelow(above: readonly string[], { cursor, former, path, key, details }: Operation): boolean {
+  /** @param kept the rows that the replacement, which is of this `time`, writes */
+  #isRemovalBelow(above: readonly string[], operation: Operation, kept: ReadonlySet<string>, time: number): boolean {
+    const { cursor, former, path, key, details } = operation;
     if (shapeOf(cursor.kind) !== SHAPE_MAP || above.some((name, depth) => path.keys[depth] !== name)) return false;
     if (!this.#hasRows || above.length > 0) return true;
-    // A replacement of rows leaves the merged fields of those that stay.
-    const shown = (former.find() as MapStore | undefined)?.children.get(key);
-    return path.keys.length === 0 && details.code === OP_DELETE && (shown === undefined || !isChainAlive(shown));
+    // A replacement of rows leaves the merged fields of those that stay. A row with a later time may have come after it.
+    const shown = inChain((former.find() as MapStore | undefined)?.children.get(key), KIND_MVREGISTER);
+    const stays = kept.has(key) || (shown !== undefined && (shown as RegisterStore).time < time);
+    return path.keys.length === 0 && details.code === OP_DELETE && !stays;
   }
+}
+
+function isRoot(path: readonly string[]): boolean {
+  return path.length === 0;
 }
 
 function rowOperations({ operations: { paths, keys, values, details }, time }: Decoded): RowOperation[] {

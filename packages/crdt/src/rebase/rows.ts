@@ -39,7 +39,7 @@ function rowRewriter(): (operation: Operation) => boolean {
     if (register === undefined && Array.isArray(value) && value[3] === true && context.carries?.(key)) return value[0];
     const written = withoutRefusedFields(value, register, at, context);
     // The update has become an insertion of the row that its writer saw.
-    if (Array.isArray(value) && written === value[0]) context.carries?.(key);
+    if (Array.isArray(value) && written === value[0] && value[1] < at.time) context.carries?.(key);
     return written;
   });
   // Rows that the event inserts, and that exist because their deletion is omitted. Initial values would add to their values.

@@ -96,7 +96,8 @@ export function withoutRefusedFields(
   if (version === undefined) return value;
   const present = register && merge(liveDots(register));
   if (present === undefined && Array.isArray(value) && value[2] === true) return undefined;
-  if (version.base >= at.time) return value;
+  // A later rebase must see that the copy has inserted the row.
+  if (version.base >= at.time) return present === undefined ? version.row : value;
   const isOwn = (time: number): boolean => time === at.time || refusedTimes.has(time);
   if (present === undefined && Object.keys(version.row).every((field) => isOwn(timeOf(version, field))))
     return version.row;
