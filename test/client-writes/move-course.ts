@@ -14,13 +14,12 @@ const CONFIRMED = { ack: { replicas: 1 }, timeoutMs: 600_000 };
 /** A rebase keeps the time of a write, so the time names the write. */
 const INTERVAL_MS = 100;
 const BOARDS = ["p", "q", "r"];
-const IDS = ["1", "2", "3"];
-const START = [
-  { board: "p", id: "1", title: "A", n: 5 },
-  { board: "p", id: "2", title: "B", n: 7 },
-  { board: "q", id: "1", title: "C", n: 9 },
-  { board: "q", id: "2", title: "spare", n: 3 },
-];
+/** The rows start at the first four places. */
+const LAYOUTS = [
+  ["p1", "p2", "q1", "q2", "p3", "r1", "r2"],
+  ["p1", "p2", "p3", "p4", "p5", "p6"],
+].map((places) => places.map((place) => ({ board: place.charAt(0), id: place.slice(1) })));
+const START = Object.entries({ A: 5, B: 7, C: 9, spare: 3 });
 const KINDS = [
   "add",
   "zero",
@@ -59,11 +58,13 @@ function totalsOf(cards: Cards): Map<string, number> {
 class Writer {
   readonly #cards: Cards;
   readonly #random: Random;
+  readonly #places: readonly Place[];
   readonly #history;
   /** Whether the rows name no merged field. */
   readonly #isPlain: boolean;
 
-  constructor(cards: Cards, random: Random, isPlain: boolean) {
+  constructor(cards: Cards, random: Random, places: readonly Place[], isPlain: boolean) {
+    this.#places = places;
     this.#cards = cards;
     this.#random = random;
     this.#history = createUndoManager(cards);
@@ -77,8 +78,7 @@ class Writer {
     const rows = all.filter(({ title }) => title !== "spare");
     const row = this.#random.pick(rows.slice(0, this.#random.between(1, rows.length)));
     const other = this.#random.pick(rows.filter((each) => each !== row));
-    const places = BOARDS.flatMap((board) => IDS.map((id) => ({ board, id })));
-    const free = this.#random.pick(places.filter((place) => !cards.has(keyOf(place))));
+    const free = this.#random.pick(this.#places.filter((place) => !cards.has(keyOf(place))));
     const at = ({ n, ...plain }: Card, { board, id }: Place): Card => ({
       ...plain,
       ...(!this.#isPlain && { n }),
@@ -116,6 +116,7 @@ export async function runMoves(
 ): Promise<{ log: string[]; faults: string[] }> {
   const random = new Random(seed, "moves");
   const [isPlain, isOffline] = [random.chance(0.3), random.chance(0.6)];
+  const places = random.pick(LAYOUTS);
   const kinds = Array.from({ length: random.between(2, 6) }, () => random.pick(KINDS));
   const refusing = kinds.map(() => BOARDS.filter(() => random.chance(0.25)));
   let startMs = Number.NaN;
@@ -131,14 +132,15 @@ export async function runMoves(
   });
   site.access = { checks };
   await site.serve();
-  await site.server.cards.putAll(START.map((row) => (isPlain ? { ...row, n: 0 } : row)));
+  const start = START.map(([title, n], index) => ({ ...(places[index] as Place), title, n: isPlain ? 0 : n }));
+  await site.server.cards.putAll(start);
   const leader = hasTabs ? await site.openTab("ann") : undefined;
   const { node, cards } = await (hasTabs ? site.openTab("ann") : site.open("ann"));
   await site.rest();
   if (isOffline) site.network.partition("ann", "server");
   else site.network.setFaults({ delayMs: [random.between(20, 150), 150] });
 
-  const writer = new Writer(cards, random, isPlain);
+  const writer = new Writer(cards, random, places, isPlain);
   const expected = totalsOf(cards);
   const log = [`${isOffline ? "offline" : "online"} ${show(cards)}`];
   const outcomes: Promise<unknown>[] = [];

@@ -1,9 +1,9 @@
 // Writes that follow a refused move, swap or undo before the client has heard of the refusal.
 import { createUndoManager } from "coppice";
-import { transact } from "coppice/collections";
+import { checkRows, openTable, transact } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { type Cards, SERVER, type Site, onSite } from "./site.ts";
+import { CARDS, type Cards, type Device, SERVER, type Site, onSite } from "./site.ts";
 
 const keyOf = (place: string): [string, string] => [place.charAt(0), place.slice(1)];
 const at = (place: string) => ({ board: place.charAt(0), id: place.slice(1) });
@@ -11,9 +11,11 @@ const show = (cards: Cards): string =>
   Array.from(cards.rows(), ({ board, id, title, n }) => `${board}${id}=${title}:${n}`).join(" ");
 
 class Writer {
+  readonly node: Device["node"];
   readonly cards: Cards;
 
-  constructor(cards: Cards) {
+  constructor({ node, cards }: Device) {
+    this.node = node;
     this.cards = cards;
   }
 
@@ -37,7 +39,7 @@ class Writer {
   }
 
   /** Writes the rows that the client shows, with one of them under another key. */
-  replace(from?: string, to = ""): Promise<void> {
+  replace(from: string, to: string): Promise<void> {
     const rows = Array.from(this.cards.rows(), (row) => (row.board + row.id === from ? { ...row, ...at(to) } : row));
     return this.cards.replaceAll(rows);
   }
@@ -54,15 +56,16 @@ function outcomeOf(
     await site.server.cards.putAll(
       ["p1A", "p2B", "q1C"].map((row) => ({ ...at(row.slice(0, 2)), title: row.slice(2), n })),
     );
-    const { node, cards } = await site.open("ann");
-    const writer = new Writer(cards);
+    const writer = new Writer(await site.open("ann"));
     await site.rest();
     online?.(writer);
     await site.rest();
     site.network.partition("ann", "server");
     await sleep(50);
     await offline(writer, site);
+    await sleep(200);
     site.network.heal();
+    const { node, cards } = site.isOffline ? await site.open("ann") : writer;
     await node.connect(SERVER);
     const isSaved = await site.rest();
     const [served, shown] = [show(site.server.cards), show(cards)];
@@ -96,8 +99,11 @@ it.for([
   expect(await outcomeOf(5, write)).toBe(unchanged(5));
 });
 
-it("moves no row onto one whose deletion is refused", async () => {
-  const write = (writer: Writer) => [writer.refused(() => writer.cards.delete(keyOf("p1"))), writer.move("q1>p1")];
+it.for(["transact", "replaceAll"])("moves no row by %s onto one whose deletion is refused", async (way) => {
+  const write = (writer: Writer) => {
+    writer.refused(() => writer.cards.delete(keyOf("p1")));
+    return way === "transact" ? writer.move("q1>p1") : writer.replace("q1", "p1");
+  };
   expect(await outcomeOf(0, write)).toBe(unchanged(0));
 });
 
@@ -143,30 +149,80 @@ it.for(["p3", "q2"])("moves no refused increment to %s by replaceAll", async (ta
   expect(await outcomeOf(5, write)).toBe(unchanged(5));
 });
 
-it("completes a refused move by replaceAll, also in a partition that it leaves empty", async () => {
+it.for([
+  { move: "q1>q2", rows: "p1=A:5 p2=B:5 q2=C:5" },
+  { move: "q1>r1", rows: unchanged(5) },
+  { move: "p1>q2", rows: unchanged(5) },
+])("completes the refused move $move by replaceAll only within one partition", async ({ move, rows }) => {
   const write = (writer: Writer) => {
-    writer.refused(() => writer.move("q1>r1"));
-    return writer.replace();
+    void transact(() => [writer.move(move), writer.cards.put({ ...at("q9"), title: "bad" })]);
+    return writer.cards.replaceAll([...writer.cards.rows()].filter(({ title }) => title !== "bad"));
   };
-  expect(await outcomeOf(5, write)).toBe("p1=A:5 p2=B:5 r1=C:5");
+  expect(await outcomeOf(5, write)).toBe(rows);
 });
 
-it.for(["before", "after"])("completes no refused move by replaceAll if a refused change came %s it", async (when) => {
-  const write = (writer: Writer) => {
-    if (when === "before") writer.refused(() => writer.add("q1", -5));
-    writer.refused(() => writer.move("q1>r1"));
-    if (when === "after") writer.add("r1", -5);
-    return writer.replace();
+it.for(["p", "q"])("counts no half of a refused move by replaceAll in the partition %s", async (partition) => {
+  const write = async (writer: Writer) => {
+    const cards = await openTable(writer.node, CARDS, { partition });
+    writer.refused(() => writer.move("p1>q2"));
+    await cards.replaceAll(Array.from(cards.rows(), (row) => ({ ...row, title: "replaced" })));
   };
   expect(await outcomeOf(5, write)).toBe(unchanged(5));
 });
 
-it("shows no row for the event by which replaceAll repeats deletions", async () => {
-  const keys: unknown[] = [];
-  const write = async (writer: Writer, site: Site) => {
-    site.server.cards.subscribe((changes) => keys.push(...changes.map(({ key }) => key)));
-    void writer.cards.delete(keyOf("q1"));
-    await writer.replace();
+it.for([
+  { when: "before", next: [] },
+  { when: "after", next: [] },
+  { when: "after", next: ["q2>q2"] },
+  { when: "after", next: ["q2>q3"] },
+])("completes no refused move by replaceAll after $next, if a refused change came $when it", async ({ when, next }) => {
+  const write = (writer: Writer) => {
+    const { cards } = writer;
+    if (when === "before") writer.refused(() => writer.add("q1", -5));
+    void transact(() => [writer.move("q1>q2"), cards.put({ ...at("q9"), title: "bad" })]);
+    if (when === "after") writer.add("q2", -5);
+    for (const move of next) writer.move(move);
+    return cards.replaceAll([...cards.rows()].filter(({ title }) => title !== "bad"));
   };
-  expect([await outcomeOf(5, write), keys]).toEqual(["p1=A:5 p2=B:5", [["q", "1"]]]);
+  expect(await outcomeOf(5, write)).toBe(unchanged(5));
+});
+
+it("accepts no undo of a replaceAll that has taken over a refused deletion", async () => {
+  const write = async ({ cards }: Writer, site: Site) => {
+    let deletions = 0;
+    site.access = { checks: [checkRows(CARDS, ({ after }) => (!after && deletions++ === 0 ? "locked" : undefined))] };
+    await site.serve();
+    const history = createUndoManager(cards);
+    void cards.delete(keyOf("p1"));
+    await cards.replaceAll(Array.from(cards.rows(), (row) => (row.id === "2" ? { ...row, title: "good" } : row)));
+    void history.undo();
+  };
+  expect(await outcomeOf(5, write)).toBe("p2=good:5 q1=C:5");
+});
+
+it.for(["update", "put"])("resets the initial values that a correction by %s has taken over", async (way) => {
+  const write = async ({ cards }: Writer, site: Site) => {
+    const row = { ...at("p3"), title: "good", n: 3 };
+    void cards.put({ ...row, title: "bad" });
+    // Each start of the page writes as another actor.
+    site.isOffline = true;
+    const restart = async (): Promise<Writer> => sleep(200).then(async () => new Writer(await site.open("ann")));
+    const second = (await restart()).cards;
+    void (way === "put" ? second.put(row) : second.update(keyOf("p3"), { title: "good" }));
+    (await restart()).move("p3>p3");
+  };
+  expect(await outcomeOf(5, write)).toBe("p1=A:5 p2=B:5 p3=good:3 q1=C:5");
+});
+
+it("inserts no row by a write between a move and its undo, which the origin has omitted", async () => {
+  const write = async (writer: Writer) => {
+    const other = await openTable(writer.node, CARDS);
+    const history = createUndoManager(writer.cards);
+    void other.update(keyOf("p2"), { title: "bad" });
+    writer.move("p1>q2");
+    void other.put({ ...at("q2"), title: "A" });
+    void other.put({ ...at("p3"), title: "D" });
+    void history.undo();
+  };
+  expect(await outcomeOf(5, write)).toBe("p1=A:5 p2=B:5 p3=D:0 q1=C:5");
 });

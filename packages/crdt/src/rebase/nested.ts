@@ -148,7 +148,12 @@ function seenRow(
   const twin = former?.rows.find((other) => context.former.actors.name(other.actor) === last.actor);
   const name = twin && context.former.actors.names[twin.remover];
   const remover = name && { actor: name, seq: twin.removerSeq };
-  const isUnnamed = isRepetition(operation) || context.refusedTimes.size > 0 || (remover && context.isLost(remover));
+  // Initial values that a correction has taken over belong to an event which has no increment in the former state.
+  const isCarried = !twin || twin.last < last.seq || (twin.start > last.seq && wasCancelled(operation, remover));
+  const hasOmitted = context.refusedTimes.size > 0;
+  if (isCarried && hasOmitted && !isRepetition(operation) && context.formerVector.covers(last.actor, last.seq))
+    return { ...row };
+  const isUnnamed = isRepetition(operation) || hasOmitted || (remover && context.isLost(remover));
   if (twin && isUnnamed && wasCancelled(operation, remover)) {
     const isEnded =
       !isRepetition(operation) || isSigned(store.kind) || hasBegunAfterRemoval(operation, store, row, twin);

@@ -45,6 +45,15 @@ export class NestedOmissions implements KernelOmissions {
    * a write that counts has found the row.
    */
   readonly #returning = new Map<string, boolean>();
+  /**
+   * The rows that a transaction inserts or deletes, from that step until its undo, if another group has omitted both. A write in
+   * between builds on the step, which that group could not know.
+   */
+  readonly #voidSteps: Set<string>[] = [];
+  /** Whether an omitted move has a part in another group. */
+  #hasHalfMove = false;
+  /** Whether a copy has taken over an omitted removal. Its undo would not restore that. */
+  #hasTakenOver = false;
 
   constructor(facts: OmissionFacts, read: (event: WrittenEvent) => Decoded, hasRows: boolean) {
     this.#facts = facts;
@@ -52,12 +61,17 @@ export class NestedOmissions implements KernelOmissions {
     this.#hasRows = hasRows;
   }
 
-  bars(event: WrittenEvent, { removes, carries, replaces, undoes }: Intent = {}): boolean {
+  bars(event: WrittenEvent, { parts, removes, carries, replaces, undoes, omit, isNeedless }: Intent = {}): boolean {
     const { isLost } = this.#facts;
-    if (!this.#hasRows || (this.#absent.size + this.#undeleted.size === 0 && !removes && !carries && !isLost))
-      return false;
+    if (undoes && !omit && this.#hasTakenOver) return true;
+    const isOrdinary = this.#absent.size + this.#undeleted.size + this.#voidSteps.length === 0 && !isLost;
+    if (!this.#hasRows || (isOrdinary && !(omit ?? (removes || carries || replaces)))) return false;
     const decoded = this.#read(event);
     const rows = rowOperations(decoded);
+    if (omit === "void" && parts && !isNeedless) {
+      if (undoes && this.#voidSteps.length > 0) this.#voidSteps.splice(-undoes.length);
+      else this.#voidSteps.push(keysWith(rows, "insert", "delete"));
+    } else if (rows.some(({ key }) => this.#voidSteps.some((keys) => keys.has(key)))) return true;
     const mayReturn = (dot: Dot): boolean => actorNode(dot.actor) !== actorNode(event.actor) && isLost?.(dot) === true;
     // The last write that has followed a lost one does not count. The row may be missing, and no update may insert it.
     for (const { key } of rows) if (this.#returning.get(key) && !this.#absent.has(key)) this.#absent.set(key, false);
@@ -68,9 +82,13 @@ export class NestedOmissions implements KernelOmissions {
       if ((carries && this.#changed.has(key)) || (removes && (this.#returning.has(key) || this.#exchanged.has(key))))
         return true;
     for (const key of whole) if (this.#absent.get(key) && this.#changed.has(key)) return true;
-    // A replacement of all rows also completes the omitted moves, with the values that those have carried.
-    if (replaces?.some(isRoot))
-      return [...this.#undeleted].some(([key, isMoved]) => isMoved && (this.#changed.has(key) || whole.has(key)));
+    // A replacement of all rows also completes the omitted moves within this map, with the values that those have carried.
+    if (replaces?.some((path) => path.length === 0))
+      return (
+        this.#hasHalfMove ||
+        [...this.#changed].some((key) => this.#undeleted.get(key) || this.#absent.get(key)) ||
+        [...this.#undeleted].some(([key, isMoved]) => whole.has(key) && (isMoved || removes !== undefined))
+      );
     return rows.some(({ key, effect }) => {
       if (removes && deleted.has(key)) return this.#absent.has(key);
       // A move or an undo must not overwrite a row that has stayed.
@@ -94,10 +112,13 @@ export class NestedOmissions implements KernelOmissions {
 
   setAside(event: WrittenEvent, intent: Intent): void {
     const { parts, undoes, isRefused, isForeign, isUnsent } = intent;
-    const removes = intent.replaces?.some(isRoot) || intent.removes;
     const decoded = this.#read(event);
     if (decoded.operations.kinds.some((kind) => kind < 0)) this.#removals.set(decoded, new Set());
     const rows = this.#hasRows ? rowOperations(decoded) : [];
+    const deleted = keysWith(rows, "delete");
+    // The copy of a replacement may have completed a move.
+    const removes = (intent.replaces && deleted.size > 0) || intent.removes;
+    this.#hasHalfMove ||= parts !== undefined && removes !== undefined;
     for (const key of keysWith(rows, "merge")) {
       this.#changed.add(key);
       this.#insertions.delete(key);
@@ -108,7 +129,7 @@ export class NestedOmissions implements KernelOmissions {
     for (const { key } of rows) if (isRefused && this.#returning.has(key)) this.#returning.set(key, false);
     // Unless its step is omitted, too, the undo of a move leaves the row at the target.
     const movedBack = new Set(rows.map(({ key }) => key).filter((key) => hasSeveral && !this.#undeleted.has(key)));
-    for (const key of keysWith(rows, "delete")) {
+    for (const key of deleted) {
       if (!this.#absent.has(key)) this.#undeleted.set(key, removes);
       if (!undoes) continue;
       this.#hidden.set(key, this.#absent.get(key));
@@ -119,8 +140,8 @@ export class NestedOmissions implements KernelOmissions {
       if (entry !== undefined) this.#absent.set(key, entry);
     }
     for (const key of undoes ? [] : keysWith(rows, "insert")) {
-      // The values of a row that is still there are not those of the insertion.
-      if (this.#undeleted.has(key)) this.#changed.add(key);
+      // The values of a row that is still there, or at the origin of a move, are not those of the insertion.
+      if (this.#undeleted.has(key) || this.#absent.get(key)) this.#changed.add(key);
       else this.#changed.delete(key);
       if (!isForeign && isUnsent) this.#insertions.set(key, decoded);
       else this.#insertions.delete(key);
@@ -131,7 +152,8 @@ export class NestedOmissions implements KernelOmissions {
   rewrite(event: Decoded, rewrite: RewriteOperations, { replaces = [] }: Intent = {}): boolean {
     for (const path of replaces) {
       const kept = keysWith(this.#hasRows ? rowOperations(event) : [], "insert", "put", "update");
-      const only = (operation: Operation): boolean => this.#isRemovalBelow(path, operation, kept, event.time);
+      const only = (operation: Operation): boolean =>
+        this.#isRemovalBelow(path, operation, kept, event.time) && (this.#hasTakenOver = true);
       for (const [omitted, done] of this.#removals)
         if (!done.has(JSON.stringify(path)) && !rewrite(omitted, { only })) return false;
     }
@@ -158,10 +180,6 @@ export class NestedOmissions implements KernelOmissions {
     const stays = kept.has(key) || (shown !== undefined && (shown as RegisterStore).time < time);
     return path.keys.length === 0 && details.code === OP_DELETE && !stays;
   }
-}
-
-function isRoot(path: readonly string[]): boolean {
-  return path.length === 0;
 }
 
 function rowOperations({ operations: { paths, keys, values, details }, time }: Decoded): RowOperation[] {

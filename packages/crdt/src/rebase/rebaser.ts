@@ -85,7 +85,9 @@ type Place = readonly [path: readonly string[], adds?: boolean];
 /** What the writer has noted of an event; see `WriteNote`. */
 export interface Intent {
   readonly parts?: unknown;
-  readonly undoes?: unknown;
+  readonly undoes?: readonly unknown[];
+  readonly omit?: string;
+  readonly isNeedless?: boolean;
   readonly removes?: boolean | undefined;
   readonly carries?: true | undefined;
   readonly replaces?: readonly (readonly string[])[];
