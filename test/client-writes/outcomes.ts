@@ -71,11 +71,16 @@ function needOf(
   // The row has stayed at the target of the move. A write to its origin would double it, or delete nothing.
   if (writes[index - 2] === "move" && writes[index - 1] === "undo" && counts[index - 2] && !counts[index - 1])
     return "missing";
+  const deletionOrInsertion = counts.findLastIndex((_, at) => showedRow(at) !== showedRow(at + 1));
+  if (hasRow && counts[deletionOrInsertion] === false && writes[index] !== "undo") {
+    // The write means a row that was never inserted, or would overwrite the one that has not moved.
+    if (showedRow(index) ? writes[deletionOrInsertion] !== "undo" : writes[deletionOrInsertion] === "move")
+      return "missing";
+  }
   if (writes[index] === "add") return hasRow ? "met" : "missing";
   if (writes[index] === "undo") return counts[stepOf(index, shown)] === true ? "met" : "doubtful";
   if (writes[index] !== "insert") return "met";
   // The existing row would ignore the initial values.
   if (hasRow && !showedRow(index)) return "missing";
-  const deletionOrInsertion = counts.findLastIndex((_, at) => showedRow(at) !== showedRow(at + 1));
   return counts[deletionOrInsertion] === false ? "doubtful" : "met";
 }

@@ -3,6 +3,7 @@ import { createUndoManager } from "coppice";
 import { checkRows, openTable, transact } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
+import { slowChannels } from "./browser.ts";
 import { CARDS, type Cards, type Device, SERVER, type Site, onSite } from "./site.ts";
 
 const keyOf = (place: string): [string, string] => [place.charAt(0), place.slice(1)];
@@ -226,3 +227,44 @@ it("inserts no row by a write between a move and its undo, which the origin has 
   };
   expect(await outcomeOf(5, write)).toBe("p1=A:5 p2=B:5 p3=D:0 q1=C:5");
 });
+
+it("adds no refused increment to another row, in the transaction that deletes its own", async () => {
+  const write = (writer: Writer): void => {
+    const { cards } = writer;
+    writer.refused(() => writer.add("p1", 100));
+    void transact(() => [writer.add("q1", cards.getOrThrow(keyOf("p1")).n), cards.delete(keyOf("p1"))]);
+  };
+  expect(await outcomeOf(5, write)).toBe(unchanged(5));
+});
+
+it.for([false, true])("corrects no insertion with the initial values of another tab, which deletes: %s", (deletes) =>
+  onSite(async (site) => {
+    using channels = slowChannels();
+    await site.serve();
+    const [one, other] = [await site.openTab("ann"), await site.openTab("ann")];
+    await site.server.cards.put(at("p0"));
+    await site.rest();
+    site.network.partition("ann", "server");
+    channels.hold();
+    void one.cards.put({ ...at("p1"), title: "bad", n: 4 });
+    void other.cards.put({ ...at("p1"), title: "bad", n: 1000 });
+    await sleep(20);
+    const outcome = transact(() => one.cards.update(keyOf("p1"), { title: "good" }), {
+      ack: { replicas: 1 },
+      timeoutMs: 60_000,
+    }).then(
+      () => 4,
+      () => undefined,
+    );
+    if (deletes) void other.cards.delete(keyOf("p1"));
+    await sleep(60);
+    channels.release();
+    await sleep(200);
+    site.network.heal();
+    await one.node.connect(SERVER);
+    await site.rest();
+    const n = site.server.cards.get(keyOf("p1"))?.n;
+    await Promise.all([other, one, site.server].map(({ node }) => node.close()));
+    expect(n).toBe(await outcome);
+  }),
+);

@@ -26,6 +26,7 @@ import { TableUndo } from "./table-undo.ts";
 import {
   type Author,
   type TableWrite,
+  noteMergedValues,
   nothingWritten,
   transactByGroup,
   transactEach,
@@ -231,6 +232,7 @@ export class OpenTable {
   change(key: unknown, fn: (fields: object) => void): TableWrite<AnyRow> {
     const { group, held, text } = this.#find(key);
     const changeFields = (mutator: GroupMutator): void => {
+      noteMergedValues();
       const result: unknown = fn(mutator.at(text));
       if (!isPromise(result)) return;
       result.catch(() => undefined);

@@ -8,14 +8,7 @@ import type { TableStore } from "./store.ts";
 import { checkUnique, isNeedless, rowAfter, storeRow } from "./store-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
-import {
-  type Author,
-  type TableWrite,
-  nothingWritten,
-  transactByGroup,
-  transactWhole,
-  writeRows,
-} from "./transaction.ts";
+import { type Author, type TableWrite, nothingWritten, transactWhole, writeRows } from "./transaction.ts";
 import type { uniqueRefusals } from "./unique-refusals.ts";
 
 interface WantedRow {
@@ -72,8 +65,7 @@ export class Replacement {
     for (const [key, { group, write }] of planned)
       if (!group.hasUnconfirmed && isNeedless(group, key, write)) planned.delete(key);
     const unconfirmed = [...store.groups].filter((group) => group.hasUnconfirmed);
-    // Rows may go from one key to another, unless this is a first load.
-    return (table.rows.size + unconfirmed.length > 0 ? transactWhole : transactByGroup)(() => {
+    return transactWhole(() => {
       // It also relies on the absence of all other rows.
       void nothingWritten(store.groups, undefined);
       const former = new Map<string, AnyRow | undefined>();

@@ -234,7 +234,7 @@ class Transaction {
 
 let current: Transaction | undefined;
 
-/** A row of the open transaction has values for merged fields, which may have been read from another row. */
+/** The open transaction gives values to merged fields, which may have been read from another row. */
 export function noteMergedValues(): void {
   if (current !== undefined) current.carries = true;
 }

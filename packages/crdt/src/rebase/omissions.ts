@@ -28,9 +28,12 @@ export class NestedOmissions implements KernelOmissions {
   readonly #hasRows: boolean;
   /** The omitted events with removals, and the maps in which a later write has taken those over. */
   readonly #removals = new Map<Decoded, Set<string>>();
-  /** The omitted insertions whose initial values a correction may take over. */
-  readonly #insertions = new Map<string, Decoded>();
-  /** Rows that no update may insert. True if the row is still at the origin of a move, so that only another move may. */
+  /** The omitted insertions of rows that were not deleted since. Undefined unless a correction may take over their initial values. */
+  readonly #insertions = new Map<string, Decoded | undefined>();
+  /**
+   * Rows that no update may insert. True if the row is still at the origin of a move, or its key has another row, so that only a
+   * move may write it.
+   */
   readonly #absent = new Map<string, boolean>();
   /** The entries of `#absent` whose rows an omitted undo has taken out of view. An omitted redo shows them again. */
   readonly #hidden = new Map<string, boolean | undefined>();
@@ -91,7 +94,8 @@ export class NestedOmissions implements KernelOmissions {
       );
     return rows.some(({ key, effect }) => {
       if (removes && deleted.has(key)) return this.#absent.has(key);
-      // A move or an undo must not overwrite a row that has stayed.
+      // No insertion may overwrite a row that has stayed at the origin of a move, and no move or undo one that has stayed at all.
+      if (effect === "insert" && this.#undeleted.get(key)) return true;
       if (whole.has(key) && (removes !== undefined || undoes) && this.#undeleted.has(key)) return true;
       if (whole.has(key)) return removes === undefined && this.#absent.get(key);
       // A plain deletion of an absent row has its effect, unless that row stays at the origin of a move.
@@ -103,11 +107,14 @@ export class NestedOmissions implements KernelOmissions {
     for (const path of replaces) for (const done of this.#removals.values()) done.add(JSON.stringify(path));
     if (this.#absent.size + this.#insertions.size + this.#returning.size + this.#undeleted.size === 0) return;
     const rows = rowOperations(this.#read(event));
-    for (const key of keysWith(rows, "delete")) this.#undeleted.delete(key);
+    for (const key of keysWith(rows, "delete")) {
+      this.#undeleted.delete(key);
+      this.#insertions.delete(key);
+    }
     for (const key of keysWith(rows, "insert", "put")) this.#absent.delete(key);
     for (const key of undoes ? [] : keysWith(rows, "insert")) if (this.#undeleted.has(key)) this.#changed.add(key);
     for (const { key } of rows) if (this.#returning.has(key)) this.#returning.set(key, false);
-    for (const { key } of rows) this.#insertions.delete(key);
+    for (const { key } of rows) if (this.#insertions.has(key)) this.#insertions.set(key, undefined);
   }
 
   setAside(event: WrittenEvent, intent: Intent): void {
@@ -121,7 +128,7 @@ export class NestedOmissions implements KernelOmissions {
     this.#hasHalfMove ||= parts !== undefined && removes !== undefined;
     for (const key of keysWith(rows, "merge")) {
       this.#changed.add(key);
-      this.#insertions.delete(key);
+      if (this.#insertions.has(key)) this.#insertions.set(key, undefined);
     }
     const hasSeveral = parts !== undefined || rows.some(({ key }) => key !== rows[0]?.key);
     for (const key of hasSeveral ? keysWith(rows, "put", "update") : []) this.#exchanged.add(key);
@@ -140,12 +147,14 @@ export class NestedOmissions implements KernelOmissions {
       if (entry !== undefined) this.#absent.set(key, entry);
     }
     for (const key of undoes ? [] : keysWith(rows, "insert")) {
-      // The values of a row that is still there, or at the origin of a move, are not those of the insertion.
-      if (this.#undeleted.has(key) || this.#absent.get(key)) this.#changed.add(key);
+      // The key has another row: one that has stayed, that a copy has overwritten, or of another tab. Later writes must not reach it.
+      const overwrites = rows.some((row) => row.key === key && row.details.seqs.length > 0);
+      const isTaken = overwrites || this.#undeleted.has(key) || this.#insertions.has(key) || this.#absent.get(key);
+      if (isTaken) this.#changed.add(key);
       else this.#changed.delete(key);
-      if (!isForeign && isUnsent) this.#insertions.set(key, decoded);
-      else this.#insertions.delete(key);
-      if (isForeign || removes !== undefined || (parts && !isRefused)) this.#absent.set(key, removes !== undefined);
+      this.#insertions.set(key, !isForeign && isUnsent ? decoded : undefined);
+      if (isTaken || removes !== undefined) this.#absent.set(key, true);
+      else if (isForeign || (parts && !isRefused)) this.#absent.set(key, false);
     }
   }
 
