@@ -268,3 +268,32 @@ it.for([false, true])("corrects no insertion with the initial values of another 
     expect(n).toBe(await outcome);
   }),
 );
+
+it("counts no part of a replaceAll whose only change to a partition is a deletion that is refused", async () => {
+  const write = async ({ cards }: Writer) => {
+    void cards.delete(keyOf("q1"));
+    await cards.replaceAll(Array.from(cards.rows(), (row) => ({ ...row, title: "replaced" })));
+  };
+  const online = ({ cards }: Writer) => cards.update(keyOf("q1"), { title: "kept" });
+  expect(await outcomeOf(5, write, online)).toBe("p1=A:5 p2=B:5 q1=kept:5");
+});
+
+it("reports only rows to onWrite if replaceAll repeats a deletion", async () => {
+  const keys: unknown[] = [];
+  const write = async ({ cards }: Writer, site: Site) => {
+    site.access = { onWrite: (written) => void keys.push(...written.keys) };
+    await site.serve();
+    void cards.delete(keyOf("q1"));
+    await cards.replaceAll([...cards.rows()]);
+  };
+  expect([await outcomeOf(5, write), keys]).toEqual(["p1=A:5 p2=B:5", ["q\u00001"]]);
+});
+
+it("inserts no row of a refused transfer by an update", async () => {
+  const write = (writer: Writer): void => {
+    const { cards } = writer;
+    void transact(() => [writer.add("p1", -3), cards.put({ ...at("p3"), title: "bad", n: 3 })]);
+    void cards.update(keyOf("p3"), { title: "good" });
+  };
+  expect(await outcomeOf(5, write)).toBe(unchanged(5));
+});

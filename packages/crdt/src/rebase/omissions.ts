@@ -146,21 +146,28 @@ export class NestedOmissions implements KernelOmissions {
       const entry = movedBack.has(key) || this.#hidden.get(key);
       if (entry !== undefined) this.#absent.set(key, entry);
     }
-    for (const key of undoes ? [] : keysWith(rows, "insert")) {
+    const overwritten = keysWith(
+      rows.filter(({ details }) => details.seqs.length > 0),
+      "insert",
+    );
+    const inserted = keysWith(rows, "insert");
+    // An update must not insert a row without the rest of its transaction.
+    const isPart = parts !== undefined || rows.some(({ key }) => !inserted.has(key));
+    for (const key of undoes ? [] : inserted) {
       // The key has another row: one that has stayed, that a copy has overwritten, or of another tab. Later writes must not reach it.
-      const overwrites = rows.some((row) => row.key === key && row.details.seqs.length > 0);
-      const isTaken = overwrites || this.#undeleted.has(key) || this.#insertions.has(key) || this.#absent.get(key);
+      const isTaken =
+        overwritten.has(key) || this.#undeleted.has(key) || this.#insertions.has(key) || this.#absent.get(key);
       if (isTaken) this.#changed.add(key);
       else this.#changed.delete(key);
       this.#insertions.set(key, !isForeign && isUnsent ? decoded : undefined);
       if (isTaken || removes !== undefined) this.#absent.set(key, true);
-      else if (isForeign || (parts && !isRefused)) this.#absent.set(key, false);
+      else if (isForeign || isPart) this.#absent.set(key, false);
     }
   }
 
   rewrite(event: Decoded, rewrite: RewriteOperations, { replaces = [] }: Intent = {}): boolean {
+    const kept = keysWith(this.#hasRows && replaces.length > 0 ? rowOperations(event) : [], "insert", "put", "update");
     for (const path of replaces) {
-      const kept = keysWith(this.#hasRows ? rowOperations(event) : [], "insert", "put", "update");
       const only = (operation: Operation): boolean =>
         this.#isRemovalBelow(path, operation, kept, event.time) && (this.#hasTakenOver = true);
       for (const [omitted, done] of this.#removals)

@@ -22,7 +22,7 @@ import type { NestedMutator, Nesting, NestableType } from "../kernel/kernel-type
 import { KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { freezeRecord, mapAt } from "../kernel/map-view.ts";
 import { liveDots, writeChildRegister } from "../kernel/register.ts";
-import { clearMap, removeKey } from "../kernel/removal.ts";
+import { clearMap, removeKey, repeatRemoval } from "../kernel/removal.ts";
 import { repeat, repeatRemovals } from "../kernel/repeat.ts";
 import { type MapStore, type RegisterDot, type RegisterStore, Sealed, type Store, inChain } from "../kernel/store.ts";
 import { ROW_RULES } from "../rebase/rows.ts";
@@ -258,6 +258,8 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
 
   repeatDeletions(): void {
     repeatRemovals(this.#cursor);
+    // Only an event can take them over. This one changes nothing, under a key that no reader takes for a row.
+    repeatRemoval(this.#cursor.child(STAMP, KIND_MAP), this.#cursor.begin(), "");
   }
 
   stamp(version: number, writableFrom: number): void {
