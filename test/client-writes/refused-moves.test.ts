@@ -289,11 +289,14 @@ it("reports only rows to onWrite if replaceAll repeats a deletion", async () => 
   expect([await outcomeOf(5, write), keys]).toEqual(["p1=A:5 p2=B:5", ["q\u00001"]]);
 });
 
-it("inserts no row of a refused transfer by an update", async () => {
-  const write = (writer: Writer): void => {
+it.for(["update", "replaceAll"])("inserts no row of a refused transfer by %s", async (way) => {
+  const write = (writer: Writer) => {
     const { cards } = writer;
     void transact(() => [writer.add("p1", -3), cards.put({ ...at("p3"), title: "bad", n: 3 })]);
-    void cards.update(keyOf("p3"), { title: "good" });
+    if (way === "update") return void cards.update(keyOf("p3"), { title: "good" });
+    return cards.replaceAll(
+      Array.from(cards.rows(), (row) => (row.id === "3" ? { ...row, board: "q", title: "good" } : row)),
+    );
   };
   expect(await outcomeOf(5, write)).toBe(unchanged(5));
 });

@@ -157,8 +157,9 @@ export class NestedOmissions implements KernelOmissions {
       // The key has another row: one that has stayed, that a copy has overwritten, or of another tab. Later writes must not reach it.
       const isTaken =
         overwritten.has(key) || this.#undeleted.has(key) || this.#insertions.has(key) || this.#absent.get(key);
+      // The initial values of a part may be the credit of a transfer. Those of a move are safe while its origin is deleted with it.
       if (isTaken) this.#changed.add(key);
-      else this.#changed.delete(key);
+      else if (!isPart || removes !== undefined) this.#changed.delete(key);
       this.#insertions.set(key, !isForeign && isUnsent ? decoded : undefined);
       if (isTaken || removes !== undefined) this.#absent.set(key, true);
       else if (isForeign || isPart) this.#absent.set(key, false);
