@@ -90,8 +90,9 @@ test("a large upload is applied in several turns, and reaches other clients whol
   const mine = client(served.gateway.url, "a").import<Note>(A.save(doc));
   await stored(served.node, mine);
   const theirs = await client(served.gateway.url, "b").find<Note>(mine.url);
-  expect(A.getHeads(theirs.doc())).toEqual(A.getHeads(doc));
-  expect(served.node.group(["automerge", mine.documentId])?.events).toBeGreaterThan(2);
+  // The client may have asked between two of the turns.
+  await expect.poll(() => A.getHeads(theirs.doc())).toEqual(A.getHeads(doc));
+  await expect.poll(() => served.node.group(["automerge", mine.documentId])?.events).toBeGreaterThan(2);
   expect(served.errors).toEqual([]);
 });
 
