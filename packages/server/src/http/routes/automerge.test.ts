@@ -59,6 +59,8 @@ async function start(
 /** A client that asks before the document has arrived is told that it is unavailable. */
 async function stored(node: Node | undefined, { documentId }: DocHandle<Note>): Promise<void> {
   await expect.poll(() => node?.group(["automerge", documentId])?.events ?? 0).toBeGreaterThan(0);
+  // Another server of a fleet finds the document only in the database.
+  await node?.sync();
 }
 
 function title(handle: DocHandle<Note>): string | undefined {
