@@ -242,16 +242,16 @@ export class WriteGuard {
     // Edits that the application has made in a document are not this user's.
     engine.settleType();
     const [keys, { version, tap }] = [new Set<string>(), engine];
-    // A table keeps its schema version under this key, which is no row.
-    const isOfValue = (key: string): boolean => key !== "$schema" || engine.typeName !== "rowmap";
     engine.tap = (watched) => new TappedKeys(keys, tap?.(watched) ?? watched);
     try {
       return write();
     } finally {
       engine.tap = tap;
+      // A table keeps its schema version under this key, which is no row.
+      if (!IS_PAGE && engine.typeName === "rowmap") keys.delete("$schema");
       const event = actor === undefined ? engine.issued : { actor, seq: engine.vector.get(actor) };
       if (engine.version !== version)
-        wrote(group, { user, group: group.id, keys: [...keys].filter(isOfValue), isDeletion: false }, event);
+        wrote(group, { user, group: group.id, keys: [...keys], isDeletion: false }, event);
     }
   }
 
