@@ -264,11 +264,10 @@ test.each(["made offline on a single server", "made offline", "lost in a restore
     if (kind === "lost in a restore") {
       await a.sync().then(() => ann.disconnect("a-clients"));
       restore();
-      // The reload ends all links, also one that is being made.
-      await expect
-        .poll(() => [fleetOf(a).stats().reloads, a.group(STOCK)?.phase === "deleted"], SOON)
-        .toEqual([1, false]);
     }
+    // The reload ends all links, also one that is being made.
+    await expect.poll(() => kind !== "lost in a restore" || fleetOf(a).stats().reloads === 1, SOON).toBe(true);
+    await expect.poll(() => a.group(STOCK)?.phase, SOON).not.toBe("deleted");
     const bob = await lab.client("bob", {}, ["a"]);
     const [ofBob, deleted] = [await openStock(bob), gate()];
     await ofBob.synced();
