@@ -35,9 +35,9 @@ export interface Limits {
    * peers, and above half of it no new actor from clients. Default: no limit.
    */
   readonly actorsPerGroupMax: number;
-  /** The events that a peer may send in a second. Further events are requested again later. Default 1 000 000. */
+  /** The events that a member accepts from a peer in a second. Further events are requested again later. Default 1 000 000. */
   readonly eventsPerSecondMax: number;
-  /** The new actors that a peer may introduce in a minute. Their events are requested again later. Default 10 000. */
+  /** The new actors that a member accepts from a peer in a minute. Their events are requested again later. Default 10 000. */
   readonly newActorsPerMinuteMax: number;
   /**
    * How far this node's clock may be ahead of all its peers before local writes are refused. Default 3 600 000 (an

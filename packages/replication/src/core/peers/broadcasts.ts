@@ -65,7 +65,7 @@ export class Broadcasts {
   onBroadcast(from: Peer, broadcast: Broadcast): void {
     const { counts } = this.#core;
     const now = this.#core.now();
-    const isTaken = from.meter.takesMessage(broadcast.message.length, now);
+    const isTaken = from.meter?.takesMessage(broadcast.message.length, now) !== false;
     const topic = topicOf(this.#core, broadcast.key);
     if (topic === undefined || broadcast.origin === this.#environment.self) return;
     if (!isTaken || !this.#isRoomFor(broadcast)) {

@@ -15,7 +15,7 @@ import { type Limits, assumedMessageBytesMax } from "../limits.ts";
 import type { Group } from "../directory/group.ts";
 import type { Feature } from "../wire/features.ts";
 import type { Hello } from "../wire/messages.ts";
-import { PeerMeter } from "./peer-meter.ts";
+import type { PeerMeter } from "./peer-meter.ts";
 import { PeerProgress } from "./peer-progress.ts";
 import { PeerRequests } from "./peer-requests.ts";
 
@@ -98,7 +98,8 @@ export class Peer {
   /** Cells of the peer's sketches by section, while they are too few to decode; see `Sections.trimSketches`. */
   declare sketches: Map<string, PeerSketch> | undefined;
 
-  declare readonly meter: PeerMeter;
+  /** A client has none for its server, which already limits what the other clients send. */
+  declare readonly meter: PeerMeter | undefined;
   /** How far its wall clock is ahead of ours, in milliseconds; undefined before its first heartbeat. */
   declare clockAheadMs: number | undefined;
 
@@ -106,7 +107,7 @@ export class Peer {
   constructor(
     link: Link,
     limits: Limits,
-    meter: PeerMeter = new PeerMeter(limits),
+    meter?: PeerMeter,
     tooLarge: (key: string, bytes: number) => void = () => {},
   ) {
     this.link = link;

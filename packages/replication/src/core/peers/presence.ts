@@ -116,7 +116,7 @@ export class PresenceTable {
   }
 
   onPresence(from: Peer, said: PresenceMessage): void {
-    if (from.meter.takesMessage(said.state.length, this.#core.now())) this.accept(from, said);
+    if (from.meter?.takesMessage(said.state.length, this.#core.now()) !== false) this.accept(from, said);
   }
 
   /** Takes a state and passes it on, without counting it against the peer's rate. */

@@ -47,7 +47,7 @@ export class Gossip {
   #admits(peer: Peer, group: Group, run: Run): boolean {
     const isNewInGroup = group.vector.get(run.actor) === 0;
     if (isNewInGroup && this.#admission.isFull(group, group.vector.size + 1)) return false;
-    const isTaken = peer.meter.takes(run.count, isNewInGroup ? run.actor : undefined, this.#core.now());
+    const isTaken = peer.meter?.takes(run.count, isNewInGroup ? run.actor : undefined, this.#core.now()) !== false;
     if (!isTaken) peer.requests.deferred.add(group.key);
     return isTaken;
   }

@@ -37,7 +37,7 @@ export interface PeerRole {
   readonly responder?: Responder;
   /** The hello of every peer, if that need not be awaited. */
   readonly assumedHello?: Hello;
-  /** Without it, each link has a new meter. */
+  /** Without it, a peer has no rate limits. */
   meterOf?(peer: PeerId): PeerMeter;
   accepts?(link: Link): boolean;
   /** The own hello is queued; this may repeat. */
