@@ -2,6 +2,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import "./dispose-symbols.ts";
 import { isBytes, isError } from "@coppice/crdt/realm";
+import { IS_PAGE } from "#platform";
 import { checkOptions } from "./check-options.ts";
 import { StorageError, throwIfAborted } from "./error.ts";
 import { Lifecycle, type Status } from "./lifecycle.ts";
@@ -451,7 +452,7 @@ export abstract class StorageBackend implements AsyncDisposable {
     if (error instanceof StorageError || error instanceof TypeError) return error;
     const explained = this.explain(error);
     if (explained !== undefined) return explained;
-    if (hasCode(error, "ENOSPC") || hasCode(error, "EDQUOT")) {
+    if (!IS_PAGE && (hasCode(error, "ENOSPC") || hasCode(error, "EDQUOT"))) {
       const advice = "free space and try again; nothing written before is lost";
       return new StorageError("FULL", `${this.name}: no space left to ${action}: ${advice}`, { cause: error });
     }

@@ -90,7 +90,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     this.codec = codec;
     this.now = options.now ?? Date.now;
     this.onDamage = options.onDamage ?? (() => undefined);
-    this.#tellEngine = options.onDamage;
+    if (!IS_PAGE) this.#tellEngine = options.onDamage;
   }
 
   durability(_id: GroupId): ReturnType<GroupStorage["durability"]> {
@@ -122,7 +122,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       await this.engine.tails?.open();
       await this.engine.inventory?.open();
     }
-    await tellRotten(this.backend, this.#tellEngine);
+    // A page has no files that an engine could repair.
+    if (!IS_PAGE) await tellRotten(this.backend, this.#tellEngine);
     // Deletions that a crash kept from being swept.
     for await (const page of this.backend.scan({ prefix: SWEEP_SPACE, values: false })) {
       for (const { key } of page) {

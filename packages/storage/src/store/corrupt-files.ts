@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#platform";
 import type { RottenFile, StorageBackend } from "../backend.ts";
 import type { Damage } from "./storage-types.ts";
 
@@ -29,6 +28,5 @@ export async function tellRotten(
   });
   for (const reason of reasons) tell(reason);
   if (reasons.length > 0) await backend.toldOfRot();
-  // IndexedDB has no files that an engine could repair.
-  if (!IS_PAGE && hasLosses(backend)) tell(`${backend.name}: ${UNSOUGHT}: repair it`);
+  if (hasLosses(backend)) tell(`${backend.name}: ${UNSOUGHT}: repair it`);
 }

@@ -6,7 +6,6 @@
 import {
   type Capabilities,
   type Entry,
-  hasCode,
   type LogEntry,
   type LogRange,
   NO_VALUE,
@@ -153,7 +152,7 @@ class IndexedDbBackend extends StorageBackend implements Erasable {
   }
 
   protected override explain(cause: unknown): StorageError | undefined {
-    if (hasCode(cause, "LEVEL_LOCKED")) {
+    if ((cause as { readonly code?: unknown } | undefined)?.code === "LEVEL_LOCKED") {
       const advice = "give every tab the option tabs, or close that one";
       return new StorageError("LOCKED", `${this.name} is in use by another tab: ${advice}`, { cause });
     }
