@@ -541,7 +541,6 @@ export class Core {
       this.presence.tick();
       this.broadcasts.tick();
       if (sweeps) this.#sync.antiEntropy.requestPending(this.table.active, this.#options.random);
-      this.#sync.gossip.requestDeferred();
       this.#sync.antiEntropy.tick();
       this.#sync.catchUp.tick();
       this.#sync.reads.tick();

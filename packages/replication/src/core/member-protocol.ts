@@ -1,5 +1,6 @@
 // The role of a member's core.
 import type { VersionVector } from "@coppice/crdt";
+import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
 import { stealRequests, stealWanted, takeOffers } from "./sync/work-stealing.ts";
@@ -77,7 +78,8 @@ export class MemberProtocol implements CoreRole {
   #compareAt: number;
   readonly #meters = new Map<PeerId, PeerMeter>();
   readonly #quiet: QuietComparisons;
-  readonly #warnings: ActorWarnings;
+  /** They are for the operator of a server. */
+  readonly #warnings: ActorWarnings | undefined;
   readonly #environment: RoleEnvironment;
   readonly #verification: Verification;
   readonly #stability: Stability;
@@ -134,7 +136,7 @@ export class MemberProtocol implements CoreRole {
     antiEntropy.missing.onTick = (now) => stealWanted(core, antiEntropy.missing, now);
     this.#quiet = new QuietComparisons(environment.syncIntervalMs);
     environment.table.changeListeners.add(() => this.#quiet.changed());
-    this.#warnings = new ActorWarnings(core);
+    if (!IS_PAGE) this.#warnings = new ActorWarnings(core);
     this.restores = new AwaitedRestores(core, antiEntropy.requests);
     environment.admission.onAdded = (group) => this.restores.enters(group, group.epoch, 0);
     this.#compareAt = core.now() + environment.syncIntervalMs;
@@ -166,7 +168,7 @@ export class MemberProtocol implements CoreRole {
   }
 
   changed(group: Group): void {
-    this.#warnings.check(group);
+    this.#warnings?.check(group);
     this.collection.check(group);
   }
 
@@ -250,6 +252,19 @@ export class MemberProtocol implements CoreRole {
 
   beat(): void {
     this.neighbours.beat("interval");
+    this.#requestDeferred();
+  }
+
+  /** Requests again what was ignored because of the rate limit. */
+  #requestDeferred(): void {
+    const { core, antiEntropy } = this.#environment;
+    for (const peer of core.peers.members.values()) {
+      for (const key of peer.requests.deferred) {
+        peer.requests.deferred.delete(key);
+        const group = core.groups.get(key);
+        if (group !== undefined) antiEntropy.ask(peer, group);
+      }
+    }
   }
 
   tick(now: number, isBeat: boolean): void {

@@ -52,17 +52,6 @@ export class Gossip {
     return isTaken;
   }
 
-  /** Requests again what was ignored because of the rate limit. */
-  requestDeferred(): void {
-    for (const peer of this.#core.peers.members.values()) {
-      for (const key of peer.requests.deferred) {
-        peer.requests.deferred.delete(key);
-        const group = this.#core.groups.get(key);
-        if (group !== undefined) this.#antiEntropy.ask(peer, group);
-      }
-    }
-  }
-
   #receive(peer: Peer, group: Group, message: Events, run: Run): void {
     const engine = group.engine;
     if (engine === undefined || engine.epoch !== message.group.epoch) return;
