@@ -5,7 +5,7 @@ import { rowKeyText } from "../order/row-key.ts";
 import { type FindStored, type RowPart, type RowWrite, planPart } from "./checked-row.ts";
 import type { LoadMark } from "./load-source.ts";
 import type { TableStore } from "./store.ts";
-import { checkUnique, isNeedless, rowAfter, storeRow } from "./store-row.ts";
+import { checkUnique, isNeedless, storeRow } from "./store-row.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
 import { type Author, type TableWrite, nothingWritten, transactWhole, writeRows } from "./transaction.ts";
@@ -60,7 +60,11 @@ export class Replacement {
     const store = this.#store;
     const { rows: table, definition } = store;
     const planned = this.#plan();
-    if (this.#leniency !== undefined && definition.unique.size > 0) this.#refuseDuplicates(planned, this.#leniency);
+    const isUnwanted = (key: string, row: AnyRow): boolean => !this.#wanted.has(key) && !this.#leniency?.isSpared(row);
+    for (const [key, error] of this.#leniency?.uniqueRefusals(table, planned, isUnwanted) ?? []) {
+      planned.delete(key);
+      this.#refuse(key, error);
+    }
     // Opening a write needs the permission and leaves a version stamp, even if no row of the group differs.
     for (const [key, { group, write }] of planned)
       if (!group.hasUnconfirmed && isNeedless(group, key, write)) planned.delete(key);
@@ -79,26 +83,25 @@ export class Replacement {
         });
       }
       // Deletions come last, because what an import spares depends on its bad lines.
-      const unwanted = [...table.rows].filter(([key, row]) => this.#isUnwanted(key, row));
+      const unwanted = [...table.rows].filter(([key, row]) => isUnwanted(key, row));
       for (const [group, rows] of byGroup(unwanted, ([key, row]) => store.groupOfRow(key, row))) {
         writeRows(author, group, (mutator, wrote) => {
           for (const [key] of rows) if (mutator.delete(key)) wrote(key);
         });
       }
-      for (const group of this.#leniency?.maySpare() === true ? [] : unconfirmed)
-        writeRows(author, group, (mutator) => mutator.repeatDeletions?.());
+      for (const group of unconfirmed) writeRows(author, group, (mutator) => mutator.repeatDeletions?.());
       // Only now: values may have gone from one row to another.
       for (const [key, row] of former) checkUnique(table, key, table.rows.get(key), row);
+      return {
+        spares: (unconfirmed.length > 0 && this.#leniency?.maySpare()) || undefined,
+        table: store.isWhole && definition.isPartitionedByKey ? definition.name : undefined,
+      };
     });
   }
 
   #planRow(input: AnyRow, part: RowPart | undefined, find: FindStored): RowWrite {
     const { definition, versionOf } = this.#store;
     return planPart(definition, input, part, find, { versionOf, replaces: true });
-  }
-
-  #isUnwanted(key: string, row: AnyRow): boolean {
-    return !this.#wanted.has(key) && this.#leniency?.isSpared(row) !== true;
   }
 
   /** The write of each key, for the rows as they are stored by now. */
@@ -118,16 +121,6 @@ export class Replacement {
       }
     }
     return planned;
-  }
-
-  #refuseDuplicates(planned: Map<string, Planned>, leniency: Leniency): void {
-    const { rows: table, definition } = this.#store;
-    const next = new Map<string, AnyRow>();
-    for (const [key, { write }] of planned) next.set(key, rowAfter(definition, write, table.rows.get(key)));
-    for (const [key, error] of leniency.uniqueRefusals(table, next, (text, row) => this.#isUnwanted(text, row))) {
-      planned.delete(key);
-      this.#refuse(key, error);
-    }
   }
 
   /** Returns whether the row differed. */

@@ -69,10 +69,17 @@ interface GroupWrites {
   readonly replaced: (AnyRow | undefined)[];
 }
 
+/** What a rebase must know about a replacement of all rows; see `WriteNote`. */
+export interface Replacing {
+  readonly spares: true | undefined;
+  readonly table: string | undefined;
+}
+
 /** All that one `transact` callback writes. */
 class Transaction {
   /** See `WriteNote.carries`. */
   carries: true | undefined;
+  replacing: Replacing | undefined;
   /** Whether a program has called `transact`; see `UndoHistory`. */
   readonly isOfProgram: boolean;
   readonly #options: MutateOptions | undefined;
@@ -215,7 +222,9 @@ class Transaction {
     const removing = new Set(Array.from(mayMove ? this.#removing : [], (key) => this.#open.get(key)?.write as unknown));
     // A row that is put back under its own key is no move, but it may carry values, too.
     const carries = removes ? this.carries : undefined;
-    if (mayMove || carries) OpenWrite.bundle(writes, (write) => removing.has(write), carries);
+    const { replacing } = this;
+    if (mayMove || carries || replacing?.spares || replacing?.table)
+      OpenWrite.bundle(writes, (write) => removing.has(write), { carries, ...replacing });
   }
 
   rollback(): void {
@@ -343,8 +352,8 @@ export function transactByGroup<Result>(fn: () => TableWrite<Result> | Result): 
 }
 
 /** A bulk operation that a server accepts whole or not at all. Its undo restores the deleted rows in any case. */
-export function transactWhole<Result>(fn: () => TableWrite<Result> | Result): TableWrite<Result> {
-  return run(fn, undefined, true);
+export function transactWhole(fn: () => Replacing): TableWrite<void> {
+  return run(() => void ((current as Transaction).replacing = fn()), undefined, true);
 }
 
 function run<Result>(

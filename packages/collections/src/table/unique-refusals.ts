@@ -1,17 +1,18 @@
 // Finds the rows of an import with `replace` that unique indexes refuse, before anything is written.
-import { notUnique } from "./store-row.ts";
+import type { RowWrite } from "./checked-row.ts";
+import { notUnique, rowAfter } from "./store-row.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { TableRows } from "./table-rows.ts";
 
 /**
- * The error for each key of `next` that cannot be written. A row that has a value and keeps it comes first, then the
- * order of `next`. A refused row stays as it is, so a row that was to take over one of its values is refused too.
+ * The error for each key of `planned` that cannot be written. A row that has a value and keeps it comes first, then the
+ * order of `planned`. A refused row stays as it is, so a row that was to take over one of its values is refused too.
  *
  * @param isDeleted whether a row of the table is removed by the same transaction
  */
 export function uniqueRefusals(
   table: TableRows,
-  next: ReadonlyMap<string, AnyRow>,
+  planned: ReadonlyMap<string, { readonly write: RowWrite }>,
   isDeleted: (key: string, row: AnyRow) => boolean,
 ): Map<string, Error> {
   const { definition, indexes, rows } = table;
@@ -22,6 +23,8 @@ export function uniqueRefusals(
     owners: new Map<string, { readonly row: AnyRow; readonly taker?: string }>(),
   }));
   const refusals = new Map<string, Error>();
+  if (unique.length === 0) return refusals;
+  const next = new Map(Array.from(planned, ([key, { write }]) => [key, rowAfter(definition, write, rows.get(key))]));
 
   for (const [key, row] of rows) {
     if (isDeleted(key, row)) continue;

@@ -64,7 +64,8 @@ export class NestedOmissions implements KernelOmissions {
     this.#hasRows = hasRows;
   }
 
-  bars(event: WrittenEvent, { parts, removes, carries, replaces, undoes, omit, isNeedless }: Intent = {}): boolean {
+  bars(event: WrittenEvent, intent: Intent = {}): boolean {
+    const { parts, removes, carries, replaces, spares, undoes, omit, isNeedless } = intent;
     const { isLost } = this.#facts;
     if (undoes && !omit && this.#hasTakenOver) return true;
     const isOrdinary = this.#absent.size + this.#undeleted.size + this.#voidSteps.length === 0 && !isLost;
@@ -89,6 +90,8 @@ export class NestedOmissions implements KernelOmissions {
     if (replaces?.some((path) => path.length === 0))
       return (
         this.#hasHalfMove ||
+        // A spared row may be the target of an omitted move or exchange, and is not written again.
+        (spares && (this.#exchanged.size > 0 || [...this.#undeleted.values()].some(Boolean))) ||
         [...this.#changed].some((key) => this.#undeleted.get(key) || this.#absent.get(key)) ||
         [...this.#undeleted].some(([key, isMoved]) => whole.has(key) && (isMoved || removes !== undefined))
       );

@@ -90,6 +90,7 @@ export interface Intent {
   readonly isNeedless?: boolean;
   readonly removes?: boolean | undefined;
   readonly carries?: true | undefined;
+  readonly spares?: true | undefined;
   readonly replaces?: readonly (readonly string[])[];
   readonly isRefused?: boolean;
   readonly isForeign?: boolean | undefined;

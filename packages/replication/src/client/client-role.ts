@@ -11,7 +11,7 @@ import { actorsWith } from "../core/group/write-ids.ts";
 import { isRandomId, nodeDigits } from "../core/node-name.ts";
 import { RETAINED_INDEX } from "../core/client/writes/retained-runs.ts";
 import { ReplicationError } from "../error.ts";
-import { known } from "../node/groups.ts";
+import { known, tryToLoad } from "../node/groups.ts";
 import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
@@ -147,7 +147,11 @@ class ClientRole extends LocalRole {
       const isNowhere = !groups.has(key) && (await this.probe(key, "-", signal));
       this.#link.learnUser();
       await this.#require({ id, key }, "delete", signal);
-      if (!isNowhere || groups.has(key)) await super.delete(known(this.driver, id).id, signal);
+      if (isNowhere && !groups.has(key)) return;
+      const group = known(this.driver, id);
+      // Its journal may hold unconfirmed writes, which must outlast a refusal of the deletion.
+      if (group.hasJournalTail) await tryToLoad(this.driver, group, signal);
+      await super.delete(group.id, signal);
     } finally {
       release();
     }

@@ -3,6 +3,7 @@ import type { AnyCrdtType, Dot } from "@coppice/crdt";
 import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { writeNumber } from "../core/group/write-ids.ts";
+import type { WriteNote } from "../core/group/write-notes.ts";
 import type { GroupHost } from "./group-host.ts";
 import { Presence } from "./presence.ts";
 import { Replica } from "./replica.ts";
@@ -122,7 +123,7 @@ export class OpenWrite<Mutator> {
   static bundle(
     writes: readonly OpenWrite<unknown>[],
     removes: (write: OpenWrite<unknown>) => boolean,
-    carries?: true,
+    intent: Pick<WriteNote, "carries" | "spares" | "table">,
   ): void {
     const made = writes.flatMap((write) => (write.#event === undefined ? [] : { write, event: write.#event }));
     const parts = made.map(({ write, event }) => [write.#engine.key, write.#engine.epoch, writeNumber(event)] as const);
@@ -132,7 +133,9 @@ export class OpenWrite<Mutator> {
       write.#engine.noted(event, {
         ...(parts.length > 1 && { parts: listed }),
         ...(isMove && { removes: removes(write) }),
-        ...(carries && { carries }),
+        ...intent,
+        // The first part lists the others.
+        ...(index > 0 && { table: undefined }),
       });
     }
   }

@@ -17,6 +17,7 @@ import { Backoff } from "./backoff.ts";
 import { ClosedGroups } from "./closed-groups.ts";
 import { Greeting, type GreetingCheck } from "./greeting.ts";
 import { mayBeRecreated } from "./writes/authors.ts";
+import { keepDeleted } from "./writes/deleted-writes.ts";
 import { Outbox, type OutboxEnvironment } from "./writes/outbox.ts";
 import { OwnCredentials, type OwnCredentialsEnvironment } from "./own-credentials.ts";
 import type { OwnLevel } from "./own-levels.ts";
@@ -138,6 +139,7 @@ export class ServerLink implements CoreRole {
       excludes: (key) =>
         (environment.levels.get(key) === "none" && !this.#isRefilling(key)) || this.#answers.get(key) === "unavailable",
       withholds: (group) => this.writes.hidesEpoch(group) || (!group.handles && this.#closed.asked.has(group.key)),
+      owesEpoch: (group) => this.writes.epochs.owes(group),
       equal: (group) => this.writes.onEqual(group),
       confirmed: (group, run) => this.retention.confirmed(group, run),
       keeps: (key) => this.#keeps(key),
@@ -177,7 +179,13 @@ export class ServerLink implements CoreRole {
   }
 
   deleting(group: Group): void {
+    const { engine } = group;
     this.writes.uploads.bundles.deleting(group);
+    engine?.settleType();
+    // Their author has not chosen to delete them.
+    if (this.hasOtherAuthors(group))
+      this.#environment.table.moveAside(group, this.#core.unseen.count(group, undefined));
+    else if (engine !== undefined) keepDeleted(this.#core.notes, group, engine);
   }
 
   deleted(group: Group): void {
@@ -660,8 +668,8 @@ export class ServerLink implements CoreRole {
   /** Lets go of tombstones, forbidden copies and selections that are no longer needed. */
   sweep(): void {
     const { selection, groups, storage } = this.#core;
-    const { levels } = this.#environment;
-    this.writes.epochs.dropTombstones((key) => this.#held.has(key));
+    const { levels, acknowledgements } = this.#environment;
+    this.writes.epochs.dropTombstones((key) => this.#held.has(key) || acknowledgements.isWaiting({ key }));
     if (storage.isIdle && storage.failure === undefined) this.writes.sweep();
     for (const key of selection.selections.groups) {
       // The clock may have been years ahead at the revocation.

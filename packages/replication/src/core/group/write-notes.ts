@@ -1,17 +1,25 @@
 // What a client knows about its writes beside their events. Each note is stored with the commit of its write.
 import { type Actor, type Dot, type HybridTime, VersionVector } from "@coppice/crdt";
-import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { type GroupId, type GroupNote, type GroupSnapshot, encodeGroupId } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../../bytes.ts";
 import { NUMBERS } from "./actor-layout.ts";
+import type { StoredWrite } from "./set-aside-writes.ts";
 import { HeldWrites, writeNumber } from "./write-ids.ts";
 
 /** How the names of the stored records begin. The number of the write follows. */
 export const WRITE_NOTE = "w";
 
-/** The number of the note that belongs to no single write: none has this number. */
+/** The number of the note that belongs to no single write. No write has this number, or a higher one. */
 export const WHOLE_GROUP: number = NUMBERS;
 
 type Part = readonly [key: string, epoch: number, number: number];
+
+/** A state as plain JSON, with its body in Base64, and its unconfirmed writes. */
+interface DeletedState extends Omit<GroupSnapshot, "vector" | "body"> {
+  readonly vector: readonly (readonly [Actor, number])[];
+  readonly body: string;
+  readonly writes: readonly StoredWrite[];
+}
 
 /** Plain JSON. */
 export interface WriteNote {
@@ -29,6 +37,12 @@ export interface WriteNote {
   readonly removes?: boolean | undefined;
   /** Of a transaction that deletes rows: it gives values to merged fields, which may be those of these rows. */
   readonly carries?: true | undefined;
+  /** Of a replacement of a table's rows: it leaves some rows as they are shown. */
+  readonly spares?: true | undefined;
+  /** Of a replacement of a whole table: its name, which is the domain of its partitions. `Bundles` turns it into parts. */
+  readonly table?: string | undefined;
+  /** Of the note {@link WHOLE_GROUP} plus an epoch: what an unconfirmed deletion has ended; see `deleted-writes.ts`. */
+  readonly deleted?: DeletedState | undefined;
   /** Of a part: the others count without it. It is void by itself; or it has no `omit`, and this client has deleted its group. */
   readonly isNeedless?: boolean;
   /** Of a part that removes rows: it was unconfirmed when this client deleted its group. The deletion takes its place. */
@@ -90,6 +104,8 @@ export function recordOf(id: GroupId, number: number, note: WriteNote): GroupNot
 }
 
 export class WriteNotes {
+  /** Set by the link to the server: extends a new note by what a tab cannot know. */
+  declare complete: ((group: Named, number: number, note: WriteNote) => WriteNote) | undefined;
   readonly #groups = new Map<string, Named & { readonly notes: Map<number, WriteNote> }>();
   readonly #store: (note: GroupNote) => void;
   readonly #now: () => number;
@@ -137,7 +153,11 @@ export class WriteNotes {
 
   add(group: Named, write: Dot | number, added: WriteNote): void {
     const number = typeof write === "number" ? write : writeNumber(write);
-    const note = { ...this.in(group).get(number), ...added, at: this.#now() };
+    const note = {
+      ...this.in(group).get(number),
+      ...(this.complete?.(group, number, added) ?? added),
+      at: this.#now(),
+    };
     this.set(group, number, note);
     this.#store(recordOf(group.id, number, note));
   }
@@ -189,14 +209,14 @@ export class WriteNotes {
     return undefined;
   }
 
-  /** Drops old notes of the groups that have nothing to send. Returns the time of the newest that was dropped for room, or 0. */
+  /** Drops old notes, and deleted states, of the groups that have nothing to send. Returns the time of the newest that was dropped for room, or 0. */
   sweep(isSettled: (key: string) => boolean, now: number): number {
     const settled = [...this.#groups.values()]
       .filter(({ key }) => isSettled(key))
-      .flatMap((group) => Array.from(group.notes, ([number, { at = 0 }]) => ({ group, number, at })));
+      .flatMap((group) => Array.from(group.notes, ([number, { at = 0, deleted }]) => ({ group, number, at, deleted })));
     if (settled.length > SETTLED_MAX) settled.sort((a, b) => b.at - a.at);
-    for (const [index, { group, number, at }] of settled.entries())
-      if (index >= SETTLED_MAX || now - at > KEPT_MS) this.#remove(group.id, group.key, number);
+    for (const [index, { group, number, at, deleted }] of settled.entries())
+      if (deleted || index >= SETTLED_MAX || now - at > KEPT_MS) this.#remove(group.id, group.key, number);
     return settled[SETTLED_MAX]?.at ?? 0;
   }
 

@@ -171,6 +171,8 @@ export class Acknowledgements {
   /** A write of an earlier epoch goes on waiting if the present one has it, and fails once it is known not to. */
   #followEpoch(group: Group): void {
     const { isOfClient } = this.#core.selection;
+    // The server may refuse the deletion, and have the writes before it.
+    if (this.#core.selection.owesEpoch(group)) return;
     for (const waiting of this.#waiting.get(group.key) ?? []) {
       const isRestore = spansRestore(waiting.epoch, group.epoch);
       // The deletion stands for the part. If it is rolled back, `replaced` ends the wait.

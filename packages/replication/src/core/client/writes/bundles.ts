@@ -4,7 +4,7 @@ import type { Group } from "../../directory/group.ts";
 import { RunCollector, eventsOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
 import { hasNumber, holdsNumber } from "../../group/write-ids.ts";
-import type { WriteNote } from "../../group/write-notes.ts";
+import { WHOLE_GROUP, type WriteNote } from "../../group/write-notes.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { AccessAnswer } from "../../wire/messages.ts";
@@ -30,9 +30,12 @@ export interface BundlesEnvironment {
   readonly due: ReadonlySet<string>;
   /** See `OwnEpochs.owes`. False for a guest, whose deletion ends only its own group and is never sent. */
   owesEpoch(group: Group): boolean;
+  /** See `OwnEpochs.tombstones`. */
+  readonly tombstones: ReadonlyMap<string, number>;
   /** Whether the server has answered that the user may delete a group, takes bundles, and has not refused the deletion. */
   mayDelete(group: Group): boolean;
   resume(group: Group): void;
+  /** The next run can never be sent as it is. */
   blocked(server: Peer, group: Group): void;
 }
 
@@ -54,6 +57,28 @@ export class Bundles {
   constructor(core: CoreEnvironment, environment: BundlesEnvironment) {
     this.#core = core;
     this.#environment = environment;
+    core.notes.complete = ({ key }, number, note) => this.#withDeletions(key, number, note);
+  }
+
+  /**
+   * A replacement of a whole table relies on the absence of the partitions that this client has deleted. So it gets a part in each
+   * whose deletion is unconfirmed, as if that had ended the part.
+   */
+  #withDeletions(own: string, number: number, note: WriteNote): WriteNote {
+    const { groups, notes } = this.#core;
+    const { table, parts = [[own, 0, number]] } = note;
+    if (!table) return note;
+    // No event and no other note has such a number.
+    const absent = number + 1.5 * WHOLE_GROUP;
+    const all = [...parts];
+    for (const key of this.#environment.tombstones.keys()) {
+      const group = groups.get(key);
+      if (group?.domain !== table || !this.#environment.owesEpoch(group) || parts.some(([other]) => other === key))
+        continue;
+      all.push([key, 0, absent]);
+      notes.add(group, absent, { isNeedless: true, removes: true });
+    }
+    return { ...note, ...(all.length > 1 && { parts: all }), table: undefined };
   }
 
   linkUp(): void {

@@ -107,6 +107,7 @@ export class OwnWrites {
       ...environment,
       isForeign: (group, event) => this.authors.isForeign(group, event),
       isGuest: (group) => this.authors.isGuest(group),
+      epochOf: ({ key, epoch }) => this.epochs.tombstones.get(key) ?? epoch,
       omits: (group) => {
         const server = link.answering(group.key);
         if (server !== undefined && this.owes(group)) this.plan(server, group);
@@ -120,6 +121,7 @@ export class OwnWrites {
       served: (key) => link.retention.served(key),
       due: link.retention.due,
       owesEpoch: (group) => this.epochs.owes(group) && !this.authors.isGuest(group),
+      tombstones: this.epochs.tombstones,
       mayDelete: (group) =>
         this.#deleteVia(group)?.features.has("bundle") === true && environment.levels.get(group.key) === "delete",
       recipient: (group) => {

@@ -12,6 +12,7 @@ import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Acknowledgements } from "../../sync/acknowledgements.ts";
 import type { GroupRef, State } from "../../wire/messages.ts";
 import type { OwnLevels } from "../own-levels.ts";
+import { setAsideDeleted } from "./deleted-writes.ts";
 import type { Plan } from "./group-writes.ts";
 
 const REASONS_MAX = 20;
@@ -22,6 +23,8 @@ export interface ReplacementsEnvironment {
   readonly acknowledgements: Acknowledgements;
   isForeign(group: Group, event: Dot): boolean;
   isGuest(group: Group): boolean;
+  /** The server's last known epoch; 0 if there is none. */
+  epochOf(group: Group): number;
   /** A part of a transaction in this group must be omitted. */
   omits(group: Group): void;
 }
@@ -76,7 +79,8 @@ export class Replacements {
     for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
     writes?.push(...this.#failedWith(group, dropped, omitted));
     // A guest's rows do not return with the account's group, so its moves out of them must count.
-    if (owes && rebase === undefined && !this.#environment.isGuest(group)) this.#rollBack(group);
+    const ended =
+      owes && rebase === undefined && !this.#environment.isGuest(group) ? this.#rollBack(group, ref, state) : [];
     // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
     const parts = rebase?.difference ?? [];
     for (const [index, part] of parts.slice(1).entries())
@@ -93,8 +97,8 @@ export class Replacements {
       this.#core.notice("MOVED_ASIDE", lost, { group: id });
     }
     if (!isRefused) return;
-    const what =
-      dropped.length > 0 ? `${writes?.length} of this client's writes, which node.superseded() lists` : "its deletion";
+    const listed = ended.length + (writes?.length ?? 0);
+    const what = listed > 0 ? `${listed} of this client's writes, which node.superseded() lists` : "its deletion";
     const reason = plan?.refusal?.reason ?? writes?.[0]?.reason ?? obstacle;
     const reasons = [...new Set([...(plan?.invalid.values() ?? []), reason])].slice(-REASONS_MAX);
     const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})`;
@@ -134,14 +138,19 @@ export class Replacements {
     return writes;
   }
 
-  /** A deletion is refused, so the other parts of a transaction need the part in this group again. */
-  #rollBack(group: Group): void {
+  /**
+   * A deletion is refused, so the other parts of a transaction need the part in this group again. Returns the writes that the
+   * deletion had ended, which are set aside.
+   */
+  #rollBack(group: Group, { epoch }: GroupRef, state: State | undefined): StoredWrite[] {
     const { notes } = this.#core;
     for (const [number, note] of notes.in(group)) {
       if (note.isNeedless !== true || note.omit === "void") continue;
       notes.add(group, number, { isNeedless: false, isTied: false });
       if (note.isTied === true) this.#omitOthers(group, number, notes.partsOf(note), { reason: note.reason });
     }
+    const theirs = epoch || this.#environment.epochOf(group);
+    return setAsideDeleted(notes, this.#environment.table.setAside, group, theirs, state?.vector);
   }
 
   #causeOf(group: Group, event: Omitted["event"]): string {

@@ -10,7 +10,7 @@ import type { SyncParts } from "../../sync/sync-parts.ts";
 import { encodeMessage } from "../../wire/message-codec.ts";
 import type { Events, Vector } from "../../wire/messages.ts";
 import type { Authors } from "./authors.ts";
-import { type Bundle, Bundles } from "./bundles.ts";
+import { type Bundle, Bundles, type BundlesEnvironment } from "./bundles.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
 import type { SentEvents } from "./sent-events.ts";
@@ -22,26 +22,15 @@ const WINDOW_BYTES = 512 * 1024;
 /** A longer run is divided, so that a link that breaks loses little. */
 const RUN_BYTES_MAX = 128 * 1024;
 
-export interface UploadsEnvironment extends Pick<SyncParts, "acknowledgements" | "antiEntropy"> {
+export interface UploadsEnvironment
+  extends Pick<SyncParts, "acknowledgements" | "antiEntropy">, Omit<BundlesEnvironment, "through" | "resume"> {
   readonly sent: SentEvents;
   readonly authors: Authors;
   readonly clock: ServerClock;
-  readonly heartbeatMs: number;
-  readonly syncIntervalMs: number;
   random(): number;
   wake(): void;
-  /** See `Retention.served`. */
-  served(key: string): VersionVector | undefined;
-  /** See `Retention.due`. */
-  readonly due: ReadonlySet<string>;
-  /** See `BundlesEnvironment`. */
-  owesEpoch(group: Group): boolean;
-  /** See `BundlesEnvironment`. */
-  mayDelete(group: Group): boolean;
   /** The server, if writes to the group may go to it now. */
   recipient(group: Group): Peer | undefined;
-  /** The next run can never be sent as it is. */
-  blocked(server: Peer, group: Group): void;
   /** Called before the first run of a link is sent. Returns true if a rebase is to merge the runs instead. */
   merges(server: Peer, group: Group, engine: GroupEngine): boolean;
 }

@@ -1,0 +1,218 @@
+// What becomes of the writes before and after a client's deletion of a group, if the server refuses that deletion.
+import { gCounter } from "coppice";
+import { checkRows, importRows, openTable, setAsideWrites, transact } from "coppice/collections";
+import { expect, it, onTestFinished } from "vitest";
+import { sleep } from "../simulation/fleet/virtual-time.ts";
+import { browserGlobals, replaceGlobals } from "./browser.ts";
+import { CARDS, type Device, SERVER, type Site, onSite, rowsOf } from "./site.ts";
+
+const P = ["cards", "p"];
+const ACK = { ack: { replicas: 1 }, timeoutMs: 99_000 };
+const row = (place: string, title = "new") => ({ board: place.charAt(0), id: place.slice(1), title });
+
+async function listed({ node }: Device): Promise<string[]> {
+  const writes = (await node.superseded()).flatMap((state) => setAsideWrites(CARDS, state));
+  return writes.flatMap(({ keys }) => keys.map((key) => key.join("."))).toSorted();
+}
+
+/** The server has `p.1` and `q.1`. It refuses the deletion of `p` if `isRefused`. */
+function withRows<Result>(isRefused: boolean, run: (site: Site, ann: Device) => Promise<Result>): Promise<Result> {
+  return onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.putAll([row("p1", isRefused ? "kept" : "old"), row("q1", "old")]);
+    const ann = await site.open("ann");
+    await site.rest();
+    const result = await run(site, ann);
+    await site.close("ann");
+    await site.server.node.close();
+    return result;
+  });
+}
+
+/** Returns the server's rows and the listed ones, after `write` has run offline. It may return a restarted device. */
+function outcomeOf(isRefused: boolean, write: (ann: Device, site: Site) => Promise<Device | void>) {
+  return withRows(isRefused, async (site, first) => {
+    site.network.partition("ann", "server");
+    site.isOffline = true;
+    await sleep(50);
+    const ann = (await write(first, site)) ?? first;
+    site.network.heal();
+    await ann.node.connect(SERVER);
+    expect([await site.rest(), rowsOf(ann)]).toEqual([true, rowsOf(site.server)]);
+    return [rowsOf(site.server).join(" "), (await listed(ann)).join(" ")];
+  });
+}
+
+it.for(["never", "before the deletion", "after the deletion"])(
+  "unsent writes are set aside if the deletion of their group is refused, with a restart %s",
+  async (restart) => {
+    const write = async (first: Device, site: Site) => {
+      await first.cards.put(row("p2"));
+      const ann = restart === "before the deletion" ? await site.open("ann") : first;
+      await ann.node.delete(P);
+      expect(await ann.node.superseded()).toEqual([]);
+      return restart === "after the deletion" ? await site.open("ann") : ann;
+    };
+    expect(await outcomeOf(true, write)).toEqual(["p.1 q.1", "p.2"]);
+    expect(await outcomeOf(false, write)).toEqual(["q.1", ""]);
+  },
+);
+
+it("the state has their values, and leaves the device once the deletion counts", async () => {
+  for (const isRefused of [true, false])
+    await withRows(isRefused, async (site, { node, cards }) => {
+      site.network.partition("ann", "server");
+      await cards.put(row("p2", "offline work"));
+      await node.delete(P);
+      site.network.heal();
+      await node.connect(SERVER);
+      await site.rest();
+      const states = await node.superseded();
+      const values = await Promise.all(states.map(({ id, epoch, serial }) => node.readSuperseded(id, epoch, serial)));
+      expect(values.map((state) => JSON.stringify(state?.value).includes("offline work"))).toEqual(
+        isRefused ? [true] : [],
+      );
+      await site.close("ann");
+      const backend = site.disks.get("ann")?.backend();
+      await backend?.open();
+      for await (const page of backend?.scan({ prefix: "mw" }) ?? [])
+        for (const { value } of page) expect(new TextDecoder().decode(value)).not.toContain('"body"');
+      await backend?.close();
+    });
+});
+
+it("the writes of each epoch are listed after two deletions", async () => {
+  const write = async ({ node, cards }: Device) => {
+    await cards.put(row("p2"));
+    await node.delete(P);
+    await (await openTable(node, CARDS, { partition: "p", recreate: true })).put(row("p3"));
+    await node.delete(P);
+  };
+  expect(await outcomeOf(true, write)).toEqual(["p.1 q.1", "p.2 p.3"]);
+  expect(await outcomeOf(false, write)).toEqual(["q.1", ""]);
+});
+
+it("the writes of a closed group are listed", async () => {
+  await withRows(false, async (site, first) => {
+    const id = ["values", "sum"];
+    const sum = await first.node.open(id, gCounter);
+    await sum.mutate((counter) => counter.increment(1), ACK);
+    site.network.partition("ann", "server");
+    site.isOffline = true;
+    await sum.mutate((counter) => counter.increment(10));
+    await first.node.snapshot();
+    const { node } = await site.open("ann");
+    await node.delete(id);
+    site.access = { identify: (user) => ({ id: user, rules: { write: [[]] } }) };
+    await site.serve();
+    site.network.heal();
+    await node.connect(SERVER);
+    await site.rest();
+    const [state, ...others] = await node.superseded();
+    expect([state?.writes?.length, others]).toEqual([1, []]);
+    expect((await node.readSuperseded(id, 1, state?.serial))?.value).toBe(11);
+  });
+});
+
+it("a write whose confirmation the refused deletion has overtaken is acknowledged, and not listed", async () => {
+  await withRows(true, async (site, ann) => {
+    const written = transact(() => ann.cards.put(row("p2")), ACK);
+    // The write has arrived, and its confirmation is on the way.
+    await sleep(15);
+    site.network.partition("ann", "server");
+    await ann.node.delete(P);
+    await sleep(3000);
+    site.network.heal();
+    await ann.node.connect(SERVER);
+    await written;
+    await site.rest();
+    expect([rowsOf(site.server), await listed(ann)]).toEqual([["p.1", "p.2", "q.1"], []]);
+  });
+});
+
+it("a deletion sets the unsent writes of another user aside", async () => {
+  await withRows(false, async (site, ann) => {
+    site.network.partition("ann", "server");
+    await ann.cards.put(row("p2"));
+    await site.close("ann");
+    site.network.heal();
+    const bob = await site.open("ann", { credential: "bob" });
+    await sleep(3000);
+    await bob.node.delete(P);
+    await site.rest();
+    expect([rowsOf(site.server), await listed(bob)]).toEqual([["q.1"], ["p.2"]]);
+  });
+});
+
+it.for([
+  { what: "several partitions", rows: ["q1", "r1"], restarts: false },
+  { what: "one partition", rows: ["q1", "q2"], restarts: false },
+  { what: "one partition, after a restart", rows: ["q1", "q2"], restarts: true },
+])("a replaceAll that writes $what depends on the deletion before it", async ({ rows, restarts }) => {
+  const write = async (first: Device, site: Site) => {
+    await first.node.delete(P);
+    const ann = restarts ? await site.open("ann") : first;
+    await ann.cards.replaceAll(rows.map((place) => row(place)));
+    return ann;
+  };
+  const names = rows.map((place) => `${place[0]}.${place[1]}`).join(" ");
+  expect(await outcomeOf(true, write)).toEqual(["p.1 q.1", names]);
+  expect(await outcomeOf(false, write)).toEqual([names, ""]);
+});
+
+it("a replaceAll before the deletion, or of another partition alone, does not", async () => {
+  const write = async ({ node, cards }: Device) => {
+    await cards.replaceAll([...cards.rows(), row("q2")]);
+    await node.delete(P);
+    await (await openTable(node, CARDS, { partition: "r" })).replaceAll([row("r1")]);
+  };
+  expect(await outcomeOf(true, write)).toEqual(["p.1 q.1 q.2 r.1", ""]);
+});
+
+it("the same holds for a tab that is not the leader", async () => {
+  onTestFinished(replaceGlobals(browserGlobals()));
+  await onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.putAll([row("p1", "kept"), row("q1", "old")]);
+    const [leader, tab] = [await site.openTab("ann"), await site.openTab("ann")];
+    await site.rest();
+    site.network.partition("ann", "server");
+    await tab.cards.put(row("p2"));
+    await tab.node.delete(P);
+    await sleep(50);
+    await tab.cards.replaceAll([row("q1", "old"), row("q2")]);
+    site.network.heal();
+    await leader.node.connect(SERVER);
+    await site.rest();
+    expect([rowsOf(site.server), rowsOf(tab), await listed(tab)]).toEqual([
+      ["p.1", "q.1"],
+      ["p.1", "q.1"],
+      ["p.2", "q.2"],
+    ]);
+    for (const { node } of [tab, leader, site.server]) await node.close();
+  });
+});
+
+function replaceWith({ cards }: Device, ...lines: object[]) {
+  const bytes = new TextEncoder().encode(lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
+  return importRows(cards, new Blob([bytes]).stream(), { format: "jsonl", replace: true, onBad() {} });
+}
+
+it("an import with a bad line takes over the refused deletion of a row", async () => {
+  const write = async (ann: Device, site: Site) => {
+    let deletions = 0;
+    site.access = { checks: [checkRows(CARDS, ({ after }) => (!after && deletions++ === 0 ? "later" : undefined))] };
+    await site.serve();
+    await ann.cards.delete(["q", "1"]);
+    await replaceWith(ann, row("q3"), { ...row("p1"), n: "none" });
+  };
+  expect(await outcomeOf(false, write)).toEqual(["p.1 q.3", "q.1"]);
+});
+
+it("an import that spares the target of a refused move keeps the row at its origin", async () => {
+  const write = async (ann: Device) => {
+    await transact(() => [ann.cards.delete(["q", "1"]), ann.cards.put(row("q2", "bad"))]);
+    await replaceWith(ann, row("p1", "old"), row("q3"), { ...row("q2"), n: "none" });
+  };
+  expect(await outcomeOf(false, write)).toEqual(["p.1 q.1", "q.1 q.2 q.3"]);
+});
