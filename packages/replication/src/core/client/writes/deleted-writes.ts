@@ -4,7 +4,7 @@ import type { Group } from "../../directory/group.ts";
 import { eventsOfAll } from "../../events/run-parts.ts";
 import type { GroupEngine } from "../../group/engine.ts";
 import { stateToKeep } from "../../group/kept-state.ts";
-import { type StoredWrite, setAsideWrite } from "../../group/set-aside-writes.ts";
+import { setAsideWrite } from "../../group/set-aside-writes.ts";
 import { holdsNumber } from "../../group/write-ids.ts";
 import { WHOLE_GROUP, type WriteNotes } from "../../group/write-notes.ts";
 import type { SetAsideStates } from "../../lifecycle/set-aside-states.ts";
@@ -21,7 +21,7 @@ export function keepDeleted(notes: WriteNotes, group: Group, engine: GroupEngine
 }
 
 /**
- * A deletion is rolled back. Sets aside the kept states with writes that the server lacks, and returns those writes.
+ * A deletion is rolled back. Sets aside the kept states with writes that the server lacks, and returns whether there are any.
  *
  * @param epoch the server's. The deletions of earlier epochs count.
  * @param theirs the server's vector in that epoch
@@ -32,14 +32,16 @@ export function setAsideDeleted(
   group: Group,
   epoch: number,
   theirs: VersionVector | undefined,
-): StoredWrite[] {
-  return [...notes.in(group)].flatMap(([number, { deleted }]) => {
-    if (!deleted || deleted.epoch < epoch) return [];
+): boolean {
+  let hasWrites = false;
+  for (const [number, { deleted }] of notes.in(group)) {
+    if (!deleted || deleted.epoch < epoch) continue;
     notes.add(group, number, { deleted: undefined });
     const held = (deleted.epoch === epoch && theirs) || [];
     const writes = deleted.writes.filter(({ id }) => !holdsNumber(held, Number(id.split(":")[1])));
-    const [vector, body] = [new VersionVector(deleted.vector), fromBase64(deleted.body)];
-    if (writes.length > 0) states.keep({ ...deleted, vector, body }, writes);
-    return writes;
-  });
+    if (writes.length === 0) continue;
+    states.keep({ ...deleted, vector: new VersionVector(deleted.vector), body: fromBase64(deleted.body) }, writes);
+    hasWrites = true;
+  }
+  return hasWrites;
 }

@@ -79,8 +79,7 @@ export class Replacements {
     for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
     writes?.push(...this.#failedWith(group, dropped, omitted));
     // A guest's rows do not return with the account's group, so its moves out of them must count.
-    const ended =
-      owes && rebase === undefined && !this.#environment.isGuest(group) ? this.#rollBack(group, ref, state) : [];
+    const hasEnded = owes && !rebase && !this.#environment.isGuest(group) && this.#rollBack(group, ref, state);
     // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
     const parts = rebase?.difference ?? [];
     for (const [index, part] of parts.slice(1).entries())
@@ -97,11 +96,11 @@ export class Replacements {
       this.#core.notice("MOVED_ASIDE", lost, { group: id });
     }
     if (!isRefused) return;
-    const listed = ended.length + (writes?.length ?? 0);
-    const what = listed > 0 ? `${listed} of this client's writes, which node.superseded() lists` : "its deletion";
+    const what =
+      dropped.length > 0 ? `${writes?.length} of this client's writes, which node.superseded() lists` : "its deletion";
     const reason = plan?.refusal?.reason ?? writes?.[0]?.reason ?? obstacle;
     const reasons = [...new Set([...(plan?.invalid.values() ?? []), reason])].slice(-REASONS_MAX);
-    const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})`;
+    const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})${hasEnded ? "; see node.superseded()" : ""}`;
     this.#core.notice("WRITE_REFUSED", message, { group: id, reason, reasons });
   }
 
@@ -139,10 +138,10 @@ export class Replacements {
   }
 
   /**
-   * A deletion is refused, so the other parts of a transaction need the part in this group again. Returns the writes that the
-   * deletion had ended, which are set aside.
+   * A deletion is refused, so the other parts of a transaction need the part in this group again. Returns whether writes that
+   * the deletion had ended are set aside.
    */
-  #rollBack(group: Group, { epoch }: GroupRef, state: State | undefined): StoredWrite[] {
+  #rollBack(group: Group, { epoch }: GroupRef, state: State | undefined): boolean {
     const { notes } = this.#core;
     for (const [number, note] of notes.in(group)) {
       if (note.isNeedless !== true || note.omit === "void") continue;
