@@ -1,5 +1,6 @@
 // One link over a WebSocket, the same at both ends. A browser's WebSocket can neither stop reading nor tell when it has
 // room, and hides pings, so flow control and signs of life are messages of the link.
+import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import { invalid } from "../option-checks.ts";
 import { FRAME_BYTES_MAX, type Link, type LinkEnd, type TransportEvents } from "../transport.ts";
@@ -43,7 +44,7 @@ export function checkHeartbeat(ms: number): number {
 export class Channel {
   declare readonly link: Link;
   /** Of a node whose client accepts compressed frames. Returns undefined for a frame that is sent as it is. */
-  compress: ((frame: Uint8Array) => Uint8Array | undefined) | undefined;
+  declare compress: ((frame: Uint8Array) => Uint8Array | undefined) | undefined;
   readonly #socket: Socket;
   readonly #events: TransportEvents;
   readonly #onEnd: (channel: Channel, reason: LinkEnd) => void;
@@ -79,8 +80,8 @@ export class Channel {
   send(frame: Uint8Array): boolean {
     if (frame.length >= FRAGMENT_BYTES_MIN) this.#sentSinceFragment = 0;
     else this.#sentSinceFragment += frame.length + FRAME_COST;
-    const compressed = this.compress?.(frame);
-    if (compressed !== undefined) this.#socket.send(COMPRESSED);
+    const compressed = IS_PAGE ? undefined : this.compress?.(frame);
+    if (!IS_PAGE && compressed !== undefined) this.#socket.send(COMPRESSED);
     this.#socket.send(compressed ?? frame);
     this.#sent += frame.length + FRAME_COST;
     return this.#sent < WINDOW;
