@@ -121,7 +121,6 @@ export class OwnWrites {
       served: (key) => link.retention.served(key),
       due: link.retention.due,
       owesEpoch: (group) => this.epochs.owes(group) && !this.authors.isGuest(group),
-      tombstones: this.epochs.tombstones,
       mayDelete: (group) =>
         this.#deleteVia(group)?.features.has("bundle") === true && environment.levels.get(group.key) === "delete",
       recipient: (group) => {
@@ -205,19 +204,23 @@ export class OwnWrites {
     const runs = engine?.ownRuns() ?? [];
     const held = server && copied?.server === server ? new HeldWrites(copied.vector) : undefined;
     const unheld = held ? runs.filter(({ actor, lastSeq }) => !held.find({ actor, seq: lastSeq })) : runs;
+    const isAllForeign = unheld.every((run) => this.authors.isForeignRun(group, run));
+    const mayRead = known?.level !== "none";
+    const isForeignDeletion = this.epochs.owes(group) && this.authors.isForeign(group);
+    // A rollback would set the state of the group aside, where this user could read it.
+    const isHidden = isForeignDeletion && isAllForeign && !mayRead && !this.authors.isGuest(group);
     return {
-      mayRead: known?.level !== "none",
+      mayRead,
       mayWrite: this.#mayWrite(group),
       isAnswered: server !== undefined,
       isReplaceable: group.phase === "deleted" || engine?.hasUnknownType === false,
       owes: this.owes(group),
       mayConfirm: runs.length > 0 && server?.features.has("bundle") === true,
       hasSent: this.uploads.hasSent(group),
-      hasOnlyForeignWrites: unheld.length > 0 && unheld.every((run) => this.authors.isForeignRun(group, run)),
+      hasOnlyForeignWrites: isHidden || (unheld.length > 0 && isAllForeign),
       isBarredDeletion:
         // A rebase would wait for keys, and nobody opens the subdocument of a deleted root again.
-        isOrphan(group, plan) ||
-        (this.epochs.owes(group) && (this.authors.isForeign(group) || this.uploads.bundles.fateOf(group) === "fails")),
+        isOrphan(group, plan) || (!isHidden && (isForeignDeletion || this.uploads.bundles.fateOf(group) === "fails")),
       isLacking: this.isLacking(group),
       isAltered: known?.isAltered === true,
       isKeyless: engine?.isKeyless === true && !group.isEmpty,
