@@ -1,9 +1,9 @@
 // What becomes of the writes before and after a client's deletion of a group, if the server refuses that deletion.
 import { gCounter } from "coppice";
-import { checkRows, importRows, openTable, setAsideWrites, transact } from "coppice/collections";
-import { expect, it, onTestFinished } from "vitest";
+import { importRows, openTable, setAsideWrites, transact } from "coppice/collections";
+import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { browserGlobals, replaceGlobals } from "./browser.ts";
+import { slowChannels } from "./browser.ts";
 import { CARDS, type Device, SERVER, type Site, onSite, rowsOf } from "./site.ts";
 
 const P = ["cards", "p"];
@@ -144,6 +144,23 @@ it("a deletion sets the unsent writes of another user aside", async () => {
   });
 });
 
+it("a deletion waits for its user if the next one may not read the group", async () => {
+  await withRows(true, async (site, ann) => {
+    site.network.partition("ann", "server");
+    await ann.cards.put(row("p2"));
+    await ann.node.delete(P);
+    await site.close("ann");
+    site.access = { identify: (id) => ({ id, rules: { delete: [id === "ann" ? ["cards"] : ["cards", "q"]] } }) };
+    await site.serve();
+    site.network.heal();
+    const bob = await site.open("ann", { credential: "bob" });
+    await sleep(10_000);
+    expect([rowsOf(bob), await bob.node.superseded()]).toEqual([["q.1"], []]);
+    const again = await site.open("ann");
+    expect([await site.rest(), rowsOf(again), await listed(again)]).toEqual([true, ["p.1", "q.1"], ["p.2"]]);
+  });
+});
+
 it.for([
   { what: "several partitions", rows: ["q1", "r1"], restarts: false },
   { what: "one partition", rows: ["q1", "q2"], restarts: false },
@@ -169,26 +186,33 @@ it("a replaceAll before the deletion, or of another partition alone, does not", 
   expect(await outcomeOf(true, write)).toEqual(["p.1 q.1 q.2 r.1", ""]);
 });
 
-it("the same holds for a tab that is not the leader", async () => {
-  onTestFinished(replaceGlobals(browserGlobals()));
+it.for([
+  { state: "offline", aside: ["p.2", "q.2"] },
+  { state: "told of the rollback only after its replaceAll", aside: ["q.2"] },
+])("the same holds for a tab that is not the leader, and is $state", async ({ state, aside }) => {
+  using channels = slowChannels();
   await onSite(async (site) => {
     await site.serve();
     await site.server.cards.putAll([row("p1", "kept"), row("q1", "old")]);
     const [leader, tab] = [await site.openTab("ann"), await site.openTab("ann")];
     await site.rest();
-    site.network.partition("ann", "server");
-    await tab.cards.put(row("p2"));
+    if (state === "offline") {
+      site.network.partition("ann", "server");
+      await tab.cards.put(row("p2"));
+    }
     await tab.node.delete(P);
-    await sleep(50);
-    await tab.cards.replaceAll([row("q1", "old"), row("q2")]);
+    await sleep(2);
+    channels.hold();
+    await sleep(500);
+    const replaced = tab.cards.replaceAll([row("q1", "old"), row("q2")]);
+    await sleep(5);
+    channels.release();
+    await replaced;
     site.network.heal();
     await leader.node.connect(SERVER);
     await site.rest();
-    expect([rowsOf(site.server), rowsOf(tab), await listed(tab)]).toEqual([
-      ["p.1", "q.1"],
-      ["p.1", "q.1"],
-      ["p.2", "q.2"],
-    ]);
+    const rows = ["p.1", "q.1"];
+    expect([rowsOf(site.server), rowsOf(tab), await listed(tab)]).toEqual([rows, rows, aside]);
     for (const { node } of [tab, leader, site.server]) await node.close();
   });
 });
@@ -198,15 +222,14 @@ function replaceWith({ cards }: Device, ...lines: object[]) {
   return importRows(cards, new Blob([bytes]).stream(), { format: "jsonl", replace: true, onBad() {} });
 }
 
-it("an import with a bad line takes over the refused deletion of a row", async () => {
-  const write = async (ann: Device, site: Site) => {
-    let deletions = 0;
-    site.access = { checks: [checkRows(CARDS, ({ after }) => (!after && deletions++ === 0 ? "later" : undefined))] };
-    await site.serve();
-    await ann.cards.delete(["q", "1"]);
-    await replaceWith(ann, row("q3"), { ...row("p1"), n: "none" });
+it("an import with a bad line is set aside after the refused deletion of a row", async () => {
+  const write = async (ann: Device) => {
+    await ann.cards.put(row("p2"));
+    await transact(() => [ann.cards.delete(["p", "1"]), ann.cards.delete(["p", "2"])]);
+    await replaceWith(ann, row("p1"), row("q1", "old"), { ...row("p2"), n: "none" });
   };
-  expect(await outcomeOf(false, write)).toEqual(["p.1 q.3", "q.1"]);
+  expect(await outcomeOf(true, write)).toEqual(["p.1 p.2 q.1", "p.1 p.1 p.2"]);
+  expect(await outcomeOf(false, write)).toEqual(["p.1 q.1", ""]);
 });
 
 it("an import that spares the target of a refused move keeps the row at its origin", async () => {

@@ -9,6 +9,7 @@ import type { MutateOptions } from "./replica/write.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
+import { NO_EVENT, type Part } from "./core/group/write-notes.ts";
 import { knowBelow, selectBelow } from "./tabs/through-holder.ts";
 import type { TabDriver } from "./tabs/tab-driver.ts";
 
@@ -109,6 +110,13 @@ class Internals {
   /** Whether a server can refuse this node's writes. */
   get isJudged(): boolean {
     return this.#role.driver.core.isJudged;
+  }
+
+  /** A part for each group of a domain that this node shows as deleted, or as empty since a deletion. */
+  deletionsIn(name: string): Part[] {
+    return [...this.#role.driver.core.groups.views()].flatMap(({ key, domain, epoch, isEmpty }): Part[] =>
+      domain === name && epoch > 1 && isEmpty ? [[key, epoch, NO_EVENT]] : [],
+    );
   }
 
   /** Throws `STORAGE_FAILED` after a failed commit, until one succeeds. */

@@ -408,6 +408,8 @@ export class OpenTable {
   ): Promise<void> {
     const replacement = new Replacement(this.#store, leniency);
     await fill(replacement);
+    // A partition may be returning after its deletion was refused.
+    await Promise.all(this.#store.opening.values());
     this.#checkOpen();
     await replacement.commit(this.#author, load && { source: load, repeats: 0 });
   }

@@ -1,5 +1,6 @@
 // The rows that `replaceAll` has read aside, and the transaction that makes a table hold them and no others.
 import { isEqualValue } from "@coppice/crdt";
+import { internalsOf } from "@coppice/replication/internal";
 import { copyOf } from "../copy-of.ts";
 import { rowKeyText } from "../order/row-key.ts";
 import { type FindStored, type RowPart, type RowWrite, planPart } from "./checked-row.ts";
@@ -92,9 +93,12 @@ export class Replacement {
       for (const group of unconfirmed) writeRows(author, group, (mutator) => mutator.repeatDeletions?.());
       // Only now: values may have gone from one row to another.
       for (const [key, row] of former) checkUnique(table, key, table.rows.get(key), row);
+      const internals = internalsOf(store.node);
+      // It relies on the absence of the deleted partitions, too.
+      const isWhole = store.isWhole && internals.isJudged;
       return {
-        spares: (unconfirmed.length > 0 && this.#leniency?.maySpare()) || undefined,
-        table: store.isWhole && definition.isPartitionedByKey ? definition.name : undefined,
+        spares: this.#leniency?.maySpare() || undefined,
+        deletions: isWhole ? internals.deletionsIn(definition.name) : [],
       };
     });
   }

@@ -69,17 +69,17 @@ interface GroupWrites {
   readonly replaced: (AnyRow | undefined)[];
 }
 
-/** What a rebase must know about a replacement of all rows; see `WriteNote`. */
+/** What a replacement of all rows notes; see `OpenWrite.bundle`. */
 export interface Replacing {
-  readonly spares: true | undefined;
-  readonly table: string | undefined;
+  readonly spares?: true | undefined;
+  readonly deletions?: Parameters<typeof OpenWrite.bundle>[3];
 }
 
 /** All that one `transact` callback writes. */
 class Transaction {
   /** See `WriteNote.carries`. */
   carries: true | undefined;
-  replacing: Replacing | undefined;
+  replacing: Replacing = {};
   /** Whether a program has called `transact`; see `UndoHistory`. */
   readonly isOfProgram: boolean;
   readonly #options: MutateOptions | undefined;
@@ -222,9 +222,9 @@ class Transaction {
     const removing = new Set(Array.from(mayMove ? this.#removing : [], (key) => this.#open.get(key)?.write as unknown));
     // A row that is put back under its own key is no move, but it may carry values, too.
     const carries = removes ? this.carries : undefined;
-    const { replacing } = this;
-    if (mayMove || carries || replacing?.spares || replacing?.table)
-      OpenWrite.bundle(writes, (write) => removing.has(write), { carries, ...replacing });
+    const { spares, deletions } = this.replacing;
+    if (mayMove || carries || spares || deletions?.length)
+      OpenWrite.bundle(writes, (write) => removing.has(write), { carries, spares }, deletions);
   }
 
   rollback(): void {

@@ -90,8 +90,8 @@ export class NestedOmissions implements KernelOmissions {
     if (replaces?.some((path) => path.length === 0))
       return (
         this.#hasHalfMove ||
-        // A spared row may be the target of an omitted move or exchange, and is not written again.
-        (spares && (this.#exchanged.size > 0 || [...this.#undeleted.values()].some(Boolean))) ||
+        // An import may spare a row that an omitted write has deleted, moved or exchanged.
+        (spares && this.#exchanged.size + this.#undeleted.size > 0) ||
         [...this.#changed].some((key) => this.#undeleted.get(key) || this.#absent.get(key)) ||
         [...this.#undeleted].some(([key, isMoved]) => whole.has(key) && (isMoved || removes !== undefined))
       );

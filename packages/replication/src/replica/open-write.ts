@@ -3,7 +3,7 @@ import type { AnyCrdtType, Dot } from "@coppice/crdt";
 import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { writeNumber } from "../core/group/write-ids.ts";
-import type { WriteNote } from "../core/group/write-notes.ts";
+import type { Part, WriteNote } from "../core/group/write-notes.ts";
 import type { GroupHost } from "./group-host.ts";
 import { Presence } from "./presence.ts";
 import { Replica } from "./replica.ts";
@@ -119,14 +119,17 @@ export class OpenWrite<Mutator> {
     return this.#event !== undefined;
   }
 
-  /** Notes that a server must accept all of these committed writes, or none. `removes`: whether a write deletes a row. */
+  /** Notes that a server must accept all of these committed writes, or none. `removes`: whether a write deletes a row. `deletions`: see `NO_EVENT`. */
   static bundle(
     writes: readonly OpenWrite<unknown>[],
     removes: (write: OpenWrite<unknown>) => boolean,
-    intent: Pick<WriteNote, "carries" | "spares" | "table">,
+    intent: Pick<WriteNote, "carries" | "spares">,
+    deletions: readonly Part[] = [],
   ): void {
     const made = writes.flatMap((write) => (write.#event === undefined ? [] : { write, event: write.#event }));
-    const parts = made.map(({ write, event }) => [write.#engine.key, write.#engine.epoch, writeNumber(event)] as const);
+    const parts = made
+      .map(({ write, event }): Part => [write.#engine.key, write.#engine.epoch, writeNumber(event)])
+      .concat(deletions);
     const isMove = writes.some(removes);
     for (const [index, { write, event }] of made.entries()) {
       const listed = index === 0 || parts.length <= LISTED_MAX ? parts : parts.slice(0, 1);
@@ -134,8 +137,6 @@ export class OpenWrite<Mutator> {
         ...(parts.length > 1 && { parts: listed }),
         ...(isMove && { removes: removes(write) }),
         ...intent,
-        // The first part lists the others.
-        ...(index > 0 && { table: undefined }),
       });
     }
   }

@@ -12,7 +12,13 @@ export const WRITE_NOTE = "w";
 /** The number of the note that belongs to no single write. No write has this number, or a higher one. */
 export const WHOLE_GROUP: number = NUMBERS;
 
-type Part = readonly [key: string, epoch: number, number: number];
+/**
+ * The number of a part without an event: the transaction relies on the deletion that has led to the part's epoch. It is treated as a
+ * move out of that group.
+ */
+export const NO_EVENT = -1;
+
+export type Part = readonly [key: string, epoch: number, number: number];
 
 /** A state as plain JSON, with its body in Base64, and its unconfirmed writes. */
 interface DeletedState extends Omit<GroupSnapshot, "vector" | "body"> {
@@ -39,8 +45,6 @@ export interface WriteNote {
   readonly carries?: true | undefined;
   /** Of a replacement of a table's rows: it leaves some rows as they are shown. */
   readonly spares?: true | undefined;
-  /** Of a replacement of a whole table: its name, which is the domain of its partitions. `Bundles` turns it into parts. */
-  readonly table?: string | undefined;
   /** Of the note {@link WHOLE_GROUP} plus an epoch: what an unconfirmed deletion has ended; see `deleted-writes.ts`. */
   readonly deleted?: DeletedState | undefined;
   /** Of a part: the others count without it. It is void by itself; or it has no `omit`, and this client has deleted its group. */
@@ -104,8 +108,6 @@ export function recordOf(id: GroupId, number: number, note: WriteNote): GroupNot
 }
 
 export class WriteNotes {
-  /** Set by the link to the server: extends a new note by what a tab cannot know. */
-  declare complete: ((group: Named, number: number, note: WriteNote) => WriteNote) | undefined;
   readonly #groups = new Map<string, Named & { readonly notes: Map<number, WriteNote> }>();
   readonly #store: (note: GroupNote) => void;
   readonly #now: () => number;
@@ -134,30 +136,26 @@ export class WriteNotes {
   partsOf(note: WriteNote | undefined): NonNullable<WriteNote["parts"]> {
     const parts = note?.parts ?? [];
     const [first] = parts;
-    return (first && this.#ofPart(first)?.parts) ?? parts;
+    return (first && this.ofPart(first)?.parts) ?? parts;
   }
 
-  #ofPart([key, , number]: Part): WriteNote | undefined {
-    return this.in({ key }).get(number);
+  ofPart([key, , number]: Part): WriteNote | undefined {
+    return number === NO_EVENT ? { isNeedless: true, removes: true } : this.in({ key }).get(number);
   }
 
   /** Whether the transaction of `undo` undoes all of the transaction of `step` and nothing else, and no part has gone ahead. */
   mirrors(undo: WriteNote, step: WriteNote): boolean {
     const undone = this.partsOf(undo).flatMap((part) =>
-      (this.#ofPart(part)?.undoes ?? []).map((event) => part[0] + writeNumber(event)),
+      (this.ofPart(part)?.undoes ?? []).map((event) => part[0] + writeNumber(event)),
     );
     const parts = this.partsOf(step);
-    const isUndone = (part: Part): boolean => undone.includes(part[0] + part[2]) && !this.#ofPart(part)?.wentAlone;
+    const isUndone = (part: Part): boolean => undone.includes(part[0] + part[2]) && !this.ofPart(part)?.wentAlone;
     return undone.length === parts.length && parts.every(isUndone);
   }
 
   add(group: Named, write: Dot | number, added: WriteNote): void {
     const number = typeof write === "number" ? write : writeNumber(write);
-    const note = {
-      ...this.in(group).get(number),
-      ...(this.complete?.(group, number, added) ?? added),
-      at: this.#now(),
-    };
+    const note = { ...this.in(group).get(number), ...added, at: this.#now() };
     this.set(group, number, note);
     this.#store(recordOf(group.id, number, note));
   }

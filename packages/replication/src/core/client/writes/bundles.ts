@@ -4,7 +4,7 @@ import type { Group } from "../../directory/group.ts";
 import { RunCollector, eventsOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
 import { hasNumber, holdsNumber } from "../../group/write-ids.ts";
-import { WHOLE_GROUP, type WriteNote } from "../../group/write-notes.ts";
+import { NO_EVENT, type WriteNote } from "../../group/write-notes.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { AccessAnswer } from "../../wire/messages.ts";
@@ -30,8 +30,6 @@ export interface BundlesEnvironment {
   readonly due: ReadonlySet<string>;
   /** See `OwnEpochs.owes`. False for a guest, whose deletion ends only its own group and is never sent. */
   owesEpoch(group: Group): boolean;
-  /** See `OwnEpochs.tombstones`. */
-  readonly tombstones: ReadonlyMap<string, number>;
   /** Whether the server has answered that the user may delete a group, takes bundles, and has not refused the deletion. */
   mayDelete(group: Group): boolean;
   resume(group: Group): void;
@@ -57,28 +55,6 @@ export class Bundles {
   constructor(core: CoreEnvironment, environment: BundlesEnvironment) {
     this.#core = core;
     this.#environment = environment;
-    core.notes.complete = ({ key }, number, note) => this.#withDeletions(key, number, note);
-  }
-
-  /**
-   * A replacement of a whole table relies on the absence of the partitions that this client has deleted. So it gets a part in each
-   * whose deletion is unconfirmed, as if that had ended the part.
-   */
-  #withDeletions(own: string, number: number, note: WriteNote): WriteNote {
-    const { groups, notes } = this.#core;
-    const { table, parts = [[own, 0, number]] } = note;
-    if (!table) return note;
-    // No event and no other note has such a number.
-    const absent = number + 1.5 * WHOLE_GROUP;
-    const all = [...parts];
-    for (const key of this.#environment.tombstones.keys()) {
-      const group = groups.get(key);
-      if (group?.domain !== table || !this.#environment.owesEpoch(group) || parts.some(([other]) => other === key))
-        continue;
-      all.push([key, 0, absent]);
-      notes.add(group, absent, { isNeedless: true, removes: true });
-    }
-    return { ...note, ...(all.length > 1 && { parts: all }), table: undefined };
   }
 
   linkUp(): void {
@@ -118,8 +94,9 @@ export class Bundles {
     const { notes, groups } = this.#core;
     const ties = this.#tiesOf(group);
     const fates = ties.flatMap((tie) =>
-      notes.partsOf(tie).map(([key, , number]) => {
-        const [other, note] = [groups.get(key), notes.in({ key }).get(number)];
+      notes.partsOf(tie).map((part) => {
+        const [key, , number] = part;
+        const [other, note] = [groups.get(key), notes.ofPart(part)];
         if (note?.omit === "aside") return "fails";
         if (note?.isNeedless) return other && this.fateOf(other, seen);
         if (this.#environment.due.has(key) || (other && isOwed(other, number))) return "waits";
@@ -139,9 +116,7 @@ export class Bundles {
   #tiesOf(group: Group): WriteNote[] {
     const { notes } = this.#core;
     const mayBeLost = (note: WriteNote): boolean =>
-      notes
-        .partsOf(note)
-        .some(([key, , number]) => this.#environment.due.has(key) || notes.in({ key }).get(number)?.wasLost);
+      notes.partsOf(note).some((part) => this.#environment.due.has(part[0]) || notes.ofPart(part)?.wasLost);
     return [...notes.in(group).values()].filter(
       (note) => note.removes && note.isNeedless && note.omit !== "void" && (note.isTied || mayBeLost(note)),
     );
@@ -150,7 +125,7 @@ export class Bundles {
   /** Whether a run may have to travel with all moves out of a deleted group. */
   isTied(group: Group, run: Run): boolean {
     const { notes } = this.#core;
-    return this.noteOf(group, run)?.parts?.some(([key, , number]) => notes.in({ key }).get(number)?.isTied) === true;
+    return this.noteOf(group, run)?.parts?.some((part) => notes.ofPart(part)?.isTied) === true;
   }
 
   /** Whether a group's deletion must not travel alone. */
@@ -250,8 +225,11 @@ export class Bundles {
     const open: Bundle = new Map();
     const wasLost = this.noteOf(owner, run)?.wasLost;
     const parts = [...this.#partsOf(owner, run)];
-    for (const [key, , number] of parts) {
-      const [group, note] = [groups.get(key), notes.in({ key }).get(number)];
+    for (const each of parts) {
+      const [key, epoch, number] = each;
+      const [group, note] = [groups.get(key), notes.ofPart(each)];
+      // The deletion was rolled back.
+      if (number === NO_EVENT && group && group.epoch < epoch) return omit({ omit: "aside", reason: GONE });
       // The server may refuse the deletion of the part's group.
       const isDeleting = note?.isNeedless && !note.omit && group && this.#environment.owesEpoch(group);
       if (isDeleting && !deleted.has(group)) {

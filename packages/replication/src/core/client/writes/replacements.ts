@@ -6,7 +6,7 @@ import { eventsOfAll } from "../../events/run-parts.ts";
 import type { Omitted, Rebase } from "../../group/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../../group/set-aside-writes.ts";
 import { HeldWrites, writeNumber } from "../../group/write-ids.ts";
-import { WHOLE_GROUP, type WriteNote } from "../../group/write-notes.ts";
+import { NO_EVENT, WHOLE_GROUP, type WriteNote } from "../../group/write-notes.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Acknowledgements } from "../../sync/acknowledgements.ts";
@@ -170,7 +170,7 @@ export class Replacements {
     const { notes, groups } = this.#core;
     for (const [key, , number] of parts) {
       const other = groups.get(key);
-      if (other === undefined || (other === group && number === own)) continue;
+      if (other === undefined || number === NO_EVENT || (other === group && number === own)) continue;
       if (notes.in(other).get(number)?.omit !== undefined) continue;
       notes.add(other, number, { omit: note.omit ?? "aside", reason: note.reason });
       this.#environment.omits(other);
