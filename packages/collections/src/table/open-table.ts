@@ -3,7 +3,13 @@ import "@coppice/storage/dispose-symbols";
 import { isEqualValue } from "@coppice/crdt";
 import { isPromise } from "@coppice/crdt/realm";
 import type { Layered, Level, Presence, SignalOptions } from "@coppice/replication";
-import { type CreateHistory, type ListDemand, internalsOf, sharedPresence } from "@coppice/replication/internal";
+import {
+  type CreateHistory,
+  type ListDemand,
+  checkFunction,
+  internalsOf,
+  sharedPresence,
+} from "@coppice/replication/internal";
 import { checkAborted, nextTurn, warnOfNames } from "@coppice/storage/basics";
 import { appendKey, dayAhead } from "../order/append-key.ts";
 import { type RowPart, type RowWrite, mergedOf, planPart, planPut, planUpdate } from "./checked-row.ts";
@@ -19,7 +25,7 @@ import { checkSameKey, keyText, rowKeyText } from "../order/row-key.ts";
 import { type TableStore, hasCode } from "./store.ts";
 import { checkUnique, isNeedless, storeRow } from "./store-row.ts";
 import type { RowSource, WriteAllOptions } from "./table.ts";
-import type { GroupMutator, TableGroup } from "./table-group.ts";
+import { type GroupMutator, type TableGroup, byGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { RowChange, Selection, TableRows } from "./table-rows.ts";
 import { TableUndo } from "./table-undo.ts";
@@ -127,7 +133,7 @@ export class OpenTable {
   }
 
   subscribe(fn: (changes: readonly RowChange[]) => void): () => void {
-    if (typeof fn !== "function") throw new TypeError(`subscribe takes a function, not ${typeof fn}`);
+    checkFunction(fn, "subscribe");
     return this.#untilClosed(this.#store.rows.watch(fn));
   }
 
@@ -287,15 +293,14 @@ export class OpenTable {
       throw new CollectionError("INVALID_RANGE", `${name} is undefined; leave it out to delete all rows of the range`);
     }
     const found = [...store.rows.scan(store.select(range))];
-    const byGroup = new Map<TableGroup, string[]>();
-    for (const { key, row } of found) addTo(byGroup, store.groupOfRow(key, row), key);
+    const groups = byGroup(found, ({ key, row }) => store.groupOfRow(key, row));
     const isAll = Object.keys(range).length === 0;
     return transactByGroup(() => {
       void nothingWritten(store.groupsOf(range), undefined);
-      for (const [group, keys] of byGroup) {
+      for (const [group, rows] of groups) {
         writeRows(this.#author, group, (mutator, wrote) => {
           if (isAll) mutator.clear();
-          for (const key of keys) {
+          for (const { key } of rows) {
             if (!isAll) mutator.delete(key);
             wrote(key);
           }
@@ -409,7 +414,7 @@ export class OpenTable {
     const replacement = new Replacement(this.#store, leniency);
     await fill(replacement);
     // A partition may be returning after its deletion was refused.
-    await Promise.all(this.#store.opening.values());
+    await this.#store.opened();
     this.#checkOpen();
     await replacement.commit(this.#author, load && { source: load, repeats: 0 });
   }
@@ -474,12 +479,6 @@ function writeUnlessReadOnly(author: Author, group: TableGroup, text: string, wr
 /** A row that was written is there. */
 function theRow(row: AnyRow | undefined): AnyRow {
   return row as AnyRow;
-}
-
-function addTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [item]);
-  else list.push(item);
 }
 
 function* iterate(table: TableRows, selection: Selection): Generator<AnyRow, undefined, undefined> {

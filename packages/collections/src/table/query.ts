@@ -1,3 +1,4 @@
+import { checkFunction } from "@coppice/replication/internal";
 import type { Follower, Selection, TableRows } from "./table-rows.ts";
 import type { AnyRow } from "./table-index.ts";
 
@@ -72,7 +73,7 @@ abstract class LiveResult<Result> implements Query<Result>, Follower {
   }
 
   readonly subscribe = (onChange: () => void): (() => void) => {
-    if (typeof onChange !== "function") throw new TypeError(`subscribe takes a function, not ${typeof onChange}`);
+    checkFunction(onChange, "subscribe");
     if (this.#subscribers.size === 0) this.#begin();
     const subscriber = { onChange };
     this.#subscribers.add(subscriber);

@@ -7,7 +7,7 @@ import { type FindStored, type RowPart, type RowWrite, planPart } from "./checke
 import type { LoadMark } from "./load-source.ts";
 import type { TableStore } from "./store.ts";
 import { checkUnique, isNeedless, storeRow } from "./store-row.ts";
-import type { GroupMutator, TableGroup } from "./table-group.ts";
+import { type GroupMutator, type TableGroup, byGroup } from "./table-group.ts";
 import type { AnyRow } from "./table-index.ts";
 import { type Author, type TableWrite, nothingWritten, transactWhole, writeRows } from "./transaction.ts";
 import type { uniqueRefusals } from "./unique-refusals.ts";
@@ -95,7 +95,7 @@ export class Replacement {
       for (const [key, row] of former) checkUnique(table, key, table.rows.get(key), row);
       const internals = internalsOf(store.node);
       // It relies on the absence of the deleted partitions, too.
-      const isWhole = store.isWhole && internals.isJudged;
+      const isWhole = store.isWhole && internals.isClient;
       return {
         spares: this.#leniency?.maySpare() || undefined,
         deletions: isWhole ? internals.deletionsIn(definition.name) : [],
@@ -141,13 +141,4 @@ export class Replacement {
     if (this.#leniency === undefined) throw error;
     this.#leniency.onRefused(key, error);
   }
-}
-
-function byGroup<Item>(items: Iterable<Item>, groupOf: (item: Item) => TableGroup): Map<TableGroup, Item[]> {
-  const lists = new Map<TableGroup, Item[]>();
-  for (const item of items) {
-    const group = groupOf(item);
-    if (lists.get(group)?.push(item) === undefined) lists.set(group, [item]);
-  }
-  return lists;
 }

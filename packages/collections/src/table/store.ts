@@ -66,7 +66,7 @@ export class TableStore implements Loading {
   readonly partition: Partition | undefined;
   readonly #groups = new Map<Partition | undefined, TableGroup>();
   /** Groups that peers made, and that are being opened. */
-  readonly opening: Map<Partition | undefined, Promise<void>> = new Map();
+  readonly #opening = new Map<Partition | undefined, Promise<void>>();
   /** Partitions that were left out because this user may not read them: how to stop waiting for the permission. */
   readonly #forbidden = new Map<Partition | undefined, () => void>();
   /** Partitions of an encrypted table that were left out for lack of a key. */
@@ -155,7 +155,7 @@ export class TableStore implements Loading {
 
   /** If the keys decrypt other partitions, one that a device with a wrong key has begun must not block the table. */
   async #addLocked(options: OpenOptions): Promise<void> {
-    await Promise.all(this.opening.values());
+    await this.opened();
     this.#allowsLocked = true;
     if (options.allowLocked !== true) this.checkKeys();
     for (const partition of new Set(this.#keyless.keys())) {
@@ -170,7 +170,7 @@ export class TableStore implements Loading {
     if (watchers === undefined) return;
     // An attempt in progress may have asked for the keys too early.
     const retry = (): void =>
-      void Promise.all(this.opening.values()).then(() =>
+      void this.opened().then(() =>
         this.#leftOut().forEach((partition) => this.follow(groupIdOf(this.definition, partition))),
       );
     const stop = (): void => {
@@ -206,7 +206,7 @@ export class TableStore implements Loading {
 
   /** Tries the partitions that were left out again. Rejects if one stays out, unless it only lacks a key and that is allowed. */
   async openLeftOut(allowsKeyless: boolean | undefined, signal: AbortSignal | undefined): Promise<void> {
-    await abortable(Promise.all(this.opening.values()), signal);
+    await abortable(this.opened(), signal);
     for (const partition of this.#leftOut()) {
       const opening = this.#addIfReadable(partition, { allowLocked: true, signal: this.#closed.signal });
       await abortable(
@@ -265,7 +265,7 @@ export class TableStore implements Loading {
     if (this.#forbidden.has(partition) || this.#closed.signal.aborted) return;
     const id = groupIdOf(this.definition, partition);
     // An attempt in progress may have been refused already.
-    const retry = (): void => void Promise.resolve(this.opening.get(partition)).then(() => this.follow(id));
+    const retry = (): void => void Promise.resolve(this.#opening.get(partition)).then(() => this.follow(id));
     this.#forbidden.set(partition, internalsOf(this.node).watchLevel(id, retry));
   }
 
@@ -287,10 +287,15 @@ export class TableStore implements Loading {
     return group;
   }
 
+  /** Waits for the groups that are being opened. */
+  opened(): Promise<unknown> {
+    return Promise.all(this.#opening.values());
+  }
+
   /** Opens a group that a peer has made. */
   follow(id: GroupId): void {
     const found = partitionOfGroup(this.definition, id);
-    if (found === undefined || this.#groups.has(found.partition) || this.opening.has(found.partition)) return;
+    if (found === undefined || this.#groups.has(found.partition) || this.#opening.has(found.partition)) return;
     const { partition } = found;
     const opening = this.#addIfReadable(partition, { allowLocked: this.#allowsLocked })
       .then(() => this.rows.tell())
@@ -300,8 +305,8 @@ export class TableStore implements Loading {
         const message = `the group ${formatGroupId(id)} of the table ${this.definition.name} was not opened: ${String(error)}`;
         internalsOf(this.node).notice("GROUP_DEGRADED", message, id);
       })
-      .finally(() => this.opening.delete(partition));
-    this.opening.set(partition, opening);
+      .finally(() => this.#opening.delete(partition));
+    this.#opening.set(partition, opening);
   }
 
   /** Opens the groups of an encrypted table once more, which gives them the keys that its type has now. */
@@ -365,7 +370,7 @@ export class TableStore implements Loading {
   checkLoaded(text: string, key: unknown): void {
     const partition = partitionOfKey(this.definition, text, key);
     if (this.#groups.has(partition)) return;
-    if (!this.isWhole || this.opening.has(partition)) this.#missing(partition);
+    if (!this.isWhole || this.#opening.has(partition)) this.#missing(partition);
   }
 
   /** What a range takes. Throws `INVALID_RANGE`, and `NOT_LOADED` where it names a partition that is not open. */
@@ -399,7 +404,7 @@ export class TableStore implements Loading {
       // The node reports a group only when its content arrives, and that of a large one is still on its way.
       for (const id of internals.idsBelow(below)) if (this.#isMissing(id)) this.follow(id);
     }
-    await Promise.all(this.opening.values());
+    await this.opened();
     // They are compared together, so that the first one has waited for nearly all.
     for (const [partition, { replica }] of this.#groups) {
       try {

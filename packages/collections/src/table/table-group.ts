@@ -251,3 +251,12 @@ export class TableGroup {
     this.#replica.close();
   }
 }
+
+export function byGroup<Item>(items: Iterable<Item>, groupOf: (item: Item) => TableGroup): Map<TableGroup, Item[]> {
+  const lists = new Map<TableGroup, Item[]>();
+  for (const item of items) {
+    const group = groupOf(item);
+    if (lists.get(group)?.push(item) === undefined) lists.set(group, [item]);
+  }
+  return lists;
+}
