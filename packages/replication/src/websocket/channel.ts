@@ -25,7 +25,7 @@ export interface Socket {
 
 /** Closes without waiting for the other end, where the platform can. */
 export function destroy(socket: Socket): void {
-  if (socket.terminate === undefined) socket.close();
+  if (IS_PAGE || socket.terminate === undefined) socket.close();
   else socket.terminate();
 }
 

@@ -1,5 +1,6 @@
 // `levelStorage`: LevelDB in Node.js, IndexedDB in a page.
 import { createBackend } from "#level";
+import { IS_PAGE } from "#platform";
 import type { StorageBackend } from "../../backend.ts";
 import { checkOptions } from "../../check-options.ts";
 import { StorageError } from "../../error.ts";
@@ -37,8 +38,9 @@ export function levelStorage(location: string, options: LevelOptions = {}): Stor
   }
   checkOptions("levelStorage", options, ["writeBufferBytes", "cacheBytes"]);
   const { writeBufferBytes = 32 << 20, cacheBytes = 8 << 20 } = options;
-  checkBytes("writeBufferBytes", writeBufferBytes);
-  checkBytes("cacheBytes", cacheBytes);
+  // IndexedDB has neither setting.
+  if (!IS_PAGE) checkBytes("writeBufferBytes", writeBufferBytes);
+  if (!IS_PAGE) checkBytes("cacheBytes", cacheBytes);
   return createBackend(location, { writeBufferBytes, cacheBytes });
 }
 
