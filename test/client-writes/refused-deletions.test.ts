@@ -130,6 +130,40 @@ it("a write whose confirmation the refused deletion has overtaken is acknowledge
   });
 });
 
+it.for([
+  { isRefused: true, arrives: true, outcome: "ok", rows: ["p.1", "p.2", "q.1"], aside: [] },
+  { isRefused: true, arrives: false, outcome: "FORBIDDEN", rows: ["p.1", "q.1"], aside: ["p.2"] },
+  { isRefused: false, arrives: true, outcome: "FORBIDDEN", rows: ["q.1"], aside: [] },
+])("a tab's promise waits for the deletion under a new leader: $isRefused, $arrives", async (course) => {
+  using _ = slowChannels();
+  await onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.putAll([row("p1", course.isRefused ? "kept" : "old"), row("q1", "old")]);
+    const [leader, tab] = [await site.openTab("ann"), await site.openTab("ann")];
+    await site.rest();
+    if (!course.arrives) site.network.partition("ann", "server");
+    const written = transact(() => tab.cards.put(row("p2")), ACK).then(
+      () => "ok",
+      ({ code }) => code,
+    );
+    await sleep(5);
+    site.network.partition("ann", "server");
+    await tab.node.delete(P);
+    await sleep(3000);
+    await leader.node.close();
+    await sleep(300);
+    site.network.heal();
+    await tab.node.connect(SERVER);
+    await sleep(10_000);
+    expect([await written, rowsOf(site.server), await listed(tab)]).toEqual([
+      course.outcome,
+      course.rows,
+      course.aside,
+    ]);
+    for (const { node } of [tab, site.server]) await node.close();
+  });
+});
+
 it("a deletion sets the unsent writes of another user aside", async () => {
   await withRows(false, async (site, ann) => {
     site.network.partition("ann", "server");
@@ -144,21 +178,41 @@ it("a deletion sets the unsent writes of another user aside", async () => {
   });
 });
 
-it("a deletion waits for its user if the next one may not read the group", async () => {
-  await withRows(true, async (site, ann) => {
-    site.network.partition("ann", "server");
-    await ann.cards.put(row("p2"));
+it.for([false, true])(
+  "a deletion waits for its user if the next may not read the group, and writes: %s",
+  async (writes) => {
+    await withRows(true, async (site, ann) => {
+      site.network.partition("ann", "server");
+      await ann.cards.put(row("p2"));
+      await ann.node.delete(P);
+      await site.close("ann");
+      site.access = { identify: (id) => ({ id, rules: { delete: [id === "ann" ? ["cards"] : ["cards", "q"]] } }) };
+      await site.serve();
+      site.isOffline = true;
+      const bob = await site.open("ann", { credential: "bob" });
+      if (writes) await (await openTable(bob.node, CARDS, { partition: "p", recreate: true })).put(row("p3"));
+      site.network.heal();
+      site.isOffline = false;
+      await bob.node.connect(SERVER);
+      await sleep(10_000);
+      await bob.cards.replaceAll([row("q2")]);
+      await sleep(10_000);
+      expect([rowsOf(site.server), await bob.node.superseded()]).toEqual([["p.1", "q.2"], []]);
+      const again = await site.open("ann");
+      expect([await site.rest(), rowsOf(again)]).toEqual([true, ["p.1", "q.2"]]);
+      expect(await listed(again)).toEqual(writes ? ["p.2", "p.3"] : ["p.2"]);
+    });
+  },
+);
+
+it("the next user's recreation does not make the deletion count", async () => {
+  const write = async (ann: Device, site: Site) => {
     await ann.node.delete(P);
-    await site.close("ann");
-    site.access = { identify: (id) => ({ id, rules: { delete: [id === "ann" ? ["cards"] : ["cards", "q"]] } }) };
-    await site.serve();
-    site.network.heal();
     const bob = await site.open("ann", { credential: "bob" });
-    await sleep(10_000);
-    expect([rowsOf(bob), await bob.node.superseded()]).toEqual([["q.1"], []]);
-    const again = await site.open("ann");
-    expect([await site.rest(), rowsOf(again), await listed(again)]).toEqual([true, ["p.1", "q.1"], ["p.2"]]);
-  });
+    await (await openTable(bob.node, CARDS, { partition: "p", recreate: true })).put(row("p3"));
+    return bob;
+  };
+  expect(await outcomeOf(false, write)).toEqual(["p.1 q.1", "p.3"]);
 });
 
 it.for([
@@ -214,6 +268,21 @@ it.for([
     const rows = ["p.1", "q.1"];
     expect([rowsOf(site.server), rowsOf(tab), await listed(tab)]).toEqual([rows, rows, aside]);
     for (const { node } of [tab, leader, site.server]) await node.close();
+  });
+});
+
+it("a guest's replaceAll does not depend on a deletion", async () => {
+  await onSite(async (site) => {
+    await site.serve();
+    site.isOffline = true;
+    const { node, cards } = await site.open("ann", { credential: [] });
+    await cards.put(row("p1"));
+    await node.delete(P);
+    await cards.replaceAll([row("q1"), row("r1")]);
+    site.isOffline = false;
+    const ann = await site.open("ann");
+    expect([await site.rest(), rowsOf(site.server), await listed(ann)]).toEqual([true, ["q.1", "r.1"], []]);
+    for (const each of [ann, site.server]) await each.node.close();
   });
 });
 

@@ -112,10 +112,11 @@ class Internals {
     return this.#role.driver.core.isJudged;
   }
 
-  /** A part for each group of a domain that this node shows as deleted, or as empty since a deletion. */
+  /** A part for each readable group of a domain that this node shows as deleted, or as empty since a deletion. */
   deletionsIn(name: string): Part[] {
-    return [...this.#role.driver.core.groups.views()].flatMap(({ key, domain, epoch, isEmpty }): Part[] =>
-      domain === name && epoch > 1 && isEmpty ? [[key, epoch, NO_EVENT]] : [],
+    const { groups, levels } = this.#role.driver.core;
+    return [...groups.views()].flatMap(({ key, domain, epoch, isEmpty }): Part[] =>
+      domain === name && epoch > 1 && isEmpty && levels.get(key) !== "none" ? [[key, epoch, NO_EVENT]] : [],
     );
   }
 

@@ -167,6 +167,7 @@ export class ServerLink implements CoreRole {
   }
 
   moved(group: Group): void {
+    this.writes.authors.entered(group);
     if (group.phase === "deleted" && this.#core.groups.has(group.key)) {
       this.writes.epochs.deleted(group.key);
       this.writes.authors.wrote(group.key);

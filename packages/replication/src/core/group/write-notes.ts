@@ -4,7 +4,7 @@ import { type GroupId, type GroupNote, type GroupSnapshot, encodeGroupId } from 
 import { decodeJson, encodeJson } from "../../bytes.ts";
 import { NUMBERS } from "./actor-layout.ts";
 import type { StoredWrite } from "./set-aside-writes.ts";
-import { HeldWrites, writeNumber } from "./write-ids.ts";
+import { HeldWrites, holdsNumber, writeNumber } from "./write-ids.ts";
 
 /** How the names of the stored records begin. The number of the write follows. */
 export const WRITE_NOTE = "w";
@@ -105,6 +105,13 @@ const NONE: NotesOfGroup = new Map();
 
 export function recordOf(id: GroupId, number: number, note: WriteNote): GroupNote {
   return { id, name: WRITE_NOTE + number, bytes: encodeJson(note) };
+}
+
+/** The epoch of a write whose group this client has deleted, while the server may still refuse that deletion. */
+export function deletedEpochOf(notes: NotesOfGroup, event: Dot): number | undefined {
+  for (const { deleted } of notes.values())
+    if (deleted && holdsNumber(deleted.vector, writeNumber(event))) return deleted.epoch;
+  return undefined;
 }
 
 export class WriteNotes {

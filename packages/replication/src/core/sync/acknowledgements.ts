@@ -7,6 +7,7 @@ import { type Group, refOf } from "../directory/group.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { spansRestore } from "../group/restored-epoch.ts";
 import { HeldWrites, holdsWrite, seqUnder } from "../group/write-ids.ts";
+import { deletedEpochOf } from "../group/write-notes.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Ack, Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -74,10 +75,12 @@ export class Acknowledgements {
     write: PeerAckLevel & Dot & Pick<Waiting, "isPast">,
     done: (refusal?: Error) => void,
   ): AckHandle & { readonly waiting: Waiting } {
+    const mayHaveEnded = group.epoch > 1 && !group.vector.covers(write.actor, write.seq);
+    const ended = mayHaveEnded ? deletedEpochOf(this.#core.notes.in(group), write) : undefined;
     const waiting: Waiting = {
       ...write,
-      // A tab asks a new leader again, also about a part whose group was deleted since.
-      epoch: group.epoch - Number(this.#isDeletedPart(group, write)),
+      // A tab asks a new leader again, also about a write whose group was deleted since.
+      epoch: ended ?? group.epoch - Number(this.#isDeletedPart(group, write)),
       former: group.vector,
       answered: new Set(),
       undurable: new Set(),

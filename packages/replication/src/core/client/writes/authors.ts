@@ -197,6 +197,16 @@ export class Authors {
     this.#outbox.changedVitally();
   }
 
+  /** A later epoch rests on the deletion before it, which stays its user's. Call whenever a group may have entered one. */
+  entered(group: Group): void {
+    const {
+      epoch = Infinity,
+      author,
+      deleter = epoch % 2 ? undefined : author,
+    } = this.#outbox.record.groups[group.key] ?? {};
+    if (deleter && epoch < group.epoch) this.#outbox.edit(group).deleter = deleter;
+  }
+
   /** Call when a group was loaded, before anything is written to it. */
   loaded(group: Group): void {
     const user = this.#outbox.notesOf(group)?.author;

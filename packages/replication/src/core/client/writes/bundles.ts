@@ -228,8 +228,9 @@ export class Bundles {
     for (const each of parts) {
       const [key, epoch, number] = each;
       const [group, note] = [groups.get(key), notes.ofPart(each)];
-      // The deletion was rolled back.
-      if (number === NO_EVENT && group && group.epoch < epoch) return omit({ omit: "aside", reason: GONE });
+      // The deletion was rolled back. That of a guest always is, because it has ended only the guest's own group.
+      if (number === NO_EVENT && group && group.epoch < epoch && !this.#core.unseen.isGuest?.(owner))
+        return omit({ omit: "aside", reason: GONE });
       // The server may refuse the deletion of the part's group.
       const isDeleting = note?.isNeedless && !note.omit && group && this.#environment.owesEpoch(group);
       if (isDeleting && !deleted.has(group)) {

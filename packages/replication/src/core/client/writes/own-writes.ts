@@ -204,11 +204,10 @@ export class OwnWrites {
     const runs = engine?.ownRuns() ?? [];
     const held = server && copied?.server === server ? new HeldWrites(copied.vector) : undefined;
     const unheld = held ? runs.filter(({ actor, lastSeq }) => !held.find({ actor, seq: lastSeq })) : runs;
-    const isAllForeign = unheld.every((run) => this.authors.isForeignRun(group, run));
     const mayRead = known?.level !== "none";
     const isForeignDeletion = this.epochs.owes(group) && this.authors.isForeign(group);
     // A rollback would set the state of the group aside, where this user could read it.
-    const isHidden = isForeignDeletion && isAllForeign && !mayRead && !this.authors.isGuest(group);
+    const isHidden = isForeignDeletion && !mayRead && !this.authors.isGuest(group);
     return {
       mayRead,
       mayWrite: this.#mayWrite(group),
@@ -217,7 +216,10 @@ export class OwnWrites {
       owes: this.owes(group),
       mayConfirm: runs.length > 0 && server?.features.has("bundle") === true,
       hasSent: this.uploads.hasSent(group),
-      hasOnlyForeignWrites: isHidden || (unheld.length > 0 && isAllForeign),
+      // Writes to an epoch that the server has refused need not wait for their author.
+      hasOnlyForeignWrites:
+        isHidden ||
+        (!plan?.isEpochRefused && unheld.length > 0 && unheld.every((run) => this.authors.isForeignRun(group, run))),
       isBarredDeletion:
         // A rebase would wait for keys, and nobody opens the subdocument of a deleted root again.
         isOrphan(group, plan) || (!isHidden && (isForeignDeletion || this.uploads.bundles.fateOf(group) === "fails")),
