@@ -6,7 +6,7 @@ import type { RowPart } from "../table/checked-row.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { knownPart } from "../table/foreign-values.ts";
 import type { LoadMark, LoadOptions } from "../table/load-source.ts";
-import type { OpenTable } from "../table/open-table.ts";
+import { IMPORTING, type OpenTable } from "../table/open-table.ts";
 import { keyOf, rowKeyText } from "../order/row-key.ts";
 import { without } from "../table/read-row.ts";
 import type { Replacement } from "../table/replacement.ts";
@@ -208,7 +208,7 @@ class Import {
   }
 
   async put(): Promise<void> {
-    const put = this.#table.bulkPut(false);
+    const put = this.#table.bulkPut(IMPORTING);
     for await (const batch of this.#batches()) {
       await transactEach(batch, ({ line, row, key, part, load }) => {
         try {
@@ -252,6 +252,7 @@ class Import {
       // A file that has bad lines only is probably the wrong file.
       isSpared: (row) => (this.#bad > 0 && this.#keys.size === 0) || this.#spared.has(row),
       maySpare: () => this.#bad > 0,
+      planPart: IMPORTING.plan,
       uniqueRefusals,
       onRefused: (key, error) => {
         this.#written--;

@@ -89,7 +89,7 @@ export interface RowPart {
 }
 
 /**
- * As {@link planPut}, for imports and `replaceAll`. An existing row keeps the fields that `part` does not name. An
+ * As {@link planPut}, for imports. An existing row keeps the fields that `part` does not name. An
  * unchanged row is not migrated, because that would hide a concurrent edit by an older version.
  */
 export function planPart(

@@ -313,16 +313,15 @@ export class OpenTable {
   /**
    * A `put` for the rows of one source, where the last row with a key also determines its initial merged values.
    *
-   * @param migrates whether an unchanged row stores its migration and the schema version, as with `put`
+   * @param importing without it, an unchanged row stores its migration and the schema version, as with `put`
    */
-  bulkPut(migrates: boolean): (input: AnyRow, part?: RowPart, load?: LoadMark) => unknown {
+  bulkPut(importing?: typeof IMPORTING): (input: AnyRow, part?: RowPart, load?: LoadMark) => unknown {
     const { definition, findStored, versionOf } = this.#store;
-    const writeBulk = migrates ? writeUnlessReadOnly : writeIfChanged;
-    const terms = { migrates, versionOf, isPutAll: true };
+    const writeBulk = importing?.write ?? writeUnlessReadOnly;
+    const terms = { migrates: true, versionOf, isPutAll: true };
     const plan = (input: AnyRow, part: RowPart | undefined): RowWrite =>
-      migrates
-        ? planPut(definition, input, findStored, terms)
-        : planPart(definition, input, part, findStored, { versionOf, replaces: false });
+      importing?.plan(definition, input, part, findStored, { versionOf, replaces: false }) ??
+      planPut(definition, input, findStored, terms);
     if (definition.fieldNames.length === 0 || !definition.hasInitialValues) {
       return (input, part) => {
         const write = plan(input, part);
@@ -358,7 +357,7 @@ export class OpenTable {
   async putAll(source: RowSource<AnyRow>, options: WriteAllOptions = {}): Promise<number> {
     warnOfNames("putAll", options, ["onProgress", "signal"]);
     const { onProgress, signal } = options;
-    const put = this.bulkPut(true);
+    const put = this.bulkPut();
     let rows = 0;
     let turn: AnyRow[] = [];
     // Each turn makes an event in every partition: with few rows in each, the events cost more than the rows.
@@ -465,6 +464,12 @@ function writeIfChanged(author: Author, group: TableGroup, text: string, write: 
   const isSkipped = !group.hasUnconfirmed && isNeedless(group, text, write);
   return isSkipped ? nothingWritten([group], undefined) : writeOne(author, group, text, write);
 }
+
+/** For `bulkPut`. A page without imports does not load these. */
+export const IMPORTING: { readonly plan: typeof planPart; readonly write: typeof writeIfChanged } = {
+  plan: planPart,
+  write: writeIfChanged,
+};
 
 /** Skips an unchanged row of a read-only group. It compares only after a refusal, so that new rows cost no lookup. */
 function writeUnlessReadOnly(author: Author, group: TableGroup, text: string, write: RowWrite): BulkWrite {

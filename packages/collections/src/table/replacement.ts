@@ -3,7 +3,7 @@ import { isEqualValue } from "@coppice/crdt";
 import { internalsOf } from "@coppice/replication/internal";
 import { copyOf } from "../copy-of.ts";
 import { rowKeyText } from "../order/row-key.ts";
-import { type FindStored, type RowPart, type RowWrite, planPart } from "./checked-row.ts";
+import { type FindStored, type RowPart, type RowWrite, type planPart, planPut } from "./checked-row.ts";
 import type { LoadMark } from "./load-source.ts";
 import type { TableStore } from "./store.ts";
 import { checkUnique, isNeedless, storeRow } from "./store-row.ts";
@@ -26,7 +26,9 @@ export interface Leniency {
   /** Whether a row stays although it was not added. */
   readonly isSpared: (row: AnyRow) => boolean;
   readonly maySpare: () => boolean;
-  /** Chooses the rows to refuse for their unique values. `replaceAll` fails as a whole, and does not load this. */
+  /** `replaceAll` has only whole rows, and fails as a whole. So it loads neither this nor the next. */
+  readonly planPart: typeof planPart;
+  /** Chooses the rows to refuse for their unique values. */
   readonly uniqueRefusals: typeof uniqueRefusals;
   /** Receives the error of an added row that cannot be stored. Unless it throws, the row of that key stays as it is. */
   readonly onRefused: (key: string, error: unknown) => void;
@@ -105,7 +107,8 @@ export class Replacement {
 
   #planRow(input: AnyRow, part: RowPart | undefined, find: FindStored): RowWrite {
     const { definition, versionOf } = this.#store;
-    return planPart(definition, input, part, find, { versionOf, replaces: true });
+    const terms = { migrates: false, replaces: true, versionOf };
+    return this.#leniency?.planPart(definition, input, part, find, terms) ?? planPut(definition, input, find, terms);
   }
 
   /** The write of each key, for the rows as they are stored by now. */
