@@ -309,8 +309,7 @@ export function writeRows(
   group: TableGroup,
   change: (mutator: GroupMutator, wrote: (key: string) => AnyRow | undefined) => void,
 ): void {
-  if (current === undefined) throw new TypeError("many rows are written in a transaction");
-  void current.write(author, group, false, change);
+  void (current as Transaction).write(author, group, false, change);
 }
 
 /**

@@ -1,5 +1,6 @@
 // Calls the application's `identify` and `decide`, and checks their answers.
 import type { GroupId } from "@coppice/storage";
+import { IS_PAGE } from "#page";
 import { callBack } from "../callbacks.ts";
 import { CompiledRules, type User } from "../core/permissions/rules.ts";
 import { CREDENTIAL_BYTES_MAX, LEVELS, type Level } from "../core/wire/messages.ts";
@@ -117,6 +118,9 @@ function checkUser({ id, expiresAt, rules, budget }: User): void {
     throw new TypeError("a user's expiresAt must be a number of Unix milliseconds");
   }
   // A released program may return its own data under this name.
+  void new CompiledRules(rules);
+  // A page has no accounts.
+  if (IS_PAGE) return;
   for (const name of [
     "bytesMax",
     "groupsMax",
@@ -129,5 +133,4 @@ function checkUser({ id, expiresAt, rules, budget }: User): void {
     if (typeof max !== "number" || !(max >= 0))
       throw new TypeError(`a user's budget.${name} must be a number of 0 or more`);
   }
-  void new CompiledRules(rules);
 }

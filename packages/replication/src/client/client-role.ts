@@ -48,10 +48,8 @@ class ClientRole extends LocalRole {
 
   constructor(session: ClientSession, pins: readonly string[], hooks: NodeHooks) {
     super(session.driver, pins, hooks);
-    const { serverLink } = session.driver;
-    if (serverLink === undefined) throw new TypeError("the core is not a client's");
     this.#session = session;
-    this.#link = serverLink;
+    this.#link = session.driver.serverLink as ServerLink;
     this.#probes = new Probes(session.driver, ANSWER_MS);
     this.loginWatchers = session.loginWatchers;
   }

@@ -16,8 +16,8 @@ import type { NodeServices } from "./node-services.ts";
 
 /** Uses the native SHA-256 where the runtime has it. This module must not import it, because pages can be members. */
 function createHash(): Hash {
-  const native = globalThis.process?.getBuiltinModule?.("node:crypto");
-  if (native !== undefined) return native.createHash("sha256");
+  const native = IS_PAGE ? undefined : globalThis.process?.getBuiltinModule?.("node:crypto");
+  if (!IS_PAGE && native !== undefined) return native.createHash("sha256");
   const parts: Uint8Array[] = [];
   return { update: (bytes) => parts.push(bytes), digest: () => sha256(concatBytes(...parts)) };
 }

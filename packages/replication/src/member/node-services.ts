@@ -61,12 +61,11 @@ export class NodeServices<OwnRole extends Role = Role> {
     this.role = createRole({ ...this.#hooks(), createRole: (parts) => (members = new MemberProtocol(parts)) }, this);
     const driver = (this.#driver = this.role.driver);
     const { options } = driver;
-    if (members === undefined) throw new TypeError("the role has not passed the hooks to its driver");
-    this.members = members;
+    this.members = members as MemberProtocol;
     this.checksums = new ContentChecksums(driver, storage);
     this.guard = createGuard(driver);
     // A fleet checks a deletion against all that the group holds.
-    members.isProtected = (group) => (IS_PAGE || this.fleet === undefined) && this.guard.protects(group);
+    this.members.isProtected = (group) => (IS_PAGE || this.fleet === undefined) && this.guard.protects(group);
     this.access = new AccessControl(options.access, {
       onStop: driver.onStop,
       now: options.now,

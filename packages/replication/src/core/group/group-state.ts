@@ -148,9 +148,7 @@ export class GroupState {
 
   /** The body of a large state as of now; with `vector`, without the values that a replica there has. */
   encodeInSteps(vector?: VersionVector): Steps<Uint8Array[]> {
-    const steps = this.stepwise;
-    if (steps === undefined) throw new TypeError(`${this.typeName} is not encoded in steps`);
-    const encoding = steps.encode(this.state, vector);
+    const encoding = (this.stepwise as Stepwise).encode(this.state, vector);
     return vector === undefined ? this.#measure(encoding) : encoding;
   }
 

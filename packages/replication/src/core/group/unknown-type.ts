@@ -1,5 +1,7 @@
 import type { AnyCrdtType, CrdtType, Stamp } from "@coppice/crdt";
 
+const NO_CODE = "this node does not have the code of the type";
+
 /** The state of a group whose type has no code on this node. */
 export interface UnknownState {
   /** A state received or stored whole, if any. */
@@ -23,10 +25,10 @@ export const unknownType: CrdtType<UnknownState, undefined, object> = {
   view: () => ({}),
   apply: (state, delta, at) => void state.events.push({ delta, at }),
   join() {
-    throw new TypeError("states of an unknown type cannot be joined");
+    throw new TypeError(NO_CODE);
   },
   encode(state) {
-    if (state.base === undefined || state.events.length > 0) throw new TypeError("a state of unknown type has no body");
+    if (state.base === undefined || state.events.length > 0) throw new TypeError(NO_CODE);
     return state.base;
   },
   decode: (body) => ({ base: body, events: [] }),
