@@ -1,5 +1,6 @@
 // What becomes of the writes before and after a client's deletion of a group, if the server refuses that deletion.
-import { gCounter } from "coppice";
+import { Readable } from "node:stream";
+import { createGroupStore, digestOf, exportGroups, gCounter, importGroups } from "coppice";
 import { importRows, openTable, setAsideWrites, transact } from "coppice/collections";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
@@ -176,6 +177,84 @@ it("a deletion sets the unsent writes of another user aside", async () => {
     await site.rest();
     expect([rowsOf(site.server), await listed(bob)]).toEqual([["q.1"], ["p.2"]]);
   });
+});
+
+it("a transaction does not count in part after another user has deleted one of its groups", async () => {
+  await withRows(false, async (site, ann) => {
+    site.network.partition("ann", "server");
+    await transact(() => [ann.cards.put(row("p2")), ann.cards.put(row("q2"))]);
+    await site.close("ann");
+    site.network.heal();
+    await (await site.open("ann", { credential: "bob" })).node.delete(P);
+    await sleep(3000);
+    const again = await site.open("ann");
+    expect([await site.rest(), rowsOf(site.server), await listed(again)]).toEqual([true, ["q.1"], ["p.2", "q.2"]]);
+  });
+});
+
+it("the writes before a renewed credential may be another user's", async () => {
+  await withRows(false, async (site) => {
+    let user = "ann";
+    const device = await site.open("ann", { credential: () => user });
+    await site.rest();
+    site.network.partition("ann", "server");
+    await device.cards.put(row("p2"));
+    user = "bob";
+    device.node.renewCredential();
+    await device.node.delete(P);
+    site.network.heal();
+    await device.node.connect(SERVER);
+    expect([await site.rest(), rowsOf(site.server), await listed(device)]).toEqual([true, ["q.1"], ["p.2"]]);
+  });
+});
+
+it.for([true, false])("a user who has lost all access learns whether the write had arrived: %s", async (arrives) => {
+  await withRows(false, async (site, ann) => {
+    if (!arrives) site.network.partition("ann", "server");
+    void ann.cards.put(row("p2"));
+    await sleep(15);
+    site.network.partition("ann", "server");
+    await ann.node.delete(P);
+    site.access = { identify: (id) => ({ id, rules: { read: [["cards", "q"]] } }) };
+    await site.serve();
+    site.network.heal();
+    await ann.node.connect(SERVER);
+    await sleep(10_000);
+    expect([site.server.cards.has(["p", "2"]), await listed(ann)]).toEqual([arrives, arrives ? [] : ["p.2"]]);
+  });
+});
+
+/** Starts a new epoch for every group of the server, as a restore to a point in time does. */
+async function restore(site: Site): Promise<void> {
+  // The epoch is taken from the clock.
+  await sleep(60_000);
+  await site.server.node.close();
+  const store = createGroupStore(site.disks.get("server")?.backend() as never);
+  await store.open();
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of exportGroups(store)) chunks.push(chunk);
+  const digests = { digest: digestOf };
+  await importGroups(store, Readable.from(chunks), { renew: digests, overwrite: digests });
+  await store.close();
+  await site.serve();
+}
+
+it.for([
+  { what: "write", aside: "p.2", before: ({ cards }: Device) => cards.put(row("p2")) },
+  {
+    what: "move",
+    aside: "p.1 r.1",
+    before: ({ cards }: Device) => transact(() => [cards.delete(["p", "1"]), cards.put(row("r1"))]),
+  },
+  { what: "replaceAll", aside: "r.1", after: ({ cards }: Device) => cards.replaceAll([row("q1", "old"), row("r1")]) },
+])("a $what is set aside if a restore overrides the deletion", async ({ aside, before, after }) => {
+  const write = async (ann: Device, site: Site) => {
+    await before?.(ann);
+    await ann.node.delete(P);
+    await after?.(ann);
+    await restore(site);
+  };
+  expect(await outcomeOf(false, write)).toEqual(["p.1 q.1", aside]);
 });
 
 it.for([false, true])(

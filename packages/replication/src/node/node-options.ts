@@ -300,7 +300,7 @@ export function resolveOptions(options: NodeOptions): ResolvedNodeOptions {
     credential: !isClient || typeof credential === "function" ? credential : checkCredentials(credential),
     user,
     ...checkPolicies(options, policy),
-    domains: options.domains && [...options.domains],
+    domains: options.domains?.slice(),
     replicate: checkReplicate(isClient ? { ...options, replicate: options.replicate ?? "opened" } : options),
     rosters: new Map(Object.entries(options.rosters ?? {}).map(([domain, ids]) => [domain, [...new Set(ids)]])),
     syncIntervalMs: checkInterval("syncIntervalMs", options.syncIntervalMs ?? 5000),

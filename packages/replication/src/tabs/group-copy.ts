@@ -10,7 +10,7 @@ import type { Rebase } from "../core/group/rebase.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 import { DEPENDS, setAsideWrite } from "../core/group/set-aside-writes.ts";
 import { HeldWrites, holdsNumber, writeNumber } from "../core/group/write-ids.ts";
-import { type Outcome, deletedEpochOf } from "../core/group/write-notes.ts";
+import { type Outcome, deletedIn } from "../core/group/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
 import { Watchers } from "../watchers.ts";
@@ -234,7 +234,7 @@ export class GroupCopy {
     const { notes } = this.#driver.core;
     for (const [settle, event] of this.awaited) {
       // The server may refuse the deletion and have the write, which any holder learns.
-      if (deletedEpochOf(told, event)) continue;
+      if (deletedIn(told, event)) continue;
       const number = writeNumber(event);
       // The state of a forbidden group is empty, so only the holder can tell which of its writes the server has.
       const outcome = notes.outcomeOf(group, event, new HeldWrites(held));

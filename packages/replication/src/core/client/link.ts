@@ -12,12 +12,21 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { SERVER_HELLO } from "../sync/peer-protocol.ts";
 import { CLIENT_FRAGMENT_BYTES } from "../wire/frames.ts";
-import type { Access, CredentialReply, GroupRef, Heartbeat, Hello, Level, Levels, Message } from "../wire/messages.ts";
+import type {
+  Access,
+  CredentialReply,
+  GroupRef,
+  Heartbeat,
+  Hello,
+  Level,
+  Levels,
+  Message,
+  Vector,
+} from "../wire/messages.ts";
 import { Backoff } from "./backoff.ts";
 import { ClosedGroups } from "./closed-groups.ts";
 import { Greeting, type GreetingCheck } from "./greeting.ts";
 import { mayBeRecreated } from "./writes/authors.ts";
-import { keepDeleted } from "./writes/deleted-writes.ts";
 import { Outbox, type OutboxEnvironment } from "./writes/outbox.ts";
 import { OwnCredentials, type OwnCredentialsEnvironment } from "./own-credentials.ts";
 import type { OwnLevel } from "./own-levels.ts";
@@ -180,13 +189,7 @@ export class ServerLink implements CoreRole {
   }
 
   deleting(group: Group): void {
-    const { engine } = group;
-    this.writes.uploads.bundles.deleting(group);
-    engine?.settleType();
-    // Their author has not chosen to delete them.
-    if (this.hasOtherAuthors(group))
-      this.#environment.table.moveAside(group, this.#core.unseen.count(group, undefined));
-    else if (engine !== undefined) keepDeleted(this.#core.notes, group, engine);
+    this.writes.deleting(group);
   }
 
   deleted(group: Group): void {
@@ -364,7 +367,8 @@ export class ServerLink implements CoreRole {
 
   /** True when the message needs no other handling. */
   take(server: Peer, message: Message): boolean {
-    if ("group" in message) this.writes.epochs.heard(message.group, message.kind === "events");
+    if ("group" in message)
+      this.writes.heard(message.group, message.kind === "events", (message as Partial<Vector>).vector);
     // At the level `none`, nothing else shows that the server has the epoch of a re-created group.
     if (message.kind === "ack") this.writes.epochs.heard(message);
     if (message.kind === "point") {

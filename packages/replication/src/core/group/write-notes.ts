@@ -21,7 +21,7 @@ export const NO_EVENT = -1;
 export type Part = readonly [key: string, epoch: number, number: number];
 
 /** A state as plain JSON, with its body in Base64, and its unconfirmed writes. */
-interface DeletedState extends Omit<GroupSnapshot, "vector" | "body"> {
+export interface DeletedState extends Omit<GroupSnapshot, "vector" | "body"> {
   readonly vector: readonly (readonly [Actor, number])[];
   readonly body: string;
   readonly writes: readonly StoredWrite[];
@@ -107,10 +107,10 @@ export function recordOf(id: GroupId, number: number, note: WriteNote): GroupNot
   return { id, name: WRITE_NOTE + number, bytes: encodeJson(note) };
 }
 
-/** The epoch of a write whose group this client has deleted, while the server may still refuse that deletion. */
-export function deletedEpochOf(notes: NotesOfGroup, event: Dot): number | undefined {
+/** The oldest state that an unconfirmed deletion has ended; with an event, the one that holds this write. */
+export function deletedIn(notes: NotesOfGroup, event?: Dot): DeletedState | undefined {
   for (const { deleted } of notes.values())
-    if (deleted && holdsNumber(deleted.vector, writeNumber(event))) return deleted.epoch;
+    if (deleted && (!event || holdsNumber(deleted.vector, writeNumber(event)))) return deleted;
   return undefined;
 }
 

@@ -19,7 +19,7 @@ import { ACTOR_BYTES, VersionVector, actorNode } from "@coppice/crdt";
 import { decodeGroupKey } from "@coppice/storage";
 import { IS_PAGE } from "#page";
 import { type Group, refOf } from "../directory/group.ts";
-import { isRestoredEpoch } from "../group/restored-epoch.ts";
+import { isRestoredEpoch, spansRestore } from "../group/restored-epoch.ts";
 import { actorsWith, seqUnder } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Confirmations } from "../sync/confirmations.ts";
@@ -157,6 +157,12 @@ export class ClientGate {
     // A deletion that precedes a part is no part of the transaction, so it counts by itself.
     if (!all(bundle.parts, (part) => this.#isInEpoch(client, part))) return;
     const { deletions = [] } = bundle;
+    // A restore has overridden the deletion, so the moves that it stands for would double their rows.
+    for (const { group: ref } of deletions) {
+      const group = this.#core.groups.get(ref.key);
+      if (group && spansRestore(ref.epoch, group.epoch))
+        return this.#environment.antiEntropy.tell(client, group, "tell");
+    }
     if (
       all(deletions, (each) => this.#isInEpoch(client, each, "mayEnter")) &&
       this.#environment.bundles.onBundle(client, bundle)

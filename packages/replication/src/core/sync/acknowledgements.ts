@@ -7,7 +7,7 @@ import { type Group, refOf } from "../directory/group.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { spansRestore } from "../group/restored-epoch.ts";
 import { HeldWrites, holdsWrite, seqUnder } from "../group/write-ids.ts";
-import { deletedEpochOf } from "../group/write-notes.ts";
+import { deletedIn } from "../group/write-notes.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Ack, Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -76,7 +76,7 @@ export class Acknowledgements {
     done: (refusal?: Error) => void,
   ): AckHandle & { readonly waiting: Waiting } {
     const mayHaveEnded = group.epoch > 1 && !group.vector.covers(write.actor, write.seq);
-    const ended = mayHaveEnded ? deletedEpochOf(this.#core.notes.in(group), write) : undefined;
+    const ended = mayHaveEnded ? deletedIn(this.#core.notes.in(group), write)?.epoch : undefined;
     const waiting: Waiting = {
       ...write,
       // A tab asks a new leader again, also about a write whose group was deleted since.

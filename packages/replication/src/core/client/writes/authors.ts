@@ -236,6 +236,12 @@ export class Authors {
     return notes?.authors?.find(([actor, seq]) => actor === event.actor && seq >= event.seq)?.[2];
   }
 
+  /** Like `isForeignRun`, but also true for an earlier run while a renewed credential may turn out to be another user's. */
+  mayBeOthers(group: Group, run: Run): boolean {
+    const isUnknown = this.#users !== undefined && !isSame(this.#claim, this.#outbox.record.claim);
+    return this.isForeignRun(group, run) || (isUnknown && this.#ofNextLogin?.has(run) === false);
+  }
+
   isForeignRun(group: Group, { actor, firstSeq }: Run): boolean {
     return this.isForeign(group, { actor, seq: firstSeq });
   }

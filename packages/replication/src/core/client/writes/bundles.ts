@@ -3,6 +3,7 @@ import type { Dot, VersionVector } from "@coppice/crdt";
 import type { Group } from "../../directory/group.ts";
 import { RunCollector, eventsOf } from "../../events/run-parts.ts";
 import type { Run } from "../../events/run.ts";
+import { spansRestore } from "../../group/restored-epoch.ts";
 import { hasNumber, holdsNumber } from "../../group/write-ids.ts";
 import { NO_EVENT, type WriteNote } from "../../group/write-notes.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
@@ -228,9 +229,9 @@ export class Bundles {
     for (const each of parts) {
       const [key, epoch, number] = each;
       const [group, note] = [groups.get(key), notes.ofPart(each)];
-      // The deletion was rolled back. That of a guest always is, because it has ended only the guest's own group.
-      if (number === NO_EVENT && group && group.epoch < epoch && !this.#core.unseen.isGuest?.(owner))
-        return omit({ omit: "aside", reason: GONE });
+      // The deletion was rolled back, or a restore has overridden it. That of a guest always is, because it has ended only the guest's own group.
+      const isBack = number === NO_EVENT && group && (group.epoch < epoch || spansRestore(epoch, group.epoch));
+      if (isBack && !this.#core.unseen.isGuest?.(owner)) return omit({ omit: "aside", reason: GONE });
       // The server may refuse the deletion of the part's group.
       const isDeleting = note?.isNeedless && !note.omit && group && this.#environment.owesEpoch(group);
       if (isDeleting && !deleted.has(group)) {

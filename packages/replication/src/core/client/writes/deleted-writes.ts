@@ -24,7 +24,7 @@ export function keepDeleted(notes: WriteNotes, group: Group, engine: GroupEngine
  * A deletion is rolled back. Sets aside the kept states with writes that the server lacks, and returns whether there are any.
  *
  * @param epoch the server's. The deletions of earlier epochs count.
- * @param theirs the server's vector in that epoch
+ * @param theirs what the server is known to hold
  */
 export function setAsideDeleted(
   notes: WriteNotes,
@@ -37,8 +37,7 @@ export function setAsideDeleted(
   for (const [number, { deleted }] of notes.in(group)) {
     if (!deleted || deleted.epoch < epoch) continue;
     notes.add(group, number, { deleted: undefined });
-    const held = (deleted.epoch === epoch && theirs) || [];
-    const writes = deleted.writes.filter(({ id }) => !holdsNumber(held, Number(id.split(":")[1])));
+    const writes = deleted.writes.filter(({ id }) => !holdsNumber(theirs ?? [], Number(id.split(":")[1])));
     if (writes.length === 0) continue;
     states.keep({ ...deleted, vector: new VersionVector(deleted.vector), body: fromBase64(deleted.body) }, writes);
     hasWrites = true;

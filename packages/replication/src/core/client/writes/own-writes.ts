@@ -2,12 +2,14 @@
 import { type Actor, VersionVector } from "@coppice/crdt";
 import { encodeGroupId, formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../../directory/group.ts";
-import { prefixOf } from "../../events/run-parts.ts";
+import { eventsOfAll, prefixOf } from "../../events/run-parts.ts";
 import { Run } from "../../events/run.ts";
 import { successorPrefix } from "../../group/actor-layout.ts";
 import type { Rebase, RebaseRequest } from "../../group/rebase.ts";
+import { spansRestore } from "../../group/restored-epoch.ts";
 import { compareLife, rootOf } from "../../group/subdocument-ids.ts";
 import { HeldWrites, actorsWith, hasCopies } from "../../group/write-ids.ts";
+import { deletedIn } from "../../group/write-notes.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
@@ -26,6 +28,7 @@ import { Backoff } from "../backoff.ts";
 import { Authors } from "./authors.ts";
 import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
 import { fitsNow, isWorthMerging } from "./condensed-documents.ts";
+import { keepDeleted } from "./deleted-writes.ts";
 import { type Plan, WriteRecords } from "./group-writes.ts";
 import { stateAt } from "./known-base.ts";
 import { LostEvents } from "./lost-events.ts";
@@ -154,6 +157,26 @@ export class OwnWrites {
     return hasChanged;
   }
 
+  /** This client is about to delete a group. */
+  deleting(group: Group): void {
+    const { engine } = group;
+    engine?.settleType();
+    const others = eventsOfAll(engine?.ownRuns().filter((run) => this.authors.mayBeOthers(group, run)) ?? []);
+    // Their author has not chosen to delete them, so their transactions must not count without them.
+    for (const event of others) this.#replacements.omitTransaction(group, event);
+    this.uploads.bundles.deleting(group);
+    if (others.length > 0) this.#environment.table.moveAside(group, others.length);
+    else if (engine !== undefined) keepDeleted(this.#core.notes, group, engine);
+  }
+
+  /** The server has named a group; see `OwnEpochs.heard`. A restore overrides the deletions that it has not seen. */
+  heard(ref: GroupRef, isPushed: boolean, theirs: VersionVector | undefined): void {
+    const group = this.#core.groups.get(ref.key);
+    if (group && this.epochs.owes(group) && spansRestore(group.epoch, ref.epoch))
+      this.#replacements.rollBack(group, 0, theirs);
+    this.epochs.heard(ref, isPushed);
+  }
+
   /** Whether the server is not known to have every own write and deletion. */
   owes(group: Group): boolean {
     return this.epochs.owes(group) || (group.engine?.ownRuns().length ?? 0) > 0;
@@ -214,7 +237,9 @@ export class OwnWrites {
       isAnswered: server !== undefined,
       isReplaceable: group.phase === "deleted" || engine?.hasUnknownType === false,
       owes: this.owes(group),
-      mayConfirm: runs.length > 0 && server?.features.has("bundle") === true,
+      mayConfirm:
+        (runs.length > 0 || deletedIn(this.#core.notes.in(group)) !== undefined) &&
+        server?.features.has("bundle") === true,
       hasSent: this.uploads.hasSent(group),
       // Writes to an epoch that the server has refused need not wait for their author.
       hasOnlyForeignWrites:
@@ -257,7 +282,19 @@ export class OwnWrites {
       for (const { actor, lastSeq } of facts.mayRead ? [] : (group.engine?.ownRuns() ?? [])) vector.set(actor, lastSeq);
       for (const [actor, seq] of facts.mayRead ? [] : group.vector)
         if (group.engine?.incarnation.isOwn(actor)) vector.set(actor, seq);
-      server.post(encodeMessage({ kind: "point", key: group.key, epoch: group.epoch, id, isReply: false, vector }));
+      // The server is still in the epoch before a deletion that it has not accepted.
+      const deleted = vector.size > 0 || facts.mayRead ? undefined : deletedIn(this.#core.notes.in(group));
+      vector.merge(new VersionVector(deleted?.vector));
+      server.post(
+        encodeMessage({
+          kind: "point",
+          key: group.key,
+          epoch: deleted?.epoch ?? group.epoch,
+          id,
+          isReply: false,
+          vector,
+        }),
+      );
     }
   }
 

@@ -78,8 +78,8 @@ export class Replacements {
     if (level === "none") this.#noteConfirmed(group, omitted);
     for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
     writes?.push(...this.#failedWith(group, dropped, omitted));
-    // A guest's rows do not return with the account's group, so its moves out of them must count.
-    const hasEnded = owes && !rebase && !this.#environment.isGuest(group) && this.#rollBack(group, ref, state);
+    if (owes && !rebase)
+      this.rollBack(group, ref.epoch || this.#environment.epochOf(group), state?.vector ?? plan?.fence?.vector);
     // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
     const parts = rebase?.difference ?? [];
     for (const [index, part] of parts.slice(1).entries())
@@ -100,7 +100,7 @@ export class Replacements {
       dropped.length > 0 ? `${writes?.length} of this client's writes, which node.superseded() lists` : "its deletion";
     const reason = plan?.refusal?.reason ?? writes?.[0]?.reason ?? obstacle;
     const reasons = [...new Set([...(plan?.invalid.values() ?? []), reason])].slice(-REASONS_MAX);
-    const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})${hasEnded ? "; see node.superseded()" : ""}`;
+    const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})`;
     this.#core.notice("WRITE_REFUSED", message, { group: id, reason, reasons });
   }
 
@@ -138,18 +138,26 @@ export class Replacements {
   }
 
   /**
-   * A deletion is refused, so the other parts of a transaction need the part in this group again. Returns whether writes that
-   * the deletion had ended are set aside.
+   * A deletion does not count, so the other parts of a transaction need the part in this group again. See `setAsideDeleted` for
+   * the parameters.
    */
-  #rollBack(group: Group, { epoch }: GroupRef, state: State | undefined): boolean {
+  rollBack(group: Group, epoch: number, theirs: VersionVector | undefined): void {
     const { notes } = this.#core;
+    // A guest's rows do not return with the account's group, so its moves out of them must count.
+    if (this.#environment.isGuest(group)) return;
     for (const [number, note] of notes.in(group)) {
       if (note.isNeedless !== true || note.omit === "void") continue;
       notes.add(group, number, { isNeedless: false, isTied: false });
       if (note.isTied === true) this.#omitOthers(group, number, notes.partsOf(note), { reason: note.reason });
     }
-    const theirs = epoch || this.#environment.epochOf(group);
-    return setAsideDeleted(notes, this.#environment.table.setAside, group, theirs, state?.vector);
+    if (!setAsideDeleted(notes, this.#environment.table.setAside, group, epoch, theirs)) return;
+    const message = `group ${formatGroupId(group.id)}: the server has not accepted its deletion; see node.superseded()`;
+    this.#core.notice("MOVED_ASIDE", message, { group: group.id });
+  }
+
+  /** Omits all parts of a write's transaction, if it has one. */
+  omitTransaction(group: Group, event: Dot): void {
+    if (this.#core.notes.of(group, event)?.parts) this.#note(group, event, { omit: "aside" }, {});
   }
 
   #causeOf(group: Group, event: Omitted["event"]): string {
