@@ -11,7 +11,7 @@ import { actorsWith } from "../core/group/write-ids.ts";
 import { isRandomId, nodeDigits } from "../core/node-name.ts";
 import { RETAINED_INDEX } from "../core/client/writes/retained-runs.ts";
 import { ReplicationError } from "../error.ts";
-import { known, tryToLoad } from "../node/groups.ts";
+import { known, loadUnlessDeleted } from "../node/groups.ts";
 import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
@@ -148,7 +148,7 @@ class ClientRole extends LocalRole {
       if (isNowhere && !groups.has(key)) return;
       const group = known(this.driver, id);
       // Its journal may hold unconfirmed writes, which must outlast a refusal of the deletion.
-      if (group.hasJournalTail) await tryToLoad(this.driver, group, signal);
+      if (group.hasJournalTail) await loadUnlessDeleted(this.driver, group);
       await super.delete(group.id, signal);
     } finally {
       release();

@@ -13,8 +13,8 @@ export const WRITE_NOTE = "w";
 export const WHOLE_GROUP: number = NUMBERS;
 
 /**
- * The number of a part without an event: the transaction relies on the deletion that has led to the part's epoch. It is treated as a
- * move out of that group.
+ * The number of a part without an event: the transaction relies on the deletion that has led to the part's epoch. It is treated
+ * like a part that this deletion has ended.
  */
 export const NO_EVENT = -1;
 
@@ -147,7 +147,7 @@ export class WriteNotes {
   }
 
   ofPart([key, , number]: Part): WriteNote | undefined {
-    return number === NO_EVENT ? { isNeedless: true, removes: true } : this.in({ key }).get(number);
+    return number === NO_EVENT ? { isNeedless: true } : this.in({ key }).get(number);
   }
 
   /** Whether the transaction of `undo` undoes all of the transaction of `step` and nothing else, and no part has gone ahead. */

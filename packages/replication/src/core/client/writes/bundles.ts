@@ -240,8 +240,8 @@ export class Bundles {
           deleted.add(group);
           parts.push(...this.#tiesOf(group).flatMap((tie) => notes.partsOf(tie)));
         } else if (!this.#hasWaited(run, OBSTACLE_INTERVALS * syncIntervalMs, this.#deletingSince)) return undefined;
-        // The deletion may yet be rolled back, and the row would then be in both groups.
-        else if (note.removes) return omit({ omit: "aside", reason: GONE });
+        // The deletion may yet be rolled back, and only a part of the transaction would then count.
+        else return omit({ omit: "aside", reason: GONE });
       }
       if (note?.isNeedless || this.#unselected.has(key)) continue;
       if (note?.omit !== undefined) return omit({ omit: note.omit, reason: note.reason });
