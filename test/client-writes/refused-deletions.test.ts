@@ -192,6 +192,23 @@ it("a transaction does not count in part after another user has deleted one of i
   });
 });
 
+it("a transaction does not count in part if the server takes long to refuse the deletion", async () => {
+  const write = async (ann: Device, site: Site) => {
+    await transact(() => [ann.cards.put(row("p2")), ann.cards.put(row("q2"))]);
+    await ann.node.delete(P);
+    const answersAt = Date.now() + 20_000;
+    site.access = {
+      identify: (id) => ({ id, rules: { delete: [["cards", "q"]] } }),
+      decide: (_user, groups) => {
+        if (Date.now() < answersAt) throw new Error("the permissions are unavailable");
+        return groups.map(() => "write" as const);
+      },
+    };
+    await site.serve();
+  };
+  expect(await outcomeOf(false, write)).toEqual(["p.1 q.1", "p.2 q.2"]);
+});
+
 it("the writes before a renewed credential may be another user's", async () => {
   await withRows(false, async (site) => {
     let user = "ann";
