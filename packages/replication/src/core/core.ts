@@ -108,7 +108,7 @@ export class Core {
     this.#steadyNow = steadyClock(() => options.now());
     const corrected = (): number => options.now() + (this.role.clockOffsetMs ?? 0);
     if (!IS_PAGE) this.#tickClock = new TickClock(corrected);
-    this.#writeNow = this.#tickClock?.now ?? corrected;
+    this.#writeNow = IS_PAGE ? corrected : (this.#tickClock as TickClock).now;
     this.actors.set(1, options.actor(false));
     this.levels = new OwnLevels(
       () => options.now(),
@@ -473,7 +473,7 @@ export class Core {
   readonly #wake = (): void => {
     if (this.#isAwake) return;
     this.#isAwake = true;
-    this.#tickClock?.begin();
+    if (!IS_PAGE) this.#tickClock?.begin();
     this.#effects.wake(this.#isSending || !this.#steps.isEmpty);
   };
 
@@ -580,7 +580,7 @@ export class Core {
     if (!this.#steps.isEmpty && !this.pipeline.hasEnded) this.#steps.advance();
     this.role.resume?.();
     this.#isAwake = false;
-    this.#tickClock?.end();
+    if (!IS_PAGE) this.#tickClock?.end();
     const changed = [...this.#changed];
     if (changed.length > 0) this.#changed.clear();
     // Watchers hear of remote changes first. Own writes are committed before watchers hear of them.

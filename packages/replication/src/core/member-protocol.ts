@@ -241,9 +241,9 @@ export class MemberProtocol implements CoreRole {
     }
   }
 
-  /** A client stores no arrival times: it takes no backups, and a tab of a release must read its store. */
+  /** Clients and pages store no arrival times: they take no backups, and a tab of a release must read their store. */
   arrivalOf({ time }: GroupEngine): number | undefined {
-    return arrivalOf(time, this.#environment.core.wallNow());
+    return IS_PAGE ? undefined : arrivalOf(time, this.#environment.core.wallNow());
   }
 
   checkWritable(): void {

@@ -104,7 +104,7 @@ export class RunBuilders {
   readonly #kept: RunBuilder[] = [];
 
   take(): RunBuilder {
-    return this.#kept.pop() ?? new RunBuilder();
+    return (IS_PAGE ? undefined : this.#kept.pop()) ?? new RunBuilder();
   }
 
   giveBack(builder: RunBuilder): void {
