@@ -209,6 +209,49 @@ it("a transaction does not count in part if the server takes long to refuse the 
   expect(await outcomeOf(false, write)).toEqual(["p.1 q.1", "p.2 q.2"]);
 });
 
+it("another user's write that has arrived is not listed after a refused deletion", async () => {
+  await withRows(true, async (site, ann) => {
+    void ann.cards.put(row("p2"));
+    await sleep(15);
+    site.network.partition("ann", "server");
+    site.isOffline = true;
+    const bob = await site.open("ann", { credential: "bob" });
+    await bob.node.delete(P);
+    site.network.heal();
+    await bob.node.connect(SERVER);
+    expect([await site.rest(), rowsOf(site.server), await listed(bob)]).toEqual([true, ["p.1", "p.2", "q.1"], []]);
+  });
+});
+
+it.for([true, false])(
+  "a row that has passed through a deleted partition exists once; refused: %s",
+  async (isRefused) => {
+    const write = async ({ node, cards }: Device) => {
+      await transact(() => [cards.delete(["p", "1"]), cards.put(row("z1"))]);
+      await transact(() => [cards.delete(["z", "1"]), cards.put(row("q2"))]);
+      await node.delete(["cards", "z"]);
+    };
+    expect(await outcomeOf(isRefused, write)).toEqual(isRefused ? ["p.1 q.1", "p.1 q.2 z.1 z.1"] : ["q.1 q.2", ""]);
+  },
+);
+
+it("a replaceAll stays set aside if the page ends between the rollback and its upload", async () => {
+  for (let ms = 40; ms <= 100; ms += 10)
+    await withRows(false, async (site, first) => {
+      site.network.partition("ann", "server");
+      for (let count = 0; count < 400; count++) await first.cards.put(row("q1", "x".repeat(3000) + count));
+      await first.node.delete(P);
+      await first.cards.replaceAll([row("q1"), row("q2")]);
+      site.access = { identify: (id) => ({ id, rules: { delete: [["cards", "q"]] } }) };
+      await site.serve();
+      site.network.heal();
+      await first.node.connect(SERVER);
+      await sleep(ms);
+      await site.open("ann");
+      expect([await site.rest(), rowsOf(site.server)], `${ms} ms`).toEqual([true, ["p.1", "q.1"]]);
+    });
+});
+
 it("the writes before a renewed credential may be another user's", async () => {
   await withRows(false, async (site) => {
     let user = "ann";

@@ -25,6 +25,8 @@ export interface DeletedState extends Omit<GroupSnapshot, "vector" | "body"> {
   readonly vector: readonly (readonly [Actor, number])[];
   readonly body: string;
   readonly writes: readonly StoredWrite[];
+  /** Some may be another user's, so they are set aside even if the deletion counts. */
+  readonly isShared: boolean;
 }
 
 /** Plain JSON. */
@@ -49,7 +51,7 @@ export interface WriteNote {
   readonly deleted?: DeletedState | undefined;
   /** Of a part: the others count without it. It is void by itself; or it has no `omit`, and this client has deleted its group. */
   readonly isNeedless?: boolean;
-  /** Of a part that removes rows: it was unconfirmed when this client deleted its group. The deletion takes its place. */
+  /** Of a part: it and a move out of its group were unconfirmed when this client deleted that. The deletion takes its place. */
   readonly isTied?: boolean;
   /** Of a part: it was sent without the others. */
   readonly wentAlone?: boolean;
@@ -150,6 +152,14 @@ export class WriteNotes {
     return number === NO_EVENT ? { isNeedless: true } : this.in({ key }).get(number);
   }
 
+  /** Omits the transactions that rely on the deletion of a group; see {@link NO_EVENT}. */
+  omitRelying(key: string): void {
+    for (const group of this.#groups.values())
+      for (const [number, { parts, omit }] of group.notes)
+        if (!omit && parts?.some((part) => part[0] === key && part[2] === NO_EVENT))
+          this.add(group, number, { omit: "aside" });
+  }
+
   /** Whether the transaction of `undo` undoes all of the transaction of `step` and nothing else, and no part has gone ahead. */
   mirrors(undo: WriteNote, step: WriteNote): boolean {
     const undone = this.partsOf(undo).flatMap((part) =>
@@ -215,13 +225,15 @@ export class WriteNotes {
   }
 
   /** Drops old notes, and deleted states, of the groups that have nothing to send. Returns the time of the newest that was dropped for room, or 0. */
-  sweep(isSettled: (key: string) => boolean, now: number): number {
+  sweep(isSettled: (key: string) => boolean, now: number, ended: (deleted: DeletedState) => void): number {
     const settled = [...this.#groups.values()]
       .filter(({ key }) => isSettled(key))
       .flatMap((group) => Array.from(group.notes, ([number, { at = 0, deleted }]) => ({ group, number, at, deleted })));
     if (settled.length > SETTLED_MAX) settled.sort((a, b) => b.at - a.at);
-    for (const [index, { group, number, at, deleted }] of settled.entries())
+    for (const [index, { group, number, at, deleted }] of settled.entries()) {
+      if (deleted) ended(deleted);
       if (deleted || index >= SETTLED_MAX || now - at > KEPT_MS) this.#remove(group.id, group.key, number);
+    }
     return settled[SETTLED_MAX]?.at ?? 0;
   }
 

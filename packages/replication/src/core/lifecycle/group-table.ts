@@ -398,7 +398,7 @@ export class GroupTable {
     if (isUnread && (unseen > 0 || group.hasJournalTail)) return false;
     this.#notice("EPOCH_SUPERSEDED", group, `moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`);
     if (this.#keepFirstWrites(group, ref, theirs)) return true;
-    if (unseen > 0) this.moveAside(group, unseen, kept);
+    if (unseen > 0) this.#moveAside(group, unseen, kept);
     const former = group.vector.clone();
     if (known !== undefined) former.merge(known);
     // A tombstone lists what was deleted on purpose. With the events that a restore has cut, other members would keep none of them.
@@ -436,8 +436,7 @@ export class GroupTable {
     return true;
   }
 
-  /** Sets the state aside before its epoch ends. `kept`: the vector of the state that follows it, if that may have own writes. */
-  moveAside(group: Group, events: number, kept?: VersionVector): void {
+  #moveAside(group: Group, events: number, kept: VersionVector | undefined): void {
     const { engine } = group;
     const about = `epoch ${group.epoch} of group ${formatGroupId(group.id)} had ${events} events that may be nowhere else`;
     if (engine !== undefined) {

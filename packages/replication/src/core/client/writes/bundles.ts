@@ -74,14 +74,20 @@ export class Bundles {
     this.#obstacles.set(key, reason);
   }
 
-  /** Call before this client deletes a group, and with it the parts that it holds. */
+  /**
+   * Call before this client deletes a group, and with it the parts that it holds. A move out of it may carry what any other
+   * transaction has brought, and no rebase would find that out. So the deletion is then tied to all of them.
+   */
   deleting(group: Group): void {
     const { notes } = this.#core;
     const owesFormer = this.#environment.owesEpoch(group);
-    for (const [number, { parts, omit, removes, isTied }] of notes.in(group)) {
-      const isMove = removes && omit !== "void";
-      const ties = (isMove && isOwed(group, number)) || (isTied === true && owesFormer);
-      if (parts && (ties || isTied)) notes.add(group, number, { isNeedless: true, isTied: ties });
+    const isOpen = ([number, { omit }]: [number, WriteNote]): boolean => omit !== "void" && isOwed(group, number);
+    const transactions = [...notes.in(group)].filter(([, { parts }]) => parts);
+    const hasMove = transactions.some((each) => each[1].removes && isOpen(each));
+    for (const each of transactions) {
+      const [number, { isTied }] = each;
+      const ties = (hasMove && isOpen(each)) || (!!isTied && owesFormer);
+      if (ties || isTied) notes.add(group, number, { isNeedless: true, isTied: ties });
     }
   }
 
@@ -113,13 +119,13 @@ export class Bundles {
       : "waits";
   }
 
-  /** The moves out of a deleted group that were unconfirmed, or that a restored server may have lost. */
+  /** The transactions that are tied to a deletion, and the moves out of its group that a restored server may have lost. */
   #tiesOf(group: Group): WriteNote[] {
     const { notes } = this.#core;
     const mayBeLost = (note: WriteNote): boolean =>
       notes.partsOf(note).some((part) => this.#environment.due.has(part[0]) || notes.ofPart(part)?.wasLost);
     return [...notes.in(group).values()].filter(
-      (note) => note.removes && note.isNeedless && note.omit !== "void" && (note.isTied || mayBeLost(note)),
+      (note) => note.isNeedless && note.omit !== "void" && (note.isTied || (note.removes && mayBeLost(note))),
     );
   }
 

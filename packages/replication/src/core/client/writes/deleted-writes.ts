@@ -6,41 +6,24 @@ import type { GroupEngine } from "../../group/engine.ts";
 import { stateToKeep } from "../../group/kept-state.ts";
 import { setAsideWrite } from "../../group/set-aside-writes.ts";
 import { holdsNumber } from "../../group/write-ids.ts";
-import { WHOLE_GROUP, type WriteNotes } from "../../group/write-notes.ts";
+import { type DeletedState, WHOLE_GROUP, type WriteNotes } from "../../group/write-notes.ts";
 import type { SetAsideStates } from "../../lifecycle/set-aside-states.ts";
 
 /** Call before the deletion, so that the note is in its commit. The state is in no list until it is set aside. */
-export function keepDeleted(notes: WriteNotes, group: Group, engine: GroupEngine): void {
+export function keepDeleted(notes: WriteNotes, group: Group, engine: GroupEngine, isShared: boolean): void {
   const writes = eventsOfAll(engine.ownRuns()).map((event) =>
-    setAsideWrite(engine.type, event, "the deletion of its group does not count"),
+    setAsideWrite(engine.type, event, "this client has deleted its group"),
   );
   if (writes.length === 0) return;
   const state = stateToKeep(engine);
-  const deleted = { ...state, vector: [...state.vector], body: toBase64(state.body), writes };
+  const deleted = { ...state, vector: [...state.vector], body: toBase64(state.body), writes, isShared };
   notes.add(group, WHOLE_GROUP + group.epoch, { deleted });
 }
 
-/**
- * A deletion is rolled back. Sets aside the kept states with writes that the server lacks, and returns whether there are any.
- *
- * @param epoch the server's. The deletions of earlier epochs count.
- * @param theirs what the server is known to hold
- */
-export function setAsideDeleted(
-  notes: WriteNotes,
-  states: SetAsideStates,
-  group: Group,
-  epoch: number,
-  theirs: VersionVector | undefined,
-): boolean {
-  let hasWrites = false;
-  for (const [number, { deleted }] of notes.in(group)) {
-    if (!deleted || deleted.epoch < epoch) continue;
-    notes.add(group, number, { deleted: undefined });
-    const writes = deleted.writes.filter(({ id }) => !holdsNumber(theirs ?? [], Number(id.split(":")[1])));
-    if (writes.length === 0) continue;
-    states.keep({ ...deleted, vector: new VersionVector(deleted.vector), body: fromBase64(deleted.body) }, writes);
-    hasWrites = true;
-  }
-  return hasWrites;
+/** Sets a kept state aside with the writes that the server is not known to hold. Returns false if there are none. */
+export function setAsideDeleted(states: SetAsideStates, deleted: DeletedState, theirs?: VersionVector): boolean {
+  const writes = deleted.writes.filter(({ id }) => !holdsNumber(theirs ?? [], Number(id.split(":")[1])));
+  if (writes.length === 0) return false;
+  states.keep({ ...deleted, vector: new VersionVector(deleted.vector), body: fromBase64(deleted.body) }, writes);
+  return true;
 }

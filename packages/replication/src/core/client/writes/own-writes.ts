@@ -165,8 +165,7 @@ export class OwnWrites {
     // Their author has not chosen to delete them, so their transactions must not count without them.
     for (const event of others) this.#replacements.omitTransaction(group, event);
     this.uploads.bundles.deleting(group);
-    if (others.length > 0) this.#environment.table.moveAside(group, others.length);
-    else if (engine !== undefined) keepDeleted(this.#core.notes, group, engine);
+    if (engine) keepDeleted(this.#core.notes, group, engine, others.length > 0);
   }
 
   /** The server has named a group; see `OwnEpochs.heard`. A restore overrides the deletions that it has not seen. */
@@ -673,7 +672,11 @@ export class OwnWrites {
       return group === undefined || !(group.hasJournalTail || this.owes(group));
     };
     const now = this.#link.clock.heardAt;
-    const forgottenAt = this.#core.notes.sweep(isSettled, now);
+    const forgottenAt = this.#core.notes.sweep(
+      isSettled,
+      now,
+      (deleted) => deleted.isShared && this.#replacements.setAside(deleted),
+    );
     this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt, now);
     for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;
     const { shared } = this.#environment.table.setAside;

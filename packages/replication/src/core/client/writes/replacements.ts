@@ -6,7 +6,7 @@ import { eventsOfAll } from "../../events/run-parts.ts";
 import type { Omitted, Rebase } from "../../group/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../../group/set-aside-writes.ts";
 import { HeldWrites, writeNumber } from "../../group/write-ids.ts";
-import { NO_EVENT, WHOLE_GROUP, type WriteNote } from "../../group/write-notes.ts";
+import { type DeletedState, NO_EVENT, WHOLE_GROUP, type WriteNote } from "../../group/write-notes.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Acknowledgements } from "../../sync/acknowledgements.ts";
@@ -138,21 +138,32 @@ export class Replacements {
   }
 
   /**
-   * A deletion does not count, so the other parts of a transaction need the part in this group again. See `setAsideDeleted` for
-   * the parameters.
+   * A deletion does not count, so the other parts of a transaction need the part in this group again.
+   *
+   * @param epoch the server's; the deletions of earlier epochs count
+   * @param theirs what the server is known to hold
    */
   rollBack(group: Group, epoch: number, theirs: VersionVector | undefined): void {
     const { notes } = this.#core;
     // A guest's rows do not return with the account's group, so its moves out of them must count.
     if (this.#environment.isGuest(group)) return;
+    // An empty copy is not stored, so after a restart nothing would show that the group is back.
+    notes.omitRelying(group.key);
     for (const [number, note] of notes.in(group)) {
+      if (note.deleted && note.deleted.epoch >= epoch) {
+        notes.add(group, number, { deleted: undefined });
+        this.setAside(note.deleted, theirs);
+      }
       if (note.isNeedless !== true || note.omit === "void") continue;
       notes.add(group, number, { isNeedless: false, isTied: false });
       if (note.isTied === true) this.#omitOthers(group, number, notes.partsOf(note), { reason: note.reason });
     }
-    if (!setAsideDeleted(notes, this.#environment.table.setAside, group, epoch, theirs)) return;
-    const message = `group ${formatGroupId(group.id)}: the server has not accepted its deletion; see node.superseded()`;
-    this.#core.notice("MOVED_ASIDE", message, { group: group.id });
+  }
+
+  setAside(deleted: DeletedState, theirs?: VersionVector): void {
+    if (!setAsideDeleted(this.#environment.table.setAside, deleted, theirs)) return;
+    const message = `group ${formatGroupId(deleted.id)} was deleted with writes that the server lacks; that state is in node.superseded()`;
+    this.#core.notice("MOVED_ASIDE", message, { group: deleted.id });
   }
 
   /** Omits all parts of a write's transaction, if it has one. */
