@@ -134,7 +134,7 @@ it("a write whose confirmation the refused deletion has overtaken is acknowledge
 it.for([
   { isRefused: true, arrives: true, outcome: "ok", rows: ["p.1", "p.2", "q.1"], aside: [] },
   { isRefused: true, arrives: false, outcome: "FORBIDDEN", rows: ["p.1", "q.1"], aside: ["p.2"] },
-  { isRefused: false, arrives: true, outcome: "FORBIDDEN", rows: ["q.1"], aside: [] },
+  { isRefused: false, arrives: true, outcome: "ok", rows: ["q.1"], aside: [] },
 ])("a tab's promise waits for the deletion under a new leader: $isRefused, $arrives", async (course) => {
   using _ = slowChannels();
   await onSite(async (site) => {
@@ -162,6 +162,19 @@ it.for([
       course.aside,
     ]);
     for (const { node } of [tab, site.server]) await node.close();
+  });
+});
+
+it("a write is acknowledged with the deletion, because a move may have carried it on", async () => {
+  await withRows(false, async (site, { node, cards }) => {
+    site.network.partition("ann", "server");
+    const added = transact(() => cards.change(["p", "1"], ({ n }) => n.increment(10)), ACK);
+    await transact(() => [cards.put({ ...cards.getOrThrow(["p", "1"]), board: "r" }), cards.delete(["p", "1"])]);
+    await node.delete(P);
+    site.network.heal();
+    await node.connect(SERVER);
+    await added;
+    expect(site.server.cards.get(["r", "1"])?.n).toBe(10);
   });
 });
 

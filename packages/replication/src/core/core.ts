@@ -444,9 +444,10 @@ export class Core {
 
   /** Waits for peers to have an own event, by default the latest; see `Acknowledgements.expect`. */
   expectAcks(group: Group, level: PeerAckLevel, done: (refusal?: Error) => void, event?: Issued): AckHandle {
-    const issued = event ?? group.engine?.issued;
-    if (issued === undefined) throw new TypeError("nothing was written");
-    return this.#sync.acknowledgements.expect(group, { ...issued, ...level }, done);
+    // Only tests leave the event out.
+    const issued = IS_PAGE ? event : (event ?? group.engine?.issued);
+    if (!IS_PAGE && issued === undefined) throw new TypeError("nothing was written");
+    return this.#sync.acknowledgements.expect(group, { ...(issued as Issued), ...level }, done);
   }
 
   /** Waits for peers to have any event and all before it; see `Acknowledgements.expectPast`. */

@@ -33,6 +33,8 @@ interface Waiting extends PeerAckLevel {
   origin?: Dot;
   /** Whether it has changed nothing, and so depends on all events up to this one. */
   readonly isPast?: boolean;
+  /** Whether its own user has deleted the group. The write then counts with that deletion, as a move may have carried it on. */
+  isDeleted?: boolean | undefined;
   /** The group's vector in the epoch of the write. */
   readonly former: VersionVector;
   readonly answered: Set<PeerId>;
@@ -76,11 +78,12 @@ export class Acknowledgements {
     done: (refusal?: Error) => void,
   ): AckHandle & { readonly waiting: Waiting } {
     const mayHaveEnded = group.epoch > 1 && !group.vector.covers(write.actor, write.seq);
-    const ended = mayHaveEnded ? deletedIn(this.#core.notes.in(group), write)?.epoch : undefined;
+    const ended = mayHaveEnded ? deletedIn(this.#core.notes.in(group), write) : undefined;
     const waiting: Waiting = {
       ...write,
       // A tab asks a new leader again, also about a write whose group was deleted since.
-      epoch: ended ?? group.epoch - Number(this.#isDeletedPart(group, write)),
+      epoch: ended?.epoch ?? group.epoch - Number(this.#isDeletedPart(group, write)),
+      isDeleted: ended && !ended.isShared,
       former: group.vector,
       answered: new Set(),
       undurable: new Set(),
@@ -90,7 +93,7 @@ export class Acknowledgements {
     others.add(waiting);
     this.#waiting.set(group.key, others);
     // A tab may ask about a write that was rebased since, or that has not arrived here yet.
-    if (this.#core.selection.isOfClient && write.isPast !== true) this.#follow(group, waiting);
+    if (this.#core.selection.isOfClient && !write.isPast) this.#follow(group, waiting);
     return {
       waiting,
       answered: () => [...waiting.answered],
@@ -143,7 +146,7 @@ export class Acknowledgements {
       const isKept = former.kept.covers(actor, seq) && (seq > 0 || epoch === group.epoch);
       if (isKept) waiting.epoch = group.epoch;
       else if (this.#isDeletedPart(group, waiting)) this.#end(group.key, waiting);
-      else if (isPast !== true) {
+      else if (!isPast) {
         const isOnItsWay = epoch === former.epoch && had.find(waiting) === undefined;
         if (!isOnItsWay && !this.#follow(group, waiting, held)) this.#end(group.key, waiting, refusal(group));
         // It is not known which of the earlier writes has made the value that an unchanged write has found.
@@ -178,8 +181,8 @@ export class Acknowledgements {
     if (this.#core.selection.owesEpoch(group)) return;
     for (const waiting of this.#waiting.get(group.key) ?? []) {
       const isRestore = spansRestore(waiting.epoch, group.epoch);
-      // The deletion stands for the part. If it is rolled back, `replaced` ends the wait.
-      if (this.#isDeletedPart(group, waiting)) {
+      // The deletion stands for the write. If it is rolled back, `replaced` ends the wait.
+      if (this.#isDeletedPart(group, waiting) || (waiting.isDeleted && !isRestore && waiting.epoch < group.epoch)) {
         if (group.isCompared) this.#end(group.key, waiting);
         continue;
       }
@@ -220,6 +223,11 @@ export class Acknowledgements {
       if (wants !== "durable") wants = waiting.durable ? "durable" : "applied";
     }
     return wants;
+  }
+
+  /** This client is about to delete a group that has only its user's unconfirmed writes. */
+  deleting({ key }: Group): void {
+    for (const waiting of this.#waiting.get(key) ?? []) waiting.isDeleted = true;
   }
 
   /** Whether any write of the group waits for peers. */

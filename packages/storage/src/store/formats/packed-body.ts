@@ -45,7 +45,7 @@ export function codecOf(compression: Compression): Codec {
 }
 
 export function bestCodec(): Codec {
-  return supportsCodec(CODEC_ZSTD) ? CODEC_ZSTD : CODEC_DEFLATE;
+  return !IS_PAGE && supportsCodec(CODEC_ZSTD) ? CODEC_ZSTD : CODEC_DEFLATE;
 }
 
 /** Compresses `bytes`, unless they are few or it saves little. */

@@ -208,7 +208,7 @@ export class Bundles {
 
   /** A part that removes rows waits for the confirmation of those that remove none, so that a refused move keeps its row. */
   #mayGoAlone(server: Peer, group: Group, run: Run): boolean {
-    if (this.noteOf(group, run)?.removes !== true) return true;
+    if (!this.noteOf(group, run)?.removes) return true;
     const open = this.#unconfirmed(server, group, run, new Set());
     if (open === undefined) return false;
     if ([...open].every(([part, other]) => this.noteOf(other, part)?.removes)) return true;

@@ -12,7 +12,7 @@ import type { SetAsideStates } from "../../lifecycle/set-aside-states.ts";
 /** Call before the deletion, so that the note is in its commit. The state is in no list until it is set aside. */
 export function keepDeleted(notes: WriteNotes, group: Group, engine: GroupEngine, isShared: boolean): void {
   const writes = eventsOfAll(engine.ownRuns()).map((event) =>
-    setAsideWrite(engine.type, event, "this client has deleted its group"),
+    setAsideWrite(engine.type, event, "the group was deleted or restored"),
   );
   if (writes.length === 0) return;
   const state = stateToKeep(engine);

@@ -165,6 +165,7 @@ export class OwnWrites {
     // Their author has not chosen to delete them, so their transactions must not count without them.
     for (const event of others) this.#replacements.omitTransaction(group, event);
     this.uploads.bundles.deleting(group);
+    if (others.length === 0) this.#environment.acknowledgements.deleting(group);
     if (engine) keepDeleted(this.#core.notes, group, engine, others.length > 0);
   }
 
@@ -270,7 +271,7 @@ export class OwnWrites {
     } else if (step === "plan") this.plan(server, group);
     else if (step === "set-aside") {
       if (this.#takeBackFenced(server, group, plan)) this.#replace(group, ref);
-    } else if (step === "request-state" && plan !== undefined && base !== undefined && plan.usesBase !== true) {
+    } else if (step === "request-state" && plan !== undefined && base !== undefined && !plan.usesBase) {
       plan.usesBase = true;
       server.post(encodeMessage({ kind: "vector", intent: "ask", group: refOf(group), vector: group.vector }));
     } else if (step === "request-state")
@@ -556,9 +557,7 @@ export class OwnWrites {
     let rebase: Rebase | undefined;
     if (step === "try-rebase" && plan !== undefined) {
       const isSame = isSameGroup(group, ref);
-      const isBehind = isSame
-        ? !this.#compare(server, group, vector)
-        : ref.epoch < group.epoch && plan.isEpochRefused !== true;
+      const isBehind = isSame ? !this.#compare(server, group, vector) : ref.epoch < group.epoch && !plan.isEpochRefused;
       if (isSame) rebase = this.#rebase(server, group, state, plan);
       const isOvertaken =
         plan.overtaken < OVERTAKEN_STATES_MAX && !this.isLacking(group) && followsMissing(group, vector);

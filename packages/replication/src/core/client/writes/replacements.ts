@@ -1,6 +1,6 @@
 // Replaces a client's state with its server's, and tells everyone who needs to know what became of the unconfirmed writes.
 import { type Dot, VersionVector, actorNode, unixMs } from "@coppice/crdt";
-import { formatGroupId } from "@coppice/storage";
+import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../../directory/group.ts";
 import { eventsOfAll } from "../../events/run-parts.ts";
 import type { Omitted, Rebase } from "../../group/rebase.ts";
@@ -91,10 +91,7 @@ export class Replacements {
     const replacement = { state, rebase, movesAside, writes, keepsEdits, tellsWatchers: level !== "none" };
     table.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, then);
     acknowledgements.replaced(group, former, movesAside, dropped.find(({ note }) => note.reason)?.note.reason);
-    if (movesAside && !isRefused) {
-      const lost = `group ${formatGroupId(id)} held writes that the server lacks; that state is in node.superseded()`;
-      this.#core.notice("MOVED_ASIDE", lost, { group: id });
-    }
+    if (movesAside && !isRefused) this.#reportKept(id);
     if (!isRefused) return;
     const what =
       dropped.length > 0 ? `${writes?.length} of this client's writes, which node.superseded() lists` : "its deletion";
@@ -154,16 +151,19 @@ export class Replacements {
         notes.add(group, number, { deleted: undefined });
         this.setAside(note.deleted, theirs);
       }
-      if (note.isNeedless !== true || note.omit === "void") continue;
+      if (!note.isNeedless || note.omit === "void") continue;
       notes.add(group, number, { isNeedless: false, isTied: false });
-      if (note.isTied === true) this.#omitOthers(group, number, notes.partsOf(note), { reason: note.reason });
+      if (note.isTied) this.#omitOthers(group, number, notes.partsOf(note), { reason: note.reason });
     }
   }
 
   setAside(deleted: DeletedState, theirs?: VersionVector): void {
-    if (!setAsideDeleted(this.#environment.table.setAside, deleted, theirs)) return;
-    const message = `group ${formatGroupId(deleted.id)} was deleted with writes that the server lacks; that state is in node.superseded()`;
-    this.#core.notice("MOVED_ASIDE", message, { group: deleted.id });
+    if (setAsideDeleted(this.#environment.table.setAside, deleted, theirs)) this.#reportKept(deleted.id);
+  }
+
+  #reportKept(id: GroupId): void {
+    const message = `group ${formatGroupId(id)} held writes that the server lacks; that state is in node.superseded()`;
+    this.#core.notice("MOVED_ASIDE", message, { group: id });
   }
 
   /** Omits all parts of a write's transaction, if it has one. */
@@ -180,7 +180,7 @@ export class Replacements {
   /** The other parts of the write's transaction are omitted with it. */
   #note(group: Group, event: Dot, note: WriteNote, stored: WriteNote): void {
     const { notes } = this.#core;
-    const parts = note.isNeedless === true ? [] : (notes.of(group, event)?.parts ?? []);
+    const parts = note.isNeedless ? [] : (notes.of(group, event)?.parts ?? []);
     notes.add(group, event, { ...note, ...stored });
     this.#omitOthers(group, writeNumber(event), parts, note);
   }
