@@ -123,7 +123,7 @@ export class DeltaReader {
     let path = ROOT;
     let code = this.#reader.byte();
     if (code === OP_SAME) {
-      if (this.#lastMap === undefined) throw malformed("no operation before this one that it could share a map with");
+      if (this.#lastMap === undefined) throw malformed("the first operation names no map");
       path = this.#lastMap;
       code = this.#reader.byte();
     }

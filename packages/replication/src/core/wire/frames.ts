@@ -51,7 +51,7 @@ const writer = new Writer(1024);
 
 /** Packs encoded messages into frames, cutting those that do not fit into fragments. */
 export function packFrames(messages: readonly Uint8Array[], nextFragmentId: () => number): Uint8Array[] {
-  const only = messages.length === 1 ? messages[0] : undefined;
+  const only = !IS_PAGE && messages.length === 1 ? messages[0] : undefined;
   if (!IS_PAGE && only !== undefined && only.length <= SHORT_BYTES_MAX) return [shortFrame(only)];
   const frames: Uint8Array[] = [];
   writer.reset();
@@ -160,7 +160,7 @@ export function unpackFrame(frame: Uint8Array): Uint8Array[] {
     const rest = reader.bytes();
     const former = formers[kind];
     if (shared > 0 && (former === undefined || former.length <= shared)) {
-      throw malformed("a message shares more bytes with the one before it than that has");
+      throw malformed("a message shares too many bytes");
     }
     const message = new Uint8Array(1 + shared + rest.length);
     message[0] = kind;

@@ -110,7 +110,7 @@ export class OwnWrites {
       ...environment,
       isForeign: (group, event) => this.authors.isForeign(group, event),
       isGuest: (group) => this.authors.isGuest(group),
-      epochOf: ({ key, epoch }) => this.epochs.tombstones.get(key) ?? epoch,
+      epochs: this.epochs,
       omits: (group) => {
         const server = link.answering(group.key);
         if (server !== undefined && this.owes(group)) this.plan(server, group);

@@ -14,6 +14,7 @@ import type { GroupRef, State } from "../../wire/messages.ts";
 import type { OwnLevels } from "../own-levels.ts";
 import { setAsideDeleted } from "./deleted-writes.ts";
 import type { Plan } from "./group-writes.ts";
+import type { OwnEpochs } from "./own-epochs.ts";
 
 const REASONS_MAX = 20;
 
@@ -23,8 +24,7 @@ export interface ReplacementsEnvironment {
   readonly acknowledgements: Acknowledgements;
   isForeign(group: Group, event: Dot): boolean;
   isGuest(group: Group): boolean;
-  /** The server's last known epoch; 0 if there is none. */
-  epochOf(group: Group): number;
+  readonly epochs: OwnEpochs;
   /** A part of a transaction in this group must be omitted. */
   omits(group: Group): void;
 }
@@ -79,7 +79,11 @@ export class Replacements {
     for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
     writes?.push(...this.#failedWith(group, dropped, omitted));
     if (owes && !rebase)
-      this.rollBack(group, ref.epoch || this.#environment.epochOf(group), state?.vector ?? plan?.fence?.vector);
+      this.rollBack(
+        group,
+        ref.epoch || (this.#environment.epochs.tombstones.get(key) ?? group.epoch),
+        state?.vector ?? plan?.fence?.vector,
+      );
     // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
     const parts = rebase?.difference ?? [];
     for (const [index, part] of parts.slice(1).entries())
