@@ -262,7 +262,7 @@ export class Reader {
       const byte = this.byte();
       value += (byte & 127) * scale;
       if (byte < 128) {
-        if (byte === 0) throw malformed("an integer is longer than it needs to be");
+        if (byte === 0) throw malformed("an integer is too long");
         if (value > Number.MAX_SAFE_INTEGER) throw malformed("an integer is too large");
         return value;
       }

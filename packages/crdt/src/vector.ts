@@ -231,7 +231,7 @@ export class VersionVector implements Iterable<[Actor, number]> {
     let last = "";
     for (let index = 0; index < count; index++) {
       const actor = reader.actor();
-      if (actor <= last) throw malformed("the actors of a version vector are out of order");
+      if (actor <= last) throw malformed("a version vector is out of order");
       last = actor;
       const seq = reader.uintMax(SEQ_MAX, "a sequence number");
       if (seq === 0) throw malformed("a version vector has an empty entry");

@@ -102,7 +102,7 @@ export class Run {
     const firstSeq = reader.uintMax(SEQ_MAX, "a sequence number");
     const count = reader.count(2);
     if (firstSeq === 0 || count === 0) throw malformed("a run without events");
-    if (firstSeq + count - 1 > SEQ_MAX) throw malformed("a run goes beyond the last sequence number");
+    if (firstSeq + count - 1 > SEQ_MAX) throw malformed("a sequence number is too large");
     const times = reader.at;
     checkTimes(reader, count);
     const dependencies = readDependencies(reader, actor, count);
@@ -168,17 +168,17 @@ function readDependencies(reader: Reader, self: Actor, count: number): readonly 
   let index = 0;
   for (let row = 0; row < length; row++) {
     const step = reader.uint();
-    if (step === 0 && row > 0) throw malformed("the dependencies of a run are out of order");
+    if (step === 0 && row > 0) throw malformed("a run has an invalid dependency");
     index += step;
-    if (index >= count) throw malformed("dependencies of an event beyond the run");
+    if (index >= count) throw malformed("a run has an invalid dependency");
     const list: Dependency[] = [];
     for (let left = reader.count(DEPENDENCY_BYTES_MIN); left > 0; left--) {
       const actor = reader.actor();
       const seq = reader.uintMax(SEQ_MAX, "a sequence number");
-      if (actor === self || seq === 0) throw malformed("an event depends on its own actor or on nothing");
+      if (actor === self || seq === 0) throw malformed("a run has an invalid dependency");
       list.push({ actor, seq });
     }
-    if (list.length === 0) throw malformed("an empty row of dependencies");
+    if (list.length === 0) throw malformed("a run has an invalid dependency");
     rows.push({ index, list });
   }
   return rows;

@@ -44,9 +44,9 @@ describe("a frame", () => {
   });
 
   it("that shares more than there is, is malformed", () => {
-    expect(() => unpackFrame(bytes(1, 7, 1, 0))).toThrow(/one before it/);
-    expect(() => unpackFrame(bytes(1, 7, 0, 1, "a", 7, 2, 0))).toThrow(/one before it/);
-    expect(() => unpackFrame(bytes(1, 7, 0, 1, "a", 3, 1, 0))).toThrow(/one before it/);
+    expect(() => unpackFrame(bytes(1, 7, 1, 0))).toThrow(/shares too many/);
+    expect(() => unpackFrame(bytes(1, 7, 0, 1, "a", 7, 2, 0))).toThrow(/shares too many/);
+    expect(() => unpackFrame(bytes(1, 7, 0, 1, "a", 3, 1, 0))).toThrow(/shares too many/);
   });
 });
 

@@ -459,7 +459,7 @@ export function readVector(reader: Reader): Vector {
   let last = "";
   for (const actor of actors) {
     const seq = reader.uintMax(SEQ_MAX, "a sequence number");
-    if (actor <= last || seq === 0) throw malformed("the entries of a version vector are out of order");
+    if (actor <= last || seq === 0) throw malformed("a version vector is out of order");
     last = actor;
     vector.set(actor, seq);
   }
