@@ -178,6 +178,38 @@ it("a write is acknowledged with the deletion, because a move may have carried i
   });
 });
 
+it("a write is acknowledged with the deletion although the next epoch is rebased", async () => {
+  await withRows(false, async (site, ann) => {
+    site.network.partition("ann", "server");
+    const written = transact(() => ann.cards.put(row("p2")), ACK);
+    await ann.node.delete(P);
+    await (await openTable(ann.node, CARDS, { partition: "p", recreate: true })).put(row("p3", "bad"));
+    site.network.heal();
+    await ann.node.connect(SERVER);
+    await written;
+    expect([await site.rest(), rowsOf(site.server), await listed(ann)]).toEqual([true, ["q.1"], ["p.3"]]);
+  });
+});
+
+it("a move that has arrived before a refused deletion is acknowledged", async () => {
+  await withRows(true, async (site, ann) => {
+    const { node, cards } = ann;
+    await cards.put(row("p2"));
+    await site.rest();
+    const moved = transact(() => [cards.delete(["q", "1"]), cards.put(row("p3"))], ACK);
+    await transact(() => [cards.delete(["p", "2"]), cards.put(row("r1"))]);
+    await node.delete(["cards", "q"]);
+    await openTable(node, CARDS, { partition: "q", recreate: true });
+    await node.delete(P);
+    await moved;
+    await site.rest();
+    expect([rowsOf(site.server), await listed(ann)]).toEqual([
+      ["p.1", "p.2", "p.3"],
+      ["p.2", "r.1"],
+    ]);
+  });
+});
+
 it("a deletion sets the unsent writes of another user aside", async () => {
   await withRows(false, async (site, ann) => {
     site.network.partition("ann", "server");

@@ -225,13 +225,13 @@ export class WriteNotes {
   }
 
   /** Drops old notes, and deleted states, of the groups that have nothing to send. Returns the time of the newest that was dropped for room, or 0. */
-  sweep(isSettled: (key: string) => boolean, now: number, ended: (deleted: DeletedState) => void): number {
+  sweep(isSettled: (key: string) => boolean, now: number, ended: (deleted: DeletedState, key: string) => void): number {
     const settled = [...this.#groups.values()]
       .filter(({ key }) => isSettled(key))
       .flatMap((group) => Array.from(group.notes, ([number, { at = 0, deleted }]) => ({ group, number, at, deleted })));
     if (settled.length > SETTLED_MAX) settled.sort((a, b) => b.at - a.at);
     for (const [index, { group, number, at, deleted }] of settled.entries()) {
-      if (deleted) ended(deleted);
+      if (deleted) ended(deleted, group.key);
       if (deleted || index >= SETTLED_MAX || now - at > KEPT_MS) this.#remove(group.id, group.key, number);
     }
     return settled[SETTLED_MAX]?.at ?? 0;

@@ -145,7 +145,7 @@ export class Acknowledgements {
       const { epoch, actor, seq, isPast } = waiting;
       const isKept = former.kept.covers(actor, seq) && (seq > 0 || epoch === group.epoch);
       if (isKept) waiting.epoch = group.epoch;
-      else if (this.#isDeletedPart(group, waiting)) this.#end(group.key, waiting);
+      else if (this.#followsDeletion(group, waiting)) this.#end(group.key, waiting);
       else if (!isPast) {
         const isOnItsWay = epoch === former.epoch && had.find(waiting) === undefined;
         if (!isOnItsWay && !this.#follow(group, waiting, held)) this.#end(group.key, waiting, refusal(group));
@@ -182,7 +182,7 @@ export class Acknowledgements {
     for (const waiting of this.#waiting.get(group.key) ?? []) {
       const isRestore = spansRestore(waiting.epoch, group.epoch);
       // The deletion stands for the write. If it is rolled back, `replaced` ends the wait.
-      if (this.#isDeletedPart(group, waiting) || (waiting.isDeleted && !isRestore && waiting.epoch < group.epoch)) {
+      if (this.#followsDeletion(group, waiting)) {
         if (group.isCompared) this.#end(group.key, waiting);
         continue;
       }
@@ -201,6 +201,13 @@ export class Acknowledgements {
         this.#end(group.key, waiting, new ReplicationError(isOfClient ? "FORBIDDEN" : "GROUP_DELETED", message));
       }
     }
+  }
+
+  #followsDeletion(group: Group, waiting: Waiting): boolean {
+    const { isDeleted, epoch } = waiting;
+    return (
+      (isDeleted && epoch < group.epoch && !spansRestore(epoch, group.epoch)) || this.#isDeletedPart(group, waiting)
+    );
   }
 
   /** Whether a write is a part of a transaction, and this client has deleted its group. */

@@ -671,11 +671,12 @@ export class OwnWrites {
       return group === undefined || !(group.hasJournalTail || this.owes(group));
     };
     const now = this.#link.clock.heardAt;
-    const forgottenAt = this.#core.notes.sweep(
-      isSettled,
-      now,
-      (deleted) => deleted.isShared && this.#replacements.setAside(deleted),
-    );
+    const forgottenAt = this.#core.notes.sweep(isSettled, now, (deleted, key) => {
+      const group = groupOf(key);
+      // A leader tab of a release may have rolled the deletion back.
+      if (deleted.isShared || (group && group.epoch <= deleted.epoch))
+        this.#replacements.setAside(deleted, group?.vector);
+    });
     this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt, now);
     for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;
     const { shared } = this.#environment.table.setAside;

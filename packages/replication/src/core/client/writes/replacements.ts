@@ -5,7 +5,7 @@ import type { Group } from "../../directory/group.ts";
 import { eventsOfAll } from "../../events/run-parts.ts";
 import type { Omitted, Rebase } from "../../group/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../../group/set-aside-writes.ts";
-import { HeldWrites, writeNumber } from "../../group/write-ids.ts";
+import { HeldWrites, holdsNumber, writeNumber } from "../../group/write-ids.ts";
 import { type DeletedState, NO_EVENT, WHOLE_GROUP, type WriteNote } from "../../group/write-notes.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
@@ -78,7 +78,7 @@ export class Replacements {
     if (level === "none") this.#noteConfirmed(group, omitted);
     for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
     writes?.push(...this.#failedWith(group, dropped, omitted));
-    if (owes && !rebase)
+    if ((owes && !rebase) || this.#environment.isGuest(group))
       this.rollBack(
         group,
         ref.epoch || (this.#environment.epochs.tombstones.get(key) ?? group.epoch),
@@ -146,18 +146,20 @@ export class Replacements {
    */
   rollBack(group: Group, epoch: number, theirs: VersionVector | undefined): void {
     const { notes } = this.#core;
-    // A guest's rows do not return with the account's group, so its moves out of them must count.
-    if (this.#environment.isGuest(group)) return;
+    // A guest's rows do not return with the account's group, so its deletion and its moves out of them must count.
+    const isGuest = this.#environment.isGuest(group);
     // An empty copy is not stored, so after a restart nothing would show that the group is back.
-    notes.omitRelying(group.key);
+    if (!isGuest) notes.omitRelying(group.key);
     for (const [number, note] of notes.in(group)) {
       if (note.deleted && note.deleted.epoch >= epoch) {
         notes.add(group, number, { deleted: undefined });
-        this.setAside(note.deleted, theirs);
+        if (!isGuest) this.setAside(note.deleted, theirs);
       }
-      if (!note.isNeedless || note.omit === "void") continue;
+      if (isGuest || !note.isNeedless || note.omit === "void") continue;
       notes.add(group, number, { isNeedless: false, isTied: false });
-      if (note.isTied) this.#omitOthers(group, number, notes.partsOf(note), { reason: note.reason });
+      // A transaction may have arrived before the deletion.
+      if (note.isTied && !holdsNumber(theirs ?? [], number))
+        this.#omitOthers(group, number, notes.partsOf(note), { reason: note.reason });
     }
   }
 
