@@ -224,7 +224,10 @@ export class WriteNotes {
     return undefined;
   }
 
-  /** Drops old notes, and deleted states, of the groups that have nothing to send. Returns the time of the newest that was dropped for room, or 0. */
+  /**
+   * Drops old notes of the groups that have nothing to send, and passes their deleted states to `ended`. Returns the time of the
+   * newest note that was dropped for room, or 0.
+   */
   sweep(isSettled: (key: string) => boolean, now: number, ended: (deleted: DeletedState, key: string) => void): number {
     const settled = [...this.#groups.values()]
       .filter(({ key }) => isSettled(key))

@@ -235,7 +235,7 @@ export class Bundles {
     for (const each of parts) {
       const [key, epoch, number] = each;
       const [group, note] = [groups.get(key), notes.ofPart(each)];
-      // The deletion was rolled back, or a restore has overridden it. That of a guest always is, because it has ended only the guest's own group.
+      // The deletion was rolled back, or overridden by a restore. A guest's has ended only its own group, so that does not matter.
       const isBack = number === NO_EVENT && group && (group.epoch < epoch || spansRestore(epoch, group.epoch));
       if (isBack && !this.#core.unseen.isGuest?.(owner)) return omit({ omit: "aside", reason: GONE });
       // The server may refuse the deletion of the part's group.
