@@ -271,14 +271,43 @@ it("another user's write that has arrived is not listed after a refused deletion
 it.for([true, false])(
   "a row that has passed through a deleted partition exists once; refused: %s",
   async (isRefused) => {
-    const write = async ({ node, cards }: Device) => {
-      await transact(() => [cards.delete(["p", "1"]), cards.put(row("z1"))]);
-      await transact(() => [cards.delete(["z", "1"]), cards.put(row("q2"))]);
-      await node.delete(["cards", "z"]);
-    };
-    expect(await outcomeOf(isRefused, write)).toEqual(isRefused ? ["p.1 q.1", "p.1 q.2 z.1 z.1"] : ["q.1 q.2", ""]);
+    expect(await outcomeOf(isRefused, passThrough)).toEqual(
+      isRefused ? ["p.1 q.1", "p.1 q.2 z.1 z.1"] : ["q.1 q.2", ""],
+    );
   },
 );
+
+async function passThrough({ node, cards }: Device): Promise<void> {
+  await transact(() => [cards.delete(["p", "1"]), cards.put(row("z1"))]);
+  await transact(() => [cards.delete(["z", "1"]), cards.put(row("q2"))]);
+  await node.delete(["cards", "z"]);
+}
+
+it.for([true, false])(
+  "the same holds if the server has deleted that partition, too; refused: %s",
+  async (isRefused) => {
+    const write = async (ann: Device, site: Site) => {
+      await passThrough(ann);
+      await site.server.cards.put(row("z9"));
+      await site.server.node.delete(["cards", "z"]);
+    };
+    expect(await outcomeOf(isRefused, write)).toEqual(isRefused ? ["p.1 q.1", "p.1 q.2"] : ["q.1 q.2", ""]);
+  },
+);
+
+it.for(["kept", "old"])("the same holds for a guest's row with the title %s", async (title) => {
+  await onSite(async (site) => {
+    await site.serve();
+    site.isOffline = true;
+    const guest = await site.open("ann", { credential: [] });
+    await guest.cards.put(row("p1", title));
+    await passThrough(guest);
+    site.isOffline = false;
+    const ann = await site.open("ann");
+    expect([await site.rest(), rowsOf(site.server)]).toEqual([true, [title === "kept" ? "p.1" : "q.2"]]);
+    for (const each of [ann, site.server]) await each.node.close();
+  });
+});
 
 it("a replaceAll stays set aside if the page ends between the rollback and its upload", async () => {
   for (let ms = 40; ms <= 100; ms += 10)

@@ -31,6 +31,7 @@ import { SyncWatch } from "./peers/sync-watch.ts";
 import { type SyncParts, createSyncParts } from "./sync/sync-parts.ts";
 import { WHOLE_VECTOR_ACTORS_MAX } from "./sync/short-vectors.ts";
 import { nodeDigits } from "./node-name.ts";
+import { endParts } from "./client/writes/deleted-writes.ts";
 import { steadyClock } from "./steady-clock.ts";
 import { StepQueue } from "./steps.ts";
 import { TickClock } from "./tick-clock.ts";
@@ -419,10 +420,11 @@ export class Core {
 
   /** Deletes a group for good: its next epoch is a tombstone. Calls back once that is on stable storage. */
   delete(group: Group, then: () => void): void {
-    if (group.phase !== "deleted") this.role.deleting?.(group);
-    // Also without a link, as in a guest's store.
-    for (const [number, { parts, omit, isNeedless }] of group.phase === "deleted" ? [] : this.notes.in(group))
-      if (parts && !omit && !isNeedless) this.notes.add(group, number, { isNeedless: true });
+    if (group.phase !== "deleted") {
+      this.role.deleting?.(group);
+      // Also without a link, as in a guest's store.
+      endParts(this.notes, group, this.selection.owesEpoch(group));
+    }
     this.table.delete(group, () => {
       this.role.deleted?.(group);
       then();

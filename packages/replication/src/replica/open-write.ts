@@ -119,7 +119,10 @@ export class OpenWrite<Mutator> {
     return this.#event !== undefined;
   }
 
-  /** Notes that a server must accept all of these committed writes, or none. `removes`: whether a write deletes a row. `deletions`: see `NO_EVENT`. */
+  /**
+   * Notes that a server must accept all of these committed writes, or none. `removes`: whether a write deletes a row.
+   * `deletions`: see `NO_EVENT`.
+   */
   static bundle(
     writes: readonly OpenWrite<unknown>[],
     removes: (write: OpenWrite<unknown>) => boolean,

@@ -9,6 +9,7 @@ import { NO_EVENT, type WriteNote } from "../../group/write-notes.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { AccessAnswer } from "../../wire/messages.ts";
+import { isOwed } from "./deleted-writes.ts";
 
 /** For so many comparison intervals, five minutes by default, a transaction waits for a group that the server does not take. */
 const OBSTACLE_INTERVALS = 60;
@@ -75,23 +76,6 @@ export class Bundles {
   }
 
   /**
-   * Call before this client deletes a group, and with it the parts that it holds. A move out of it may carry what any other
-   * transaction has brought, and no rebase would find that out. So the deletion is then tied to all of them.
-   */
-  deleting(group: Group): void {
-    const { notes } = this.#core;
-    const owesFormer = this.#environment.owesEpoch(group);
-    const isOpen = ([number, { omit }]: [number, WriteNote]): boolean => omit !== "void" && isOwed(group, number);
-    const transactions = [...notes.in(group)].filter(([, { parts }]) => parts);
-    const hasMove = transactions.some((each) => each[1].removes && isOpen(each));
-    for (const each of transactions) {
-      const [number, { isTied }] = each;
-      const ties = (hasMove && isOpen(each)) || (!!isTied && owesFormer);
-      if (ties || isTied) notes.add(group, number, { isNeedless: true, isTied: ties });
-    }
-  }
-
-  /**
    * The user has deleted a group without the rows that were moved out of it. So the deletion `waits` for these moves, and `fails`
    * with any of them.
    */
@@ -120,7 +104,7 @@ export class Bundles {
   }
 
   /** The transactions that are tied to a deletion, and the moves out of its group that a restored server may have lost. */
-  #tiesOf(group: Group): WriteNote[] {
+  #tiesOf(group: Pick<Group, "key">): WriteNote[] {
     const { notes } = this.#core;
     const mayBeLost = (note: WriteNote): boolean =>
       notes.partsOf(note).some((part) => this.#environment.due.has(part[0]) || notes.ofPart(part)?.wasLost);
@@ -188,7 +172,7 @@ export class Bundles {
       const parts = this.#partsOf(owner, each);
       if (seen.has(parts)) continue;
       seen.add(parts);
-      const open = this.#unconfirmed(server, owner, each, deleted);
+      const open = this.#unconfirmed(server, owner, each, deleted, seen);
       if (open === undefined) return undefined;
       for (const [part, other] of open) {
         const runs = bundle.has(part) ? [part] : this.#environment.through(other, part);
@@ -209,7 +193,7 @@ export class Bundles {
   /** A part that removes rows waits for the confirmation of those that remove none, so that a refused move keeps its row. */
   #mayGoAlone(server: Peer, group: Group, run: Run): boolean {
     if (!this.noteOf(group, run)?.removes) return true;
-    const open = this.#unconfirmed(server, group, run, new Set());
+    const open = this.#unconfirmed(server, group, run, new Set(), new Set());
     if (open === undefined) return false;
     if ([...open].every(([part, other]) => this.noteOf(other, part)?.removes)) return true;
     this.held.add(group);
@@ -222,7 +206,7 @@ export class Bundles {
   }
 
   /** The parts of a run's transaction that the server lacks. Undefined if that is not known yet, or if the run is now omitted. */
-  #unconfirmed(server: Peer, owner: Group, run: Run, deleted: Set<Group>): Bundle | undefined {
+  #unconfirmed(server: Peer, owner: Group, run: Run, deleted: Set<Group>, seen: Set<unknown>): Bundle | undefined {
     const { notes, groups } = this.#core;
     const { heartbeatMs, syncIntervalMs } = this.#environment;
     const omit = (note: WriteNote): undefined => {
@@ -241,13 +225,15 @@ export class Bundles {
       // The server may refuse the deletion of the part's group.
       const isDeleting = note?.isNeedless && !note.omit && group && this.#environment.owesEpoch(group);
       if (isDeleting && !deleted.has(group)) {
-        // If the deletion is rolled back, no move out of the group can count. So they all travel together.
-        if (this.#takesAlong(group)) {
-          deleted.add(group);
-          parts.push(...this.#tiesOf(group).flatMap((tie) => notes.partsOf(tie)));
-        } else if (!this.#hasWaited(run, OBSTACLE_INTERVALS * syncIntervalMs, this.#deletingSince)) return undefined;
+        if (this.#takesAlong(group)) deleted.add(group);
+        else if (!this.#hasWaited(run, OBSTACLE_INTERVALS * syncIntervalMs, this.#deletingSince)) return undefined;
         // The deletion may yet be rolled back, and only a part of the transaction would then count.
         else return omit({ omit: "aside", reason: GONE });
+      }
+      // If the deletion is rolled back, no move out of the group can count. If not, one may still depend on another.
+      if ((note?.isTied || deleted.has(group as Group)) && !seen.has(key)) {
+        seen.add(key);
+        parts.push(...this.#tiesOf({ key }).flatMap((tie) => notes.partsOf(tie)));
       }
       if (note?.isNeedless || this.#unselected.has(key)) continue;
       if (note?.omit !== undefined) return omit({ omit: note.omit, reason: note.reason });
@@ -282,11 +268,6 @@ export class Bundles {
     starts.set(waiter, since);
     return now - since >= ms;
   }
-}
-
-/** In doubt a write counts as unconfirmed. */
-function isOwed({ engine, hasJournalTail }: Group, number: number): boolean {
-  return engine?.ownRuns().some((run) => hasNumber(run, number)) ?? hasJournalTail;
 }
 
 function firstOf({ actor, firstSeq }: Run): Dot {

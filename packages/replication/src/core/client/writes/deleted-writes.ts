@@ -5,9 +5,31 @@ import { eventsOfAll } from "../../events/run-parts.ts";
 import type { GroupEngine } from "../../group/engine.ts";
 import { stateToKeep } from "../../group/kept-state.ts";
 import { setAsideWrite } from "../../group/set-aside-writes.ts";
-import { holdsNumber } from "../../group/write-ids.ts";
-import { type DeletedState, WHOLE_GROUP, type WriteNotes } from "../../group/write-notes.ts";
+import { hasNumber, holdsNumber } from "../../group/write-ids.ts";
+import { type DeletedState, WHOLE_GROUP, type WriteNote, type WriteNotes } from "../../group/write-notes.ts";
 import type { SetAsideStates } from "../../lifecycle/set-aside-states.ts";
+
+/**
+ * Call before a client or guest deletes a group, and with it the parts that it holds. A move out of it may carry what any other
+ * transaction has brought, and no rebase would find that out. So all of them are then tied together.
+ *
+ * @param owesFormer whether an earlier deletion of the group is unconfirmed
+ */
+export function endParts(notes: WriteNotes, group: Group, owesFormer: boolean): void {
+  const isOpen = ([number, { omit }]: [number, WriteNote]): boolean => omit !== "void" && isOwed(group, number);
+  const transactions = [...notes.in(group)].filter(([, { parts }]) => parts);
+  const hasMove = transactions.some((each) => each[1].removes && isOpen(each));
+  for (const each of transactions) {
+    const [number, { isTied, isNeedless, omit }] = each;
+    const ties = (hasMove && isOpen(each)) || (!!isTied && owesFormer);
+    if (ties || isTied || !(omit ?? isNeedless)) notes.add(group, number, { isNeedless: true, isTied: ties });
+  }
+}
+
+/** In doubt a write counts as unconfirmed. */
+export function isOwed({ engine, hasJournalTail }: Group, number: number): boolean {
+  return engine?.ownRuns().some((run) => hasNumber(run, number)) ?? hasJournalTail;
+}
 
 /** Call before the deletion, so that the note is in its commit. The state is in no list until it is set aside. */
 export function keepDeleted(notes: WriteNotes, group: Group, engine: GroupEngine, isShared: boolean): void {

@@ -164,7 +164,6 @@ export class OwnWrites {
     const others = eventsOfAll(engine?.ownRuns().filter((run) => this.authors.mayBeOthers(group, run)) ?? []);
     // Their author has not chosen to delete them, so their transactions must not count without them.
     for (const event of others) this.#replacements.omitTransaction(group, event);
-    this.uploads.bundles.deleting(group);
     if (others.length === 0) this.#environment.acknowledgements.deleting(group);
     if (engine) keepDeleted(this.#core.notes, group, engine, others.length > 0);
   }
