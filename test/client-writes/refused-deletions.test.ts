@@ -134,7 +134,7 @@ it("a write whose confirmation the refused deletion has overtaken is acknowledge
 it.for([
   { isRefused: true, arrives: true, outcome: "ok", rows: ["p.1", "p.2", "q.1"], aside: [] },
   { isRefused: true, arrives: false, outcome: "FORBIDDEN", rows: ["p.1", "q.1"], aside: ["p.2"] },
-  { isRefused: false, arrives: true, outcome: "ok", rows: ["q.1"], aside: [] },
+  { isRefused: false, arrives: true, outcome: "FORBIDDEN", rows: ["q.1"], aside: [] },
 ])("a tab's promise waits for the deletion under a new leader: $isRefused, $arrives", async (course) => {
   using _ = slowChannels();
   await onSite(async (site) => {
@@ -178,16 +178,17 @@ it("a write is acknowledged with the deletion, because a move may have carried i
   });
 });
 
-it("a write is acknowledged with the deletion although the next epoch is rebased", async () => {
+it("a moved write is acknowledged with the deletion although the next epoch is rebased", async () => {
   await withRows(false, async (site, ann) => {
     site.network.partition("ann", "server");
     const written = transact(() => ann.cards.put(row("p2")), ACK);
+    await transact(() => [ann.cards.delete(["p", "2"]), ann.cards.put(row("r2"))]);
     await ann.node.delete(P);
     await (await openTable(ann.node, CARDS, { partition: "p", recreate: true })).put(row("p3", "bad"));
     site.network.heal();
     await ann.node.connect(SERVER);
     await written;
-    expect([await site.rest(), rowsOf(site.server), await listed(ann)]).toEqual([true, ["q.1"], ["p.3"]]);
+    expect([await site.rest(), rowsOf(site.server), await listed(ann)]).toEqual([true, ["q.1", "r.2"], ["p.3"]]);
   });
 });
 
@@ -207,6 +208,17 @@ it("a move that has arrived before a refused deletion is acknowledged", async ()
       ["p.1", "p.2", "p.3"],
       ["p.2", "r.1"],
     ]);
+  });
+});
+
+it("without a move, a write that the deletion has discarded is not acknowledged", async () => {
+  await withRows(false, async (site, { node, cards }) => {
+    site.network.partition("ann", "server");
+    const outcome = transact(() => cards.put(row("p2")), ACK).catch(({ code }) => code);
+    await node.delete(P);
+    site.network.heal();
+    await node.connect(SERVER);
+    expect([await outcome, rowsOf(site.server)]).toEqual(["FORBIDDEN", ["q.1"]]);
   });
 });
 

@@ -39,6 +39,10 @@ test("the oracles hold with checks that refuse at random", () => {
   expect(violations(1, 4, true)).toEqual([]);
 });
 
+test("a write that its author's deletion has discarded is not acknowledged", () => {
+  expect(violations(555, 1, true)).toEqual([]);
+});
+
 test("a question that waits in a paused link gets the one answer that hides its group", () => {
   expect(violations(19_444, 1, true)).toEqual([]);
 });

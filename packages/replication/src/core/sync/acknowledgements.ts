@@ -33,7 +33,7 @@ interface Waiting extends PeerAckLevel {
   origin?: Dot;
   /** Whether it has changed nothing, and so depends on all events up to this one. */
   readonly isPast?: boolean;
-  /** Whether its own user has deleted the group. The write then counts with that deletion, as a move may have carried it on. */
+  /** Whether its own user has deleted the group. */
   isDeleted?: boolean | undefined;
   /** The group's vector in the epoch of the write. */
   readonly former: VersionVector;
@@ -203,10 +203,13 @@ export class Acknowledgements {
     }
   }
 
+  /** Whether a write counts with a deletion: the other parts of its transaction do, or a move may have carried it on. */
   #followsDeletion(group: Group, waiting: Waiting): boolean {
     const { isDeleted, epoch } = waiting;
+    const isEnded = isDeleted && epoch < group.epoch && !spansRestore(epoch, group.epoch);
     return (
-      (isDeleted && epoch < group.epoch && !spansRestore(epoch, group.epoch)) || this.#isDeletedPart(group, waiting)
+      (isEnded && [...this.#core.notes.in(group).values()].some(({ isTied }) => isTied)) ||
+      this.#isDeletedPart(group, waiting)
     );
   }
 
