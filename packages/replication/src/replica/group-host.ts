@@ -1,4 +1,5 @@
 // What one open handle can do with its group, whatever the type.
+import { IS_PAGE } from "#page";
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { checkAborted, warnOfFewNames } from "@coppice/storage/basics";
@@ -84,7 +85,9 @@ export function checkLoaded(group: Group): void {
     throw new ReplicationError("STORAGE_FAILED", message, { cause: group.failure });
   }
   if (group.phase === "failed") {
-    const message = `group ${name} is stored here but cannot be read; it stays as it is: stop the node and run "coppice check" on its data directory`;
+    // The command cannot read a browser's storage.
+    const remedy = IS_PAGE ? "" : ': stop the node and run "coppice check" on its data directory';
+    const message = `group ${name} is stored here but cannot be read; it stays as it is${remedy}`;
     throw new ReplicationError("GROUP_DEGRADED", message, { cause: group.failure });
   }
 }

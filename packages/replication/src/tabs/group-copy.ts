@@ -223,7 +223,7 @@ export class GroupCopy {
     held.merge(group.vector);
     if (isJudged && told) this.#settle(update, epoch, held, rebase ? [] : untaken);
     if (!movesAside) return;
-    const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; its state is set aside`;
+    const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; that state is in node.superseded()`;
     this.#driver.notice("MOVED_ASIDE", message, { group: group.id });
   }
 
