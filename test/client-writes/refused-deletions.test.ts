@@ -165,6 +165,37 @@ it.for([
   });
 });
 
+it.for(["before", "after"])(
+  "a new leader acknowledges a moved write that was confirmed %s the deletion of its group",
+  async (when) => {
+    using channels = slowChannels();
+    await onSite(async (site) => {
+      await site.serve();
+      await site.server.cards.put(row("p1"));
+      const [leader, next, tab] = [await site.openTab("ann"), await site.openTab("ann"), await site.openTab("ann")];
+      const { cards } = tab;
+      await site.rest();
+      site.network.partition("ann", "server");
+      const added = transact(() => cards.change(["p", "1"], ({ n }) => n.increment(10)), ACK);
+      await transact(() => [cards.put({ ...cards.getOrThrow(["p", "1"]), board: "r" }), cards.delete(["p", "1"])]);
+      if (when === "after") await tab.node.delete(P);
+      await sleep(50);
+      channels.hold(2);
+      site.network.heal();
+      await leader.node.connect(SERVER);
+      await sleep(2000);
+      if (when === "before") await leader.node.delete(P);
+      await sleep(2000);
+      await leader.node.close();
+      channels.drop();
+      await next.node.connect(SERVER);
+      await added;
+      expect(site.server.cards.get(["r", "1"])?.n).toBe(10);
+      for (const each of [tab, next, site.server]) await each.node.close();
+    });
+  },
+);
+
 it("a write is acknowledged with the deletion, because a move may have carried it on", async () => {
   await withRows(false, async (site, { node, cards }) => {
     site.network.partition("ann", "server");

@@ -76,7 +76,7 @@ export interface WriteNote {
   readonly spans?: number;
   /** A session token names this edit of a document, so it is not merged with others. */
   readonly isInToken?: true;
-  /** Of the note {@link WHOLE_GROUP}: the last confirmed event of each own actor when the level `none` emptied the group. */
+  /** Of the note {@link WHOLE_GROUP}: the last confirmed event of each own actor when the level `none` or a deletion emptied the group. */
   readonly confirmed?: readonly (readonly [Actor, number])[];
   /** Of one write that was set aside at the end of an epoch: the last event of each actor that was listed with it. */
   readonly listed?: readonly (readonly [Actor, number])[];
@@ -139,6 +139,17 @@ export class WriteNotes {
   /** See `WriteNote.confirmed`. */
   confirmed(group: Pick<Named, "key">): VersionVector {
     return new VersionVector(this.in(group).get(WHOLE_GROUP)?.confirmed ?? []);
+  }
+
+  /** Adds to {@link confirmed}, and changes `vector`. */
+  confirm(group: Named, vector: VersionVector): void {
+    vector.merge(this.confirmed(group));
+    if (vector.size > 0) this.add(group, WHOLE_GROUP, { confirmed: [...vector] });
+  }
+
+  /** Whether the last deletion of a group had unconfirmed moves out of it. */
+  hasTies(group: Pick<Named, "key">): boolean {
+    return [...this.in(group).values()].some(({ isTied }) => isTied);
   }
 
   /** All parts of a write's transaction, if it has one. */

@@ -207,10 +207,7 @@ export class Acknowledgements {
   #followsDeletion(group: Group, waiting: Waiting): boolean {
     const { isDeleted, epoch } = waiting;
     const isEnded = isDeleted && epoch < group.epoch && !spansRestore(epoch, group.epoch);
-    return (
-      (isEnded && [...this.#core.notes.in(group).values()].some(({ isTied }) => isTied)) ||
-      this.#isDeletedPart(group, waiting)
-    );
+    return (isEnded && this.#core.notes.hasTies(group)) || this.#isDeletedPart(group, waiting);
   }
 
   /** Whether a write is a part of a transaction, and this client has deleted its group. */

@@ -162,6 +162,7 @@ export class OwnWrites {
     const { engine } = group;
     engine?.settleType();
     const others = eventsOfAll(engine?.ownRuns().filter((run) => this.authors.mayBeOthers(group, run)) ?? []);
+    this.#replacements.noteConfirmed(group);
     // Their author has not chosen to delete them, so their transactions must not count without them.
     for (const event of others) this.#replacements.omitTransaction(group, event);
     if (others.length === 0) this.#environment.acknowledgements.deleting(group);
@@ -675,6 +676,9 @@ export class OwnWrites {
       // A leader tab of a release may have rolled the deletion back.
       if (deleted.isShared || (group && group.epoch <= deleted.epoch))
         this.#replacements.setAside(deleted, group?.vector);
+      // A move may have carried these writes on, and a tab may still ask about them.
+      else if (group && this.#core.notes.hasTies(group))
+        this.#core.notes.confirm(group, new VersionVector(deleted.vector));
     });
     this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt, now);
     for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;

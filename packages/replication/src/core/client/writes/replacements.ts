@@ -6,7 +6,7 @@ import { eventsOfAll } from "../../events/run-parts.ts";
 import type { Omitted, Rebase } from "../../group/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../../group/set-aside-writes.ts";
 import { HeldWrites, holdsNumber, writeNumber } from "../../group/write-ids.ts";
-import { type DeletedState, NO_EVENT, WHOLE_GROUP, type WriteNote } from "../../group/write-notes.ts";
+import { type DeletedState, NO_EVENT, type WriteNote } from "../../group/write-notes.ts";
 import type { GroupTable } from "../../lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Acknowledgements } from "../../sync/acknowledgements.ts";
@@ -75,7 +75,7 @@ export class Replacements {
     const isFinal = engine?.isDocument ? !isOwn || !(rebase || holds) : !rebase;
     // Without a rebase the whole copy is given up, and promises reject with `FORBIDDEN`.
     for (const { event, note } of omitted) this.#note(group, event, note, { isFinal, reason: rebase && note.reason });
-    if (level === "none") this.#noteConfirmed(group, omitted);
+    if (level === "none") this.noteConfirmed(group, omitted);
     for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
     writes?.push(...this.#failedWith(group, dropped, omitted));
     if ((owes && !rebase) || this.#environment.isGuest(group))
@@ -106,12 +106,10 @@ export class Replacements {
   }
 
   /** An empty state does not show which writes count, and a tab may still ask this leader or a later one. */
-  #noteConfirmed(group: Group, omitted: readonly Omitted[]): void {
-    const { notes } = this.#core;
+  noteConfirmed(group: Group, omitted: readonly Omitted[] = unconfirmed(group, new VersionVector())): void {
     const own = new VersionVector([...group.vector].filter(([actor]) => group.engine?.incarnation.isOwn(actor)));
     for (const { event } of omitted.toReversed()) own.set(event.actor, event.seq - 1);
-    own.merge(notes.confirmed(group));
-    if (own.size > 0) notes.add(group, WHOLE_GROUP, { confirmed: [...own] });
+    this.#core.notes.confirm(group, own);
   }
 
   /** The void writes that share the outcome of a dropped one. An earlier rebase may have omitted them, so only their notes are left. */
@@ -204,7 +202,7 @@ export class Replacements {
 }
 
 /** The unconfirmed writes that the server does not hold. */
-function unconfirmed({ engine }: Group, theirs: VersionVector, plan: Plan | undefined): Omitted[] {
+function unconfirmed({ engine }: Group, theirs: VersionVector, plan?: Plan): Omitted[] {
   const held = new HeldWrites(theirs);
   return eventsOfAll(engine?.ownRuns() ?? [])
     .filter((event) => held.find(event) === undefined)
