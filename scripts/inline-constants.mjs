@@ -33,10 +33,15 @@ export async function inlinePackages(root) {
     for (const name of existsSync(dist) ? readdirSync(dist, { recursive: true, encoding: "utf8" }) : []) {
       if (!name.endsWith(".js")) continue;
       const code = readFileSync(join(dist, name), "utf8");
-      const inlined = await unfoldDeclarations(await inlineConstants(code, name), name);
+      const inlined = await rewrite(code, name);
       if (inlined !== code) writeFileSync(join(dist, name), inlined);
     }
   }
+}
+
+/** Unfolds first, because `const [A, B] = [1, 2]` declares constants too. */
+export async function rewrite(code, file) {
+  return await inlineConstants(await unfoldDeclarations(code, file), file);
 }
 
 /** The declarations stay, for people who read the module. Bundlers drop them. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { inlineConstants } from "./inline-constants.mjs";
+import { inlineConstants, rewrite } from "./inline-constants.mjs";
 
 const run = async (code) => (await import(`data:text/javascript,${encodeURIComponent(code)}`)).default;
 
@@ -29,4 +29,10 @@ it.for([
 it("keeps the lines and the columns for the source map", async () => {
   const code = "const BYTES_MAX = 64;\nexport default (bytes) => bytes > BYTES_MAX && bytes;\n";
   expect(await inlineConstants(code, "a.js")).toBe(code.replace("> BYTES_MAX", "> (64)     "));
+});
+
+it("inlines a list of constants in one run, so that a first build is as small as a later one", async () => {
+  const rewritten = await rewrite("const [A, B] = [1, 2];\nexport default A + B;\n", "a.js");
+  expect(rewritten).toContain("export default (1) + (2);");
+  expect(await rewrite(rewritten, "a.js")).toBe(rewritten);
 });
