@@ -45,6 +45,14 @@ async function fill(page: Tab, selector: string, words: string): Promise<void> {
   await page.type(words);
 }
 
+/** WebDriver clicks at a position, and a banner that closes or a note that arrives moves the list meanwhile. */
+async function openSharedNote(page: Tab): Promise<void> {
+  await vi.waitFor(async () => {
+    await page.click("nav a:has(b)");
+    expect(await content(page, "nav a[aria-current=true] b")()).toBe("ann");
+  }, ACTION_TIMEOUT_MS);
+}
+
 /** The socket closes a moment later, and would carry the first keys. */
 async function goOffline(user: User): Promise<void> {
   await user.device.setOffline(true);
@@ -164,9 +172,11 @@ describeInEngines("the notes example", (engine) => {
     await share("none");
     await shows(bob, "main", "no longer shared with you");
     await press(bob, "Keep as my note");
+    await shows(bob, "main", "Share this note");
     await expect.poll(text(bob)).toMatch(/ late$/);
+    await expect.poll(content(bob, "[role=alert]")).toBeUndefined();
     await share("write");
-    await bob.click("nav a:has(b)");
+    await openSharedNote(bob);
     await shows(bob, "main", "Shared by");
     // His copy was emptied with the refusal, and the editor is there before the text.
     await agreed();
@@ -192,7 +202,7 @@ describeInEngines("the notes example", (engine) => {
     // Not through the driver, which cannot click in a background tab of Firefox.
     const signOut = () => bob.evaluate(`${element("footer > button")}.click()`);
     const other = await bob.device.open(server.url);
-    await other.click("nav a:has(b)");
+    await openSharedNote(other);
     await agreed();
     await goOffline(bob);
     await type(other, " unsent");
@@ -210,7 +220,7 @@ describeInEngines("the notes example", (engine) => {
     expect(await databases()).toBe(0);
     await other.close();
     await enter(bob, "bob", "a long password");
-    await bob.click("nav a:has(b)");
+    await openSharedNote(bob);
     expect(await agreed()).toMatch(/ unsent$/);
   });
 
