@@ -1,6 +1,8 @@
 // Which writes of a case may count. There is one answer, except where the guarantees leave a choice.
 import type { Case } from "./cases.ts";
-import { START, type State, apply, formatState, shownStates, stepOf } from "./model.ts";
+import { START, type State, type Write, apply, formatState, shownStates, stepOf } from "./model.ts";
+
+const REPLACING: readonly Write[] = ["put", "insert", "delete"];
 
 export interface Outcome {
   /** For each write, false if it is set aside. */
@@ -73,8 +75,10 @@ function needOf(
     return "missing";
   const deletionOrInsertion = counts.findLastIndex((_, at) => showedRow(at) !== showedRow(at + 1));
   if (hasRow && counts[deletionOrInsertion] === false && writes[index] !== "undo") {
+    // The writer has deleted the row that has stayed, and this write replaces all of its plain fields.
+    const replaces = writes[deletionOrInsertion - 1] === "delete" && REPLACING.includes(writes[index] as Write);
     // The write means a row that was never inserted, or would overwrite the one that has not moved.
-    if (showedRow(index) ? writes[deletionOrInsertion] !== "undo" : writes[deletionOrInsertion] === "move")
+    if (showedRow(index) ? writes[deletionOrInsertion] !== "undo" && !replaces : writes[deletionOrInsertion] === "move")
       return "missing";
   }
   if (writes[index] === "add") return hasRow ? "met" : "missing";

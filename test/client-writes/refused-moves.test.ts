@@ -300,3 +300,17 @@ it.for(["update", "replaceAll"])("inserts no row of a refused transfer by %s", a
   };
   expect(await outcomeOf(5, write)).toBe(unchanged(5));
 });
+
+it.for([
+  { next: "put", rows: "p1=new:5 p2=B:5 q1=C:5" },
+  { next: "update", rows: "p1=kept:5 p2=B:5 q1=C:5" },
+] as const)("judges the $next of a refused insertion under the key of a refused deletion", async ({ next, rows }) => {
+  const write = ({ cards }: Writer): void => {
+    void cards.delete(keyOf("p1"));
+    void cards.put({ ...at("p1"), title: "bad" });
+    const row = { ...at("p1"), title: "new" };
+    void (next === "put" ? cards.put(row) : cards.update(keyOf("p1"), { title: "new" }));
+  };
+  const keep = ({ cards }: Writer) => cards.update(keyOf("p1"), { title: "kept" });
+  expect(await outcomeOf(5, write, keep)).toBe(rows);
+});

@@ -43,6 +43,10 @@ test("a write that its author's deletion has discarded is not acknowledged", () 
   expect(violations(555, 1, true)).toEqual([]);
 });
 
+test.for([10_045, 19_225])("a put or deletion counts after a refused deletion and insertion, seed %i", (seed) => {
+  expect(violations(seed, 1, true)).toEqual([]);
+});
+
 test("a question that waits in a paused link gets the one answer that hides its group", () => {
   expect(violations(19_444, 1, true)).toEqual([]);
 });

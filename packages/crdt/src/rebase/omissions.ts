@@ -157,15 +157,16 @@ export class NestedOmissions implements KernelOmissions {
     // An update must not insert a row without the rest of its transaction.
     const isPart = parts !== undefined || rows.some(({ key }) => !inserted.has(key));
     for (const key of undoes ? [] : inserted) {
-      // The key has another row: one that has stayed, that a copy has overwritten, or of another tab. Later writes must not reach it.
-      const isTaken =
-        overwritten.has(key) || this.#undeleted.has(key) || this.#insertions.has(key) || this.#absent.get(key);
+      // The key has another row, at the origin of a move or of another tab. Later writes must not reach it.
+      const isTaken = this.#undeleted.get(key) || this.#insertions.has(key) || this.#absent.get(key);
+      // The writer has deleted that row, so a `put` or a deletion may replace it, as the insertion would have.
+      const hasStayed = overwritten.has(key) || this.#undeleted.has(key);
       // The initial values of a part may be the credit of a transfer. Those of a move are safe while its origin is deleted with it.
-      if (isTaken) this.#changed.add(key);
+      if (isTaken || hasStayed) this.#changed.add(key);
       else if (!isPart || removes !== undefined) this.#changed.delete(key);
-      this.#insertions.set(key, !isForeign && isUnsent ? decoded : undefined);
+      this.#insertions.set(key, !isForeign && !hasStayed && isUnsent ? decoded : undefined);
       if (isTaken || removes !== undefined) this.#absent.set(key, true);
-      else if (isForeign || isPart) this.#absent.set(key, false);
+      else if (isForeign || isPart || hasStayed) this.#absent.set(key, false);
     }
   }
 
