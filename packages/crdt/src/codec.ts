@@ -68,7 +68,7 @@ export class Writer {
   /** Copies what was written into `target`, from its byte `at` on. */
   copyTo(target: Uint8Array, at: number): void {
     const bytes = this.#bytes;
-    if (this.#length > COPY_LOOP_LONG) target.set(bytes.subarray(0, this.#length), at);
+    if (IS_PAGE || this.#length > COPY_LOOP_LONG) target.set(bytes.subarray(0, this.#length), at);
     else for (let index = 0; index < this.#length; index++) target[at + index] = bytes[index] as number;
   }
 
@@ -331,10 +331,10 @@ export class Reader {
     return this.stringOf(this.uint());
   }
 
-  /** Reads a string, and returns `likely` itself if it is equal, which saves an allocation. */
+  /** Reads a string, and returns `likely` itself if it is equal, which saves an allocation. A page does not notice that. */
   stringLike(likely: string): string {
     const length = this.uint();
-    if (length !== likely.length || length > this.left) return this.stringOf(length);
+    if (IS_PAGE || length !== likely.length || length > this.left) return this.stringOf(length);
     for (let index = 0; index < length; index++) {
       const code = likely.charCodeAt(index);
       if (code > 127 || code !== this.#bytes[this.#at + index]) return this.stringOf(length);

@@ -21,6 +21,7 @@
  * keep their order. Values come back exactly: -0, NaN and the infinities too. (`JSON.stringify` then writes 0 or
  * null for them, as always.)
  */
+import { IS_PAGE } from "#page";
 import { type Reader, type Writer, malformed } from "./codec.ts";
 import { CrdtError } from "./error.ts";
 import { isBytes, isDate, isPlainObject } from "./realm.ts";
@@ -351,7 +352,7 @@ function readRecord(reader: Reader, depth: number): { readonly [key: string]: Va
   const record: Record<string, Value> = {};
   for (let index = 0; index < count; index++) {
     const slot = (count + index) % RECENT_KEYS;
-    const key = (recentKeys[slot] = reader.stringLike(recentKeys[slot] ?? ""));
+    const key = IS_PAGE ? reader.string() : (recentKeys[slot] = reader.stringLike(recentKeys[slot] ?? ""));
     if (Object.hasOwn(record, key)) throw malformed("an object has a key twice");
     const value = readNested(reader, depth + 1);
     if (key === "__proto__") {

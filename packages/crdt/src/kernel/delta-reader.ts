@@ -1,3 +1,4 @@
+import { IS_PAGE } from "#page";
 import { ACTOR_BYTES, type Actor, actorFromBytes } from "../actor.ts";
 import { type Reader, malformed } from "../codec.ts";
 import type { Stamp } from "../type.ts";
@@ -80,11 +81,11 @@ export function readKey(reader: Reader): string {
 }
 
 /** Many small maps have the same keys in the same order, and can share their strings. */
-const recentKeys: string[] = Array.from({ length: 32 }, () => "");
+const recentKeys: string[] = /* @__PURE__ */ Array.from({ length: 32 }, () => "");
 
 /** Reads the key of the operation or child with this index. Throws `MALFORMED`. */
 export function readNthKey(reader: Reader, index: number): string {
-  if (index >= recentKeys.length) return readKey(reader);
+  if (IS_PAGE || index >= recentKeys.length) return readKey(reader);
   const start = reader.at;
   const key = reader.stringLike(recentKeys[index] as string);
   // Two bytes are the length of the longest.

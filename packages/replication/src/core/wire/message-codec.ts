@@ -1,4 +1,5 @@
 /** The bytes of each message: the table stands at the head of `messages.ts`. */
+import { IS_PAGE } from "#page";
 import { ACTOR_BYTES, Reader, SEQ_MAX, VersionVector, Writer, malformed } from "@coppice/crdt";
 import { type Digest, GROUP_KEY_BYTES_MAX } from "@coppice/storage";
 import {
@@ -444,12 +445,12 @@ function readIntent(reader: Reader): VectorIntent {
 let lastGroup: GroupRef = { key: "", type: "-", epoch: 0 };
 
 function readGroup(reader: Reader): GroupRef {
-  const type = reader.stringLike(lastGroup.type);
-  if (type !== lastGroup.type && !TYPE_NAME.test(type)) throw malformed("not a type name");
+  const type = IS_PAGE ? reader.string() : reader.stringLike(lastGroup.type);
+  if ((IS_PAGE || type !== lastGroup.type) && !TYPE_NAME.test(type)) throw malformed("not a type name");
   const epoch = reader.uintMax(SEQ_MAX, "an epoch");
-  const key = reader.stringLike(lastGroup.key);
+  const key = IS_PAGE ? reader.string() : reader.stringLike(lastGroup.key);
   if (key.length > KEY_BYTES_MAX) throw malformed("a group key is too long");
-  return (lastGroup = { key, type, epoch });
+  return IS_PAGE ? { key, type, epoch } : (lastGroup = { key, type, epoch });
 }
 
 export function readVector(reader: Reader): Vector {
