@@ -157,7 +157,7 @@ class KernelRebaser implements Rebaser<KernelState> {
 
   removeAgain(
     state: KernelState,
-    keys: Set<string>,
+    keys: Iterable<string> | undefined,
     transaction: Transaction,
     context: RebaseContext<KernelState>,
   ): boolean {
@@ -174,7 +174,8 @@ class KernelRebaser implements Rebaser<KernelState> {
           add(inner, name, store, inChain(twin, store.kind));
       }
     };
-    for (const key of keys) add(ROOT, key, state.root, context.former.root);
+    for (const key of keys ?? (state.root as Partial<MapStore>).children?.keys() ?? [])
+      add(ROOT, key, state.root, context.former.root);
     const at = { actor: transaction.actor, seq: 0, time: Infinity };
     return this.#rewrite(state, { ...at, operations, actors: [] }, transaction, context);
   }

@@ -51,6 +51,8 @@ export interface RebaseRequest {
   isUnsent(event: Dot): boolean;
   /** Whether the node may make further events. */
   readonly mayWrite: boolean;
+  /** Whether the base has own events of which the former state has only copies. A removal of those has not covered them. */
+  readonly hasOriginals?: boolean | undefined;
   /** The digits of a former id of this node, which never had a link. What remains of its writes is written again. */
   readonly guest?: string | undefined;
   readonly shift?: TimeShift | undefined;
@@ -85,7 +87,7 @@ export class Rebase {
   declare readonly runs: readonly Run[];
   /** In the order in which they were made. */
   readonly omitted: Omitted[] = [];
-  /** What a later rebase must know of the writes that were concurrent before they were copied. */
+  /** What a later rebase must know of the writes that were concurrent before they were copied, and of a repeated removal. */
   readonly notes: { readonly event: Dot; readonly note: WriteNote }[] = [];
   /** The events that bring back what a document had lost. */
   readonly difference: Dot[] = [];
@@ -154,14 +156,16 @@ export class Rebase {
       earlier: isCopied ? "copied" : this.lacksEarlier ? "lost" : undefined,
     });
     // A tab, which gives no `mirrors`, does not know whether its leader has omitted a removal.
-    if (isCopied && request.mirrors)
-      this.#removeAgain([...marks, ...this.omitted.map((each) => markOf(each, this.#facts))]);
-    if (request.mirrors && request.mayWrite) this.#leaveTraces();
+    if (request.mirrors && request.mayWrite) {
+      if (isCopied || request.hasOriginals)
+        this.#removeAgain([...marks, ...this.omitted.map((each) => markOf(each, this.#facts))], isCopied);
+      this.#leaveTraces();
+    }
     this.#settlePairs();
     const isWhole = this.dropped === 0 && !this.lacksEarlier;
     this.isComplete = isWhole || (request.mayWrite && !hasExcluded && this.#addDifference());
     this.runs = this.#collector.take();
-    this.isNeedless = this.#past.vector.includes(vector);
+    this.isNeedless = !request.hasOriginals && this.#past.vector.includes(vector);
   }
 
   get shift(): TimeShift | undefined {
@@ -525,21 +529,26 @@ export class Rebase {
   }
 
   /**
-   * Another client has rebased a removal while the server lacked our writes, so its copy does not cover them. What the former
-   * state had removed must not return with these writes, unless that removal may not count. `marks`: of all writes that the result lacks.
+   * What the former state had removed must not return with our writes, unless that removal may not count.
+   *
+   * @param marks of all writes that the result lacks
+   * @param isCopied whether another client has rebased a removal while the server lacked our writes. Otherwise their originals have
+   *   returned, under keys that are not known here.
    */
-  #removeAgain(marks: readonly number[]): void {
+  #removeAgain(marks: readonly number[], isCopied: boolean): void {
     if (marks.includes(MAY_REMOVE)) return;
     const rebaser = this.#rebaser;
     const events = eventsOfAll(this.#request.runs);
     const keys = new Set(
       events.flatMap((event) => (this.#inBase.find(event) ? [] : (rebaser?.keysOf?.(event.delta, event) ?? []))),
     );
-    if (keys.size === 0) return;
     const transaction = this.#begin(undefined, this.#source.now);
     this.#current = undefined;
-    const context = { ...this.#context(), lacksUndo: marks.includes(UNDONE_REMOVALS) };
-    if (rebaser?.removeAgain?.(this.#state, keys, transaction, context) && transaction.hasWritten) this.#end();
+    const context = { ...this.#context(), lacksUndo: !isCopied || marks.includes(UNDONE_REMOVALS) };
+    // The former state may lack a key because of an unconfirmed removal, which can still be refused.
+    const needs = isCopied ? [] : [...this.#copies.values()];
+    const isDone = rebaser?.removeAgain?.(this.#state, isCopied ? keys : undefined, transaction, context);
+    if (isDone && transaction.hasWritten) this.notes.push({ event: this.#end(), note: { needs } });
     else transaction.rollback();
   }
 

@@ -420,7 +420,8 @@ export class OwnWrites {
     }
     // A document may hold a write twice, but the server refuses the second event.
     const minds = group.engine !== undefined && (!group.engine.isDocument || this.owes(group));
-    const isCopied = minds && isSameGroup(group, ref) && hasCopies(vector, group.vector);
+    const isCopied =
+      minds && isSameGroup(group, ref) && (hasCopies(vector, group.vector) || hasOriginals(group, vector));
     const record = this.records.of(group);
     record.copied = isCopied ? { server, vector } : undefined;
     if (isCopied) this.#planForCopies(server, group);
@@ -455,10 +456,10 @@ export class OwnWrites {
     const { engine } = group;
     this.uploads.pushed(group, message);
     if (engine?.isDocument !== false || message.group.epoch !== group.epoch) return false;
-    // Only the first run of an actor needs the search, because the others wait for it.
     const { actor, firstSeq, lastSeq } = Run.decode(message.run);
-    if (firstSeq > 1 || group.vector.covers(actor, 1) || !new HeldWrites(group.vector).findOther(actor, 1, lastSeq))
-      return false;
+    // Only the first run of a copy's actor needs the search, because the others wait for it. An own run may have originals.
+    if (firstSeq > 1 && !engine.incarnation.isOwn(actor)) return false;
+    if (!new HeldWrites(group.vector).findOther(actor, group.vector.get(actor) + 1, lastSeq)) return false;
     this.#planForCopies(server, group);
     return true;
   }
@@ -599,6 +600,7 @@ export class OwnWrites {
       base,
       runs,
       mayWrite: this.#mayWrite(group),
+      hasOriginals: base && hasOriginals(group, base.vector),
       guest: this.#guestOf(group),
       shift: this.#link.clock.shiftFor(
         runs,
@@ -700,6 +702,14 @@ function kindOf(answer: State | Vector, server: Peer, group: Group, plan: Plan |
   if (plan === undefined) return isSameGroup(group, ref) && vector.includes(group.vector) ? "current" : "stale";
   const { fence } = plan;
   return fence?.server === server && (ref.epoch > fence.epoch || vector.includes(fence.vector)) ? "current" : "stale";
+}
+
+/**
+ * Whether a member that was cut off has supplied own events of which this client holds copies. Those of other nodes do not count: their
+ * author could forge such a pair, and have it deleted with this user's rights.
+ */
+function hasOriginals({ engine, vector }: Group, theirs: VersionVector): boolean {
+  return engine?.isDocument === false && hasCopies(vector, theirs, (actor) => engine.incarnation.isOwn(actor));
 }
 
 /**
