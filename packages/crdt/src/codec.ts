@@ -331,9 +331,10 @@ export class Reader {
     return this.stringOf(this.uint());
   }
 
-  /** Reads a string, and returns `likely` itself if it is equal, which saves an allocation. A page does not notice that. */
+  /** Reads a string, and returns `likely` itself if it is equal, which saves an allocation. */
   stringLike(likely: string): string {
     const length = this.uint();
+    // A page does not notice the allocation.
     if (IS_PAGE || length !== likely.length || length > this.left) return this.stringOf(length);
     for (let index = 0; index < length; index++) {
       const code = likely.charCodeAt(index);
