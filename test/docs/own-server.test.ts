@@ -92,7 +92,7 @@ test("the plugin for Vite leaves hot reloading alone, and survives a restart", {
   const stored = readdirSync(join(folder, ".data"), { recursive: true, encoding: "utf8" }).find((name) =>
     name.endsWith("CURRENT"),
   );
-  expect((await fetch(`http://localhost:${port}/.data/${stored}`, { headers: { accept: "text/plain" } })).status).toBe(
-    403,
-  );
+  writeFileSync(join(folder, "export.coppice"), "rows");
+  for (const path of [`.data/${stored}`, "export.coppice"])
+    expect((await fetch(`http://localhost:${port}/${path}`, { headers: { accept: "text/plain" } })).status).toBe(403);
 });
