@@ -1,5 +1,15 @@
 // Restores of the server with authors who return late or share a storage, and restores of a device.
-import { createNode, checkValue, createUndoManager, gCounter, orMap, orSet, list, pnCounter } from "coppice";
+import {
+  boundedCounter,
+  createNode,
+  checkValue,
+  createUndoManager,
+  gCounter,
+  orMap,
+  orSet,
+  list,
+  pnCounter,
+} from "coppice";
 import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/collections";
 import type { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
@@ -532,4 +542,25 @@ it("he repeats the removal of his own, if he has inserted the row again", () =>
       () => bob.put({ id: "x", n: 4 }),
     ];
     expect(await restoreParts(site, steps, ["ann bob"])).toMatchObject([{ n: 4 }, { n: 4 }]);
+  }));
+
+it("an author returns to a restored bounded counter with the original of another's copy", () =>
+  onSite(async (site) => {
+    site.types.push(boundedCounter);
+    await site.serve();
+    const open = async (name: string) => (await site.open(name)).node.open(["values"], boundedCounter);
+    const [bob, carl] = [await open("bob"), await open("carl")];
+    await bob.mutate((counter) => counter.increment(1));
+    await site.rest();
+    const backup = await site.backup("server");
+    await carl.mutate((counter) => counter.increment(10));
+    await site.rest();
+    await bob.mutate((counter) => counter.increment(100));
+    await site.rest();
+    await site.close("carl");
+    await site.serve(backup);
+    const rebased = await open("bob");
+    await sleep(30_000);
+    const returned = await open("carl");
+    expect([await site.rest(), rebased.value(), returned.value()]).toEqual([true, 111, 111]);
   }));

@@ -6,6 +6,7 @@ import { KIND_GCOUNTER, KIND_MAP } from "../kernel/kinds.ts";
 import type { KernelState } from "../kernel/state.ts";
 import { type CounterStore, type MapStore, type Store, inChain } from "../kernel/store.ts";
 import { incrementRewriter } from "../rebase/increments.ts";
+import { isRepetition } from "../rebase/overwrites.ts";
 import { takeRights } from "../rebase/rights.ts";
 import type { CrdtType } from "../type.ts";
 import { ADDED, HANDED, RECLAIMED, TAKEN, holdersAt } from "./bounded-rights.ts";
@@ -120,7 +121,11 @@ const { nesting: _, ...ofWholeGroups } = kernelType<number, BoundedCounterMutato
   "boundedcounter",
   { kind: KIND_MAP, bind: (cursor) => new BoundedCounterCursor(cursor), read: readBounded },
   ["increment", "decrement", "transfer", "reclaim", "get", "rights"],
-  { rewriter: () => incrementRewriter(takeRights), completeRemains: () => false },
+  // Nothing is ever removed from it, so there is no removal to repeat.
+  {
+    rewriter: () => incrementRewriter((operation) => !isRepetition(operation) && takeRights(operation)),
+    completeRemains: () => false,
+  },
 );
 
 /**
