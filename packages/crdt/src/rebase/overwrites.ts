@@ -1,5 +1,5 @@
 // Rebases register writes and removals. Each replaces only what the original had seen, so concurrent values survive.
-import type { Actor } from "../actor.ts";
+import { type Actor, actorNode } from "../actor.ts";
 import { type Cursor, noteChange, writeKey } from "../kernel/cursor.ts";
 import { OP_CLEAR, OP_DELETE } from "../kernel/delta.ts";
 import { SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "../kernel/kinds.ts";
@@ -49,6 +49,8 @@ function seenDots(
   return dotsOf(store).filter((dot) => {
     const { actor, seq } = context.originOf({ actor: cursor.state.actors.name(dot.actor), seq: dot.seq });
     if (seq <= (named.get(actor) ?? 0)) return true;
+    // Each author repeats a removal for its own writes only, because a check may forbid it to remove others.
+    if (at.seq === 0 && actorNode(actor) !== actorNode(at.actor)) return false;
     if (onlyNamed || dot.time >= at.time || !context.formerVector.covers(actor, seq)) return false;
     alive ??= new Set(dotsOf(former).map((other) => context.former.actors.name(other.actor) + other.seq));
     return !alive.has(actor + seq) && !context.isConcurrent?.({ actor, seq }, place);

@@ -128,6 +128,7 @@ export class Rebase {
   };
   /** The event that is being rewritten; its operations may refer to each other. */
   #current: Dot | undefined;
+  #hasRemovedAgain: boolean | undefined;
 
   constructor(source: RebaseSource, request: RebaseRequest) {
     const { type, vector } = source;
@@ -165,7 +166,7 @@ export class Rebase {
     const isWhole = this.dropped === 0 && !this.lacksEarlier;
     this.isComplete = isWhole || (request.mayWrite && !hasExcluded && this.#addDifference());
     this.runs = this.#collector.take();
-    this.isNeedless = !request.hasOriginals && this.#past.vector.includes(vector);
+    this.isNeedless = !this.#hasRemovedAgain && this.#past.vector.includes(vector);
   }
 
   get shift(): TimeShift | undefined {
@@ -547,8 +548,9 @@ export class Rebase {
     const context = { ...this.#context(), lacksUndo: !isCopied || marks.includes(UNDONE_REMOVALS) };
     // The former state may lack a key because of an unconfirmed removal, which can still be refused.
     const needs = isCopied ? [] : [...this.#copies.values()];
-    const isDone = rebaser?.removeAgain?.(this.#state, isCopied ? keys : undefined, transaction, context);
-    if (isDone && transaction.hasWritten) this.notes.push({ event: this.#end(), note: { needs } });
+    this.#hasRemovedAgain =
+      rebaser?.removeAgain?.(this.#state, isCopied ? keys : undefined, transaction, context) && transaction.hasWritten;
+    if (this.#hasRemovedAgain) this.notes.push({ event: this.#end(), note: { needs } });
     else transaction.rollback();
   }
 

@@ -101,9 +101,7 @@ export function holdsNumber(vector: Iterable<readonly [Actor, number]>, number: 
 }
 
 /** Whether `theirs` has copies in place of events of `ours`. A join of both would count these writes twice. */
-export function hasCopies(theirs: VersionVector, ours: VersionVector, only?: (actor: Actor) => boolean): boolean {
+export function hasCopies(theirs: VersionVector, ours: VersionVector): boolean {
   const held = new HeldWrites(theirs);
-  return ours
-    .aheadOf(theirs)
-    .some((actor) => only?.(actor) !== false && held.findLater(actor, theirs.get(actor) + 1, ours));
+  return ours.aheadOf(theirs).some((actor) => held.findLater(actor, theirs.get(actor) + 1, ours));
 }

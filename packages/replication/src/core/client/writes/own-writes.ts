@@ -414,23 +414,28 @@ export class OwnWrites {
     group.engine?.settleType();
     const answer = this.#completed(server, group, received);
     const { group: ref, vector } = answer;
-    if (isSameGroup(group, ref)) {
+    const isSame = isSameGroup(group, ref);
+    if (isSame) {
       if (!this.#takeBack(group, vector)) return received.kind === "state";
       this.#acknowledge(server, group, vector);
     }
     // A document may hold a write twice, but the server refuses the second event.
     const minds = group.engine !== undefined && (!group.engine.isDocument || this.owes(group));
-    const isCopied =
-      minds && isSameGroup(group, ref) && (hasCopies(vector, group.vector) || hasOriginals(group, vector));
+    const isCopied = minds && isSame && hasCopies(vector, group.vector);
+    const mustPlan = isCopied || (isSame && hasOriginals(group, vector));
     const record = this.records.of(group);
     record.copied = isCopied ? { server, vector } : undefined;
-    if (isCopied) this.#planForCopies(server, group);
+    if (mustPlan) this.#planForCopies(server, group);
     const facts = { ...this.#factsOf(group), answer: kindOf(answer, server, group, record.plan) };
+    // Originals are joined with their copies once a trial has found nothing to remove again, which ends the plan.
     if (!keepsState(nextStep(facts)))
-      return this.#settle(server, group, answer, facts) || (isCopied && answer.kind === "state");
+      return (
+        this.#settle(server, group, answer, facts) ||
+        (answer.kind === "state" && (isCopied || (mustPlan && !!record.plan)))
+      );
     // The rebase may have to wait for an author or a key. Joined with their originals meanwhile, the copies would count twice.
     if (answer.kind !== "vector") return isCopied && !group.engine?.isDocument;
-    if (!isSameGroup(group, ref) || group.hasJournalTail) return false;
+    if (!isSame || group.hasJournalTail) return false;
     if (rebasedActors(group, vector).size > 0) this.plan(server, group);
     this.uploads.answered(group, vector, this.#compare(server, group, vector));
     return false;
@@ -709,7 +714,10 @@ function kindOf(answer: State | Vector, server: Peer, group: Group, plan: Plan |
  * author could forge such a pair, and have it deleted with this user's rights.
  */
 function hasOriginals({ engine, vector }: Group, theirs: VersionVector): boolean {
-  return engine?.isDocument === false && hasCopies(vector, theirs, (actor) => engine.incarnation.isOwn(actor));
+  const held = new HeldWrites(vector);
+  const hasReturned = (actor: Actor): unknown =>
+    engine?.incarnation.isOwn(actor) && held.findOther(actor, vector.get(actor) + 1, theirs.get(actor));
+  return !engine?.isDocument && theirs.aheadOf(vector).some(hasReturned);
 }
 
 /**
