@@ -564,3 +564,25 @@ it("an author returns to a restored bounded counter with the original of another
     const returned = await open("carl");
     expect([await site.rest(), rebased.value(), returned.value()]).toEqual([true, 111, 111]);
   }));
+
+it("the last author who returns after the deleter removes the values of both authors", () =>
+  onSite(async (site) => {
+    await site.serve();
+    const [ann, bob, cat] = [await site.open("ann"), await site.open("bob"), await site.open("cat")];
+    await cat.cards.put({ board: "p", id: "x", title: "first" });
+    await site.rest();
+    const backup = await site.backup("server");
+    await ann.cards.update(["p", "x"], { title: "ann" });
+    await site.rest();
+    await bob.cards.change(["p", "x"], ({ n }) => n.increment());
+    await site.rest();
+    await cat.cards.delete(["p", "x"]);
+    await site.rest();
+    await site.close("ann", "bob", "cat");
+    await site.serve(backup);
+    for (const name of ["cat", "ann", "bob"]) {
+      await site.open(name);
+      await sleep(20_000);
+    }
+    expect([await site.rest(), rowsOf(site.server)]).toEqual([true, []]);
+  }));

@@ -68,7 +68,7 @@ export class Writer {
   /** Copies what was written into `target`, from its byte `at` on. */
   copyTo(target: Uint8Array, at: number): void {
     const bytes = this.#bytes;
-    if (IS_PAGE || this.#length > COPY_LOOP_LONG) target.set(bytes.subarray(0, this.#length), at);
+    if (IS_PAGE || this.#length > COPY_LOOP_LONG) target.set(this.peek(), at);
     else for (let index = 0; index < this.#length; index++) target[at + index] = bytes[index] as number;
   }
 

@@ -157,7 +157,7 @@ class KernelRebaser implements Rebaser<KernelState> {
 
   removeAgain(
     state: KernelState,
-    keys: Iterable<string> | undefined,
+    keys: Set<string>,
     transaction: Transaction,
     context: RebaseContext<KernelState>,
   ): boolean {
@@ -174,7 +174,7 @@ class KernelRebaser implements Rebaser<KernelState> {
           add(inner, name, store, inChain(twin, store.kind));
       }
     };
-    for (const key of keys ?? (state.root as Partial<MapStore>).children?.keys() ?? [])
+    for (const key of (context.onlyOwn && (state.root as Partial<MapStore>).children?.keys()) || keys)
       add(ROOT, key, state.root, context.former.root);
     const at = { actor: transaction.actor, seq: 0, time: Infinity };
     return this.#rewrite(state, { ...at, operations, actors: [] }, transaction, context);

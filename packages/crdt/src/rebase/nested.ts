@@ -95,7 +95,7 @@ const seenCounters: SeenCounters = (operation, first, former, original) => {
 
 /** An undo puts increments, log entries and grants back as new ones. So the former state may lack originals that count. */
 function mayBeUndone({ former, path, key, context }: Operation): boolean | undefined {
-  if (!context.lacksUndo) return false;
+  if (!context.lacksUndo && !context.onlyOwn) return false;
   const twin = (former.find() as MapStore | undefined)?.children.get(key);
   return path.keys.includes(CAPPED) || (twin && isChainAlive(twin));
 }

@@ -49,8 +49,7 @@ function seenDots(
   return dotsOf(store).filter((dot) => {
     const { actor, seq } = context.originOf({ actor: cursor.state.actors.name(dot.actor), seq: dot.seq });
     if (seq <= (named.get(actor) ?? 0)) return true;
-    // Each author repeats a removal for its own writes only, because a check may forbid it to remove others.
-    if (at.seq === 0 && actorNode(actor) !== actorNode(at.actor)) return false;
+    if (context.onlyOwn && actorNode(actor) !== actorNode(at.actor)) return false;
     if (onlyNamed || dot.time >= at.time || !context.formerVector.covers(actor, seq)) return false;
     alive ??= new Set(dotsOf(former).map((other) => context.former.actors.name(other.actor) + other.seq));
     return !alive.has(actor + seq) && !context.isConcurrent?.({ actor, seq }, place);

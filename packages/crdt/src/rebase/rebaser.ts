@@ -31,8 +31,10 @@ export interface RebaseContext<State> {
   readonly refusedTimes: ReadonlySet<HybridTime>;
   /** Set if the new state lacks events from before the rebased ones; `copied` if it has copies of some of them. */
   readonly earlier?: "lost" | "copied" | undefined;
-  /** For `Rebaser.removeAgain`: spares the keys that `former` has, because it may have a removal and its undo that the new state lacks. */
+  /** For `Rebaser.removeAgain`: `former` has a removal and its undo, both of which the new state lacks. */
   readonly lacksUndo?: boolean;
+  /** For `Rebaser.removeAgain`: spares the keys that `former` has, and the values of other nodes, which a check may protect. */
+  readonly onlyOwn?: boolean;
   /** The event that a rebased one replaces; any other event itself. */
   originOf(event: Dot): Dot;
   /** The event that replaces a rebased one. */
@@ -165,13 +167,8 @@ export interface Rebaser<State> {
   targetsOf?(delta: Uint8Array, at: Stamp): [event: Dot, path: readonly string[]][];
   /** Whether an event removes a key at any depth. */
   removes?(delta: Uint8Array, at: Stamp): boolean;
-  /** Removes the values under these keys, or under all, that `former` had removed. It writes nothing if there are none. */
-  removeAgain?(
-    state: State,
-    keys: Set<string> | undefined,
-    transaction: Transaction,
-    context: RebaseContext<State>,
-  ): boolean;
+  /** Removes the values under these keys, or under all with `onlyOwn`, that `former` had removed. It writes nothing if there are none. */
+  removeAgain?(state: State, keys: Set<string>, transaction: Transaction, context: RebaseContext<State>): boolean;
   /** For types with parts. `open` decrypts an event. */
   omissions?(facts: OmissionFacts, open?: (event: WrittenEvent) => WrittenEvent): Omissions | undefined;
   /** What `former` still shows of a node's events, the oldest first; undefined if they cannot be rewritten. */

@@ -545,11 +545,10 @@ export class Rebase {
     );
     const transaction = this.#begin(undefined, this.#source.now);
     this.#current = undefined;
-    const context = { ...this.#context(), lacksUndo: !isCopied || marks.includes(UNDONE_REMOVALS) };
+    const context = { ...this.#context(), onlyOwn: !isCopied, lacksUndo: marks.includes(UNDONE_REMOVALS) };
     // The former state may lack a key because of an unconfirmed removal, which can still be refused.
     const needs = isCopied ? [] : [...this.#copies.values()];
-    this.#hasRemovedAgain =
-      rebaser?.removeAgain?.(this.#state, isCopied ? keys : undefined, transaction, context) && transaction.hasWritten;
+    this.#hasRemovedAgain = rebaser?.removeAgain?.(this.#state, keys, transaction, context) && transaction.hasWritten;
     if (this.#hasRemovedAgain) this.notes.push({ event: this.#end(), note: { needs } });
     else transaction.rollback();
   }
