@@ -430,7 +430,7 @@ function asciiText(bytes: Uint8Array, at: number, length: number): string | unde
 }
 
 /** Returns the `MALFORMED` error for invalid bytes. */
-export function malformed(message: string, cause?: unknown): CrdtError {
+export function malformed(message = "the data is malformed", cause?: unknown): CrdtError {
   return new CrdtError("MALFORMED", message, cause === undefined ? undefined : { cause });
 }
 

@@ -21,7 +21,7 @@
  * keep their order. Values come back exactly: -0, NaN and the infinities too. (`JSON.stringify` then writes 0 or
  * null for them, as always.)
  */
-import { IS_PAGE } from "#page";
+import { IS_PAGE, detail } from "#page";
 import { type Reader, type Writer, malformed } from "./codec.ts";
 import { CrdtError } from "./error.ts";
 import { isBytes, isDate, isPlainObject } from "./realm.ts";
@@ -300,19 +300,19 @@ function readNested(reader: Reader, depth: number): Value {
 }
 
 function above(value: number, limit: number): number {
-  if (value <= limit) throw malformed("a value has a shorter encoding");
+  if (value <= limit) throw malformed(detail("a value has a shorter encoding"));
   return value;
 }
 
 function readNegative(reader: Reader): number {
   const value = -1 - reader.uint();
-  if (!Number.isSafeInteger(value)) throw malformed("an integer is too large");
+  if (!Number.isSafeInteger(value)) throw malformed(detail("an integer is too large"));
   return value;
 }
 
 function readFloat(reader: Reader): number {
   const value = reader.float64();
-  if (Number.isSafeInteger(value) && !Object.is(value, -0)) throw malformed("a value has a shorter encoding");
+  if (Number.isSafeInteger(value) && !Object.is(value, -0)) throw malformed(detail("a value has a shorter encoding"));
   return value;
 }
 
@@ -320,7 +320,7 @@ function readBigint(reader: Reader): bigint {
   const bytes = reader.bytes();
   if (bytes.length === 0) return 0n;
   if (bytes.length > VALUE_BYTES_MAX) throw malformed("a value is too large");
-  if (bytes[bytes.length - 1] === 0) throw malformed("a value has a shorter encoding");
+  if (bytes[bytes.length - 1] === 0) throw malformed(detail("a value has a shorter encoding"));
   const digits: string[] = [];
   for (let index = bytes.length - 1; index >= 0; index--) {
     digits.push((bytes[index] ?? 0).toString(HEX_PAIR).padStart(2, "0"));
@@ -330,7 +330,8 @@ function readBigint(reader: Reader): bigint {
 
 function readDate(reader: Reader): Date {
   const time = reader.float64();
-  if (!Number.isInteger(time) || Math.abs(time) > DATE_MAX_MS || Object.is(time, -0)) throw malformed("not a date");
+  if (!Number.isInteger(time) || Math.abs(time) > DATE_MAX_MS || Object.is(time, -0))
+    throw malformed(detail("not a date"));
   return new Date(time);
 }
 
@@ -353,7 +354,7 @@ function readRecord(reader: Reader, depth: number): { readonly [key: string]: Va
   for (let index = 0; index < count; index++) {
     const slot = (count + index) % RECENT_KEYS;
     const key = IS_PAGE ? reader.string() : (recentKeys[slot] = reader.stringLike(recentKeys[slot] ?? ""));
-    if (Object.hasOwn(record, key)) throw malformed("an object has a key twice");
+    if (Object.hasOwn(record, key)) throw malformed(detail("an object has a key twice"));
     const value = readNested(reader, depth + 1);
     if (key === "__proto__") {
       // An assignment would set the prototype instead of a property.
