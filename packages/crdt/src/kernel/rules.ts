@@ -17,6 +17,8 @@ export interface KernelRules {
   readonly add?: typeof addToCounter;
   /** For types whose root is a register or a log; see `Rebaser.traceOf`. */
   readonly traceOf?: (state: KernelState) => Trace;
+  /** For flags, multi-value registers and the sets made of them. It applies inside other types, too; see `replaced.ts`. */
+  readonly isReplaced?: (operation: Operation, typeName: string) => boolean;
   /** See `Rebaser.omissions`. */
   readonly omissions?: (facts: OmissionFacts, read: (event: WrittenEvent) => Decoded) => KernelOmissions;
   /** Takes the result of `remainsOf`, and its oldest event under each key. Returns false if that cannot be rewritten. */

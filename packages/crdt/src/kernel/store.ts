@@ -307,9 +307,8 @@ export function isLiveRow(row: CounterRow): boolean {
 }
 
 /** Whether any of the children under one key is alive. */
-export function isChainAlive(first: Store): boolean {
-  for (let store: Store | undefined = first; store !== undefined; store = store.sibling)
-    if (isAlive(store)) return true;
+export function isChainAlive(first: Store | undefined): boolean {
+  for (let store = first; store !== undefined; store = store.sibling) if (isAlive(store)) return true;
   return false;
 }
 

@@ -27,8 +27,10 @@ import type {
   RewriteOperations,
   RewriteOptions,
 } from "../kernel/rebased-operation.ts";
+import { outdatedAmong, rewriteOutdated } from "./outdated.ts";
 import { namedBy, placeOf, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import type {
+  IsOutdated,
   RebaseContext,
   Rebaser,
   RecoveredEvent,
@@ -155,16 +157,27 @@ class KernelRebaser implements Rebaser<KernelState> {
     );
   }
 
+  outdated(
+    state: KernelState,
+    events: readonly WrittenEvent[],
+    context: RebaseContext<KernelState>,
+    safeFrom: number,
+  ): (IsOutdated | undefined)[] {
+    const all = events.map((event) => this.#operations(state, this.#read(event.delta, event), undefined, context));
+    const isOutdated = outdatedAmong(all, safeFrom, this.#name);
+    return all.map((operations) => (operations.some(isOutdated) ? isOutdated : undefined));
+  }
+
   removeAgain(
     state: KernelState,
-    keys: Set<string>,
+    keys: Set<string> | undefined,
     transaction: Transaction,
     context: RebaseContext<KernelState>,
   ): boolean {
     const operations = new Operations();
     const add = (path: Path, key: string, map: Store | undefined, former: Store | undefined): void => {
       const [first, twin] = [map, former].map((each) => (each as MapStore | undefined)?.children.get(key));
-      const stays = twin && isChainAlive(twin);
+      const stays = isChainAlive(twin);
       // A key that stays loses the parts that were removed. To name it would make a further rebase remove it.
       if (!stays || (first?.shape !== SHAPE_MAP && !first?.sibling))
         operations.add(path, key, -1, undefined, { ...PLAIN, code: OP_DELETE });
@@ -174,7 +187,7 @@ class KernelRebaser implements Rebaser<KernelState> {
           add(inner, name, store, inChain(twin, store.kind));
       }
     };
-    for (const key of (context.onlyOwn && (state.root as Partial<MapStore>).children?.keys()) || keys)
+    for (const key of keys ?? (state.root as Partial<MapStore>).children?.keys() ?? [])
       add(ROOT, key, state.root, context.former.root);
     const at = { actor: transaction.actor, seq: 0, time: Infinity };
     return this.#rewrite(state, { ...at, operations, actors: [] }, transaction, context);
@@ -189,20 +202,32 @@ class KernelRebaser implements Rebaser<KernelState> {
 
   #rewrite(
     state: KernelState,
-    { operations, actors, ...at }: Decoded,
+    event: Decoded,
     transaction: Transaction,
     context: RebaseContext<KernelState> & RewriteOptions,
   ): boolean {
+    const rewrite = kernelRules.get(this.#name)?.rewriter?.() ?? rewritePlain;
+    return this.#operations(state, event, transaction, context).every(
+      (operation) =>
+        context.only?.(operation) === false ||
+        (operation.cursor.parent && context.isOutdated?.(operation) ? rewriteOutdated : rewrite)(operation),
+    );
+  }
+
+  #operations(
+    state: KernelState,
+    { operations, actors, ...at }: Decoded,
+    transaction: Transaction | undefined,
+    context: RebaseContext<KernelState>,
+  ): Operation[] {
     const roots = [
       new Cursor(state, transaction, this.#root.kind),
       new Cursor(context.former, undefined, this.#root.kind),
     ];
-    const rewrite = kernelRules.get(this.#name)?.rewriter?.() ?? rewritePlain;
-    for (let index = 0; index < operations.length; index++) {
-      const [key, kind] = [operations.keys[index] as string, operations.kinds[index] as number];
-      const path = operations.paths[index] as Path;
+    return operations.keys.map((key, index) => {
+      const [kind, path] = [operations.kinds[index] as number, operations.paths[index] as Path];
       const [cursor, former] = roots.map((root) => cursorAt(root, path, key, kind));
-      const operation: Operation = {
+      return {
         cursor: cursor as Cursor,
         former: former as Cursor,
         path,
@@ -213,9 +238,7 @@ class KernelRebaser implements Rebaser<KernelState> {
         at,
         context,
       };
-      if (context.only?.(operation) !== false && !rewrite(operation)) return false;
-    }
-    return true;
+    });
   }
 
   #read(delta: Uint8Array, at: Stamp): Decoded {

@@ -94,10 +94,10 @@ const seenCounters: SeenCounters = (operation, first, former, original) => {
 };
 
 /** An undo puts increments, log entries and grants back as new ones. So the former state may lack originals that count. */
-function mayBeUndone({ former, path, key, context }: Operation): boolean | undefined {
+function mayBeUndone({ former, path, key, context }: Operation): boolean {
   if (!context.lacksUndo && !context.onlyOwn) return false;
   const twin = (former.find() as MapStore | undefined)?.children.get(key);
-  return path.keys.includes(CAPPED) || (twin && isChainAlive(twin));
+  return path.keys.includes(CAPPED) || isChainAlive(twin);
 }
 
 /** Whether what the former state has cancelled of a counter's row was cancelled before a removal, as far as that can be told. */

@@ -133,8 +133,7 @@ export function rewriteRemoval(operation: Operation, seenCounters: SeenCounters 
     if (seen === undefined) return false;
     // Under a key that the former state has, a missing value may have been merged into a later one. Entries of a log never are.
     const isLog = first?.shape === SHAPE_LOG && first.sibling === undefined;
-    if (!isRepetition(operation) || isLog || !twin || !isChainAlive(twin))
-      observe(first, twin, [...operation.path.keys, name]);
+    if (!isRepetition(operation) || isLog || !isChainAlive(twin)) observe(first, twin, [...operation.path.keys, name]);
     if (isRepetition(operation) && vector.size + seen.length === 0) return true;
     found.push([name, seen]);
   }

@@ -2,6 +2,7 @@
 import type { Actor } from "../actor.ts";
 import type { HybridTime } from "../clock.ts";
 import type { Dot } from "../dotted-version-vector.ts";
+import type { Operation } from "../kernel/rebased-operation.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
 
@@ -35,6 +36,8 @@ export interface RebaseContext<State> {
   readonly lacksUndo?: boolean;
   /** For `Rebaser.removeAgain`: spares the keys that `former` has, and the values of other nodes, which a check may protect. */
   readonly onlyOwn?: boolean;
+  /** The result of `Rebaser.outdated` for the event at hand. */
+  readonly isOutdated?: IsOutdated | undefined;
   /** The event that a rebased one replaces; any other event itself. */
   originOf(event: Dot): Dot;
   /** The event that replaces a rebased one. */
@@ -50,6 +53,8 @@ export interface RebaseContext<State> {
   readonly omissions?: Omissions | undefined;
   readonly intent?: Intent | undefined;
 }
+
+export type IsOutdated = (operation: Operation) => boolean;
 
 /** Tells which of the writer's actors will never be heard of again. */
 export interface ActorFacts {
@@ -167,8 +172,24 @@ export interface Rebaser<State> {
   targetsOf?(delta: Uint8Array, at: Stamp): [event: Dot, path: readonly string[]][];
   /** Whether an event removes a key at any depth. */
   removes?(delta: Uint8Array, at: Stamp): boolean;
-  /** Removes the values under these keys, or under all with `onlyOwn`, that `former` had removed. It writes nothing if there are none. */
-  removeAgain?(state: State, keys: Set<string>, transaction: Transaction, context: RebaseContext<State>): boolean;
+  /**
+   * For each event, which of its operations are outdated, if any; see `outdated.ts`.
+   *
+   * @param safeFrom the index from which on no removal that `state` lacks can have followed an event
+   */
+  outdated?(
+    state: State,
+    events: readonly WrittenEvent[],
+    context: RebaseContext<State>,
+    safeFrom: number,
+  ): (IsOutdated | undefined)[] | undefined;
+  /** Removes the values under these keys, or else under all, that `former` had removed. It writes nothing if there are none. */
+  removeAgain?(
+    state: State,
+    keys: Set<string> | undefined,
+    transaction: Transaction,
+    context: RebaseContext<State>,
+  ): boolean;
   /** For types with parts. `open` decrypts an event. */
   omissions?(facts: OmissionFacts, open?: (event: WrittenEvent) => WrittenEvent): Omissions | undefined;
   /** What `former` still shows of a node's events, the oldest first; undefined if they cannot be rewritten. */

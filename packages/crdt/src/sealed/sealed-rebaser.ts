@@ -1,7 +1,7 @@
 // Rebases the events of an encrypted group: opens each box, rebases its inner delta, and seals that as a change.
 import { fromBase64 } from "../base64.ts";
-import type { Rebaser } from "../rebase/rebaser.ts";
-import type { Stamp } from "../type.ts";
+import type { RebaseContext, Rebaser, WrittenEvent } from "../rebase/rebaser.ts";
+import type { Stamp, Transaction } from "../type.ts";
 import { type BoxKeys, type OpenBox, isCheckpoint, overheadBytes, readBox } from "./box.ts";
 import type { Opened } from "./opened.ts";
 import type { SealedState } from "./sealed-log.ts";
@@ -12,6 +12,10 @@ export function sealedRebaser(
   openedOf: (state: SealedState) => Opened,
 ): Rebaser<SealedState> {
   const openBox = (bytes: Uint8Array, at: Stamp): OpenBox | undefined => keys.open(readBox(at, bytes));
+  const opened = (event: WrittenEvent): WrittenEvent => {
+    const { delta = new Uint8Array(), time = event.time } = openBox(event.delta, event) ?? {};
+    return { ...event, delta, time };
+  };
   return {
     isRepeatable(bytes, at) {
       const open = openBox(bytes, at);
@@ -24,20 +28,22 @@ export function sealedRebaser(
     rewrite(state, bytes, at, transaction, context) {
       const open = openBox(bytes, at);
       if (open === undefined || open.delta.length === 0) return open !== undefined;
-      const [{ writer, state: plain }, former] = [openedOf(state), openedOf(context.former)];
       const stamp = { actor: at.actor, seq: at.seq, time: open.time };
-      const innerContext = { ...context, former: former.state, formerVector: former.vector };
-      const within = writer.within(transaction);
-      within.begin();
-      if (!inner.rewrite(plain, open.delta, stamp, within, innerContext)) return false;
-      if (writer.delta.length > 0) writer.emit(transaction);
-      return true;
+      const within = innerContext(context, openedOf);
+      return seal(openedOf(state), transaction, (plain, into) => inner.rewrite(plain, open.delta, stamp, into, within));
     },
-    omissions: (facts) =>
-      inner.omissions?.(facts, (event) => {
-        const { delta = new Uint8Array(), time = event.time } = keys.open(readBox(event, event.delta)) ?? {};
-        return { ...event, delta, time };
-      }),
+    outdated: (state, events, context, safeFrom) =>
+      inner.outdated?.(openedOf(state).state, events.map(opened), innerContext(context, openedOf), safeFrom),
+    removeAgain(state, names, transaction, context) {
+      const [target, within] = [openedOf(state), innerContext(context, openedOf)];
+      // An event that removes nothing must not count as written.
+      return seal(
+        target,
+        transaction,
+        (plain, into) => inner.removeAgain?.(plain, names, into, within) && target.writer.delta.length > 0,
+      );
+    },
+    omissions: (facts) => inner.omissions?.(facts, opened),
     placesOf(bytes, at) {
       const open = openBox(bytes, at);
       return (open && inner.placesOf?.(open.delta, { ...at, time: open.time })) ?? [];
@@ -67,4 +73,25 @@ export function sealedRebaser(
     },
     ...inner.sealedMembers?.({ openedOf, open: openBox, overheadBytesMin: overheadBytes(0) }),
   };
+}
+
+function innerContext(
+  context: RebaseContext<SealedState>,
+  openedOf: (state: SealedState) => Opened,
+): RebaseContext<unknown> {
+  const { state, vector } = openedOf(context.former);
+  return { ...context, former: state, formerVector: vector };
+}
+
+/** Seals what `write` does to the inner state. Returns false if that fails. */
+function seal(
+  { writer, state }: Opened,
+  outer: Transaction,
+  write: (plain: unknown, within: Transaction) => unknown,
+): boolean {
+  const within = writer.within(outer);
+  within.begin();
+  if (!write(state, within)) return false;
+  if (writer.delta.length > 0) writer.emit(outer);
+  return true;
 }

@@ -6,6 +6,7 @@ import { writeChildRegister } from "../kernel/register.ts";
 import { SetCursor, type SetView, readSet } from "../kernel/set-cursor.ts";
 import { gcInfo } from "../kernel/collect.ts";
 import type { Storable, Value } from "../value.ts";
+import { isReplaced } from "../rebase/replaced.ts";
 import { kernelType } from "./on-kernel.ts";
 
 /** Changes a remove-wins set. */
@@ -36,7 +37,7 @@ const dynamic: NestableType<readonly unknown[], RwSetMutator<unknown>, SetView<u
   "rwset",
   { kind: KIND_RWSET, bind: (cursor) => new RwSetCursor(cursor), read: (store) => readSet(store, KIND_DWFLAG) },
   ["add", "delete", "has"],
-  { gcInfo },
+  { gcInfo, isReplaced },
 );
 
 /**

@@ -51,6 +51,8 @@ export interface RebaseRequest {
   isUnsent(event: Dot): boolean;
   /** Whether the node may make further events. */
   readonly mayWrite: boolean;
+  /** Whether the base is from a sole server. In a cluster, a client could give one id to different writes at two members. */
+  readonly isSole?: boolean;
   /** Whether the base has own events of which the former state has only copies. A removal of those has not covered them. */
   readonly hasOriginals?: boolean | undefined;
   /** The digits of a former id of this node, which never had a link. What remains of its writes is written again. */
@@ -147,15 +149,19 @@ export class Rebase {
     for (const { actor, firstSeq } of runs.toReversed()) earlier.set(actor, firstSeq - 1);
     if (request.guest && this.#inherit(request.guest))
       for (const actor of actorsWith(vector, request.guest)) earlier.set(actor, 0);
-    const marks = earlier
-      .aheadOf(baseVector)
-      .flatMap((actor) => markOfLacking({ actor, seq: earlier.get(actor) }, baseVector.get(actor), this.#facts) ?? []);
+    const removers: Dot[] = [];
+    const marks = earlier.aheadOf(baseVector).flatMap((actor) => {
+      const last = { actor, seq: earlier.get(actor) };
+      const mark = markOfLacking(last, baseVector.get(actor), this.#facts);
+      if (mark === MAY_REMOVE) removers.push(last);
+      return mark ?? [];
+    });
     this.lacksEarlier = marks.length > 0;
     const isCopied = hasCopies(baseVector, earlier);
-    const hasExcluded = this.#takeAll({
-      ...this.#context(),
-      earlier: isCopied ? "copied" : this.lacksEarlier ? "lost" : undefined,
-    });
+    const hasExcluded = this.#takeAll(
+      { ...this.#context(), earlier: isCopied ? "copied" : this.lacksEarlier ? "lost" : undefined },
+      removers,
+    );
     // A tab, which gives no `mirrors`, does not know whether its leader has omitted a removal.
     if (request.mirrors && request.mayWrite) {
       if (isCopied || request.hasOriginals)
@@ -225,13 +231,12 @@ export class Rebase {
     );
   }
 
-  /** Returns whether an event was excluded for its content or its author. */
-  #takeAll(context: RebaseContext<unknown>): boolean {
+  /** Returns the events of the runs that no earlier rebase has omitted. */
+  #readEvents(seen: readonly RunEvent[]): RunEvent[] {
     const request = this.#request;
     for (const { time } of request.notes?.values() ?? []) if (time !== undefined) this.#refusedTimes.add(time);
     // A tab still has the writes that its leader has omitted.
     const all = eventsOfAll(request.runs).filter((event) => this.#noteOf(event)?.time === undefined);
-    const { seen = [] } = request;
     const numbers = new Set(seen.map(writeNumber));
     this.#events = [...seen, ...all.filter((event) => !numbers.has(writeNumber(event)))];
     this.#concurrency = concurrencyOf(
@@ -241,6 +246,18 @@ export class Rebase {
       (each) => this.#noteOf(each),
       this.#pasts,
     );
+    return all;
+  }
+
+  /**
+   * Returns whether an event was excluded for its content or its author.
+   *
+   * @param removers the last event of each actor of which the base may lack a removal
+   */
+  #takeAll(context: RebaseContext<unknown>, removers: readonly Dot[]): boolean {
+    const request = this.#request;
+    const { seen = [] } = request;
+    const all = this.#readEvents(seen);
     const events = all.filter((event) => !this.#find(event));
     for (const event of events) this.#open.add(writeNumber(event));
     const everywhere = new Set<number>();
@@ -254,8 +271,12 @@ export class Rebase {
       this.#state,
       events.map(({ delta }) => delta),
     );
-    for (const event of events) {
-      const note = this.#noteOf(event);
+    const outdatedOf =
+      request.isSole && context.earlier === "copied"
+        ? this.#rebaser?.outdated?.(this.#state, events, context, firstAfter(removers, events))
+        : [];
+    for (const [index, event] of events.entries()) {
+      const [note, isOutdated] = [this.#noteOf(event), outdatedOf?.[index]];
       const [reason, shares] = [request.refusalOf?.(event), voided.get(event)];
       const isUnfit = reason !== undefined || request.isExcluded(event);
       // The server may have refused an encrypted write only for the checkpoint that came with it.
@@ -264,7 +285,7 @@ export class Rebase {
       const isBarred = omissions?.bars(event, note) || isExcluded;
       const wasOmitted = this.#wasOmitted(event);
       const rewrite = (refunded: readonly Omitted[]): boolean =>
-        this.#rewrite(event, { ...context, omissions }, refunded);
+        this.#rewrite(event, { ...context, omissions, isOutdated }, refunded);
       const refunded =
         isBarred || wasOmitted || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
       hasExcluded ||= isExcluded && request.isTooLarge?.(event) !== true;
@@ -275,7 +296,7 @@ export class Rebase {
       else if (
         !refunded ||
         (this.omitted.length + seen.length > 0 && this.#restoredBy(event).some((each) => this.#isAside(each))) ||
-        !((!isUnfit && this.#keep(event)) || rewrite(refunded))
+        !((!isUnfit && !isOutdated && this.#keep(event)) || rewrite(refunded))
       )
         this.#omit(event, { omit: "aside", reason });
       else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
@@ -540,9 +561,9 @@ export class Rebase {
     if (marks.includes(MAY_REMOVE)) return;
     const rebaser = this.#rebaser;
     const events = eventsOfAll(this.#request.runs);
-    const keys = new Set(
-      events.flatMap((event) => (this.#inBase.find(event) ? [] : (rebaser?.keysOf?.(event.delta, event) ?? []))),
-    );
+    const keysOf = (event: RunEvent): string[] =>
+      this.#inBase.find(event) ? [] : (rebaser?.keysOf?.(event.delta, event) ?? []);
+    const keys = isCopied && !this.#request.isSole ? new Set(events.flatMap(keysOf)) : undefined;
     const transaction = this.#begin(undefined, this.#source.now);
     this.#current = undefined;
     const context = { ...this.#context(), onlyOwn: !isCopied, lacksUndo: marks.includes(UNDONE_REMOVALS) };
@@ -607,6 +628,14 @@ export class Rebase {
     this.#collector.add({ actor, seq, time, delta: delta.peek(), dependencies: this.#past.extend(actor, seq) });
     return { actor, seq };
   }
+}
+
+/** The index from which the events were made after all of `others` had arrived, as far as their dependencies tell. */
+function firstAfter(others: readonly Dot[], events: readonly RunEvent[]): number {
+  const indexes = others.map((other) =>
+    events.findIndex(({ dependencies }) => dependencies.some((each) => isSame(each, other))),
+  );
+  return indexes.includes(-1) ? Infinity : Math.max(0, ...indexes);
 }
 
 /** Writes a result of a rebaser's `difference` or `divide`. */

@@ -605,6 +605,7 @@ export class OwnWrites {
       base,
       runs,
       mayWrite: this.#mayWrite(group),
+      isSole: server.features.has("sole"),
       hasOriginals: base && hasOriginals(group, base.vector),
       guest: this.#guestOf(group),
       shift: this.#link.clock.shiftFor(
