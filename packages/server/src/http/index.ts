@@ -16,6 +16,7 @@ export type { Scope, TokenInfo } from "../auth/grant.ts";
 export { type NewToken, type TokenRequest, TokenStore } from "../auth/token-store.ts";
 export type { GatewayDomain } from "./groups/domains.ts";
 export { type ClientGatewayOptions, Gateway, type GatewayOptions, startGateway } from "./gateway.ts";
+export { type VitePlugin, type ViteServer, hideFromVite } from "./hide-from-vite.ts";
 export { type DashboardOptions, type MountedDashboard, mountDashboard } from "./mount-dashboard.ts";
 export type { TlsOptions } from "./server/app.ts";
 export type { HttpLimits } from "./server/limits.ts";
