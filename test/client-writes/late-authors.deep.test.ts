@@ -1,6 +1,7 @@
 // A restored sole server, whose authors return after the others have rebased. Each of them has seen all writes.
 import {
   checkEntries,
+  createUndoManager,
   dwFlag,
   ewFlag,
   lwwMap,
@@ -13,16 +14,17 @@ import {
   struct,
   tree,
 } from "coppice";
+import { transact } from "coppice/collections";
 import { createKey, sealed } from "coppice/sealed";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { CARDS, type Site, onSite, rowsOf } from "./site.ts";
+import { CARDS, SERVER, type Site, onSite, rowsOf } from "./site.ts";
 
 const ID = ["values"];
 const KEY = createKey();
 type Type = Site["types"][number];
 /** The first write is in the backup. Ann, Bob and Cat make the others. */
-type Course = { type: Type; writes: ((mutator: never) => unknown)[] };
+type Course = { type: Type; writes: ((mutator: never) => unknown)[]; undoesLast?: boolean };
 
 function course<Mutator>(
   type: Type & { mutator(...args: never[]): Mutator },
@@ -47,6 +49,18 @@ const COURSES: Record<string, Course> = {
     orMap(ewFlag),
     (m) => m.at("other").enable(),
     (m) => [m.at("k").enable(), m.delete("other")],
+    (m) => m.at("k").disable(),
+  ),
+  "a flag beside an inner deletion": course(
+    orMap(struct({ on: ewFlag, tags: orSet<string>() })),
+    (m) => [m.at("k").tags.add("a"), m.at("k").tags.add("b")],
+    (m) => [m.at("k").on.enable(), m.at("k").tags.delete("a")],
+    (m) => m.at("k").on.disable(),
+  ),
+  "a flag after a clear": course(
+    orMap(ewFlag),
+    (m) => m.at("other").enable(),
+    (m) => [m.clear(), m.at("k").enable()],
     (m) => m.at("k").disable(),
   ),
   rwSet: course(
@@ -95,7 +109,7 @@ const USERS = ["ann", "bob", "cat"];
 const ORDERS = ["bob ann cat", "bob cat ann", "cat ann bob", "cat bob ann"];
 
 /** Returns the value before the restore, and a way to open the group as a user. */
-async function restored(site: Site, { type, writes }: Course) {
+async function restored(site: Site, { type, writes, undoesLast }: Course) {
   site.types = [CARDS.type, type.encryption ? sealedLog : type];
   await site.serve();
   const open = async (user: string) => {
@@ -106,14 +120,18 @@ async function restored(site: Site, { type, writes }: Course) {
   for (const user of ["founder", ...USERS]) devices.push(await open(user));
   let backup;
   for (const [index, write] of writes.entries()) {
-    await devices[index]?.replica.mutate((mutator) => void write(mutator as never));
+    const { replica } = devices[index] as (typeof devices)[number];
+    const history = createUndoManager(replica);
+    await replica.mutate((mutator) => void write(mutator as never));
+    await site.rest();
+    if (undoesLast && index === writes.length - 1) history.undo();
     await site.rest();
     backup ??= await site.backup("server");
   }
   const before = devices[1]?.replica.value();
   await site.close("founder", ...USERS);
   await site.serve(backup);
-  return { before, open };
+  return { before, open, backup };
 }
 
 async function expectHealed(site: Site, given: Course, order: string): Promise<void> {
@@ -141,15 +159,82 @@ it.for(
   }),
 );
 
-it.for(ORDERS)("a key stays deleted although only its deleter may delete: %s", (order) =>
+// If Ann returns between Cat and Bob, she cannot tell whether Bob's missing write is the deletion.
+it.for(["bob ann cat", "bob cat ann", "cat bob ann"])(
+  "a key stays deleted although only its deleter may delete: %s",
+  (order) =>
+    onSite((site) => {
+      const check = checkEntries(ID, lwwMap<number>(), ({ after, user }) =>
+        after === undefined && user.id !== "cat" ? "only Cat deletes" : undefined,
+      );
+      site.access = { checks: [check] };
+      return expectHealed(site, COURSES["a deleted key"] as Course, order);
+    }),
+);
+
+it.for(["ewFlag", "dwFlag", "rwSet", "flags in a struct"])("a write that is undone replaces nothing: %s", (name) =>
+  onSite((site) => expectHealed(site, { ...(COURSES[name] as Course), undoesLast: true }, "bob ann")),
+);
+
+it("a write that is undone replaces no value of a register", () =>
   onSite((site) => {
-    const check = checkEntries(ID, lwwMap<number>(), ({ after, user }) =>
-      after === undefined && user.id !== "cat" ? "only Cat deletes" : undefined,
-    );
-    site.access = { checks: [check] };
-    return expectHealed(site, COURSES["a deleted key"] as Course, order);
+    const { type, writes } = COURSES["mvRegister"] as Course;
+    return expectHealed(site, { type, writes: writes.slice(0, 3), undoesLast: true }, "bob ann");
+  }));
+
+it.for([
+  { given: course(ewFlag, enable, enable, enable), value: true },
+  {
+    given: course(
+      rwSet<string>(),
+      ...Array.from({ length: 3 }, () => (m: { add(element: string): void }) => m.add("k")),
+    ),
+    value: ["k"],
+  },
+])("the trace of an outdated write removes nothing after a second restore: $value", ({ given, value }) =>
+  onSite(async (site) => {
+    const { open, backup } = await restored(site, given);
+    for (const user of ["bob", "ann"]) {
+      await open(user);
+      await sleep(10_000);
+    }
+    await site.close(...USERS);
+    await site.serve(backup);
+    const { replica } = await open("ann");
+    await sleep(10_000);
+    expect([await site.rest(), replica.value()]).toEqual([true, value]);
   }),
 );
+
+it("a row that has survived a concurrent deletion stays while its move is missing", () =>
+  onSite(async (site) => {
+    await site.serve();
+    const [ann, bob, cat, dan] = [
+      await site.open("ann"),
+      await site.open("bob"),
+      await site.open("cat"),
+      await site.open("dan"),
+    ];
+    await dan.cards.put({ board: "p", id: "x" });
+    await site.rest();
+    const backup = await site.backup("server");
+    await dan.cards.put({ board: "p", id: "y" });
+    await site.rest();
+    await ann.node.disconnect("server");
+    void ann.cards.update(["p", "x"], { title: "ann" });
+    await cat.cards.delete(["p", "x"]);
+    await ann.node.connect(SERVER);
+    await site.rest();
+    await transact(() => [bob.cards.delete(["p", "x"]), bob.cards.put({ board: "q", id: "x" })]);
+    await site.rest();
+    await site.close(...USERS, "dan");
+    await site.serve(backup);
+    for (const user of ["cat", "ann"]) {
+      await site.open(user);
+      await sleep(10_000);
+    }
+    expect([await site.rest(), rowsOf(site.server)]).toEqual([true, ["p.x"]]);
+  }));
 
 it("a late write counts if its author's own deletion of the key is refused", () =>
   onSite(async (site) => {

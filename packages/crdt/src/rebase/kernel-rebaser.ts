@@ -27,10 +27,9 @@ import type {
   RewriteOperations,
   RewriteOptions,
 } from "../kernel/rebased-operation.ts";
-import { outdatedAmong, rewriteOutdated } from "./outdated.ts";
+import { nameOf, outdatedAmong } from "./outdated.ts";
 import { namedBy, placeOf, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import type {
-  IsOutdated,
   RebaseContext,
   Rebaser,
   RecoveredEvent,
@@ -162,10 +161,9 @@ class KernelRebaser implements Rebaser<KernelState> {
     events: readonly WrittenEvent[],
     context: RebaseContext<KernelState>,
     safeFrom: number,
-  ): (IsOutdated | undefined)[] {
+  ): Set<string>[] {
     const all = events.map((event) => this.#operations(state, this.#read(event.delta, event), undefined, context));
-    const isOutdated = outdatedAmong(all, safeFrom, this.#name);
-    return all.map((operations) => (operations.some(isOutdated) ? isOutdated : undefined));
+    return outdatedAmong(all, safeFrom, this.#name);
   }
 
   removeAgain(
@@ -209,8 +207,7 @@ class KernelRebaser implements Rebaser<KernelState> {
     const rewrite = kernelRules.get(this.#name)?.rewriter?.() ?? rewritePlain;
     return this.#operations(state, event, transaction, context).every(
       (operation) =>
-        context.only?.(operation) === false ||
-        (operation.cursor.parent && context.isOutdated?.(operation) ? rewriteOutdated : rewrite)(operation),
+        context.only?.(operation) === false || context.outdated?.has(nameOf(operation)) || rewrite(operation),
     );
   }
 

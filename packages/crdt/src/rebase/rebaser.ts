@@ -2,7 +2,6 @@
 import type { Actor } from "../actor.ts";
 import type { HybridTime } from "../clock.ts";
 import type { Dot } from "../dotted-version-vector.ts";
-import type { Operation } from "../kernel/rebased-operation.ts";
 import type { AnyCrdtType, Stamp, Transaction } from "../type.ts";
 import type { VersionVector } from "../vector.ts";
 
@@ -37,7 +36,7 @@ export interface RebaseContext<State> {
   /** For `Rebaser.removeAgain`: spares the keys that `former` has, and the values of other nodes, which a check may protect. */
   readonly onlyOwn?: boolean;
   /** The result of `Rebaser.outdated` for the event at hand. */
-  readonly isOutdated?: IsOutdated | undefined;
+  readonly outdated?: ReadonlySet<string> | undefined;
   /** The event that a rebased one replaces; any other event itself. */
   originOf(event: Dot): Dot;
   /** The event that replaces a rebased one. */
@@ -53,8 +52,6 @@ export interface RebaseContext<State> {
   readonly omissions?: Omissions | undefined;
   readonly intent?: Intent | undefined;
 }
-
-export type IsOutdated = (operation: Operation) => boolean;
 
 /** Tells which of the writer's actors will never be heard of again. */
 export interface ActorFacts {
@@ -173,7 +170,7 @@ export interface Rebaser<State> {
   /** Whether an event removes a key at any depth. */
   removes?(delta: Uint8Array, at: Stamp): boolean;
   /**
-   * For each event, which of its operations are outdated, if any; see `outdated.ts`.
+   * For each event, the names of its outdated operations, which `rewrite` leaves out; see `outdated.ts`.
    *
    * @param safeFrom the index from which on no removal that `state` lacks can have followed an event
    */
@@ -182,7 +179,7 @@ export interface Rebaser<State> {
     events: readonly WrittenEvent[],
     context: RebaseContext<State>,
     safeFrom: number,
-  ): (IsOutdated | undefined)[] | undefined;
+  ): Set<string>[] | undefined;
   /** Removes the values under these keys, or else under all, that `former` had removed. It writes nothing if there are none. */
   removeAgain?(
     state: State,

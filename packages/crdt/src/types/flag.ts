@@ -3,7 +3,8 @@ import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_DWFLAG, KIND_EWFLAG } from "../kernel/kinds.ts";
 import { isAnyTrue, isEveryTrue, writeRegister } from "../kernel/register.ts";
 import type { RegisterStore, Store } from "../kernel/store.ts";
-import { UNTIMED_REGISTER_RULES } from "../rebase/replaced.ts";
+import { REGISTER_RULES } from "../rebase/registers.ts";
+import { isReplaced } from "../rebase/replaced.ts";
 import { kernelType } from "./on-kernel.ts";
 
 /** Reads a flag. */
@@ -52,7 +53,7 @@ function flag(
     name,
     { kind, bind: (cursor) => new FlagCursor(cursor, read), read },
     ["enable", "disable", "get"],
-    UNTIMED_REGISTER_RULES,
+    { ...REGISTER_RULES, isReplaced },
   );
 }
 

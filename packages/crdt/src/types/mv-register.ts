@@ -5,7 +5,8 @@ import { UNDONE } from "../kernel/recorder.ts";
 import { liveDots, reveal, writeRegister } from "../kernel/register.ts";
 import type { RegisterDot, RegisterStore, Store } from "../kernel/store.ts";
 import type { Storable, Value } from "../value.ts";
-import { UNTIMED_REGISTER_RULES } from "../rebase/replaced.ts";
+import { REGISTER_RULES } from "../rebase/registers.ts";
+import { isReplaced } from "../rebase/replaced.ts";
 import { kernelType } from "./on-kernel.ts";
 
 /** Reads a register with all its concurrent values. */
@@ -68,7 +69,7 @@ const dynamic: NestableType<readonly unknown[], MvRegisterMutator<unknown>, MvRe
   "mvregister",
   { kind: KIND_MVREGISTER, bind: (cursor) => new MvRegisterCursor(cursor), read: readValues },
   ["set", "get"],
-  UNTIMED_REGISTER_RULES,
+  { ...REGISTER_RULES, isReplaced },
 );
 
 /** A register that shows every value written concurrently, for a program or a person to choose from. */

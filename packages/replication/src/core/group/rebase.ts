@@ -276,7 +276,7 @@ export class Rebase {
         ? this.#rebaser?.outdated?.(this.#state, events, context, firstAfter(removers, events))
         : [];
     for (const [index, event] of events.entries()) {
-      const [note, isOutdated] = [this.#noteOf(event), outdatedOf?.[index]];
+      const [note, outdated] = [this.#noteOf(event), outdatedOf?.[index]];
       const [reason, shares] = [request.refusalOf?.(event), voided.get(event)];
       const isUnfit = reason !== undefined || request.isExcluded(event);
       // The server may have refused an encrypted write only for the checkpoint that came with it.
@@ -285,7 +285,7 @@ export class Rebase {
       const isBarred = omissions?.bars(event, note) || isExcluded;
       const wasOmitted = this.#wasOmitted(event);
       const rewrite = (refunded: readonly Omitted[]): boolean =>
-        this.#rewrite(event, { ...context, omissions, isOutdated }, refunded);
+        this.#rewrite(event, { ...context, omissions, outdated }, refunded);
       const refunded =
         isBarred || wasOmitted || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
       hasExcluded ||= isExcluded && request.isTooLarge?.(event) !== true;
@@ -296,10 +296,10 @@ export class Rebase {
       else if (
         !refunded ||
         (this.omitted.length + seen.length > 0 && this.#restoredBy(event).some((each) => this.#isAside(each))) ||
-        !((!isUnfit && !isOutdated && this.#keep(event)) || rewrite(refunded))
+        !((!isUnfit && !outdated?.size && this.#keep(event)) || rewrite(refunded))
       )
         this.#omit(event, { omit: "aside", reason });
-      else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
+      else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true, isOutdated: !!outdated?.size });
       else for (const each of refunded) each.note = { ...each.note, isRefunded: true };
       const last = this.omitted.at(-1);
       if (last?.event !== event) omissions?.counts(event, note);
@@ -397,15 +397,16 @@ export class Rebase {
 
   /**
    * A backup of the device may have a step without its void undo. Unless a later write was copied, an event that changes nothing
-   * takes the id of the undo, so that `#wasOmitted` finds it.
+   * takes the id of the undo, so that `#wasOmitted` finds it. An outdated write needs one too: others would take it for a removal that
+   * is still on its way.
    */
   #leaveTraces(): void {
     const { type, now, vector } = this.#source;
     const request = this.#request;
     for (const event of eventsOfAll(request.runs).toReversed()) {
-      const note = this.#noteOf(event);
-      if (!note?.undoes || this.#find(event) || request.refusalOf?.(event) || request.isExcluded(event)) continue;
-      const known = this.#omissionOf(event);
+      const [note = {}, known] = [this.#noteOf(event), this.#omissionOf(event)];
+      if (!(note.undoes ?? (known?.note ?? note).isOutdated)) continue;
+      if (this.#find(event) || request.refusalOf?.(event) || request.isExcluded(event)) continue;
       // A pair that is set aside was reported already.
       const omitted = known ?? { event, note: note.omit === "void" ? note : {} };
       const isLeftOut = omitted.note.omit === "void" || note.trace;
