@@ -176,7 +176,7 @@ test("a write that has lost its permission prints one warning", async () => {
   (await ann.open(ID, map)).mutate((m) => m.set("a", "1"));
   await ann.connect(SERVER);
   await expect.poll(first(ann)).toMatchObject({ access: "none", unsent: 0, setAside: 1, waitingFor: "permission" });
-  expect(printed()).toEqual([expect.stringContaining('the level is "none"')]);
+  expect(printed()).toEqual([expect.stringContaining('the access level is "none"')]);
 });
 
 test("a write waits for the rebase until the server's state arrives", async () => {

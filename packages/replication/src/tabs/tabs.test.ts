@@ -318,7 +318,7 @@ describe("as a client", () => {
     grant("read");
     await leader.connect("memory:/server");
     await expect.poll(() => inspect(follower)).toMatchObject([{ access: "read", unsent: 0, setAside: 2 }]);
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('the level is "read"')]]);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('the access level is "read"')]]);
   });
 
   it("inspect says that it is waiting for a blocked leader", { tags: "deep" }, async ({ onTestFinished }) => {

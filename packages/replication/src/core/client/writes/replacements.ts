@@ -65,7 +65,8 @@ export class Replacements {
     const hasMore = isLacking || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
     const movesAside = rebase === undefined ? dropped.length > 0 || hasMore : !rebase.isComplete;
     const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
-    const obstacle = cause ?? (isConflict ? `the group is of type ${ref.type} there` : `the level is "${level}"`);
+    const obstacle =
+      cause ?? (isConflict ? `the group is of type ${ref.type} there` : `the access level is "${level}"`);
     const reasonOf = ({ event, note }: Omitted): string =>
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
     const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
