@@ -1,63 +1,79 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { createNode, lwwMap } from "coppice";
+import { levelStorage } from "coppice/level";
+import { lmdbStorage } from "coppice/lmdb";
 import { hideFromVite } from "coppice/http";
-import { createServer, resolveConfig } from "vite";
+import { createServer } from "vite";
 import { expect, it, onTestFinished } from "vitest";
 import { freePort } from "../support/attached-server.ts";
 
 const SECRET = "a stored note";
 
-/** Paths are relative to the project. The storage is at `real`, the program names it `folder`, and a browser asks for `url`. */
+/** Paths are relative to the project. The storage is at `real`, and a browser asks for `url`. */
 const LAYOUTS = [
-  { what: "a plain folder", real: "data", folder: "./data", url: "data" },
-  { what: "a name with special characters", real: "my (1) [é]", folder: "my (1) [é]", url: "my (1) [é]" },
-  { what: "a linked folder", real: "../out", links: { ".data": "../out" }, folder: ".data", url: ".data" },
-  { what: "a chain", real: "../out", links: { disk: "../out", ".data": "disk" }, folder: ".data", url: "disk" },
-  { what: "a link to its parent", real: "../vol/db", links: { vol: "../vol" }, folder: "../vol/db", url: "vol/db" },
-  { what: "a public folder", real: "public/data", folder: "public/data", url: "data" },
-  { what: "a base", real: "../out", links: { disk: "../out" }, folder: "../out", url: "disk", base: "/app/" },
+  { what: "a plain folder", real: "data", url: "data" },
+  { what: "LMDB", real: "data", url: "data", storage: lmdbStorage },
+  { what: "a name with special characters", real: "my (1) [é]", url: "my (1) [é]" },
+  { what: "a linked folder", real: "../out", links: { ".data": "../out" }, url: ".data" },
+  { what: "a chain", real: "../out", links: { disk: "../out", ".data": "disk" }, url: "disk" },
+  { what: "a link to its parent", real: "../vol/db", links: { vol: "../vol" }, url: "vol/db" },
+  { what: "a public folder", real: "public/data", url: "data" },
+  { what: "a base", real: "../out", links: { disk: "../out" }, url: "disk", base: "/app/" },
+  { what: "another package", real: "../other/.data", url: "none" },
 ];
 
-/** Returns the ways of asking by which the storage's file has arrived. */
-async function leaksOf({ real, links, folder, url, base = "/" }: (typeof LAYOUTS)[number], hides: boolean) {
-  const root = join(mkdtempSync(join(tmpdir(), "coppice-vite-")), "project");
-  mkdirSync(join(root, real), { recursive: true });
-  mkdirSync(root, { recursive: true });
-  writeFileSync(join(root, real, "notes.log"), SECRET);
-  writeFileSync(join(root, "page.txt"), "Hello");
-  for (const [name, target] of Object.entries(links ?? {})) symlinkSync(target, join(root, name));
+async function serve(root: string, base: string, hides: boolean) {
   const port = await freePort();
-  const plugins = hides ? [hideFromVite(join(root, folder))] : [];
-  const server = { port, host: "127.0.0.1", watch: null };
-  const vite = await (
-    await createServer({ configFile: false, logLevel: "silent", root, base, plugins, server })
-  ).listen();
-  onTestFinished(async () => {
-    await vite.close();
-    rmSync(dirname(root), { recursive: true });
-  });
-  const get = async (path: string) => (await fetch(`http://127.0.0.1:${port}${base}${encodeURI(path)}`)).text();
-  expect(await get("page.txt")).toBe("Hello");
-  const leaks = [];
-  for (const path of [url, `@fs${join(root, url)}`, `@fs${join(root, real)}`])
-    for (const query of ["", "?import&raw"])
-      if ((await get(`${path}/notes.log${query}`)).includes(SECRET)) leaks.push(path + query);
-  return leaks;
+  const plugins = hides ? [hideFromVite()] : [];
+  const server = { port, host: "127.0.0.1", watch: null, fs: { allow: [dirname(root)] } };
+  const vite = await createServer({ configFile: false, logLevel: "silent", root, base, plugins, server });
+  await vite.listen();
+  onTestFinished(() => vite.close());
+  return async (path: string) => (await fetch(`http://127.0.0.1:${port}${base}${encodeURI(path)}`)).text();
 }
 
-it.for(LAYOUTS)("Vite serves no storage behind $what", async (layout) => {
-  expect(await leaksOf(layout, false)).not.toEqual([]);
-  expect(await leaksOf(layout, true)).toEqual([]);
-});
+function project(files: Record<string, string>): string {
+  const root = join(mkdtempSync(join(tmpdir(), "coppice-vite-")), "project");
+  onTestFinished(() => rmSync(dirname(root), { recursive: true }));
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, name)), { recursive: true });
+    writeFileSync(join(root, name), text);
+  }
+  return root;
+}
 
-it("keeps Vite's default list, and the project's own", async () => {
-  const denied = async (config: object) =>
-    (await resolveConfig({ configFile: false, ...config }, "serve")).server.fs.deny;
-  const both = await denied({ plugins: [hideFromVite(".data")], server: { fs: { deny: ["own"] } } });
-  expect(both).toEqual(expect.arrayContaining([...(await denied({})), "own"]));
-});
+it.for(LAYOUTS)(
+  "Vite serves no storage behind $what",
+  async ({ real, links, url, base = "/", storage = levelStorage }) => {
+    const root = project({ "page.txt": "Hello" });
+    const node = await createNode({ storage: storage(join(root, real)) });
+    await (await node.open("notes", lwwMap())).mutate((map) => map.set("a", 1));
+    await node.close();
+    writeFileSync(join(root, real, "secrets/notes.log"), SECRET);
+    for (const [name, target] of Object.entries(links ?? {})) symlinkSync(target, join(root, name));
+    const leaksOf = async (hides: boolean) => {
+      const get = await serve(root, base, hides);
+      expect(await get("page.txt")).toBe("Hello");
+      const leaks = [];
+      for (const path of [url, `@fs${join(root, url)}`, `@fs${join(root, real)}`, `@id/${join(root, real)}`])
+        for (const query of ["", "?import&raw"])
+          if ((await get(`${path}/secrets/notes.log${query}`)).includes(SECRET)) leaks.push(path + query);
+      return leaks;
+    };
+    expect(await leaksOf(false)).not.toEqual([]);
+    expect(await leaksOf(true)).toEqual([]);
+  },
+);
 
-it("needs a folder", () => {
-  expect(() => hideFromVite("")).toThrow(expect.objectContaining({ code: "INVALID_OPTIONS" }));
+it("hides exports, keys and tokens, and serves other files under the same addresses", async () => {
+  const hidden = ["rows.coppice", "data/secrets/identity", "daemon/token", "daemon/storage.json", ".env"];
+  const served = ["public/data/page.txt", "db/CURRENT", "src/groups/page.txt"];
+  const get = await serve(project(Object.fromEntries([...hidden, ...served].map((name) => [name, SECRET]))), "/", true);
+  const others = ["data/page.txt", "db/CURRENT?import&raw", "src/groups/page.txt"];
+  const arrived = [];
+  for (const path of [...hidden.map((name) => `${name}?import&raw`), ...others])
+    if ((await get(path)).includes(SECRET)) arrived.push(path);
+  expect(arrived).toEqual(others);
 });

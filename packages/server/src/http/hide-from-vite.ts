@@ -1,11 +1,11 @@
-// Keeps Vite's development server, which serves every file of a project, from serving a node's storage.
-import { realpathSync } from "node:fs";
+// Keeps Vite's development server, which serves every file of a workspace, from serving a node's data.
+import { existsSync, realpathSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { join, resolve, sep } from "node:path";
-import { invalidOptions } from "../error.ts";
+import { dirname, join, resolve } from "node:path";
 
-/** Any `server.fs.deny` replaces Vite's default list, so that is repeated here. */
-const VITE_DENIES = [".env", ".env.*", "*.{crt,pem,key,p12,pfx,cer,der}", ".npmrc", ".yarnrc.yml", "**/.git/**"];
+const REFUSAL = "this file belongs to a Coppice storage or export";
+/** See "The data directory" in `docs/reference/formats.md`. */
+const ENGINE_FILES = ["db/CURRENT", "lmdb/data.mdb", "data.sqlite"];
 
 /** The part of Vite's development server that {@link hideFromVite} uses. */
 export interface ViteServer {
@@ -21,62 +21,69 @@ export interface ViteServer {
 export interface VitePlugin {
   /** Names the plugin in Vite's messages. */
   readonly name: string;
-  /** Adds to `server.fs.deny`. */
-  readonly config: () => { server: { fs: { deny: string[] } } };
-  /** Refuses the requests that reach the storage through a symbolic link. */
+  /** Runs before Vite's own plugins, which load any file as text. */
+  readonly enforce: "pre";
+  /** Refuses such a file as a module. */
+  readonly load: (id: string) => undefined;
+  /** Refuses the requests for such a file. */
   readonly configureServer: (server: ViteServer) => void;
 }
 
 /**
- * Returns a Vite plugin with which the development server answers 403 for the files in a storage folder, and for exports whose names end
- * in `.coppice`. Throws `INVALID_OPTIONS`.
- *
- * @param folder the storage, relative to the working directory. It need not exist yet
+ * Returns a Vite plugin with which the development server answers 403 for the files of every Coppice data directory, and for exports
+ * whose names end in `.coppice`. It recognizes a directory by its content, so also a copy, and one behind a symbolic link.
  */
-export function hideFromVite(folder: string): VitePlugin {
-  if (typeof folder !== "string" || folder === "")
-    throw invalidOptions('hideFromVite takes the folder of the storage, such as ".data"');
-  const given = resolve(folder);
+export function hideFromVite(): VitePlugin {
   return {
-    name: "coppice-hide-storage",
-    config: () => ({ server: { fs: { deny: [...VITE_DENIES, "*.coppice", globOf(given), globOf(realOf(given))] } } }),
-    // The list compares spellings of paths, and each symbolic link gives the storage another one.
+    name: "coppice-hide-data",
+    enforce: "pre",
+    load(id) {
+      if (isData(id.replace(/[?#].*/s, ""))) throw new Error(REFUSAL);
+    },
     configureServer({ config, middlewares }) {
       middlewares.use((request, response, next) => {
-        const stored = realOf(given) + sep;
-        if (!filesOf(request.url ?? "", config).some((file) => realOf(file).startsWith(stored))) return next();
-        response.writeHead(403, { "content-type": "text/plain" }).end("This file belongs to a Coppice storage.\n");
+        if (filesOf(request.url ?? "", config).some(isData))
+          response.writeHead(403, { "content-type": "text/plain" }).end(REFUSAL);
+        else next();
       });
     },
   };
 }
 
-function globOf(folder: string): string {
-  return `${folder.replaceAll(sep, "/").replaceAll(/[^\w/]/g, "\\$&")}/**`;
+function isData(path: string): boolean {
+  if (!existsSync(path)) return false;
+  const real = realpathSync.native(path);
+  // A part of a data directory may itself be a link to another disk.
+  return real.endsWith(".coppice") || [real, resolve(path)].some(isBelowDataDirectory);
 }
 
-function realOf(path: string): string {
-  try {
-    return realpathSync.native(path);
-  } catch {
-    return path;
-  }
+function isBelowDataDirectory(path: string): boolean {
+  const folder = dirname(path);
+  if (folder === path) return false;
+  const has = (name: string): boolean => existsSync(join(folder, name));
+  const hasStorage = (has("groups") || has("secrets")) && ENGINE_FILES.some(has);
+  // With a database server, only the private key or the daemon's tokens are here.
+  return hasStorage || has("secrets/identity") || (has("storage.json") && has("token")) || isBelowDataDirectory(folder);
 }
 
 /** The files that Vite may take a URL for. */
 function filesOf(url: string, { root, base, publicDir }: ViteServer["config"]): string[] {
-  const [raw = ""] = url.split(/[?#]/);
-  const paths = raw.startsWith(base) ? [raw, raw.slice(base.length - 1)] : [raw];
-  return [...paths, ...paths.map(decoded)].flatMap((path) => {
-    const bare = path.replace(/^\/@(?:fs|id)\//, "/");
+  const urls = url.startsWith(base) ? [url, url.slice(base.length - 1)] : [url];
+  return urls.flatMap(pathsOf).flatMap((path) => {
+    const bare = path.replace(/^\/@fs\//, "/");
     return [join(root, bare), join(publicDir, bare), resolve(bare.replace(/^\/(?=[a-z]:)/i, ""))];
   });
 }
 
-function decoded(path: string): string {
-  try {
-    return decodeURIComponent(path);
-  } catch {
-    return path;
-  }
+/** Vite's handlers differ in whether they normalize and decode a path. */
+function pathsOf(url: string): string[] {
+  const paths = [url.replace(/[?#].*/s, "")];
+  if (URL.canParse(url, "http://localhost")) paths.push(new URL(url, "http://localhost").pathname);
+  return paths.flatMap((path) => {
+    try {
+      return [path, decodeURI(path), decodeURIComponent(path)];
+    } catch {
+      return [path];
+    }
+  });
 }
