@@ -4,7 +4,7 @@
  */
 import type { Dot } from "@coppice/crdt";
 import type { RunEvent } from "../events/run-parts.ts";
-import { gapMarkOf } from "./actor-layout.ts";
+import { gapMarkOf, isRecounting } from "./actor-layout.ts";
 import { writeNumber } from "./write-ids.ts";
 import type { WriteNote } from "./write-notes.ts";
 
@@ -44,9 +44,10 @@ export function markBefore(first: Dot, omitted: readonly Omission[], facts: GapF
     for (const step of undoes ?? []) undone.add(writeNumber(step));
     before.seq--;
   }
-  if (!facts.find(before)) return MAY_REMOVE;
-  // An earlier rebase has left a gap before the actor of `first`.
-  return facts.noteOf(before)?.omit ? Math.min(mark ?? NO_REMOVAL, gapMarkOf(first.actor)) : mark;
+  if (before.seq > 0 || isRecounting(first.actor)) return facts.find(before) ? mark : MAY_REMOVE;
+  // `first` is a copy. The mark of its actor holds only if a gap preceded that, and no further write before it is omitted now.
+  const isMarked = facts.noteOf(before)?.time !== undefined && omitted.length < first.seq;
+  return isMarked ? Math.min(mark ?? NO_REMOVAL, gapMarkOf(first.actor)) : MAY_REMOVE;
 }
 
 /**
