@@ -14,11 +14,11 @@ import {
   struct,
   tree,
 } from "coppice";
-import { transact } from "coppice/collections";
+import { checkRows, transact } from "coppice/collections";
 import { createKey, sealed } from "coppice/sealed";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { CARDS, SERVER, type Site, onSite, rowsOf } from "./site.ts";
+import { CARDS, type Cards, SERVER, type Site, onSite, rowsOf } from "./site.ts";
 
 const ID = ["values"];
 const KEY = createKey();
@@ -235,6 +235,60 @@ it("a row that has survived a concurrent deletion stays while its move is missin
     }
     expect([await site.rest(), rowsOf(site.server)]).toEqual([true, ["p.x"]]);
   }));
+
+/** The backup has `p.x` and `q.z`. After `write`, the server is restored, and the users return in their order. */
+async function rowsAfter(site: Site, order: string[], write: (ann: Cards, bob: Cards) => Promise<void>) {
+  await site.serve();
+  await site.server.cards.putAll([
+    { board: "p", id: "x" },
+    { board: "q", id: "z" },
+  ]);
+  const backup = await site.backup("server");
+  const [ann, bob] = [await site.open("ann"), await site.open("bob")];
+  await site.rest();
+  await write(ann.cards, bob.cards);
+  await site.rest();
+  await site.close("ann", "bob");
+  await site.serve(backup);
+  for (const user of order) {
+    await site.open(user);
+    await sleep(10_000);
+  }
+  expect(await site.rest()).toBe(true);
+  return rowsOf(site.server);
+}
+
+it("an undo counts although a part of its step is outdated", () =>
+  onSite(async (site) => {
+    const rows = await rowsAfter(site, ["bob", "ann"], async (ann, bob) => {
+      const history = createUndoManager(ann);
+      await transact(() => [ann.update(["p", "x"], { title: "ann" }), ann.delete(["q", "z"])]);
+      await site.rest();
+      history.undo();
+      await site.rest();
+      await bob.delete(["p", "x"]);
+    });
+    expect(rows).toEqual(["q.z"]);
+  }));
+
+// The mark of a gap lies in bits of an actor that are otherwise random.
+it.for([1, 2, 3, 4, 5])("nobody repeats the deletion of a move that a second rebase has omitted: seed %i", (seed) =>
+  onSite(async (site) => {
+    const rows = await rowsAfter(site, ["ann", "bob"], async (ann, bob) => {
+      await transact(() => [ann.delete(["p", "x"]), ann.put({ board: "q", id: "x", title: "moved" })]);
+      for (const [cards, board, id] of [
+        [bob, "p", "b"],
+        [ann, "p", "a"],
+        [bob, "q", "b"],
+      ] as const) {
+        await site.rest();
+        await cards.put({ board, id });
+      }
+      site.access = { checks: [checkRows(CARDS, ({ after }) => (after?.title === "moved" ? "closed" : undefined))] };
+    });
+    expect(rows).toEqual(["p.a", "p.b", "p.x", "q.b", "q.z"]);
+  }, seed),
+);
 
 it("a late write counts if its author's own deletion of the key is refused", () =>
   onSite(async (site) => {

@@ -299,7 +299,7 @@ export class Rebase {
         !((!isUnfit && !outdated?.size && this.#keep(event)) || rewrite(refunded))
       )
         this.#omit(event, { omit: "aside", reason });
-      else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true, isOutdated: !!outdated?.size });
+      else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
       else for (const each of refunded) each.note = { ...each.note, isRefunded: true };
       const last = this.omitted.at(-1);
       if (last?.event !== event) omissions?.counts(event, note);
@@ -397,30 +397,33 @@ export class Rebase {
 
   /**
    * A backup of the device may have a step without its void undo. Unless a later write was copied, an event that changes nothing
-   * takes the id of the undo, so that `#wasOmitted` finds it. An outdated write needs one too: others would take it for a removal that
-   * is still on its way.
+   * takes the id of the undo, so that `#wasOmitted` finds it.
    */
   #leaveTraces(): void {
-    const { type, now, vector } = this.#source;
+    const { now, vector } = this.#source;
     const request = this.#request;
     for (const event of eventsOfAll(request.runs).toReversed()) {
-      const [note = {}, known] = [this.#noteOf(event), this.#omissionOf(event)];
-      if (!(note.undoes ?? (known?.note ?? note).isOutdated)) continue;
-      if (this.#find(event) || request.refusalOf?.(event) || request.isExcluded(event)) continue;
+      const note = this.#noteOf(event);
+      if (!note?.undoes || this.#find(event) || request.refusalOf?.(event) || request.isExcluded(event)) continue;
+      const known = this.#omissionOf(event);
       // A pair that is set aside was reported already.
       const omitted = known ?? { event, note: note.omit === "void" ? note : {} };
       const isLeftOut = omitted.note.omit === "void" || note.trace;
       if (!isLeftOut || new HeldWrites(this.#past.vector).findLater(event.actor, event.seq, vector)) continue;
-      const trace = this.#rebaser?.traceOf?.(this.#state);
-      this.#write(event, this.#begin(event, trace?.time ?? now), (transaction) => {
-        if (trace) trace.write(transaction);
-        // For a map with keys, the event would name a child that a server's checks do not accept.
-        else writeNoOp(type, type.create(), transaction);
-        return true;
-      });
+      const time = this.#rebaser?.traceOf?.(this.#state)?.time ?? now;
+      this.#write(event, this.#begin(event, time), () => this.#writeTrace());
       omitted.note = { ...omitted.note, trace: this.#find(event)?.actor };
       if (!known) this.omitted.push(omitted);
     }
+  }
+
+  #writeTrace(): true {
+    const { type } = this.#source;
+    const trace = this.#rebaser?.traceOf?.(this.#state);
+    if (trace) trace.write(this.#transaction);
+    // For a map with keys, the event would name a child that a server's checks do not accept.
+    else writeNoOp(type, type.create(), this.#transaction);
+    return true;
   }
 
   /** A device that was restored may find an undo without its step. That is a trace, which their other groups may lack. */
@@ -528,11 +531,16 @@ export class Rebase {
     const note = this.#pasts.get(event);
     if (note) this.notes.push({ event, note });
     const transaction = this.#begin(event, retime(this.#timeOf(event), context.shift));
-    return this.#write(event, transaction, () =>
-      [...refunded.map((each) => each.event), event].every((each) =>
+    return this.#write(event, transaction, () => {
+      if (this.#noteOf(event)?.isOutdated) return this.#writeTrace();
+      const isRewritten = [...refunded.map((each) => each.event), event].every((each) =>
         rebaser.rewrite(this.#state, each.delta, each, transaction, { ...context, intent: this.#noteOf(each) }),
-      ),
-    );
+      );
+      if (!isRewritten || transaction.hasWritten || !context.outdated?.size) return isRewritten;
+      // Without a trace, others would take the write for lost, and so would the writes that need it.
+      this.notes.push({ event, note: { isOutdated: true } });
+      return this.#writeTrace();
+    });
   }
 
   /** Ends the copy of an event, which is kept if `write` returns true and no earlier rebase has omitted the event. */

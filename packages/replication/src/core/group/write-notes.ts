@@ -70,12 +70,9 @@ export interface WriteNote {
   readonly restores?: readonly Dot[];
   /** Of a void write, until it fails with another write and is listed as set aside: see `SetAsideWrite`. */
   readonly keys?: readonly string[] | undefined;
-  /** Of a void write: other nodes had replaced or removed all of its values before the server lost it. */
-  readonly isOutdated?: boolean;
-  /**
-   * Of an outdated write, or an undo that is omitted with its step: the actor of the event that has its id and changes nothing. That event
-   * is sent like a write without a note.
-   */
+  /** Other nodes have replaced or removed all of its values. Its copy is a trace, which must not be rewritten as a removal. */
+  readonly isOutdated?: true;
+  /** Of an undo that is omitted with its step: the actor of the event that has its id and changes nothing. That event is sent like a write without a note. */
   readonly trace?: Actor | undefined;
   /** Of a void write: so many writes right before it share that outcome, too, and have no note of it. */
   readonly spans?: number;
