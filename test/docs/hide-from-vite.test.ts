@@ -1,7 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { createWriteStream, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { createNode, lwwMap } from "coppice";
+import { pipeline } from "node:stream/promises";
+import { createGroupStore, createNode, exportGroups, lwwMap } from "coppice";
 import { levelStorage } from "coppice/level";
 import { lmdbStorage } from "coppice/lmdb";
 import { hideFromVite } from "coppice/http";
@@ -68,7 +69,16 @@ it.for(LAYOUTS)(
 );
 
 it("hides exports, keys and tokens, and serves other files under the same addresses", async () => {
-  const hidden = ["rows.coppice", "data/secrets/identity", "daemon/token", "daemon/storage.json", ".env"];
+  const hidden = [
+    "rows.coppice.part",
+    "db.bak/CURRENT",
+    "db.bak/LOCK",
+    "new/data.sqlite-wal",
+    "data/secrets/identity",
+    "daemon/token",
+    "daemon/storage.json",
+    ".env",
+  ];
   const served = ["public/data/page.txt", "db/CURRENT", "src/groups/page.txt"];
   const get = await serve(project(Object.fromEntries([...hidden, ...served].map((name) => [name, SECRET]))), "/", true);
   const others = ["data/page.txt", "db/CURRENT?import&raw", "src/groups/page.txt"];
@@ -76,4 +86,16 @@ it("hides exports, keys and tokens, and serves other files under the same addres
   for (const path of [...hidden.map((name) => `${name}?import&raw`), ...others])
     if ((await get(path)).includes(SECRET)) arrived.push(path);
   expect(arrived).toEqual(others);
+});
+
+it("hides a storage in its first run, and an export of any name", async () => {
+  const root = project({ "page.txt": "COPPICE\nHello" });
+  await using backend = levelStorage(join(root, "views"));
+  await using store = createGroupStore(backend);
+  await store.open();
+  writeFileSync(join(root, "views/db/notes.txt"), SECRET);
+  await pipeline(exportGroups(store), createWriteStream(join(root, "backup.txt")));
+  const get = await serve(root, "/", true);
+  expect(await get("page.txt")).toContain("Hello");
+  for (const path of ["views/db/notes.txt", "backup.txt"]) expect(await get(path)).toMatch(/^hideFromVite/);
 });

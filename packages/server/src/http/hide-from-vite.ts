@@ -1,11 +1,16 @@
 // Keeps Vite's development server, which serves every file of a workspace, from serving a node's data.
-import { existsSync, realpathSync } from "node:fs";
+import { closeSync, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 
-const REFUSAL = "this file belongs to a Coppice storage or export";
+const REFUSAL =
+  "hideFromVite: this file is an export, or is in the folder of a storage; keep other files outside that folder";
 /** See "The data directory" in `docs/reference/formats.md`. */
 const ENGINE_FILES = ["db/CURRENT", "lmdb/data.mdb", "data.sqlite"];
+/** SQLite's files, and exports that may be unfinished or compressed. */
+const DATA_NAME = /^data\.sqlite(?:-\w+)?$|\.coppice(?:\.(?:part|gz|bz2|xz|zst|zip))?$/;
+const EXPORT_START = "COPPICE";
+const TAB = 9;
 
 /** The part of Vite's development server that {@link hideFromVite} uses. */
 export interface ViteServer {
@@ -30,8 +35,9 @@ export interface VitePlugin {
 }
 
 /**
- * Returns a Vite plugin with which the development server answers 403 for the files of every Coppice data directory, and for exports
- * whose names end in `.coppice`. It recognizes a directory by its content, so also a copy, and one behind a symbolic link.
+ * Returns a Vite plugin with which the development server answers 403 for the files of Coppice storages and exports. It
+ * recognizes them by their content, so also copies and those behind symbolic links, but not archives of them. It also hides other
+ * databases of LevelDB and LMDB, and files named `data.sqlite`.
  */
 export function hideFromVite(): VitePlugin {
   return {
@@ -51,19 +57,35 @@ export function hideFromVite(): VitePlugin {
 }
 
 function isData(path: string): boolean {
-  if (!existsSync(path)) return false;
-  const real = realpathSync.native(path);
+  if (!existsSync(path) || !statSync(path).isFile()) return false;
   // A part of a data directory may itself be a link to another disk.
-  return real.endsWith(".coppice") || [real, resolve(path)].some(isBelowDataDirectory);
+  const spellings = [resolve(path), realpathSync.native(path)];
+  return spellings.some((each) => DATA_NAME.test(basename(each)) || isBelowData(each)) || isExport(path);
 }
 
-function isBelowDataDirectory(path: string): boolean {
+/** A new storage has little more than its engine's folder, and people copy that by itself. */
+function isBelowData(path: string): boolean {
   const folder = dirname(path);
   if (folder === path) return false;
   const has = (name: string): boolean => existsSync(join(folder, name));
-  const hasStorage = (has("groups") || has("secrets")) && ENGINE_FILES.some(has);
+  const isEngine = has("data.mdb") || (has("CURRENT") && has("LOCK"));
+  const isStorage = ["groups", "secrets"].some(has) && ENGINE_FILES.some(has);
   // With a database server, only the private key or the daemon's tokens are here.
-  return hasStorage || has("secrets/identity") || (has("storage.json") && has("token")) || isBelowDataDirectory(folder);
+  return (
+    isEngine || isStorage || has("secrets/identity") || ["storage.json", "token"].every(has) || isBelowData(folder)
+  );
+}
+
+function isExport(path: string): boolean {
+  const start = Buffer.alloc(EXPORT_START.length + 1);
+  const file = openSync(path, "r");
+  try {
+    const isFull = readSync(file, start) === start.length;
+    // The version follows. In a text, it would be a printable character or white space.
+    return isFull && start.toString("latin1").startsWith(EXPORT_START) && (start.at(-1) as number) < TAB;
+  } finally {
+    closeSync(file);
+  }
 }
 
 /** The files that Vite may take a URL for. */
