@@ -76,6 +76,8 @@ it("hides exports, keys and tokens, and serves other files under the same addres
     "new/data.sqlite-wal",
     "data/secrets/identity",
     "daemon/token",
+    "made/token",
+    "made/token.read",
     "daemon/storage.json",
     ".env",
   ];

@@ -35,8 +35,9 @@ export interface VitePlugin {
 }
 
 /**
- * Returns a Vite plugin with which the development server answers 403 for the files of Coppice storages and exports. It
- * recognizes them by their content, so also copies and those behind symbolic links, but not archives of them. It also hides other
+ * Returns a Vite plugin with which the development server answers 403 for the files of Coppice storages, tokens and backups. It
+ * recognizes them by their content, so also copies and those behind symbolic links, but not archives of them, or the files of
+ * `exportRows`. It also hides other
  * databases of LevelDB and LMDB, and files named `data.sqlite`.
  */
 export function hideFromVite(): VitePlugin {
@@ -69,11 +70,10 @@ function isBelowData(path: string): boolean {
   if (folder === path) return false;
   const has = (name: string): boolean => existsSync(join(folder, name));
   const isEngine = has("data.mdb") || (has("CURRENT") && has("LOCK"));
-  const isStorage = ["groups", "secrets"].some(has) && ENGINE_FILES.some(has);
+  const isStorage = ["groups", "synced", "secrets/lineage"].some(has) && ENGINE_FILES.some(has);
+  const hasTokens = has("token") && ["token.read", "storage.json"].some(has);
   // With a database server, only the private key or the daemon's tokens are here.
-  return (
-    isEngine || isStorage || has("secrets/identity") || ["storage.json", "token"].every(has) || isBelowData(folder)
-  );
+  return isEngine || isStorage || has("secrets/identity") || hasTokens || isBelowData(folder);
 }
 
 function isExport(path: string): boolean {

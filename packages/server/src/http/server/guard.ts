@@ -258,7 +258,7 @@ async function authorizeUser(
   const { scope, over, user } = needs;
   if (user === "any") return;
   if (over !== "group" || scope === "admin") {
-    throw new ServerError("FORBIDDEN", "this needs a token of the server's own, not the credential of a user");
+    throw new ServerError("FORBIDDEN", "wrong token: this needs one of the server's own, not the credential of a user");
   }
   const group = groupOf(request);
   await holdLevel(request.grant, user ?? scope, group);
