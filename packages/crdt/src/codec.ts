@@ -14,7 +14,7 @@
  * A reader never allocates more than its input is long, and throws `CrdtError` `MALFORMED` for everything that a
  * writer could not have written.
  */
-import { IS_PAGE } from "#page";
+import { IS_PAGE, detail } from "#page";
 import { ACTOR_BYTES, type Actor, actorAt, writeActorBytes } from "./actor.ts";
 import { CrdtError } from "./error.ts";
 
@@ -262,13 +262,13 @@ export class Reader {
       const byte = this.byte();
       value += (byte & 127) * scale;
       if (byte < 128) {
-        if (byte === 0) throw malformed("an integer is too long");
-        if (value > Number.MAX_SAFE_INTEGER) throw malformed("an integer is too large");
+        if (byte === 0) throw malformed(detail("an integer is too long"));
+        if (value > Number.MAX_SAFE_INTEGER) throw malformed(detail("an integer is too large"));
         return value;
       }
       scale *= 128;
     }
-    throw malformed("an integer is too long");
+    throw malformed(detail("an integer is too long"));
   }
 
   /** An unsigned integer of at most `max`; `what` names it in the error. */
@@ -305,7 +305,7 @@ export class Reader {
     for (let index = 0; index < 8; index++) floatBytes[index] = this.#bytes[at + index] as number;
     const value = float.getFloat64(0, true);
     if (Number.isNaN(value) && (float.getUint32(0, true) !== 0 || float.getUint32(4, true) !== NAN_HIGH)) {
-      throw malformed("not the one form of NaN");
+      throw malformed(detail("not the one form of NaN"));
     }
     return value;
   }
@@ -354,7 +354,7 @@ export class Reader {
     try {
       return textDecoder.decode(this.#bytes.subarray(at, at + length));
     } catch (cause) {
-      throw malformed("a string is not UTF-8", cause);
+      throw malformed(detail("a string is not UTF-8"), cause);
     }
   }
 

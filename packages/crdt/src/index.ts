@@ -2,6 +2,7 @@
 import {} from "./kernel/kinds.ts";
 import {} from "./realm.ts";
 import {} from "./base64.ts";
+import {} from "./kernel/tally.ts";
 import {} from "./kernel/open-delta.ts";
 import {} from "./value.ts";
 import {} from "./clock.ts";

@@ -256,14 +256,14 @@ function nameOf(prototype: unknown): string {
 export function readValue(reader: Reader): Value {
   const start = reader.at;
   const value = readNested(reader, 0);
-  if (reader.at - start > VALUE_BYTES_MAX) throw malformed("a value is too large");
+  if (reader.at - start > VALUE_BYTES_MAX) throw malformed(detail("a value is too large"));
   return value;
 }
 
 function readNested(reader: Reader, depth: number): Value {
   const tag = reader.byte();
   if (tag >= SMALL_STRING) {
-    if (tag > SMALL_STRING + SMALL_MAX) throw malformed(`no value begins with ${tag}`);
+    if (tag > SMALL_STRING + SMALL_MAX) throw malformed(detail(`no value begins with ${tag}`));
     return reader.stringOf(tag - SMALL_STRING);
   }
   if (tag >= SMALL_INT) return tag - SMALL_INT;
@@ -295,7 +295,7 @@ function readNested(reader: Reader, depth: number): Value {
     case OBJECT:
       return readRecord(reader, depth);
     default:
-      throw malformed(`no value begins with ${tag}`);
+      throw malformed(detail(`no value begins with ${tag}`));
   }
 }
 
@@ -319,7 +319,7 @@ function readFloat(reader: Reader): number {
 function readBigint(reader: Reader): bigint {
   const bytes = reader.bytes();
   if (bytes.length === 0) return 0n;
-  if (bytes.length > VALUE_BYTES_MAX) throw malformed("a value is too large");
+  if (bytes.length > VALUE_BYTES_MAX) throw malformed(detail("a value is too large"));
   if (bytes[bytes.length - 1] === 0) throw malformed(detail("a value has a shorter encoding"));
   const digits: string[] = [];
   for (let index = bytes.length - 1; index >= 0; index--) {
@@ -336,7 +336,7 @@ function readDate(reader: Reader): Date {
 }
 
 function readArray(reader: Reader, depth: number): readonly Value[] {
-  if (depth === VALUE_DEPTH_MAX) throw malformed("a value is nested too deeply");
+  if (depth === VALUE_DEPTH_MAX) throw malformed(detail("a value is nested too deeply"));
   const count = reader.count();
   const items: Value[] = [];
   for (let index = 0; index < count; index++) items.push(readNested(reader, depth + 1));
@@ -348,7 +348,7 @@ const recentKeys: string[] = [];
 const RECENT_KEYS = 64;
 
 function readRecord(reader: Reader, depth: number): { readonly [key: string]: Value } {
-  if (depth === VALUE_DEPTH_MAX) throw malformed("a value is nested too deeply");
+  if (depth === VALUE_DEPTH_MAX) throw malformed(detail("a value is nested too deeply"));
   const count = reader.count(2);
   const record: Record<string, Value> = {};
   for (let index = 0; index < count; index++) {
