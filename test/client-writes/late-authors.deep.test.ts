@@ -271,6 +271,27 @@ it("an undo counts although a part of its step is outdated", () =>
     expect(rows).toEqual(["q.z"]);
   }));
 
+it.for(
+  ["x", "new"].flatMap((id) =>
+    [
+      ["ann", "bob"],
+      ["bob", "ann"],
+    ].map((order) => ({ id, order })),
+  ),
+)("the undo of a deletion of $id outlasts another user's deletion: $order", ({ id, order }) =>
+  onSite(async (site) => {
+    const rows = await rowsAfter(site, order, async (ann, bob) => {
+      const history = createUndoManager(bob);
+      await ann.put({ board: "p", id: "new" });
+      await site.rest();
+      await Promise.all([ann.delete(["p", id]), bob.delete(["p", id])]);
+      await site.rest();
+      history.undo();
+    });
+    expect(rows).toEqual(["p.new", "p.x", "q.z"]);
+  }),
+);
+
 // The mark of a gap lies in bits of an actor that are otherwise random.
 it.for([1, 2, 3, 4, 5])("nobody repeats the deletion of a move that a second rebase has omitted: seed %i", (seed) =>
   onSite(async (site) => {

@@ -31,7 +31,7 @@ export interface RebaseContext<State> {
   readonly refusedTimes: ReadonlySet<HybridTime>;
   /** Set if the new state lacks events from before the rebased ones; `copied` if it has copies of some of them. */
   readonly earlier?: "lost" | "copied" | undefined;
-  /** For `Rebaser.removeAgain`: `former` has a removal and its undo, both of which the new state lacks. */
+  /** `former` has a removal and its undo, both of which the new state lacks. */
   readonly lacksUndo?: boolean;
   /** For `Rebaser.removeAgain`: spares the keys that `former` has, and the values of other nodes, which a check may protect. */
   readonly onlyOwn?: boolean;
@@ -111,6 +111,8 @@ export interface OmissionFacts {
 
 /** Follows the events of one rebase in order. */
 export interface Omissions {
+  /** The events whose values or increments an event replaces or removes. */
+  namedBy(event: WrittenEvent): Dot[];
   /** Whether the event must be set aside. */
   bars(event: WrittenEvent, intent?: Intent): boolean;
   counts(event: WrittenEvent, intent?: Intent): void;
