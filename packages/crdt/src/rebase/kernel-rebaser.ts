@@ -232,6 +232,7 @@ class KernelRebaser implements Rebaser<KernelState> {
         value: operations.values[index],
         details: operations.details[index] ?? PLAIN,
         actors,
+        operations,
         at,
         context,
       };

@@ -52,8 +52,7 @@ export function nestedRewriter(valueOf?: (operation: Operation) => unknown): (op
   );
   return (operation) => {
     const shape = shapeOf(operation.cursor.kind);
-    if (shape === SHAPE_MAP)
-      return (isRepetition(operation) && mayBeUndone(operation)) || rewriteRemoval(operation, seenCounters);
+    if (shape === SHAPE_MAP) return mayBeUndone(operation) || rewriteRemoval(operation, seenCounters);
     if (lacksTarget(operation)) return false;
     if (shape === SHAPE_COUNTER) return rewriteIncrement(operation);
     if (shape === SHAPE_LOG) return rewriteAppend(operation);

@@ -2,13 +2,12 @@
  * An operation is *outdated* if another node has replaced or removed its result, and the new state has a copy of that write. The copy was
  * made while the server lacked the operation, so the two would count as concurrent.
  */
-import { actorNode } from "../actor.ts";
 import { SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { kernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
-import { type MapStore, type RegisterDot, isChainAlive } from "../kernel/store.ts";
-import { dotsOf, placeOf } from "./overwrites.ts";
+import { type MapStore, isChainAlive } from "../kernel/store.ts";
+import { placeOf } from "./overwrites.ts";
 
 /** Tells the operations of one event apart. */
 export function nameOf({ cursor, path, key }: Operation): string {
@@ -26,10 +25,7 @@ export function outdatedAmong(events: readonly Operation[][], safeFrom: number, 
     const { cursor, path, key, context } = operation;
     const place = [...path.keys, key];
     const has = ({ root }: KernelState): boolean => isChainAlive((root as MapStore).children.get(place[0] as string));
-    if (shapeOf(cursor.kind) === SHAPE_MAP) {
-      if (context.lacksUndo && isPutBack(operation)) return true;
-      spared.add(JSON.stringify(placeOf(operation)));
-    }
+    if (shapeOf(cursor.kind) === SHAPE_MAP) spared.add(JSON.stringify(placeOf(operation)));
     if ([...place, ""].some((_, depth) => spared.has(JSON.stringify(place.slice(0, depth))))) return false;
     if (isSafe && cursor.parent && !has(cursor.state) && !has(context.former)) removed.add(place[0]);
     return removed.has(place[0]) || isReplaced?.(operation, typeName);
@@ -46,16 +42,4 @@ export function outdatedAmong(events: readonly Operation[][], safeFrom: number, 
         ),
     )
     .toReversed();
-}
-
-/**
- * Whether another node has written the key of a deletion, and the new state has nothing as recent there. That was an undo which is
- * omitted with its step, and may rely on the value that this deletion would remove. It may also rely on a later insertion. The merged
- * fields of both would then add up, so a key that has any is excepted.
- */
-function isPutBack({ cursor, former, key, at }: Operation): boolean {
-  const [shown, held] = [former, cursor].map((map) => (map.find() as MapStore | undefined)?.children.get(key));
-  const isMissing = ({ actor, time }: RegisterDot): boolean =>
-    actorNode(former.state.actors.name(actor)) !== actorNode(at.actor) && dotsOf(held).every((dot) => dot.time < time);
-  return !shown?.sibling && !held?.sibling && dotsOf(shown).some(isMissing);
 }

@@ -31,7 +31,7 @@ export interface RebaseContext<State> {
   readonly refusedTimes: ReadonlySet<HybridTime>;
   /** Set if the new state lacks events from before the rebased ones; `copied` if it has copies of some of them. */
   readonly earlier?: "lost" | "copied" | undefined;
-  /** `former` has a removal and its undo, both of which the new state lacks. */
+  /** For `Rebaser.removeAgain`: `former` has a removal and its undo, both of which the new state lacks. */
   readonly lacksUndo?: boolean;
   /** For `Rebaser.removeAgain`: spares the keys that `former` has, and the values of other nodes, which a check may protect. */
   readonly onlyOwn?: boolean;

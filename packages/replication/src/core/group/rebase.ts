@@ -159,11 +159,7 @@ export class Rebase {
     this.lacksEarlier = marks.length > 0;
     const isCopied = hasCopies(baseVector, earlier);
     const hasExcluded = this.#takeAll(
-      {
-        ...this.#context(),
-        earlier: isCopied ? "copied" : this.lacksEarlier ? "lost" : undefined,
-        lacksUndo: Math.min(...marks) === UNDONE_REMOVALS,
-      },
+      { ...this.#context(), earlier: isCopied ? "copied" : this.lacksEarlier ? "lost" : undefined },
       removers,
     );
     // A tab, which gives no `mirrors`, does not know whether its leader has omitted a removal.
