@@ -6,7 +6,7 @@ import { createGroupStore, createNode, exportGroups, lwwMap } from "coppice";
 import { levelStorage } from "coppice/level";
 import { lmdbStorage } from "coppice/lmdb";
 import { hideFromVite } from "coppice/http";
-import { createServer } from "vite";
+import { build, createServer } from "vite";
 import { expect, it, onTestFinished } from "vitest";
 import { freePort } from "../support/attached-server.ts";
 
@@ -81,7 +81,7 @@ it("hides exports, keys and tokens, and serves other files under the same addres
     "daemon/storage.json",
     ".env",
   ];
-  const served = ["public/data/page.txt", "db/CURRENT", "src/groups/page.txt"];
+  const served = ["public/data/page.txt", "db/CURRENT", "src/groups/page.txt", "src/token/a.txt", "src/storage.json"];
   const get = await serve(project(Object.fromEntries([...hidden, ...served].map((name) => [name, SECRET]))), "/", true);
   const others = ["data/page.txt", "db/CURRENT?import&raw", "src/groups/page.txt"];
   const arrived = [];
@@ -100,4 +100,13 @@ it("hides a storage in its first run, and an export of any name", async () => {
   const get = await serve(root, "/", true);
   expect(await get("page.txt")).toContain("Hello");
   for (const path of ["views/db/notes.txt", "backup.txt"]) expect(await get(path)).toMatch(/^hideFromVite/);
+});
+
+it("hides a token by itself, and refuses a build that would publish it", async () => {
+  const root = project({ "index.html": "Hello", "public/admin.txt": `cop_${"0a".repeat(28)}\n` });
+  expect(await (await serve(root, "/", true))("admin.txt")).toContain("it is a token");
+  const run = () => build({ configFile: false, logLevel: "silent", root, plugins: [hideFromVite()] });
+  await expect(run()).rejects.toThrow("admin.txt: it is a token");
+  rmSync(join(root, "public/admin.txt"));
+  await expect(run()).resolves.toBeDefined();
 });
