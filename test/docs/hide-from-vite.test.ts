@@ -103,7 +103,7 @@ it("hides a storage in its first run, and an export of any name", async () => {
 });
 
 it("hides a token by itself, and refuses a build that would publish it", async () => {
-  const root = project({ "index.html": "Hello", "public/admin.txt": `cop_${"0a".repeat(28)}\n` });
+  const root = project({ "index.html": "Hello", "public/admin.txt": `cop_${"0".repeat(12)}_${"a".repeat(43)}\n` });
   expect(await (await serve(root, "/", true))("admin.txt")).toContain("it is a token");
   const run = () => build({ configFile: false, logLevel: "silent", root, plugins: [hideFromVite()] });
   await expect(run()).rejects.toThrow("admin.txt: it is a token");

@@ -1,13 +1,13 @@
 // Recognizes the files that hold a node's data or secrets; see "The data directory" in `docs/reference/formats.md`.
 import { closeSync, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
+import { tokenId } from "../auth/token-text.ts";
 
 /** SQLite's files, and exports that may be unfinished or compressed. */
 const DATA_NAME = /^data\.sqlite(?:-\w+)?$|\.coppice(?:\.(?:part|gz|bz2|xz|zst|zip))?$/;
 const EXPORT_START = "COPPICE";
 /** The version of an export follows its start. In a text, a printable character or white space would. */
 const VERSION_MAX = 8;
-const TOKEN = /^\s*cop_[\w-]{32,}\s*$/;
 const START_BYTES = 128;
 
 /** A folder with all files of one entry is a data directory, or a part of one. */
@@ -50,7 +50,7 @@ function contentReasonOf(path: string): string | undefined {
     const start = bytes.toString("latin1", 0, readSync(file, bytes));
     if (start.startsWith(EXPORT_START) && start.charCodeAt(EXPORT_START.length) <= VERSION_MAX)
       return "it is an export";
-    return TOKEN.test(start) ? "it is a token" : undefined;
+    return tokenId(start.trim()) && "it is a token";
   } finally {
     closeSync(file);
   }
