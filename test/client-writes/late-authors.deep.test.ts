@@ -240,7 +240,7 @@ it("a row that has survived a concurrent deletion stays while its move is missin
 async function rowsAfter(site: Site, order: string[], write: (ann: Cards, bob: Cards) => Promise<void>) {
   await site.serve();
   await site.server.cards.putAll([
-    { board: "p", id: "x", n: 1 },
+    { board: "p", id: "x" },
     { board: "q", id: "z" },
   ]);
   const backup = await site.backup("server");
@@ -271,34 +271,30 @@ it("an undo counts although a part of its step is outdated", () =>
     expect(rows).toEqual(["q.z"]);
   }));
 
-it.for(["ann bob", "bob ann"])("the undo of a deletion outlasts another user's deletion: %s", (order) =>
+it.for(["ann cat bob", "ann bob cat"])("three undone deletions of a row double nothing: %s", (order) =>
   onSite(async (site) => {
-    const rows = await rowsAfter(site, order.split(" "), async (ann, bob) => {
-      const history = createUndoManager(bob);
-      await ann.put({ board: "p", id: "new" });
+    await site.serve();
+    const row = { board: "p", id: "x", n: 1 };
+    await site.server.cards.put(row);
+    const backup = await site.backup("server");
+    for (const user of ["bob", "ann", "cat"]) {
+      const { cards } = await site.open(user);
+      const history = createUndoManager(cards);
       await site.rest();
-      await Promise.all([ann.delete(["p", "x"]), bob.delete(["p", "x"])]);
+      await cards.delete(["p", "x"]);
       await site.rest();
       history.undo();
-    });
-    expect(rows).toEqual(["p.new", "p.x", "q.z"]);
+      await site.rest();
+    }
+    await site.close(...USERS);
+    await site.serve(backup);
+    for (const user of order.split(" ")) {
+      await site.open(user);
+      await sleep(10_000);
+    }
+    expect([await site.rest(), site.server.cards.get(["p", "x"])]).toEqual([true, row]);
   }),
 );
-
-it("the undo of a deletion counts although a lost write has changed its row since", () =>
-  onSite(async (site) => {
-    await rowsAfter(site, ["bob"], async (ann, bob) => {
-      const history = createUndoManager(bob);
-      await ann.put({ board: "p", id: "new" });
-      await site.rest();
-      await bob.delete(["p", "x"]);
-      await site.rest();
-      history.undo();
-      await site.rest();
-      await ann.update(["p", "x"], { title: "ann" });
-    });
-    expect(site.server.cards.get(["p", "x"])).toEqual({ board: "p", id: "x", n: 1 });
-  }));
 
 // The mark of a gap lies in bits of an actor that are otherwise random.
 it.for([1, 2, 3, 4, 5])("nobody repeats the deletion of a move that a second rebase has omitted: seed %i", (seed) =>

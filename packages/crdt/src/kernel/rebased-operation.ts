@@ -18,8 +18,6 @@ export interface Operation {
   readonly details: Details;
   /** The actors that `details` refers to by index. */
   readonly actors: readonly Actor[];
-  /** All operations of the original event. */
-  readonly operations: Operations;
   /** The original event. */
   readonly at: Stamp;
   readonly context: RebaseContext<KernelState>;

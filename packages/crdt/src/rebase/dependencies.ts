@@ -29,16 +29,11 @@ function isList({ key, kind }: Cursor): boolean {
  * Whether an operation changes something whose creation is lost. A target that another writer has removed concurrently is
  * not lost: the original would have met the same removal.
  */
-export function lacksTarget({ cursor, former, operations, context }: Operation): boolean {
+export function lacksTarget({ cursor, former, context }: Operation): boolean {
   let [here, there]: (Cursor | undefined)[] = [cursor, former];
   for (; here !== undefined && there !== undefined; [here, there] = [here.parent, there.parent]) {
-    const creation = creationOf(there);
-    const register = creation?.find() as RegisterStore | undefined;
+    const register = creationOf(there)?.find() as RegisterStore | undefined;
     if (register === undefined || creationOf(here)?.find() !== undefined) continue;
-    // The undo of a deletion creates its target, possibly after the parts. A later write may have replaced that in the former state.
-    const creates = (key: string, index: number): boolean =>
-      key === creation?.key && operations.kinds[index] === creation.kind;
-    if (context.intent?.undoes && operations.keys.some(creates)) continue;
     const dots = liveDots(register);
     if (dots.every(({ actor, seq }) => context.isLost({ actor: context.former.actors.name(actor), seq }))) return true;
   }

@@ -232,7 +232,6 @@ class KernelRebaser implements Rebaser<KernelState> {
         value: operations.values[index],
         details: operations.details[index] ?? PLAIN,
         actors,
-        operations,
         at,
         context,
       };

@@ -64,11 +64,6 @@ export class NestedOmissions implements KernelOmissions {
     this.#hasRows = hasRows;
   }
 
-  namedBy(event: WrittenEvent): Dot[] {
-    const { operations, actors } = this.#read(event);
-    return operations.details.flatMap((details) => namedIn(details ?? PLAIN, actors));
-  }
-
   bars(event: WrittenEvent, intent: Intent = {}): boolean {
     const { parts, removes, carries, replaces, spares, undoes, omit, isNeedless } = intent;
     const { isLost } = this.#facts;

@@ -111,8 +111,6 @@ export interface OmissionFacts {
 
 /** Follows the events of one rebase in order. */
 export interface Omissions {
-  /** The events whose values or increments an event replaces or removes. */
-  namedBy(event: WrittenEvent): Dot[];
   /** Whether the event must be set aside. */
   bars(event: WrittenEvent, intent?: Intent): boolean;
   counts(event: WrittenEvent, intent?: Intent): void;

@@ -260,15 +260,11 @@ export class Rebase {
     const all = this.#readEvents(seen);
     const events = all.filter((event) => !this.#find(event));
     for (const event of events) this.#open.add(writeNumber(event));
+    const everywhere = new Set<number>();
+    const voided = this.#pairs(all, everywhere);
+    for (const undo of all) this.#followTrace(undo, events, voided, everywhere);
     const isLost = this.lacksEarlier ? ({ actor, seq }: Dot) => this.#past.known(actor) < seq : undefined;
     const omissions = this.#rebaser?.omissions?.({ isLost });
-    const followsLost = (event: RunEvent): boolean =>
-      (omissions?.namedBy(event) ?? this.#rebaser?.targetsOf?.(event.delta, event).map(([dot]) => dot))?.some((dot) =>
-        context.isLost(dot),
-      ) ?? true;
-    const everywhere = new Set<number>();
-    const voided = this.#pairs(all, everywhere, followsLost);
-    for (const undo of all) this.#followTrace(undo, events, voided, everywhere);
     if (omissions) this.#recall(seen, omissions);
     let hasExcluded = false;
     this.#source.type.foresee?.(
@@ -450,11 +446,7 @@ export class Rebase {
   }
 
   /** An undo and its step are void in all their groups, which adds them to `everywhere`, or only here if one has no other group. */
-  #pairs(
-    all: readonly RunEvent[],
-    everywhere: Set<number>,
-    followsLost: (event: RunEvent) => boolean,
-  ): Map<RunEvent, Dot | undefined> {
+  #pairs(all: readonly RunEvent[], everywhere: Set<number>): Map<RunEvent, Dot | undefined> {
     const [request, rebaser] = [this.#request, this.#rebaser];
     const keysOf = (event: RunEvent): string[] => rebaser?.keysOf?.(event.delta, event) ?? [];
     const isOmitted = (event: Dot): boolean =>
@@ -464,7 +456,7 @@ export class Rebase {
     const isDoubtful = (event: RunEvent): boolean =>
       // A tab, which gives no `mirrors`, lacks the events that its leader has omitted.
       !request.mirrors ||
-      (this.lacksEarlier && followsLost(event)) ||
+      this.lacksEarlier ||
       isOmitted(event) ||
       (!this.#find(event) && (!mayOmit(event) || this.#wasOmitted(event)));
     let affected: Set<RunEvent> | undefined;
@@ -480,9 +472,7 @@ export class Rebase {
         const isSafe =
           undoes.every((undone) => writeNumber(undone) + 1 === writeNumber(event)) ||
           rebaser?.isRepeatable(event.delta, event);
-        // The undo of a removal also protects its values from the removals of others, which may be among the lost writes.
-        const isExact = !this.lacksEarlier || this.#stepOf(event).some((each) => this.#facts.removes(each));
-        if (isSafe && isExact && !(affected ??= affectedBy(all, isDoubtful, keysOf)).has(event)) return false;
+        if (isSafe && !(affected ??= affectedBy(all, isDoubtful, keysOf)).has(event)) return false;
         const step = note.parts && undoes.find((undone) => this.#noteOf(undone)?.parts);
         if (step === undefined) return true;
         if (request.mirrors?.(note, this.#noteOf(step) as WriteNote) !== true) return false;
