@@ -110,3 +110,14 @@ it("hides a token by itself, and refuses a build that would publish it", async (
   rmSync(join(root, "public/admin.txt"));
   await expect(run()).resolves.toBeDefined();
 });
+
+it("refuses a build whose worker imports an export", async () => {
+  const root = project({
+    "index.html": '<script type="module">new Worker(new URL("./worker.js", import.meta.url));</script>',
+    "worker.js": 'import text from "./rows.coppice?raw"; console.log(text);',
+    "rows.coppice": SECRET,
+  });
+  await expect(build({ configFile: false, logLevel: "silent", root, plugins: [hideFromVite()] })).rejects.toThrow(
+    "rows.coppice: it has",
+  );
+});

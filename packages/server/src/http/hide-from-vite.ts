@@ -20,6 +20,8 @@ export interface VitePlugin {
   readonly name: string;
   /** Runs before Vite's own plugins, which load any file as text. */
   readonly enforce: "pre";
+  /** Adds the plugin to the builds of workers, which Vite runs without the project's plugins. */
+  readonly config: () => { worker: { plugins: () => VitePlugin[] } };
   /** Refuses a build that would copy a node's data. */
   readonly configResolved: (config: { readonly command: string; readonly publicDir: string }) => void;
   /** Refuses such a file as a module. */
@@ -30,14 +32,15 @@ export interface VitePlugin {
 
 /**
  * Returns a Vite plugin with which the development server answers 403 for Coppice's storages, generated tokens and backups. A build
- * fails if the folder `public` has any. The plugin recognizes them by their content, so also copies and those behind symbolic links. It
- * does not recognize archives, or the files of `exportRows`. It also hides other databases of LevelDB and LMDB, and files named
- * `data.sqlite`.
+ * fails if the folder `public` has any, or a module imports one. It still includes a file that HTML, CSS or `new URL` names. The plugin
+ * recognizes files by their content, so also copies and those behind symbolic links. It does not recognize archives, tokens within other
+ * text, or the files of `exportRows`. It also hides other databases of LevelDB and LMDB, and files named `data.sqlite`.
  */
 export function hideFromVite(): VitePlugin {
   return {
     name: "coppice-hide-data",
     enforce: "pre",
+    config: () => ({ worker: { plugins: () => [hideFromVite()] } }),
     configResolved({ command, publicDir }) {
       if (command !== "build" || !existsSync(publicDir)) return;
       for (const name of readdirSync(publicDir, { recursive: true, encoding: "utf8" })) check(join(publicDir, name));
