@@ -336,3 +336,93 @@ it("a late write counts if its author's own deletion of the key is refused", () 
     }
     expect([await site.rest(), rowsOf(site.server)]).toEqual([true, ["p.old", "p.x", "p.y"]]);
   }));
+
+/** Bob deletes `p.x` and undoes that. `meanwhile` runs between the two. */
+async function undoDeletion(site: Site, bob: Cards, meanwhile?: () => Promise<unknown>): Promise<void> {
+  const history = createUndoManager(bob);
+  await bob.delete(["p", "x"]);
+  await meanwhile?.();
+  await site.rest();
+  history.undo();
+  await site.rest();
+}
+
+async function listedKeys(site: Site, user: string): Promise<unknown[]> {
+  const { node } = await site.open(user);
+  await sleep(10_000);
+  return (await node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
+}
+
+const EDITS = {
+  increment: (cards: Cards) => cards.change(["p", "x"], ({ n }) => n.increment(1)),
+  update: (cards: Cards) => cards.update(["p", "x"], { title: "cat" }),
+};
+
+it.for(["increment", "update"] as const)("an %s is listed if its row has only the trace of an undo", (edit) =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "q", id: "x" });
+    const backup = await site.backup("server");
+    const [ann, bob, cat] = [await site.open("ann"), await site.open("bob"), await site.open("cat")];
+    await site.rest();
+    await transact(() => [ann.cards.delete(["q", "x"]), ann.cards.put({ board: "p", id: "x" })]);
+    await site.rest();
+    await undoDeletion(site, bob.cards);
+    await EDITS[edit](cat.cards);
+    await site.rest();
+    await site.close(...USERS);
+    await site.serve(backup);
+    expect([await listedKeys(site, "bob"), await listedKeys(site, "cat")]).toEqual([[], ["p\0x"]]);
+    expect(rowsOf(site.server)).toEqual(["q.x"]);
+  }),
+);
+
+it.for(["ann bob", "bob ann"])("a deletion counts beside another user's undone one: %s", (order) =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "x" });
+    const backup = await site.backup("server");
+    const [ann, bob, cat] = [await site.open("ann"), await site.open("bob"), await site.open("cat")];
+    await site.rest();
+    await cat.cards.put({ board: "p", id: "y" });
+    await site.rest();
+    await ann.node.disconnect("server");
+    void ann.cards.delete(["p", "x"]);
+    await undoDeletion(site, bob.cards, () => ann.node.connect(SERVER));
+    await site.close(...USERS);
+    await site.serve(backup);
+    const kept = [];
+    for (const user of order.split(" ")) {
+      const { node } = await site.open(user);
+      await sleep(10_000);
+      for (const { id, epoch, serial } of await node.superseded())
+        kept.push([user, Object.keys((await node.readSuperseded(id, epoch, serial))?.value as object).toSorted()]);
+    }
+    expect(rowsOf(site.server)).toEqual([]);
+    expect(kept).toContainEqual(["bob", ["p\0x", "p\0y"]]);
+  }),
+);
+
+it("a deletion that has found nothing is not acknowledged if a restore brings the key back", () =>
+  onSite(async (site) => {
+    const type = lwwMap<number>();
+    site.types = [CARDS.type, type];
+    await site.serve();
+    const [ann, bob] = [await site.open("ann", { types: site.types }), await site.open("bob", { types: site.types })];
+    const [own, other] = [await ann.node.open(ID, type), await bob.node.open(ID, type)];
+    await other.mutate((m) => m.set("k", 1));
+    await site.rest();
+    const backup = await site.backup("server");
+    await other.mutate((m) => m.delete("k"));
+    await site.rest();
+    await ann.node.disconnect("server");
+    void own.mutate((m) => m.set("own", 1));
+    const outcome = own
+      .mutate((m) => m.delete("k"), { ack: { replicas: 1 }, timeoutMs: 60_000 })
+      .catch((error: unknown) => error);
+    await site.close("bob");
+    await site.serve(backup);
+    await ann.node.connect(SERVER);
+    expect(await outcome).toMatchObject({ code: "FORBIDDEN" });
+    expect(own.value()).toEqual({ k: 1, own: 1 });
+  }));

@@ -1,4 +1,5 @@
 // Finds what an operation needs in the new state in order to have its original effect.
+import type { Dot } from "../dotted-version-vector.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_BODY, KIND_LWW, KIND_MAP, KIND_MVREGISTER, KIND_TREE } from "../kernel/kinds.ts";
 import { liveDots, writeRegister } from "../kernel/register.ts";
@@ -25,17 +26,25 @@ function isList({ key, kind }: Cursor): boolean {
   return kind === KIND_BODY && key === LIST;
 }
 
+/** Whether the new state may never have had the values of a write. What looks like a copy may be the trace of an omitted undo. */
+export function mayBeLost({ context }: Operation, write: Dot): boolean {
+  const copy = context.successorOf(write);
+  return copy ? context.earlier === "copied" && copy.actor !== write.actor : context.isLost(write);
+}
+
 /**
  * Whether an operation changes something whose creation is lost. A target that another writer has removed concurrently is
  * not lost: the original would have met the same removal.
  */
-export function lacksTarget({ cursor, former, context }: Operation): boolean {
+export function lacksTarget(operation: Operation): boolean {
+  const { cursor, former, context } = operation;
   let [here, there]: (Cursor | undefined)[] = [cursor, former];
   for (; here !== undefined && there !== undefined; [here, there] = [here.parent, there.parent]) {
     const register = creationOf(there)?.find() as RegisterStore | undefined;
     if (register === undefined || creationOf(here)?.find() !== undefined) continue;
     const dots = liveDots(register);
-    if (dots.every(({ actor, seq }) => context.isLost({ actor: context.former.actors.name(actor), seq }))) return true;
+    if (dots.every(({ actor, seq }) => mayBeLost(operation, { actor: context.former.actors.name(actor), seq })))
+      return true;
   }
   return false;
 }

@@ -5,6 +5,7 @@ import { reveal } from "../kernel/register.ts";
 import type { KernelRules } from "../kernel/rules.ts";
 import type { RegisterStore } from "../kernel/store.ts";
 import { withoutRefusedFields } from "../types/row-version.ts";
+import { mayBeLost } from "./dependencies.ts";
 import { NESTED_RULES, nestedRewriter } from "./nested.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { replacedDots } from "./overwrites.ts";
@@ -22,11 +23,14 @@ export const ROW_RULES: KernelRules = {
 const KEY_SEPARATOR = "\0";
 
 /** After a lost move of another node, the row is still at its origin, so an update must not insert it. */
-function mayFollowLostMove({ key, details: { actors, seqs }, actors: names, at, context }: Operation): boolean {
+function mayFollowLostMove(operation: Operation): boolean {
+  const { key, details, actors: names, at } = operation;
   if (!key.includes(KEY_SEPARATOR)) return false;
-  return actors.some((index, place) => {
+  return details.actors.some((index, place) => {
     const actor = names[index] as Actor;
-    return actorNode(actor) !== actorNode(at.actor) && context.isLost({ actor, seq: seqs[place] as number });
+    return (
+      actorNode(actor) !== actorNode(at.actor) && mayBeLost(operation, { actor, seq: details.seqs[place] as number })
+    );
   });
 }
 
