@@ -111,6 +111,24 @@ it("hides a token by itself, and refuses a build that would publish it", async (
   await expect(run()).resolves.toBeDefined();
 });
 
+it("hides tokens and invites as commands print them, and serves text that only mentions one", async () => {
+  const [token, invite] = [`cop_${"0".repeat(12)}_${"a".repeat(43)}`, "coppice-invite-1.eyJ0byI6W119"];
+  const hidden = {
+    "token.json": JSON.stringify({ id: "0", label: "é".repeat(200), token }),
+    "pretty.json": JSON.stringify({ token, id: "0" }, undefined, 2),
+    "invite.json": JSON.stringify({ id: "0", invite }),
+    "invite.txt": `${invite}\n`,
+    "powershell.txt": "",
+  };
+  const root = project({ ...hidden, "help.txt": `Paste ${invite}`, "other.json": '{"token":"word"}' });
+  writeFileSync(join(root, "powershell.txt"), `\uFEFF${token}\r\n`, "utf16le");
+  const get = await serve(root, "/", true);
+  const refused = [];
+  for (const path of [...Object.keys(hidden), "help.txt", "other.json"])
+    if ((await get(path)).startsWith("hideFromVite")) refused.push(path);
+  expect(refused).toEqual(Object.keys(hidden));
+});
+
 it("refuses a build whose worker imports an export", async () => {
   const root = project({
     "index.html": '<script type="module">new Worker(new URL("./worker.js", import.meta.url));</script>',

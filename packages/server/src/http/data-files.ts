@@ -8,7 +8,11 @@ const DATA_NAME = /^data\.sqlite(?:-\w+)?$|\.coppice(?:\.(?:part|gz|bz2|xz|zst|z
 const EXPORT_START = "COPPICE";
 /** The version of an export follows its start. In a text, a printable character or white space would. */
 const VERSION_MAX = 8;
-const START_BYTES = 128;
+/** The JSON of a token lists its label and domains first. */
+const START_BYTES = 4096;
+/** What `coppice token create` and `coppice invite` print, also with `--json`. */
+const PRINTED = /^(?:\{.*"(?:token|invite)": *")?([\w.-]+)(?:"|\s*$)/s;
+const INVITE_START = "coppice-invite-1.";
 
 /** A folder with all files of one entry is a data directory, or a part of one. */
 const MARKS: readonly (readonly string[])[] = [
@@ -50,7 +54,9 @@ function contentReasonOf(path: string): string | undefined {
     const start = bytes.toString("latin1", 0, readSync(file, bytes));
     if (start.startsWith(EXPORT_START) && start.charCodeAt(EXPORT_START.length) <= VERSION_MAX)
       return "it is an export";
-    return tokenId(start.trim()) && "it is a token";
+    // PowerShell redirects output as UTF-16, with a byte order mark.
+    const printed = PRINTED.exec(start.replaceAll(/[^ -~\n]/g, "").trim())?.[1] ?? "";
+    return printed.startsWith(INVITE_START) ? "it is an invite" : tokenId(printed) && "it is a token";
   } finally {
     closeSync(file);
   }
