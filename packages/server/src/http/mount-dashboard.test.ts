@@ -124,3 +124,12 @@ test("in a fleet it shows the groups, users and refusals of its own server", asy
   expect(await read(other, "dashboard/refusals")).toMatchObject({ refusals: [{ user: "ann", reason: "too many" }] });
   expect(await read(one, "dashboard/refusals")).toEqual({ refusals: [] });
 });
+
+test("a repeated notice is shown once, and hides no others", async () => {
+  const notices = new NoticeLog();
+  notices.add({ code: "STUCK", message: "first" });
+  for (let count = 0; count < 50; count++) notices.add({ code: "WRITE_REFUSED", message: "again" });
+  expect(await firstEvent(await start({ notices }), "dashboard/stream")).toMatchObject({
+    notices: [{ message: "again" }, { message: "first" }],
+  });
+});

@@ -107,10 +107,17 @@ export class OverviewFeed {
       rosterProblems: members?.rosterProblems() ?? [],
       ...usersOverview(node, this.#context.userWrites),
       feeds: this.#internals.feeds(),
-      notices: this.#notices.latest(NOTICES),
+      notices: distinct(this.#notices.latest(Infinity)).slice(0, NOTICES),
       rates: this.#rates,
     };
   }
+}
+
+/** A client retries a held-back write, and its notices would hide all others. */
+function distinct(notices: readonly LoggedNotice[]): LoggedNotice[] {
+  const isSame = (one: LoggedNotice, other: LoggedNotice): boolean =>
+    one.code === other.code && one.message === other.message && one.peer === other.peer;
+  return notices.filter((notice, index) => notices.findIndex((other) => isSame(notice, other)) === index);
 }
 
 async function probe(check: Promise<void>): Promise<Overview["storage"]> {
