@@ -104,27 +104,30 @@ it("hides a storage in its first run, and an export of any name", async () => {
 
 it("hides a token by itself, and refuses a build that would publish it", async () => {
   const root = project({ "index.html": "Hello", "public/admin.txt": `cop_${"0".repeat(12)}_${"a".repeat(43)}\n` });
-  expect(await (await serve(root, "/", true))("admin.txt")).toContain("it is a token");
+  expect(await (await serve(root, "/", true))("admin.txt")).toContain("it has a token");
   const run = () => build({ configFile: false, logLevel: "silent", root, plugins: [hideFromVite()] });
-  await expect(run()).rejects.toThrow("admin.txt: it is a token");
+  await expect(run()).rejects.toThrow("admin.txt: it has a token");
   rmSync(join(root, "public/admin.txt"));
   await expect(run()).resolves.toBeDefined();
 });
 
-it("hides tokens and invites as commands print them, and serves text that only mentions one", async () => {
-  const [token, invite] = [`cop_${"0".repeat(12)}_${"a".repeat(43)}`, "coppice-invite-1.eyJ0byI6W119"];
+it("hides tokens and invites as commands print them, and serves a page that has one on purpose", async () => {
+  const [token, invite] = [`cop_${"0".repeat(12)}_${"a".repeat(43)}`, `coppice-invite-1.${"e".repeat(90)}`];
   const hidden = {
     "token.json": JSON.stringify({ id: "0", label: "é".repeat(200), token }),
     "pretty.json": JSON.stringify({ token, id: "0" }, undefined, 2),
     "invite.json": JSON.stringify({ id: "0", invite }),
     "invite.txt": `${invite}\n`,
+    "with-note.txt": `${invite}\nnote: this node listens on loopback only\n`,
+    "npm.txt": `\n> app@1.0.0 token\n> coppice token create\n\n${token}\n${token}\n`,
+    "settings.txt": `COPPICE_TOKEN=${token}`,
     "powershell.txt": "",
   };
-  const root = project({ ...hidden, "help.txt": `Paste ${invite}`, "other.json": '{"token":"word"}' });
+  const root = project({ ...hidden, "page.js": `export const token = "${token}";`, "other.json": '{"token":"word"}' });
   writeFileSync(join(root, "powershell.txt"), `\uFEFF${token}\r\n`, "utf16le");
   const get = await serve(root, "/", true);
   const refused = [];
-  for (const path of [...Object.keys(hidden), "help.txt", "other.json"])
+  for (const path of [...Object.keys(hidden), "page.js", "other.json"])
     if ((await get(path)).startsWith("hideFromVite")) refused.push(path);
   expect(refused).toEqual(Object.keys(hidden));
 });

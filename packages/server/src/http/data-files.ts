@@ -1,18 +1,15 @@
 // Recognizes the files that hold a node's data or secrets; see "The data directory" in `docs/reference/formats.md`.
 import { closeSync, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { tokenId } from "../auth/token-text.ts";
 
 /** SQLite's files, and exports that may be unfinished or compressed. */
 const DATA_NAME = /^data\.sqlite(?:-\w+)?$|\.coppice(?:\.(?:part|gz|bz2|xz|zst|zip))?$/;
 const EXPORT_START = "COPPICE";
 /** The version of an export follows its start. In a text, a printable character or white space would. */
 const VERSION_MAX = 8;
-/** The JSON of a token lists its label and domains first. */
-const START_BYTES = 4096;
-/** What `coppice token create` and `coppice invite` print, also with `--json`. */
-const PRINTED = /^(?:\{.*"(?:token|invite)": *")?([\w.-]+)(?:"|\s*$)/s;
-const INVITE_START = "coppice-invite-1.";
+const START_BYTES = 64 * 1024;
+/** A token or an invite as a command prints it, also with `--json`. Any other string literal may be meant for the page. */
+const SECRET = /(?:(?<!["'`])|"(?:token|invite)": *")(?:cop_[0-9a-f]{12}_|coppice-invite-1\.)[\w-]{43}/;
 
 /** A folder with all files of one entry is a data directory, or a part of one. */
 const MARKS: readonly (readonly string[])[] = [
@@ -54,9 +51,8 @@ function contentReasonOf(path: string): string | undefined {
     const start = bytes.toString("latin1", 0, readSync(file, bytes));
     if (start.startsWith(EXPORT_START) && start.charCodeAt(EXPORT_START.length) <= VERSION_MAX)
       return "it is an export";
-    // PowerShell redirects output as UTF-16, with a byte order mark.
-    const printed = PRINTED.exec(start.replaceAll(/[^ -~\n]/g, "").trim())?.[1] ?? "";
-    return printed.startsWith(INVITE_START) ? "it is an invite" : tokenId(printed) && "it is a token";
+    // PowerShell redirects output as UTF-16.
+    return SECRET.test(start.replaceAll("\0", "")) ? "it has a token or an invite" : undefined;
   } finally {
     closeSync(file);
   }
