@@ -426,3 +426,52 @@ it("a deletion that has found nothing is not acknowledged if a restore brings th
     expect(await outcome).toMatchObject({ code: "FORBIDDEN" });
     expect(own.value()).toEqual({ k: 1, own: 1 });
   }));
+
+it("a late author's deletion and its undo keep the row and later increments", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "x", n: 100 });
+    const backup = await site.backup("server");
+    const [ann, bob] = [await site.open("ann"), await site.open("bob")];
+    await site.rest();
+    await ann.cards.put({ board: "p", id: "other" });
+    await site.rest();
+    await EDITS.increment(bob.cards);
+    await site.rest();
+    await undoDeletion(site, ann.cards);
+    await site.close("ann", "bob");
+    await site.serve(backup);
+    await listedKeys(site, "bob");
+    const cat = await site.open("cat");
+    await site.rest();
+    await EDITS.increment(cat.cards);
+    await site.rest();
+    expect([await listedKeys(site, "ann"), site.server.cards.get(["p", "x"])?.n]).toEqual([[], 102]);
+  }));
+
+it.for(["ann bob cat", "ann cat bob", "bob ann cat", "bob cat ann", "cat ann bob", "cat bob ann"])(
+  "a row that was moved away, moved back and updated exists once: %s",
+  (order) =>
+    onSite(async (site) => {
+      await site.serve();
+      await site.server.cards.put({ board: "p", id: "x", n: 100 });
+      const backup = await site.backup("server");
+      const [ann, bob, cat] = [await site.open("ann"), await site.open("bob"), await site.open("cat")];
+      const move = (cards: Cards, from: string, board: string) =>
+        transact(() => [cards.put({ board, id: "x", n: 100 }), cards.delete([from, "x"])]);
+      for (const write of [
+        () => move(cat.cards, "p", "q"),
+        () => move(bob.cards, "q", "p"),
+        () => ann.cards.update(["p", "x"], { title: "first" }),
+        () => ann.cards.update(["p", "x"], { title: "second" }),
+      ]) {
+        await site.rest();
+        await write();
+      }
+      await site.rest();
+      await site.close(...USERS);
+      await site.serve(backup);
+      for (const user of order.split(" ")) await listedKeys(site, user);
+      expect(Array.from(site.server.cards.rows(), ({ n }) => n)).toEqual([100]);
+    }),
+);

@@ -1,4 +1,5 @@
 // Finds what an operation needs in the new state in order to have its original effect.
+import { actorNode } from "../actor.ts";
 import type { Dot } from "../dotted-version-vector.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_BODY, KIND_LWW, KIND_MAP, KIND_MVREGISTER, KIND_TREE } from "../kernel/kinds.ts";
@@ -26,10 +27,11 @@ function isList({ key, kind }: Cursor): boolean {
   return kind === KIND_BODY && key === LIST;
 }
 
-/** Whether the new state may never have had the values of a write. What looks like a copy may be the trace of an omitted undo. */
-export function mayBeLost({ context }: Operation, write: Dot): boolean {
+/** Whether the new state may never have had the values of a write. Another node's copy may be the trace of an omitted undo. */
+export function mayBeLost({ at, context }: Operation, write: Dot): boolean {
   const copy = context.successorOf(write);
-  return copy ? context.earlier === "copied" && copy.actor !== write.actor : context.isLost(write);
+  if (copy === undefined) return context.isLost(write);
+  return context.earlier === "copied" && copy.actor !== write.actor && actorNode(write.actor) !== actorNode(at.actor);
 }
 
 /**

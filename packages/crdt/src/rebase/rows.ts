@@ -1,10 +1,10 @@
 // Rebases the operations of a map of rows.
 import { type Actor, actorNode } from "../actor.ts";
 import { KIND_MVREGISTER } from "../kernel/kinds.ts";
-import { reveal } from "../kernel/register.ts";
+import { liveDots, reveal } from "../kernel/register.ts";
 import type { KernelRules } from "../kernel/rules.ts";
 import type { RegisterStore } from "../kernel/store.ts";
-import { withoutRefusedFields } from "../types/row-version.ts";
+import { merge, withoutRefusedFields } from "../types/row-version.ts";
 import { mayBeLost } from "./dependencies.ts";
 import { NESTED_RULES, nestedRewriter } from "./nested.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
@@ -22,10 +22,15 @@ export const ROW_RULES: KernelRules = {
 /** Separates the fields of a table's key. A row moves to another partition by a change of the first. */
 const KEY_SEPARATOR = "\0";
 
-/** After a lost move of another node, the row is still at its origin, so an update must not insert it. */
-function mayFollowLostMove(operation: Operation): boolean {
+/**
+ * After a lost move of another node, the row is still at its origin, so an update must not insert it. If it was moved away and back, an
+ * update must not keep the older row from leaving.
+ *
+ * @param insertedAt the time of the row that the update has changed
+ */
+function mayFollowLostMove(operation: Operation, insertedAt: number, register: RegisterStore | undefined): boolean {
   const { key, details, actors: names, at } = operation;
-  if (!key.includes(KEY_SEPARATOR)) return false;
+  if (!key.includes(KEY_SEPARATOR) || (register && (merge(liveDots(register))?.base ?? 0) >= insertedAt)) return false;
   return details.actors.some((index, place) => {
     const actor = names[index] as Actor;
     return (
@@ -38,7 +43,7 @@ function rowRewriter(): (operation: Operation) => boolean {
   const rewrite = nestedRewriter((operation) => {
     const { key, value: stored, cursor, at, context } = operation;
     const [value, register] = [reveal(stored), cursor.find() as RegisterStore | undefined];
-    if (register === undefined && Array.isArray(value) && value[1] < at.time && mayFollowLostMove(operation))
+    if (Array.isArray(value) && value[1] < at.time && mayFollowLostMove(operation, value[1] as number, register))
       return undefined;
     if (register === undefined && Array.isArray(value) && value[3] === true && context.carries?.(key)) return value[0];
     const written = withoutRefusedFields(value, register, at, context);
