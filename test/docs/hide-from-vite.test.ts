@@ -1,4 +1,4 @@
-import { createWriteStream, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { createWriteStream, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -97,9 +97,11 @@ it("hides a storage in its first run, and an export of any name", async () => {
   await store.open();
   writeFileSync(join(root, "views/db/notes.txt"), SECRET);
   await pipeline(exportGroups(store), createWriteStream(join(root, "backup.txt")));
+  const banner = Buffer.from("\n> app@1.0.0 backup\n> coppice backup -\n\n");
+  writeFileSync(join(root, "npm.txt"), Buffer.concat([banner, readFileSync(join(root, "backup.txt"))]));
   const get = await serve(root, "/", true);
   expect(await get("page.txt")).toContain("Hello");
-  for (const path of ["views/db/notes.txt", "backup.txt"]) expect(await get(path)).toMatch(/^hideFromVite/);
+  for (const path of ["views/db/notes.txt", "backup.txt", "npm.txt"]) expect(await get(path)).toMatch(/^hideFromVite/);
 });
 
 it("hides a token by itself, and refuses a build that would publish it", async () => {
