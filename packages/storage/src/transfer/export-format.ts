@@ -81,7 +81,10 @@ export function encodeHeader(): Uint8Array {
 /** Throws `CORRUPT` for another kind of stream, `UNSUPPORTED_FORMAT` for a newer version. */
 export function checkHeader(bytes: Uint8Array): void {
   if (bytes.length < HEADER_BYTES || MAGIC.some((byte, index) => bytes[index] !== byte)) {
-    throw new StorageError("CORRUPT", "this is not an export of groups");
+    throw new StorageError(
+      "CORRUPT",
+      "this is not an export of groups, or `npm run` without `-s` has printed lines before it",
+    );
   }
   const version = bytes[HEADER_BYTES - 1];
   if (version === VERSION) return;
