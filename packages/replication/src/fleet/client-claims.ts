@@ -17,6 +17,8 @@ export interface LinkClaim {
   readonly link: Link;
   /** Whether the events of the link must not be appended any more. */
   isLost: boolean;
+  /** Whether it was lost with an era, so that no other server is known to have judged its events. */
+  hasEraEnded?: boolean;
 }
 
 /**
@@ -94,7 +96,10 @@ export class ClientClaims {
 
   /** The database may have lost that another server took a claim over. */
   loseAll(): void {
-    for (const held of this.#held.values()) this.lose(held);
+    for (const held of this.#held.values()) {
+      held.hasEraEnded = true;
+      this.lose(held);
+    }
   }
 
   /** Renews the claims that this server still has, and loses the others. An append does not tell which claim has failed it. */

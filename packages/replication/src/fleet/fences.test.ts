@@ -75,6 +75,60 @@ test("a live document continues, and has the edit of a client that has moved onc
   await lab.expectAll([ofA, ofAnn, await b.open(["text"], type)], { text: "ann and server" });
 });
 
+test("an edit that the next server has refused does not count, and the edits of others do", async () => {
+  await using lab = new StallLab();
+  const type = yjsDoc({ text: "text" });
+  const { a, b, ann } = await start(lab, { types: [stock, type] });
+  const bob = await lab.client("bob", {}, ["a"]);
+  const [ofAnn, ofBob] = [await ann.open(["text"], type), await bob.open(["text"], type)];
+  const insert = (replica: typeof ofAnn, text: string) =>
+    replica.mutate((editor) => editor.doc.getText("text").insert(0, text), CONFIRMED);
+  await insert(ofBob, "old");
+  await lab.expectAll([ofAnn], { text: "old" });
+  const stalled = lab.stall();
+  const refused = insert(ofAnn, "ann ");
+  await stalled;
+  const other = insert(ofBob, "bob ");
+  lab.users.set("ann", { id: "ann", rules: { read: [[]] } });
+  await lab.move(ann);
+  await expect(refused).rejects.toMatchObject({ code: "FORBIDDEN" });
+  lab.resume();
+  await other;
+  await lab.expectAll([ofBob, await a.open(["text"], type), await b.open(["text"], type)], { text: "bob old" });
+});
+
+test.each([false, true])("a deletion that the next server has refused does not count; recreated: %s", async (again) => {
+  await using lab = new StallLab();
+  const { a, b, ann, ofB } = await start(lab);
+  const stalled = lab.stall();
+  await ann.delete(STOCK);
+  if (again) void add(await ann.open(STOCK, stock, { recreate: true }), "sofa", 1);
+  await stalled;
+  lab.users.set("ann", { id: "ann", rules: { write: [[]] } });
+  await lab.move(ann);
+  await expect.poll(() => ann.group(STOCK)?.epoch, SOON).toBe(1);
+  const ofAnn = await openStock(ann);
+  expect(await add(ofAnn, "lamp", 10)).toBe("counts");
+  lab.resume();
+  await a.sync();
+  await b.sync();
+  await lab.expectAll([ofAnn, ofB, await openStock(a), await openStock(await lab.fleetServer("c"))], { lamp: 11 });
+});
+
+test("a deletion counts if its client repeats it at the next server", async () => {
+  await using lab = new StallLab();
+  const { a, b, ann } = await start(lab);
+  const stalled = lab.stall();
+  const deletion = ann.delete(STOCK);
+  await stalled;
+  await lab.move(ann);
+  await deletion;
+  await expect.poll(() => b.group(STOCK)?.phase, SOON).toBe("deleted");
+  lab.resume();
+  await a.sync();
+  expect(await a.listGroups({ deleted: true })).toMatchObject([{ epoch: 2 }]);
+});
+
 test("a write that was set aside for lack of a permission does not create its group later", async () => {
   await using lab = new StallLab();
   const { a, b, ann } = await start(lab);

@@ -79,17 +79,24 @@ export class FleetClients implements ClientLookups {
     if (message?.kind === "vector") this.#findSubdocuments(client, message);
     if (message?.kind === "events" || message?.kind === "bundle") this.#findRoots(client, message);
     const mustWait = this.#open.has(client) || this.#environment.ended.aborted;
-    if (!mustWait && message?.kind === "bundle") this.#tie(client, message);
+    if (!mustWait && message?.kind === "bundle") this.#tie(client, contentsOf(message));
+    if (!mustWait && (message?.kind === "vector" || message?.kind === "events") && this.#deletes(client, message))
+      this.#tie(client, [message]);
     if (!mustWait && (message?.kind === "more" || message?.kind === "sums")) this.#tellGaps(client);
     return mustWait;
   }
 
-  /** A deletion must not be stored without the moves out of its group, or their rows would be lost if they are refused later. */
-  #tie({ node, levels }: Client, bundle: Bundle): void {
+  /** A deletion depends on its client's claim, because the next server may refuse it, or the moves out of its group. */
+  #tie(client: Client, contents: readonly (Events | Vector)[]): void {
     const { ties } = this.#environment;
-    ties.add(contentsOf(bundle).map(({ group }) => group.key));
-    for (const { group } of bundle.deletions ?? [])
-      if (levels.get(group.key) === "delete") ties.require(group, { node });
+    ties.add(contents.map(({ group }) => group.key));
+    for (const each of contents) if (this.#deletes(client, each)) ties.require(each.group, { node: client.node });
+  }
+
+  /** Whether the epoch of a message is a deletion that is new here, or follows one. */
+  #deletes({ levels }: Client, { group: { key, epoch } }: Events | Vector): boolean {
+    const known = this.#environment.core.groups.get(key)?.epoch ?? 0;
+    return epoch - (epoch % 2) > known && levels.get(key) === "delete";
   }
 
   /** Subdocuments are deleted in the same append as their root, so they must be known before. */

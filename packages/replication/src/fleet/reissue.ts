@@ -59,10 +59,10 @@ export class Reissue {
 
   /** Leaves the state unchanged. */
   #rewrite(event: RunEvent): Run | undefined {
-    const { type, state, latest } = this.#engine;
+    const { type, state, latest, isDocument } = this.#engine;
     const rebaser = rebaserOf(type);
     // The rewrite is taken back below, which only the built-in types support.
-    if (rebaser === undefined || type.encryption !== undefined) return undefined;
+    if (rebaser === undefined || isDocument || type.encryption !== undefined) return undefined;
     const transaction = this.#transaction;
     transaction.time = event.time;
     transaction.start(event.actor, event.seq, undefined);

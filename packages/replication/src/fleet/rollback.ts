@@ -75,8 +75,8 @@ export class Rollback {
   }
 
   /**
-   * The claims on which parts depend. A run that the journal has needs none. Nor does the edit of a document: it applies once
-   * however often it arrives, and a live document cannot take it back.
+   * The claims on which parts depend. A run that the journal has needs none. Nor does the edit of a document that is open
+   * here, which cannot take it back. A new era spares all documents: an edit applies once however often it arrives.
    */
   claimsOf(parts: readonly Part[]): LinkClaim[] {
     const claims = new Set<LinkClaim>();
@@ -86,10 +86,11 @@ export class Rollback {
         const held = "node" in condition ? this.#clients.ofNode(condition.node) : undefined;
         if (held !== undefined) claims.add(held);
       }
-      if (engine?.isDocument === true) continue;
+      const isDocument = engine?.isDocument === true;
+      if (isDocument && (this.#environment.core.groups.get(part.key)?.handles ?? 0) > 0) continue;
       for (const { actor } of followed.unstored(epoch, runs)) {
         const held = this.#clients.of(actor);
-        if (held !== undefined) claims.add(held);
+        if (held !== undefined && !(isDocument && held.hasEraEnded)) claims.add(held);
       }
     }
     return [...claims];

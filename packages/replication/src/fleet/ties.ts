@@ -12,7 +12,7 @@ interface Tie {
   readonly events?: readonly Dot[] | undefined;
 }
 
-/** What a deletion counts only with: the moves that a client has sent with it, or the deletion of a root. */
+/** What a deletion counts only with: the claim of its client, or the deletion of a root. */
 export type Condition = { readonly node: string } | { readonly root: GroupRef; readonly wasStored: boolean };
 
 export class Ties {
