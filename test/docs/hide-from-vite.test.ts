@@ -97,7 +97,7 @@ it("hides a storage in its first run, and an export of any name", async () => {
   await store.open();
   writeFileSync(join(root, "views/db/notes.txt"), SECRET);
   await pipeline(exportGroups(store), createWriteStream(join(root, "backup.txt")));
-  const banner = Buffer.from("\n> app@1.0.0 backup\n> coppice backup -\n\n");
+  const banner = Buffer.from("\n> app@1.0.0 backup\n> coppice backup -\n\nBacking up... ");
   writeFileSync(join(root, "npm.txt"), Buffer.concat([banner, readFileSync(join(root, "backup.txt"))]));
   const get = await serve(root, "/", true);
   expect(await get("page.txt")).toContain("Hello");

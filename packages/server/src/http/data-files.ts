@@ -44,17 +44,14 @@ function folderReasonOf(path: string): string | undefined {
   return mark ? `${folder} has ${mark.join(" and ")}, so it is a data directory` : folderReasonOf(folder);
 }
 
-function startsExport(line: string): boolean {
-  return line.startsWith(EXPORT_START) && line.charCodeAt(EXPORT_START.length) <= VERSION_MAX;
-}
-
 function contentReasonOf(path: string): string | undefined {
   const bytes = Buffer.alloc(START_BYTES);
   const file = openSync(path, "r");
   try {
     const start = bytes.toString("latin1", 0, readSync(file, bytes));
-    // `npm run` prints lines before the output of a command.
-    if (start.split("\n").some(startsExport)) return "it is an export";
+    // A script may print text before the export.
+    const [, ...rests] = start.split(EXPORT_START);
+    if (rests.some((rest) => rest.charCodeAt(0) <= VERSION_MAX)) return "it is an export";
     // PowerShell redirects output as UTF-16.
     return SECRET.test(start.replaceAll("\0", "")) ? "it has a token or an invite" : undefined;
   } finally {

@@ -160,7 +160,10 @@ async function readBlock(input: ChunkReader, index: number): Promise<ReadBlock> 
 async function checkEnd(input: ChunkReader, blocks: number, found: number): Promise<void> {
   if (blocks !== found) throw new StorageError("CORRUPT", `the export has ${found} blocks instead of ${blocks}`);
   if ((await input.take(1)) !== undefined)
-    throw new StorageError("CORRUPT", "something follows the end of the export, perhaps messages from `2>&1`");
+    throw new StorageError(
+      "CORRUPT",
+      "something follows the end of the export, perhaps messages; export again without `2>&1`",
+    );
 }
 
 class ChunkReader implements AsyncDisposable {
