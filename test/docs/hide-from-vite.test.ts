@@ -97,11 +97,13 @@ it("hides a storage in its first run, and an export of any name", async () => {
   await store.open();
   writeFileSync(join(root, "views/db/notes.txt"), SECRET);
   await pipeline(exportGroups(store), createWriteStream(join(root, "backup.txt")));
+  writeFileSync(join(root, "wide.txt"), readFileSync(join(root, "backup.txt"), "latin1"), "utf16le");
   const banner = Buffer.from("\n> app@1.0.0 backup\n> coppice backup -\n\nBacking up... ");
   writeFileSync(join(root, "npm.txt"), Buffer.concat([banner, readFileSync(join(root, "backup.txt"))]));
   const get = await serve(root, "/", true);
   expect(await get("page.txt")).toContain("Hello");
-  for (const path of ["views/db/notes.txt", "backup.txt", "npm.txt"]) expect(await get(path)).toMatch(/^hideFromVite/);
+  for (const path of ["views/db/notes.txt", "backup.txt", "npm.txt", "wide.txt"])
+    expect(await get(path)).toMatch(/^hideFromVite/);
 });
 
 it("hides a token by itself, and refuses a build that would publish it", async () => {
@@ -132,6 +134,19 @@ it("hides tokens and invites as commands print them, and serves a page that has 
   for (const path of [...Object.keys(hidden), "page.js", "other.json"])
     if ((await get(path)).startsWith("hideFromVite")) refused.push(path);
   expect(refused).toEqual(Object.keys(hidden));
+});
+
+it("hides a page with a token under each of its addresses", async () => {
+  const token = `cop_${"0".repeat(12)}_${"a".repeat(43)}`;
+  const pages = ["index.html", "note.html", "admin/index.html"];
+  const root = project(Object.fromEntries(pages.map((name) => [name, `<p>${token}</p>`])));
+  const paths = ["", "missing", "note", "admin/"];
+  const leaksOf = async (hides: boolean) => {
+    const get = await serve(root, "/app/", hides);
+    const texts = await Promise.all(paths.map(get));
+    return paths.filter((_, index) => texts[index]?.includes(token));
+  };
+  expect([await leaksOf(false), await leaksOf(true)]).toEqual([paths, []]);
 });
 
 it("refuses a build whose worker imports an export", async () => {

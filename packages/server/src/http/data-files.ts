@@ -48,12 +48,12 @@ function contentReasonOf(path: string): string | undefined {
   const bytes = Buffer.alloc(START_BYTES);
   const file = openSync(path, "r");
   try {
-    const start = bytes.toString("latin1", 0, readSync(file, bytes));
+    // PowerShell redirects output as UTF-16.
+    const start = bytes.toString("latin1", 0, readSync(file, bytes)).replaceAll("\0", "");
     // A script may print text before the export.
     const [, ...rests] = start.split(EXPORT_START);
     if (rests.some((rest) => rest.charCodeAt(0) <= VERSION_MAX)) return "it is an export";
-    // PowerShell redirects output as UTF-16.
-    return SECRET.test(start.replaceAll("\0", "")) ? "it has a token or an invite" : undefined;
+    return SECRET.test(start) ? "it has a token or an invite" : undefined;
   } finally {
     closeSync(file);
   }

@@ -26,16 +26,17 @@ export interface VitePlugin {
   readonly configResolved: (config: { readonly command: string; readonly publicDir: string }) => void;
   /** Refuses such a file as a module. */
   readonly load: (id: string) => undefined;
+  /** Refuses such a file as a page, which Vite also serves under other URLs. */
+  readonly transformIndexHtml: { order: "pre"; handler: (html: string, page: { filename: string }) => undefined };
   /** Refuses the requests for such a file. */
   readonly configureServer: (server: ViteServer) => void;
 }
 
 /**
- * Returns a Vite plugin with which the development server answers 403 for Coppice's storages, tokens, invites and backups. A build
- * fails if the folder `public` has any, or a module imports one. It still includes a file that HTML, CSS or `new URL` names. The plugin
+ * Returns a Vite plugin with which the development server refuses Coppice's storages, tokens, invites and backups. A build fails if
+ * the folder `public` has any, or a module imports one. It still includes a file that HTML, CSS or `new URL` names. The plugin
  * recognizes files by their first 64 KiB, so also copies and those behind symbolic links. It does not recognize archives, the files of
- * `exportRows`, or tokens in string literals. It also hides other databases of LevelDB and LMDB, and files
- * named `data.sqlite`.
+ * `exportRows`, or tokens in string literals. It also hides other databases of LevelDB and LMDB, and files named `data.sqlite`.
  */
 export function hideFromVite(): VitePlugin {
   return {
@@ -47,6 +48,7 @@ export function hideFromVite(): VitePlugin {
       for (const name of readdirSync(publicDir, { recursive: true, encoding: "utf8" })) check(join(publicDir, name));
     },
     load: (id) => check(id.replace(/[?#].*/s, "")),
+    transformIndexHtml: { order: "pre", handler: (_html, { filename }) => check(filename) },
     configureServer({ config, middlewares }) {
       middlewares.use((request, response, next) => {
         const refusal = filesOf(request.url ?? "", config)
