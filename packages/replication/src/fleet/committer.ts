@@ -142,7 +142,7 @@ export class Committer {
   }
 
   #backlogOf(commit: GroupCommit): Backlog {
-    const { pipeline } = this.#environment.core;
+    const { core, ties } = this.#environment;
     const backlog: Backlog = {
       parts: this.#partsOf(commit),
       receipts: new Map(),
@@ -152,9 +152,11 @@ export class Committer {
     };
     for (const { name, body } of commit.receipts ?? []) {
       const held = this.#claims.takeReceipt(name, body);
-      const [engine, { event }] = [backlog.parts.get(held.key)?.engine, decodeReceipt(body)];
+      const { event } = decodeReceipt(body);
+      const engine =
+        ties.endedOf(held.key).find(({ epoch }) => epoch === event?.epoch) ?? backlog.parts.get(held.key)?.engine;
       const isRefused = (): boolean =>
-        held.isLost || (engine && event && pipeline.refusalOf?.(engine, [event])) !== undefined;
+        held.isLost || (engine && event && core.pipeline.refusalOf?.(engine, [event])) !== undefined;
       const receipts = backlog.receipts.get(held.key) ?? [];
       receipts.push({ held, isRefused });
       backlog.receipts.set(held.key, receipts);

@@ -115,6 +115,37 @@ test.each([false, true])("a deletion that the next server has refused does not c
   await lab.expectAll([ofAnn, ofB, await openStock(a), await openStock(await lab.fleetServer("c"))], { lamp: 11 });
 });
 
+test("the writes that a refused deletion has erased are rejected, or sent again", async () => {
+  await using lab = new StallLab();
+  const { a, b, ann, ofA, ofB } = await start(lab);
+  const ofBob = await openStock(await lab.client("bob", {}, ["a"]));
+  const [first, other] = [await openStock(a, ["stock", "first"]), await openStock(a, ["stock", "other"])];
+  await ofBob.synced();
+  const { receipts } = new NodeInternals(a);
+  await receipts.find(STOCK, "once");
+  const stalled = lab.stall();
+  void first.mutate((each) => each.at("desk").increment(1));
+  await stalled;
+  const own = outcomeOf(
+    ofA.mutate((each) => {
+      each.at("lamp").increment(10);
+      void outcomeOf(other.mutate((part) => part.at("lamp").increment(-10)));
+    }),
+  );
+  receipts.keep(STOCK, "once", "done");
+  const ofOther = add(ofBob, "lamp", 100);
+  await expect.poll(() => ofA.value(), SOON).toEqual({ lamp: 111 });
+  await ann.delete(STOCK);
+  await expect.poll(() => a.group(STOCK)?.phase, SOON).toBe("deleted");
+  lab.users.set("ann", { id: "ann", rules: { write: [[]] } });
+  await lab.move(ann);
+  lab.resume();
+  expect([await own, await ofOther]).toEqual([expect.stringContaining("does not count"), "counts"]);
+  expect(await new NodeInternals(b).receipts.find(STOCK, "once")).toBeUndefined();
+  await lab.expectAll([ofB, ofBob, await openStock(a)], { lamp: 101 });
+  await lab.expectAll([other, await openStock(b, ["stock", "other"])], {});
+});
+
 test("a deletion counts if its client repeats it at the next server", async () => {
   await using lab = new StallLab();
   const { a, b, ann } = await start(lab);

@@ -51,11 +51,25 @@ export class Rollback {
   }
 
   /** The transactions of events that came too late must not count in their other groups either. */
-  #endTransactions({ key, vector }: GroupEngine, stored: VersionVector): void {
-    if (!this.#environment.ties.has(key)) return;
+  #endTransactions(engine: GroupEngine, stored: VersionVector): void {
+    if (!this.#environment.ties.has(engine.key)) return;
+    this.#loseAuthors(engine, stored);
+    this.#rejectTied(engine.key, stored);
+  }
+
+  #loseAuthors({ vector }: GroupEngine, stored: VersionVector): void {
     for (const held of vector.aheadOf(stored).map((actor) => this.#clients.of(actor)))
       if (held !== undefined) this.#clients.lose(held);
-    this.#rejectTied(key, stored);
+  }
+
+  /** A deletion is rolled back. The uncommitted writes that it has erased do not return, so they must fail. */
+  #refuseErased(followed: Followed, error: Error, refused: GroupEngine | undefined): void {
+    for (const engine of this.#environment.ties.endedOf(followed.key)) {
+      if (engine.epoch < followed.epoch) continue;
+      const stored = storedIn(followed, engine.epoch);
+      this.#loseAuthors(engine, stored);
+      if (engine !== refused) this.#refuse(engine, stored, error);
+    }
   }
 
   #rejectTied(key: string, stored: VersionVector): void {
@@ -76,7 +90,7 @@ export class Rollback {
 
   /**
    * The claims on which parts depend. A run that the journal has needs none. Nor does the edit of a document that is open
-   * here, which cannot take it back. A new era spares all documents: an edit applies once however often it arrives.
+   * or edited here, which cannot take it back. A new era spares all documents: an edit applies once however often it arrives.
    */
   claimsOf(parts: readonly Part[]): LinkClaim[] {
     const claims = new Set<LinkClaim>();
@@ -87,7 +101,8 @@ export class Rollback {
         if (held !== undefined) claims.add(held);
       }
       const isDocument = engine?.isDocument === true;
-      if (isDocument && (this.#environment.core.groups.get(part.key)?.handles ?? 0) > 0) continue;
+      const isOpen = (this.#environment.core.groups.get(part.key)?.handles ?? 0) > 0;
+      if (isDocument && (isOpen || hasOwnBeyond(engine, storedIn(followed, epoch)))) continue;
       for (const { actor } of followed.unstored(epoch, runs)) {
         const held = this.#clients.of(actor);
         if (held !== undefined && !(isDocument && held.hasEraEnded)) claims.add(held);
@@ -155,6 +170,7 @@ export class Rollback {
       if (held !== undefined) this.#clients.lose(held);
     for (const engine of new Set([parts.get(key)?.engine, group?.engine]))
       if (engine !== undefined) this.#refuse(engine, storedIn(followed, engine.epoch), error);
+    this.#refuseErased(followed, error, parts.get(key)?.engine);
     parts.delete(key);
     followed.discarded ??= { shown: group?.watchers === 0 ? undefined : group?.engine?.snapshot() };
     followed.forgetPositions();
@@ -245,6 +261,7 @@ export class Rollback {
     if (former === undefined || engine === undefined || !isOf(former, ref)) {
       for (const each of new Set([former, part?.engine]))
         if (each !== undefined) this.#refuse(each, storedIn(followed, each.epoch), error, hasLost);
+      this.#refuseErased(followed, error, part?.engine);
       return undefined;
     }
     const reissue = new Reissue(former, engine);

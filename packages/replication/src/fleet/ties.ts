@@ -21,9 +21,16 @@ export class Ties {
   #open: GroupEngine[] = [];
   /** By the key of the deleted group. */
   readonly #conditions = new Map<string, { ticket: number; epoch: number; condition: Condition }[]>();
+  #ended: { readonly ticket: number; readonly engine: GroupEngine }[] = [];
 
   constructor(pipeline: CommitPipeline) {
     this.#pipeline = pipeline;
+    pipeline.onEnded = (engine) => this.#ended.push({ ticket: pipeline.ticket(true), engine });
+  }
+
+  /** The states that uncommitted deletions have ended. Their last events are in no part, and count only with the deletion. */
+  endedOf(key: string): GroupEngine[] {
+    return this.#ended.flatMap(({ engine }) => (engine.key === key ? [engine] : []));
   }
 
   add(keys: readonly string[], events?: readonly Dot[]): void {
@@ -80,6 +87,7 @@ export class Ties {
   committed(): void {
     const next = this.#pipeline.ticket(false);
     this.#ties = this.#ties.filter(({ ticket }) => ticket >= next);
+    this.#ended = this.#ended.filter(({ ticket }) => ticket >= next);
     this.#open = [];
     for (const [key, all] of this.#conditions) {
       const open = all.filter(({ ticket }) => ticket >= next);

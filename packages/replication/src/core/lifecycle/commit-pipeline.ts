@@ -112,6 +112,8 @@ export class CommitPipeline {
   failure: unknown;
   /** Set in a fleet. Once the commit of some events is done: why the journal has refused one of them, if it has. */
   declare refusalOf: ((engine: GroupEngine, events: readonly Issued[]) => Error | undefined) | undefined;
+  /** Set in a fleet. Called with a state whose epoch ends, so that no further commit has its events. */
+  declare onEnded: ((engine: GroupEngine) => void) | undefined;
 
   constructor(environment: PipelineEnvironment) {
     this.#environment = environment;
