@@ -34,7 +34,7 @@ export interface VitePlugin {
 
 /**
  * Returns a Vite plugin with which the development server refuses Coppice's storages, tokens, invites and backups. A build fails if
- * the folder `public` has any, or a module imports one. It still includes a file that HTML, CSS or `new URL` names. The plugin
+ * the folder `public` has any, or a module imports one. Vite still includes a file that HTML, CSS or `new URL` names. The plugin
  * recognizes files by their first 64 KiB, so also copies and those behind symbolic links. It does not recognize archives, the files of
  * `exportRows`, or tokens in string literals. It also hides other databases of LevelDB and LMDB, and files named `data.sqlite`.
  */
