@@ -146,6 +146,27 @@ test("the writes that a refused deletion has erased are rejected, or sent again"
   await lab.expectAll([other, await openStock(b, ["stock", "other"])], {});
 });
 
+test("a transaction fails in all its groups if both servers have deleted one of them", async () => {
+  await using lab = new StallLab();
+  const { a, b, ofA } = await start(lab);
+  const other = await openStock(a, ["stock", "other"]);
+  const stalled = lab.stall();
+  const own = outcomeOf(
+    ofA.mutate((each) => {
+      each.at("lamp").increment(10);
+      void outcomeOf(other.mutate((part) => part.at("lamp").increment(-10)));
+    }),
+  );
+  await stalled;
+  const deletion = a.delete(STOCK);
+  await b.delete(STOCK);
+  await expect.poll(() => a.group(STOCK)?.phase, SOON).toBe("deleted");
+  lab.resume();
+  await deletion;
+  expect(await own).toContain("does not count");
+  await lab.expectAll([other, await openStock(b, ["stock", "other"])], {});
+});
+
 test("a deletion counts if its client repeats it at the next server", async () => {
   await using lab = new StallLab();
   const { a, b, ann } = await start(lab);

@@ -20,7 +20,8 @@ const RESTORING_MS = 10;
 const REASONS = {
   lost: "the database has lost it, or a write that it followed",
   claim: "another server has taken over an idempotency key or a lock of that group, or of its transaction",
-  client: "it followed an unconfirmed write of a client that had to connect again",
+  client:
+    "another server has deleted that group, or it followed an unconfirmed write of a client that had to connect again",
 };
 
 /** A suspect group beside its journal. */
@@ -244,7 +245,10 @@ export class Rollback {
     if (kept.length === runs.length) return part;
     const group = this.#environment.core.groups.get(key);
     if (group !== undefined) this.#environment.core.pipeline.withdraw(group);
-    if (engine !== undefined) this.#follower.intake.refuse(engine, { stored: vector, error });
+    if (engine !== undefined) {
+      this.#follower.intake.refuse(engine, { stored: vector, error });
+      this.#endTransactions(engine, vector);
+    }
     return withRuns(part, kept);
   }
 
