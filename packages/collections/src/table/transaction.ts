@@ -96,6 +96,8 @@ class Transaction {
   /** Why it cannot be kept, though its callback may go on. */
   #failure: { readonly error: unknown } | undefined;
   #acknowledged: readonly unknown[] = [];
+  /** On a client, the writes of `#acknowledged` if they have made events. */
+  #parts: readonly OpenWrite<unknown>[] = [];
 
   constructor(options: MutateOptions | undefined, isBundled = false, isOfProgram = false) {
     this.isOfProgram = isOfProgram;
@@ -107,8 +109,19 @@ class Transaction {
     const [relied] = this.#reliesOn.keys();
     // Without an event nothing has checked the storage, and after a failure its next commit may be far off.
     if (relied !== undefined && this.#options?.ack !== "memory") internalsOf(relied.node).checkStorage();
-    await Promise.all(this.#acknowledged);
+    await Promise.all(this.#parts.length > 1 ? this.#surviving() : this.#acknowledged);
   };
+
+  /** A deletion may overtake the confirmation of a part. The other parts then tell whether the transaction has counted. */
+  #surviving(): Promise<unknown>[] {
+    const errors: unknown[] = [];
+    return this.#parts.map((part, index) =>
+      Promise.resolve(this.#acknowledged[index]).catch((error?: { code?: unknown }) => {
+        if (errors.push(error) === this.#parts.length || error?.code !== "FORBIDDEN" || !part.isDeleted)
+          throw errors[0];
+      }),
+    );
+  }
 
   get hasBegun(): boolean {
     return this.#open.size > 0;
@@ -204,6 +217,7 @@ class Transaction {
     if (isJudged) this.#bundle(writes);
     // A client writes again what is unconfirmed. So the refusal of an earlier write says nothing about the events of this one.
     const parts = written.filter((_, index) => writes[index]?.isPart);
+    this.#parts = writes.filter(({ isPart }) => isPart);
     this.#acknowledged =
       parts.length > 0 ? parts : [...written, ...Array.from(this.#reliesOn.values(), (acknowledge) => acknowledge())];
     this.#tell();

@@ -281,6 +281,10 @@ export class GroupHost {
     this.#core.pipeline.check();
   }
 
+  get epoch(): number {
+    return this.#group.epoch;
+  }
+
   /** Unlike `engine`, also of a group that cannot be read or written. */
   get loaded(): GroupEngine | undefined {
     return this.#group.engine;

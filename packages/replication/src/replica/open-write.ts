@@ -2,6 +2,7 @@
 import type { AnyCrdtType, Dot } from "@coppice/crdt";
 import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
+import { spansRestore } from "../core/group/restored-epoch.ts";
 import { writeNumber } from "../core/group/write-ids.ts";
 import type { Part, WriteNote } from "../core/group/write-notes.ts";
 import type { GroupHost } from "./group-host.ts";
@@ -117,6 +118,12 @@ export class OpenWrite<Mutator> {
   /** Whether `commit` has made an event for `bundle`. */
   get isPart(): boolean {
     return this.#event !== undefined;
+  }
+
+  /** Whether its group was deleted since. The first writes of a reader pass into a later epoch, too, and are refused there. */
+  get isDeleted(): boolean {
+    const { epoch, access } = this.#host;
+    return epoch > this.#engine.epoch && !spansRestore(this.#engine.epoch, epoch) && access !== "read";
   }
 
   /**
