@@ -167,6 +167,24 @@ test("a transaction fails in all its groups if both servers have deleted one of 
   await lab.expectAll([other, await openStock(b, ["stock", "other"])], {});
 });
 
+test("an unstored deletion does not deny a stored write to a user who has lost all access", async () => {
+  await using lab = new StallLab();
+  const { a, ann, ofB, ofAnn } = await start(lab);
+  const stalled = lab.stall("after");
+  const write = add(ofAnn, "lamp", 10);
+  await stalled;
+  await ann.delete(STOCK);
+  await expect.poll(() => a.group(STOCK)?.phase, SOON).toBe("deleted");
+  const admitted = vi.spyOn(roleOf(a).driver.core.pipeline, "whenSettled");
+  lab.users.set("ann", { id: "ann", rules: {} });
+  a.recheckAccess();
+  await expect.poll(() => admitted.mock.calls.length, SOON).toBeGreaterThan(0);
+  await lab.move(ann);
+  expect(await write).toBe("counts");
+  lab.resume();
+  await lab.expectAll([ofB], { lamp: 11 });
+});
+
 test("a deletion counts if its client repeats it at the next server", async () => {
   await using lab = new StallLab();
   const { a, b, ann } = await start(lab);

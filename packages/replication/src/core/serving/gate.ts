@@ -128,12 +128,15 @@ export class ClientGate {
   }
 
   /** Confirms those of the named events that the client has written. If there are none, the reply is the same for every group. */
-  #confirmOwn(client: Client, question: PointMessage, bytes: number): void {
+  #confirmOwn(client: Client, question: PointMessage, bytes: number, hasWaited = false): void {
     const { key, epoch } = question;
     const group = this.#core.groups.get(key);
     // A restore may have kept them. A client draws another actor for each epoch, so the numbers name the same events.
     const isKept = group !== undefined && group.epoch > epoch && isRestoredEpoch(group.epoch);
     const isHeld = group !== undefined && (group.epoch === epoch || isKept) && group.phase !== "failed";
+    // Until a deletion is stored, the group may come back with these events.
+    if (!IS_PAGE && !isHeld && !hasWaited && (group?.epoch ?? 0) > epoch)
+      return this.#core.storage.whenSettled(() => this.#confirmOwn(client, question, bytes, true));
     if (isHeld && group.hasJournalTail && !this.#load(client, group)) return client.wait(question, bytes);
     const own = new VersionVector([...question.vector].filter(([actor]) => actorNode(actor) === client.node));
     const vector = isHeld ? commonPart(own, group.vector) : new VersionVector();
