@@ -109,18 +109,22 @@ class Transaction {
     const [relied] = this.#reliesOn.keys();
     // Without an event nothing has checked the storage, and after a failure its next commit may be far off.
     if (relied !== undefined && this.#options?.ack !== "memory") internalsOf(relied.node).checkStorage();
-    await Promise.all(this.#parts.length > 1 ? this.#surviving() : this.#acknowledged);
+    await (this.#parts.length > 1 ? this.#surviving() : Promise.all(this.#acknowledged));
   };
 
   /** A deletion may overtake the confirmation of a part. The other parts then tell whether the transaction has counted. */
-  #surviving(): Promise<unknown>[] {
-    const errors: unknown[] = [];
-    return this.#parts.map((part, index) =>
-      Promise.resolve(this.#acknowledged[index]).catch((error?: { code?: unknown }) => {
-        if (errors.push(error) === this.#parts.length || error?.code !== "FORBIDDEN" || !part.isDeleted)
-          throw errors[0];
-      }),
+  async #surviving(): Promise<void> {
+    let overtaken: unknown;
+    await Promise.all(
+      this.#parts.map((part, index) =>
+        Promise.resolve(this.#acknowledged[index]).catch((error?: { code?: unknown }) => {
+          if (error?.code !== "FORBIDDEN" || !part.isDeleted) throw overtaken ?? error;
+          overtaken ??= error;
+        }),
+      ),
     );
+    // A part also resolves with this client's own deletion, which proves nothing.
+    if (overtaken && this.#parts.every(({ isDeleted }) => isDeleted)) throw overtaken;
   }
 
   get hasBegun(): boolean {

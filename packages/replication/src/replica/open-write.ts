@@ -123,7 +123,8 @@ export class OpenWrite<Mutator> {
   /** Whether its group was deleted since. The first writes of a reader pass into a later epoch, too, and are refused there. */
   get isDeleted(): boolean {
     const { epoch, access } = this.#host;
-    return epoch > this.#engine.epoch && !spansRestore(this.#engine.epoch, epoch) && access !== "read";
+    const former = this.#engine.epoch;
+    return epoch > former && !spansRestore(former, epoch) && (epoch % 2 === 0 || access !== "read");
   }
 
   /**
