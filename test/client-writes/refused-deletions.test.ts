@@ -570,29 +570,26 @@ it.for([
   { arrives: true, deleted: ["p"], isReader: true, outcome: "ok", rows: ["q.1", "q.2"] },
   { arrives: false, deleted: ["p"], outcome: "FORBIDDEN", rows: ["q.1"] },
   { arrives: true, deleted: ["p", "q"], outcome: "FORBIDDEN", rows: [] },
-])(
-  "a transaction tells its outcome after others have deleted $deleted; it arrives: $arrives (%#)",
-  async (given) => {
-    await withRows(false, async (site, ann) => {
-      if (!given.arrives) site.network.partition("ann", "server");
-      const written = transact(() => [ann.cards.put(row("p2")), ann.cards.put(row("q2"))], ACK).then(
-        () => "ok",
-        (error: { code: string }) => error.code,
-      );
-      await sleep(15);
-      await ann.node.disconnect("server");
-      for (const board of given.deleted) await site.server.node.delete(["cards", board]);
-      if (given.isReader) {
-        site.access = { identify: (id) => ({ id, rules: { read: [P], write: [["cards", "q"]] } }) };
-        await site.serve();
-      }
-      await sleep(300);
-      site.network.heal();
-      await ann.node.connect(SERVER);
-      expect([await written, await site.rest(), rowsOf(site.server)]).toEqual([given.outcome, true, given.rows]);
-    });
-  },
-);
+])("a transaction tells its outcome after others have deleted $deleted; it arrives: $arrives (%#)", async (given) => {
+  await withRows(false, async (site, ann) => {
+    if (!given.arrives) site.network.partition("ann", "server");
+    const written = transact(() => [ann.cards.put(row("p2")), ann.cards.put(row("q2"))], ACK).then(
+      () => "ok",
+      (error: { code: string }) => error.code,
+    );
+    await sleep(15);
+    await ann.node.disconnect("server");
+    for (const board of given.deleted) await site.server.node.delete(["cards", board]);
+    if (given.isReader) {
+      site.access = { identify: (id) => ({ id, rules: { read: [P], write: [["cards", "q"]] } }) };
+      await site.serve();
+    }
+    await sleep(300);
+    site.network.heal();
+    await ann.node.connect(SERVER);
+    expect([await written, await site.rest(), rowsOf(site.server)]).toEqual([given.outcome, true, given.rows]);
+  });
+});
 
 it("the user's own deletion of one group does not confirm a transaction that never arrived", async () => {
   await withRows(false, async (site, ann) => {

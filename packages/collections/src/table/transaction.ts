@@ -114,10 +114,10 @@ class Transaction {
 
   /** A deletion may overtake the confirmation of a part. The other parts then tell whether the transaction has counted. */
   async #surviving(): Promise<void> {
-    let overtaken: unknown;
+    let overtaken: Error | undefined;
     await Promise.all(
       this.#parts.map((part, index) =>
-        Promise.resolve(this.#acknowledged[index]).catch((error?: { code?: unknown }) => {
+        Promise.resolve(this.#acknowledged[index]).catch((error: Error & { code?: unknown }) => {
           if (error?.code !== "FORBIDDEN" || !part.isDeleted) throw overtaken ?? error;
           overtaken ??= error;
         }),
