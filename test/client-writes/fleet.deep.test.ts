@@ -105,6 +105,9 @@ async function run(journal: () => SharedJournal, seed: number): Promise<number> 
   const closers: (() => Promise<void>)[] = [];
   await using _ = { [Symbol.asyncDispose]: async () => void (await Promise.all(closers.map((close) => close()))) };
   const { start, servers, clients } = await startFleet(journal, closers);
+  // A server's `put` would be rejected if a client inserted this row and then withdrew it; see the second test.
+  for (const partition of PARTITIONS) await servers[0]?.items.put({ partition, id: "last", title: "", price: 0 });
+  await expect.poll(() => [...servers, ...clients].every(({ items }) => items.size === 4)).toBe(true);
   let state = Math.imul(seed, 2_654_435_761);
   const random = (): number => (state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0) / 2 ** 32;
   const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)] as Item;
