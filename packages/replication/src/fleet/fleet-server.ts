@@ -284,7 +284,7 @@ export class FleetServer implements Fleet {
       if (this.#clientClaims.clientOf(client) !== undefined) membersOf(this.#driver.core)?.clients?.drop(client.id);
     };
     const epochs = (): string => keys.map((key) => this.#driver.core.groups.get(key)?.epoch ?? 1).join();
-    // A deletion by itself depends on no claim of its client.
+    // This server's own later writes may rely on a deletion, so they are rolled back with it.
     let hasDeleted = false;
     this.#turns.join(keys, {
       failed,
