@@ -32,7 +32,8 @@ it("the tutorial has no casts", () => {
   expect(tutorial).not.toContain("@ts-");
 });
 
-describe.skipIf(executable === undefined)("the tutorial", () => {
+// Each step runs the compiler and Vite, which take minutes on a busy machine, and needs the steps before it.
+describe.skipIf(executable === undefined)("the tutorial", { timeout: 600_000 }, () => {
   let root: string;
   let port: number;
   let server: ServerProcess;
