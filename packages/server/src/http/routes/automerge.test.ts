@@ -27,6 +27,12 @@ const RETRY_MS = 100;
 /** The library's adapter may dial again after its shutdown, and leaves sockets whose errors would fail later tests. */
 class ClosingAdapter extends WebSocketClientAdapter {
   #isClosed = false;
+  readonly #met = new Promise<void>((resolve) => this.once("peer-candidate", () => resolve()));
+
+  /** The library gives up after a second, and then reports every document as unavailable. */
+  override whenReady(): Promise<void> {
+    return this.#met;
+  }
 
   override connect(...args: Parameters<WebSocketClientAdapter["connect"]>): void {
     if (this.#isClosed) return;
