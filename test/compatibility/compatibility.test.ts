@@ -14,6 +14,8 @@ const OPTIONAL_PARTS = {
   "0.2.0 in SQLite": "what SQLite stored",
   "0.2.0 fleet": "what PostgreSQL stored",
   "0.2.0 mixed fleet": "what PostgreSQL stored",
+  "0.3.0 office": undefined,
+  "0.3.0 mixed fleet": "what PostgreSQL stored",
   browser: "what a browser stored",
 };
 

@@ -68,6 +68,7 @@ const makers = {
   operated: () => makeOperated(bin, state),
   application: () => makeWith("application"),
   devices: () => makeWith("devices"),
+  office: () => makeWith("office"),
   fleet: () => makeWith("fleet", bin),
   browser: () => makeWith("browser"),
 };

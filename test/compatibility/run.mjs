@@ -89,6 +89,7 @@ const PROGRAMS = [
   ["tables", "maps", "lists", "users", "hooks"],
   ["validation", "sealed", "history", "sign-out", "files"],
   ["pairing", "own-libp2p"],
+  ["office"],
   ...(hasPostgres ? [["fleet"]] : []),
 ];
 const STRICT = { strict: true, skipLibCheck: false, target: "es2022" };
@@ -170,6 +171,8 @@ function storedBy(version) {
     checks.push(() => run(`${version} operated`, ["data/operated.mjs", folder, scratch, bin]));
   if (keeps(version, "devices"))
     checks.push(() => run(`${version} devices`, ["data/devices-stored.mjs", folder, scratch]));
+  if (keeps(version, "office"))
+    checks.push(() => run(`${version} office`, ["data/office-stored.mjs", folder, scratch]));
   if (hasPostgres && keeps(version, "fleet"))
     checks.push(() => run(`${version} fleet`, ["data/fleet-stored.mjs", folder, scratch, bin]));
   return checks;
