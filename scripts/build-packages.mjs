@@ -3,7 +3,6 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { discardTrimmed, removeStaleFiles } from "./dist.mjs";
-import { inlinePackages } from "./inline-constants.mjs";
 import { publishedPackages } from "./manifest.mjs";
 
 const root = dirname(import.meta.dirname);
@@ -11,7 +10,7 @@ const root = dirname(import.meta.dirname);
 /** Whether `npm run setup` has run here. */
 export const isWorkspace = () => existsSync(join(root, "node_modules/.coppice-setup"));
 
-export async function buildPackages() {
+export function buildPackages() {
   const tsc = join(root, "node_modules/typescript/bin/tsc");
   // An installation from a git URL installs the dependencies first, but `npm pack` does not.
   if (!existsSync(tsc)) run([join(root, "scripts/setup.mjs")]);
@@ -20,7 +19,6 @@ export async function buildPackages() {
   discardTrimmed(root);
   run([tsc, "-b", ...unchecked, ...publishedPackages().map(({ folder }) => join(root, folder))]);
   removeStaleFiles(root);
-  await inlinePackages(root);
 }
 
 function run(args) {

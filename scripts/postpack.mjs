@@ -3,5 +3,5 @@ import { dirname } from "node:path";
 import { buildPackages } from "./build-packages.mjs";
 import { writeForwarders } from "./bundle.mjs";
 
-await buildPackages();
+buildPackages();
 writeForwarders(dirname(import.meta.dirname));

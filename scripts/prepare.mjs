@@ -10,7 +10,7 @@ const root = dirname(import.meta.dirname);
 // npm 10 runs this script in spite of `--ignore-scripts`, but not postpack.mjs.
 const isPacking =
   ["pack", "publish"].includes(process.env.npm_command) && process.env.npm_config_ignore_scripts !== "true";
-await buildPackages();
+buildPackages();
 makeImportsRelative(root);
 // A workspace that is only linked or installed must follow later builds, and has optional dependencies only below `packages`.
 if (isWorkspace() && !isPacking) writeForwarders(root);

@@ -6,7 +6,6 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { writeForwarders } from "./bundle.mjs";
 import { discardTrimmed, removeStaleFiles } from "./dist.mjs";
-import { inlinePackages } from "./inline-constants.mjs";
 import { pnpm } from "./pnpm.mjs";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -26,7 +25,6 @@ const compilerOptions = digest(["tsconfig.base.json"]);
 discardTrimmed(root);
 build(done.options !== compilerOptions);
 removeStaleFiles(root);
-await inlinePackages(root);
 record({ options: compilerOptions });
 writeForwarders(root);
 

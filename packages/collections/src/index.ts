@@ -1,10 +1,3 @@
-// Bundlers order modules by their first import. Beginning with these keeps related ones together, which compresses better.
-import {} from "./table/load-source.ts";
-import {} from "./table/foreign-values.ts";
-import {} from "./table/definition.ts";
-import {} from "./order/sorted-entries.ts";
-import {} from "./table/open-table.ts";
-
 export { between } from "./order/between.ts";
 export { type CheckedRow, checkRows } from "./table/check-rows.ts";
 export {

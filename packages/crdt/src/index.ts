@@ -1,19 +1,3 @@
-// Bundlers order modules by their first import. Beginning with these keeps related ones together, which compresses better.
-import {} from "./kernel/kinds.ts";
-import {} from "./realm.ts";
-import {} from "./base64.ts";
-import {} from "./kernel/tally.ts";
-import {} from "./kernel/open-delta.ts";
-import {} from "./value.ts";
-import {} from "./clock.ts";
-import {} from "./kernel/map-view.ts";
-import {} from "./kernel/own-operations.ts";
-import {} from "./kernel/canonical.ts";
-import {} from "./kernel/store-copy.ts";
-import {} from "./stepwise/state-copy.ts";
-import {} from "./kernel/state-walk.ts";
-import {} from "./rebase/rebaser.ts";
-import {} from "./types/on-kernel.ts";
 export {
   ACTOR_BYTES,
   type Actor,

@@ -1,14 +1,3 @@
-// Bundlers order modules by their first import. Beginning with these keeps related ones together, which compresses better.
-import {} from "./store/formats/packed-body.ts";
-import {} from "./backends/flat-keys.ts";
-import {} from "./store/journals/journal-end.ts";
-import {} from "./store/journals/journal-tails.ts";
-import {} from "./waiting.ts";
-import {} from "./store/parts/loose-parts.ts";
-import {} from "./store/parts/snapshot-parts.ts";
-import {} from "./store/sweep.ts";
-import {} from "./store/record-rebuild.ts";
-import {} from "./store/node-store.ts";
 export {
   type BackendStatus,
   type Capabilities,

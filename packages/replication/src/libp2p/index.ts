@@ -1,7 +1,3 @@
-// For the order, see `../index.ts`.
-import {} from "./globals.ts";
-import {} from "./pairing/pairing.ts";
-import {} from "./link-transport.ts";
 export { createNetworkKey } from "./network-key.ts";
 export { libp2pTransport, type Libp2pTransportOptions } from "./libp2p-transport.ts";
 export type {

@@ -1,9 +1,4 @@
 // `sharedTabs`: the tabs of a page are one node, with one store and one link.
-// Bundlers order modules by their first import. Beginning with these keeps related ones together, which compresses better.
-import {} from "./released-renames.ts";
-import {} from "./holder-keys.ts";
-import {} from "./tab-role.ts";
-import {} from "./subscription.ts";
 import { StorageBackend } from "@coppice/storage";
 import { abortable, onAbort } from "@coppice/storage/basics";
 import { bytesToHex, randomBytes } from "../bytes.ts";
