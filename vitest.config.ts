@@ -12,7 +12,7 @@ const isQuick = depth === "quick";
 // sources. Otherwise it gets their sources, so a stale build is never what gets tested. Processes that tests start always run `dist`.
 const DIST = /\/packages\/[^/]+\/dist\//;
 
-/** Leads a source file's imports such as `#page` to sources, or its package would be loaded twice. */
+/** Leads a source file's imports such as `#platform` to sources, or its package would be loaded twice. */
 const ownSources: Plugin = {
   name: "own-sources",
   enforce: "pre",

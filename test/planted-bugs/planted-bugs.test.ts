@@ -16,8 +16,6 @@ describe("planted bugs", () => {
   test.each(PLANTED_BUGS)('the place of "$name" is in the built code once', (bug) => {
     const text = readFileSync(`${root}/packages/${bug.file}`, "utf8");
     expect(plant(text, bug)).not.toBe(text);
-    // The build inlines constants, so a changed declaration would have no effect.
-    expect(bug.find).not.toMatch(/\b[A-Z][A-Z_\d]+ = /);
   });
 
   test("the simulation notices one of them in a few seeds, and passes those seeds without it", { tags: "deep" }, () => {

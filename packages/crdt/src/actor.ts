@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#page";
 import { CrdtError } from "./error.ts";
 
 declare const actorBrand: unique symbol;
@@ -53,15 +52,13 @@ export function actorFromBytes(bytes: Uint8Array): Actor {
   return actorAt(bytes, 0);
 }
 
-// The same few actors occur again and again: with one string for each, comparisons are by address. A page reads too few
-// to gain from it.
+// The same few actors occur again and again: with one string for each, comparisons are by address.
 const RECENT_MAX = 256;
 const recentBytes = /* @__PURE__ */ new Uint8Array(RECENT_MAX * ACTOR_BYTES);
 const recentNames: (Actor | undefined)[] = /* @__PURE__ */ Array.from({ length: RECENT_MAX }, () => undefined);
 
 /** The actor whose 16 bytes stand at `offset`. */
 export function actorAt(bytes: Uint8Array, offset: number): Actor {
-  if (IS_PAGE) return textAt(bytes, offset);
   const slot = ((bytes[offset + 15] as number) ^ (bytes[offset + 7] as number)) % RECENT_MAX;
   const known = recentNames[slot];
   if (known !== undefined && isAt(recentBytes, slot * ACTOR_BYTES, bytes, offset)) return known;
@@ -115,7 +112,7 @@ export function soleActor(actor: Actor): Actor[] {
 
 /** Writes the 16 bytes of `actor` into `target` from `offset` on. */
 export function writeActorBytes(actor: Actor, target: Uint8Array, offset: number): void {
-  if (!IS_PAGE && copyRecent(actor, target, offset)) return;
+  if (copyRecent(actor, target, offset)) return;
   for (let index = 0; index < ACTOR_BYTES; index++) target[offset + index] = byteAt(actor, index);
 }
 

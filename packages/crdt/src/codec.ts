@@ -14,7 +14,6 @@
  * A reader never allocates more than its input is long, and throws `CrdtError` `MALFORMED` for everything that a
  * writer could not have written.
  */
-import { IS_PAGE, detail } from "#page";
 import { ACTOR_BYTES, type Actor, actorAt, writeActorBytes } from "./actor.ts";
 import { CrdtError } from "./error.ts";
 
@@ -68,7 +67,7 @@ export class Writer {
   /** Copies what was written into `target`, from its byte `at` on. */
   copyTo(target: Uint8Array, at: number): void {
     const bytes = this.#bytes;
-    if (IS_PAGE || this.#length > COPY_LOOP_LONG) target.set(this.peek(), at);
+    if (this.#length > COPY_LOOP_LONG) target.set(this.peek(), at);
     else for (let index = 0; index < this.#length; index++) target[at + index] = bytes[index] as number;
   }
 
@@ -262,13 +261,13 @@ export class Reader {
       const byte = this.byte();
       value += (byte & 127) * scale;
       if (byte < 128) {
-        if (byte === 0) throw malformed(detail("an integer is too long"));
-        if (value > Number.MAX_SAFE_INTEGER) throw malformed(detail("an integer is too large"));
+        if (byte === 0) throw malformed("an integer is too long");
+        if (value > Number.MAX_SAFE_INTEGER) throw malformed("an integer is too large");
         return value;
       }
       scale *= 128;
     }
-    throw malformed(detail("an integer is too long"));
+    throw malformed("an integer is too long");
   }
 
   /** An unsigned integer of at most `max`; `what` names it in the error. */
@@ -305,7 +304,7 @@ export class Reader {
     for (let index = 0; index < 8; index++) floatBytes[index] = this.#bytes[at + index] as number;
     const value = float.getFloat64(0, true);
     if (Number.isNaN(value) && (float.getUint32(0, true) !== 0 || float.getUint32(4, true) !== NAN_HIGH)) {
-      throw malformed(detail("not the one form of NaN"));
+      throw malformed("not the one form of NaN");
     }
     return value;
   }
@@ -334,8 +333,7 @@ export class Reader {
   /** Reads a string, and returns `likely` itself if it is equal, which saves an allocation. */
   stringLike(likely: string): string {
     const length = this.uint();
-    // A page does not notice the allocation.
-    if (IS_PAGE || length !== likely.length || length > this.left) return this.stringOf(length);
+    if (length !== likely.length || length > this.left) return this.stringOf(length);
     for (let index = 0; index < length; index++) {
       const code = likely.charCodeAt(index);
       if (code > 127 || code !== this.#bytes[this.#at + index]) return this.stringOf(length);
@@ -354,7 +352,7 @@ export class Reader {
     try {
       return textDecoder.decode(this.#bytes.subarray(at, at + length));
     } catch (cause) {
-      throw malformed(detail("a string is not UTF-8"), cause);
+      throw malformed("a string is not UTF-8", cause);
     }
   }
 
@@ -395,8 +393,7 @@ function longAsciiText(bytes: Uint8Array, at: number, length: number): string | 
 }
 
 function asciiText(bytes: Uint8Array, at: number, length: number): string | undefined {
-  // Joining is faster by nanoseconds, which a page does not notice.
-  if (IS_PAGE || length > JOINED_MAX) return longAsciiText(bytes, at, length);
+  if (length > JOINED_MAX) return longAsciiText(bytes, at, length);
   const end = at + length;
   let text = "";
   let next = at;

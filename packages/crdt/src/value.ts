@@ -21,7 +21,6 @@
  * keep their order. Values come back exactly: -0, NaN and the infinities too. (`JSON.stringify` then writes 0 or
  * null for them, as always.)
  */
-import { IS_PAGE, detail } from "#page";
 import { type Reader, type Writer, malformed } from "./codec.ts";
 import { CrdtError } from "./error.ts";
 import { isBytes, isDate, isPlainObject } from "./realm.ts";
@@ -256,14 +255,14 @@ function nameOf(prototype: unknown): string {
 export function readValue(reader: Reader): Value {
   const start = reader.at;
   const value = readNested(reader, 0);
-  if (reader.at - start > VALUE_BYTES_MAX) throw malformed(detail("a value is too large"));
+  if (reader.at - start > VALUE_BYTES_MAX) throw malformed("a value is too large");
   return value;
 }
 
 function readNested(reader: Reader, depth: number): Value {
   const tag = reader.byte();
   if (tag >= SMALL_STRING) {
-    if (tag > SMALL_STRING + SMALL_MAX) throw malformed(detail(`no value begins with ${tag}`));
+    if (tag > SMALL_STRING + SMALL_MAX) throw malformed(`no value begins with ${tag}`);
     return reader.stringOf(tag - SMALL_STRING);
   }
   if (tag >= SMALL_INT) return tag - SMALL_INT;
@@ -295,32 +294,32 @@ function readNested(reader: Reader, depth: number): Value {
     case OBJECT:
       return readRecord(reader, depth);
     default:
-      throw malformed(detail(`no value begins with ${tag}`));
+      throw malformed(`no value begins with ${tag}`);
   }
 }
 
 function above(value: number, limit: number): number {
-  if (value <= limit) throw malformed(detail("a value has a shorter encoding"));
+  if (value <= limit) throw malformed("a value has a shorter encoding");
   return value;
 }
 
 function readNegative(reader: Reader): number {
   const value = -1 - reader.uint();
-  if (!Number.isSafeInteger(value)) throw malformed(detail("an integer is too large"));
+  if (!Number.isSafeInteger(value)) throw malformed("an integer is too large");
   return value;
 }
 
 function readFloat(reader: Reader): number {
   const value = reader.float64();
-  if (Number.isSafeInteger(value) && !Object.is(value, -0)) throw malformed(detail("a value has a shorter encoding"));
+  if (Number.isSafeInteger(value) && !Object.is(value, -0)) throw malformed("a value has a shorter encoding");
   return value;
 }
 
 function readBigint(reader: Reader): bigint {
   const bytes = reader.bytes();
   if (bytes.length === 0) return 0n;
-  if (bytes.length > VALUE_BYTES_MAX) throw malformed(detail("a value is too large"));
-  if (bytes[bytes.length - 1] === 0) throw malformed(detail("a value has a shorter encoding"));
+  if (bytes.length > VALUE_BYTES_MAX) throw malformed("a value is too large");
+  if (bytes[bytes.length - 1] === 0) throw malformed("a value has a shorter encoding");
   const digits: string[] = [];
   for (let index = bytes.length - 1; index >= 0; index--) {
     digits.push((bytes[index] ?? 0).toString(HEX_PAIR).padStart(2, "0"));
@@ -330,13 +329,12 @@ function readBigint(reader: Reader): bigint {
 
 function readDate(reader: Reader): Date {
   const time = reader.float64();
-  if (!Number.isInteger(time) || Math.abs(time) > DATE_MAX_MS || Object.is(time, -0))
-    throw malformed(detail("not a date"));
+  if (!Number.isInteger(time) || Math.abs(time) > DATE_MAX_MS || Object.is(time, -0)) throw malformed("not a date");
   return new Date(time);
 }
 
 function readArray(reader: Reader, depth: number): readonly Value[] {
-  if (depth === VALUE_DEPTH_MAX) throw malformed(detail("a value is nested too deeply"));
+  if (depth === VALUE_DEPTH_MAX) throw malformed("a value is nested too deeply");
   const count = reader.count();
   const items: Value[] = [];
   for (let index = 0; index < count; index++) items.push(readNested(reader, depth + 1));
@@ -348,13 +346,13 @@ const recentKeys: string[] = [];
 const RECENT_KEYS = 64;
 
 function readRecord(reader: Reader, depth: number): { readonly [key: string]: Value } {
-  if (depth === VALUE_DEPTH_MAX) throw malformed(detail("a value is nested too deeply"));
+  if (depth === VALUE_DEPTH_MAX) throw malformed("a value is nested too deeply");
   const count = reader.count(2);
   const record: Record<string, Value> = {};
   for (let index = 0; index < count; index++) {
     const slot = (count + index) % RECENT_KEYS;
-    const key = IS_PAGE ? reader.string() : (recentKeys[slot] = reader.stringLike(recentKeys[slot] ?? ""));
-    if (Object.hasOwn(record, key)) throw malformed(detail("an object has a key twice"));
+    const key = (recentKeys[slot] = reader.stringLike(recentKeys[slot] ?? ""));
+    if (Object.hasOwn(record, key)) throw malformed("an object has a key twice");
     const value = readNested(reader, depth + 1);
     if (key === "__proto__") {
       // An assignment would set the prototype instead of a property.

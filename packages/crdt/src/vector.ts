@@ -1,4 +1,3 @@
-import { detail } from "#page";
 import { type Actor, soleActor } from "./actor.ts";
 import { type Reader, type Writer, malformed } from "./codec.ts";
 import { LongVector } from "./long-vector.ts";
@@ -232,10 +231,10 @@ export class VersionVector implements Iterable<[Actor, number]> {
     let last = "";
     for (let index = 0; index < count; index++) {
       const actor = reader.actor();
-      if (actor <= last) throw malformed(detail("a version vector is out of order"));
+      if (actor <= last) throw malformed("a version vector is out of order");
       last = actor;
       const seq = reader.uintMax(SEQ_MAX, "a sequence number");
-      if (seq === 0) throw malformed(detail("a version vector has an empty entry"));
+      if (seq === 0) throw malformed("a version vector has an empty entry");
       vector.set(actor, seq);
     }
     return vector;
@@ -245,6 +244,6 @@ export class VersionVector implements Iterable<[Actor, number]> {
 /** Reads the sequence number of an event. Throws `MALFORMED`. */
 export function readSeq(reader: Reader): number {
   const seq = reader.uintMax(SEQ_MAX, "a sequence number");
-  if (seq === 0) throw malformed(detail("sequence numbers begin at 1"));
+  if (seq === 0) throw malformed("sequence numbers begin at 1");
   return seq;
 }

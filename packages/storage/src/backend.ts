@@ -2,7 +2,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import "./dispose-symbols.ts";
 import { isBytes, isError } from "@coppice/crdt/realm";
-import { IS_PAGE } from "#platform";
 import { checkOptions } from "./check-options.ts";
 import { StorageError, throwIfAborted } from "./error.ts";
 import { Lifecycle, type Status } from "./lifecycle.ts";
@@ -164,6 +163,24 @@ export abstract class StorageBackend implements AsyncDisposable {
   /** Whether a write without `sync` waits in memory for the next save. */
   get isBuffered(): boolean {
     return false;
+  }
+
+  /**
+   * Whether it is usually closed before its program ends. Only then does a store leave the mark of a clean stop.
+   *
+   * @internal For the other packages of this project.
+   */
+  get stopsCleanly(): boolean {
+    return true;
+  }
+
+  /**
+   * Whether its journal records may have arrival times, which releases before 0.3.0 cannot read.
+   *
+   * @internal For the other packages of this project.
+   */
+  get keepsArrivalTimes(): boolean {
+    return true;
   }
 
   /** Where the inventory of groups is kept; undefined where a backend has no place outside of its engine. */
@@ -452,7 +469,7 @@ export abstract class StorageBackend implements AsyncDisposable {
     if (error instanceof StorageError || error instanceof TypeError) return error;
     const explained = this.explain(error);
     if (explained !== undefined) return explained;
-    if (!IS_PAGE && (hasCode(error, "ENOSPC") || hasCode(error, "EDQUOT"))) {
+    if (hasCode(error, "ENOSPC") || hasCode(error, "EDQUOT")) {
       const advice = "free space and try again; nothing written before is lost";
       return new StorageError("FULL", `${this.name}: no space left to ${action}: ${advice}`, { cause: error });
     }

@@ -13,7 +13,6 @@
  * | text            | UTF-8 bytes: 0x23 to 0x7d as they are, lower as `"` + 2 hex, higher as `~` + 2 hex |
  * | uint            | number of hex digits as one hex digit, then the digits (lower case)              |
  */
-import { IS_PAGE } from "#platform";
 import { StorageError } from "./error.ts";
 
 /** A group's name: a string, or a non-empty tuple of strings and safe integers. `"a"` and `["a"]` are two groups. */
@@ -92,7 +91,6 @@ export function decodeGroupKey(key: string): GroupId {
     }
   }
   if (at !== end) throw badKey(key);
-  if (IS_PAGE) return elements;
   // A server keeps many ids: those of one domain share its name, and an array that was pushed to has room for sixteen more.
   const domain = elements[0] ?? "";
   if (domain === lastDomain) elements[0] = lastDomain;

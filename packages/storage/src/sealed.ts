@@ -3,7 +3,7 @@
  * that an engine hands out under another key is as wrong as one with a flipped bit.
  */
 import { Writer } from "@coppice/crdt";
-import { IS_PAGE, crc32 } from "#platform";
+import { crc32 } from "#platform";
 import { crcOf } from "./platform/crc-slices.ts";
 import { crcOfText } from "./platform/crc.ts";
 import { StorageError } from "./error.ts";
@@ -22,10 +22,10 @@ let block: Writer | undefined;
 
 /**
  * Where to write a record of about so many bytes: from the writer's length on, at once, to be cut off by `peek`. Memory
- * of its own for each of many short records costs more than writing them, so they share blocks. IndexedDB needs a copy of each anyway.
+ * of its own for each of many short records costs more than writing them, so they share blocks.
  */
 export function recordWriter(bytes: number): Writer {
-  if (IS_PAGE || bytes > BLOCK_BYTES / 16) return new Writer(bytes);
+  if (bytes > BLOCK_BYTES / 16) return new Writer(bytes);
   if (block === undefined || block.length + bytes > BLOCK_BYTES) block = new Writer(BLOCK_BYTES);
   return block;
 }
@@ -49,7 +49,7 @@ export function seal(writer: Writer, place: string, start = 0): Uint8Array {
 /** Seals a record of which the last bytes are left for that. */
 export function writeSeal(record: Uint8Array, seed: number): void {
   const end = record.length - SEAL_BYTES;
-  const crc = IS_PAGE || end > SHORT_BYTES_MAX ? crc32(record.subarray(0, end), seed) : crcOf(record, end, seed);
+  const crc = end > SHORT_BYTES_MAX ? crc32(record.subarray(0, end), seed) : crcOf(record, end, seed);
   putUint32(record, end, crc);
 }
 
@@ -66,7 +66,7 @@ export function checkSeal(bytes: Uint8Array, place: string): number {
 
 /** Whether `bytes` end with the seal for a place. */
 export function isSealed(bytes: Uint8Array, seed: number): boolean {
-  const crc = IS_PAGE || bytes.length > SHORT_BYTES_MAX ? crc32(bytes, seed) : crcOf(bytes, bytes.length, seed);
+  const crc = bytes.length > SHORT_BYTES_MAX ? crc32(bytes, seed) : crcOf(bytes, bytes.length, seed);
   return crc === RESIDUE;
 }
 

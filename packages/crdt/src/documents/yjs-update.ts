@@ -1,6 +1,5 @@
 /** Updates of Yjs: what is in them, and whether a document can take them. */
 import * as Y from "yjs";
-import { IS_PAGE } from "#page";
 import { Reader, malformed } from "../codec.ts";
 
 /** Clocks by client: how much of each a document has. */
@@ -19,12 +18,12 @@ export interface BuiltUpdate {
   moveInto(doc: Y.Doc, update: Uint8Array): boolean;
 }
 
-/** Set only during the `write` of `SteppedDecoder.build`, which pages do not have. */
+/** Set only during the `write` of `SteppedDecoder.build`. */
 export const ahead: { built?: BuiltUpdate | undefined } = {};
 
 /** Applies an update within a transaction that is not local. */
 export function integrate(doc: Y.Doc, update: Uint8Array): void {
-  if (IS_PAGE || ahead.built?.moveInto(doc, update) !== true) Y.applyUpdate(doc, update);
+  if (ahead.built?.moveInto(doc, update) !== true) Y.applyUpdate(doc, update);
 }
 
 /** Looks up the clients that are asked for: a document may have thousands. What is set leaves the document as it is. */
@@ -94,7 +93,7 @@ export function hasCollectedContent({ store }: Y.Doc, update: Uint8Array): boole
  * `known` on by the update. Throws `MALFORMED` for what Yjs cannot read, or could not read again.
  */
 export function findGap(update: Uint8Array, known: StateVector): string | undefined {
-  return findGapIn((IS_PAGE ? undefined : ahead.built?.outlineOf(update)) ?? decode(update), known);
+  return findGapIn(ahead.built?.outlineOf(update) ?? decode(update), known);
 }
 
 /** The same for a decoded update. */

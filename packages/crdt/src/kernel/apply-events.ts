@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#page";
 import { Reader } from "../codec.ts";
 import type { EventWalk } from "../type.ts";
 import { applyOperations, ensureChild } from "./apply.ts";
@@ -19,10 +18,9 @@ const increment = /* @__PURE__ */ new Increment();
 /** Applies the events of a walk; see `CrdtType.applyAll`. */
 export function applyEvents(state: KernelState, events: EventWalk, touched?: Set<string>): void {
   const reader = new Reader(events.bytes);
-  // A page gets too few events to gain from the short way.
-  const usual = IS_PAGE ? undefined : new UsualEvents(state, events, reader, touched);
+  const usual = new UsualEvents(state, events, reader, touched);
   while (events.next()) {
-    if (usual?.apply() === true) continue;
+    if (usual.apply()) continue;
     reader.move(events.start, events.end);
     applyOperations(state, reader, events, touched);
   }

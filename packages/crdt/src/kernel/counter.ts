@@ -1,4 +1,3 @@
-import { detail } from "#page";
 import { type Reader, type Writer, malformed } from "../codec.ts";
 import type { Transaction } from "../type.ts";
 import type { Cursor } from "./cursor.ts";
@@ -114,10 +113,9 @@ export class Increment implements IncrementDetails {
     if (this.code === COUNTER_ADD) {
       this.start -= reader.uintMax(seq - 1, "the length of a run");
       this.before = readAmount(reader, kind);
-      if (Math.abs(this.before + this.amount) > amountMax(kind))
-        throw malformed(detail("the total of a run is too large"));
+      if (Math.abs(this.before + this.amount) > amountMax(kind)) throw malformed("the total of a run is too large");
     } else if (this.code !== COUNTER_FIRST) {
-      throw malformed(detail(`no operation of a counter has the code ${this.code}`));
+      throw malformed(`no operation of a counter has the code ${this.code}`);
     }
   }
 }

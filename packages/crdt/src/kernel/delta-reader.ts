@@ -1,5 +1,3 @@
-import { detail } from "#page";
-import { IS_PAGE } from "#page";
 import { ACTOR_BYTES, type Actor, actorFromBytes } from "../actor.ts";
 import { type Reader, malformed } from "../codec.ts";
 import type { Stamp } from "../type.ts";
@@ -86,11 +84,11 @@ const recentKeys: string[] = /* @__PURE__ */ Array.from({ length: 32 }, () => ""
 
 /** Reads the key of the operation or child with this index. Throws `MALFORMED`. */
 export function readNthKey(reader: Reader, index: number): string {
-  if (IS_PAGE || index >= recentKeys.length) return readKey(reader);
+  if (index >= recentKeys.length) return readKey(reader);
   const start = reader.at;
   const key = reader.stringLike(recentKeys[index] as string);
   // Two bytes are the length of the longest.
-  if (reader.at - start > KEY_BYTES_MAX + 2) throw malformed(detail(`the length of a key is above ${KEY_BYTES_MAX}`));
+  if (reader.at - start > KEY_BYTES_MAX + 2) throw malformed(`the length of a key is above ${KEY_BYTES_MAX}`);
   return (recentKeys[index] = key);
 }
 
@@ -114,7 +112,7 @@ export class DeltaReader {
 
   read(operations: Operations): void {
     while (this.#reader.left > 0) this.#operation(operations);
-    if (operations.length === 0) throw malformed(detail("an event without operations"));
+    if (operations.length === 0) throw malformed("an event without operations");
   }
 
   #operation(operations: Operations): void {
@@ -125,7 +123,7 @@ export class DeltaReader {
     let path = ROOT;
     let code = this.#reader.byte();
     if (code === OP_SAME) {
-      if (this.#lastMap === undefined) throw malformed(detail("the first operation names no map"));
+      if (this.#lastMap === undefined) throw malformed("the first operation names no map");
       path = this.#lastMap;
       code = this.#reader.byte();
     }
@@ -133,7 +131,7 @@ export class DeltaReader {
       const kind = code - OP_CHILD;
       const shape = shapeOf(kind);
       if (shape === undefined) throw malformed(`unknown kind ${kind}`);
-      if (path.keys.length >= PATH_DEPTH_MAX) throw malformed(detail("a path is too long"));
+      if (path.keys.length >= PATH_DEPTH_MAX) throw malformed("a path is too long");
       const key = readNthKey(this.#reader, operations.length);
       if (shape !== SHAPE_MAP) {
         this.#lastMap = path;
@@ -159,7 +157,7 @@ export class DeltaReader {
       operations.add(path, key, -1, undefined, removal);
       return;
     }
-    if (code !== OP_CLEAR) throw malformed(detail(`no operation of a map has the code ${code}`));
+    if (code !== OP_CLEAR) throw malformed(`no operation of a map has the code ${code}`);
     const [actors, seqs] = this.#vector(this.#reader.count(2));
     const count = this.#reader.count(2);
     const cancels: [string, readonly Cancels[]][] = [];
@@ -178,7 +176,7 @@ export class DeltaReader {
     }
     if (shape === SHAPE_LOG) {
       const code = this.#reader.byte();
-      if (code !== LOG_APPEND) throw malformed(detail(`no operation of a log has the code ${code}`));
+      if (code !== LOG_APPEND) throw malformed(`no operation of a log has the code ${code}`);
       operations.add(path, key, kind, readStored(this.#reader), APPEND);
       return;
     }
@@ -190,8 +188,8 @@ export class DeltaReader {
     const count = this.#reader.uint() - 1;
     let details: Details | undefined;
     if (count !== 0) {
-      if (count < 0) throw malformed(detail("a write without a count"));
-      if (count * 2 > this.#reader.left) throw malformed(detail(`${count} dots do not fit`));
+      if (count < 0) throw malformed("a write without a count");
+      if (count * 2 > this.#reader.left) throw malformed(`${count} dots do not fit`);
       const [actors, seqs] = this.#vector(count);
       details = { ...PLAIN, actors, seqs };
     }
@@ -215,7 +213,7 @@ export class DeltaReader {
   }
 
   #cancels(depth: number): readonly Cancels[] {
-    if (depth > PATH_DEPTH_MAX) throw malformed(detail("a path is too long"));
+    if (depth > PATH_DEPTH_MAX) throw malformed("a path is too long");
     const count = this.#reader.count(3);
     const cancels: Cancels[] = [];
     for (let index = 0; index < count; index++) {
@@ -230,7 +228,7 @@ export class DeltaReader {
         const length = this.#reader.count(2);
         for (let child = 0; child < length; child++) children.set(this.#key(), this.#cancels(depth + 1));
       } else {
-        throw malformed(detail(`kind ${kind} has no rows to cancel`));
+        throw malformed(`kind ${kind} has no rows to cancel`);
       }
       cancels.push({ kind, rows, children });
     }

@@ -17,7 +17,6 @@
  *
  * Limits: keys 1 024 bytes, maps 32 levels, values as in `value.ts`.
  */
-import { detail } from "#page";
 import { ACTOR_BYTES, type Actor } from "../actor.ts";
 import { Reader, Writer, malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
@@ -170,7 +169,7 @@ export class StateReader {
     let last = "";
     for (let index = 0; index < count; index++) {
       const actor = reader.actor();
-      if (actor <= last) throw malformed(detail("the actors of a state are out of order"));
+      if (actor <= last) throw malformed("the actors of a state are out of order");
       last = actor;
       this.state.actors.intern(actor);
       this.#known.push(known?.get(actor) ?? 0);
@@ -201,8 +200,8 @@ export class StateReader {
 
   #map(map: MapStore, depth: number): void {
     const left = this.#reader.count(CHILD_BYTES_MIN);
-    if (depth > 0 && left === 0) throw malformed(detail("an empty map in a map"));
-    if (depth >= PATH_DEPTH_MAX) throw malformed(detail("maps are nested too deeply"));
+    if (depth > 0 && left === 0) throw malformed("an empty map in a map");
+    if (depth >= PATH_DEPTH_MAX) throw malformed("maps are nested too deeply");
     this.#open.push({ map, left });
   }
 
@@ -217,7 +216,7 @@ export class StateReader {
     const { size } = map.children;
     if (first === undefined) map.put(key, child);
     const isTwice = first === undefined ? map.children.size === size : inChain(first, kind) !== undefined;
-    if (isTwice) throw malformed(detail("a child stands twice in a map"));
+    if (isTwice) throw malformed("a child stands twice in a map");
     if (first !== undefined) attach(map, key, child);
     this.#store(child);
     if (child.shape === SHAPE_COUNTER && !child.rows.every(isLiveRow)) markIrregular(map);
@@ -225,7 +224,7 @@ export class StateReader {
 
   #register(register: RegisterStore, depth: number): void {
     const count = this.#reader.count(DOT_BYTES_MIN);
-    if (depth > 0 && count === 0) throw malformed(detail("an empty register in a map"));
+    if (depth > 0 && count === 0) throw malformed("an empty register in a map");
     if (count === 1) {
       const dot = this.#dot();
       register.assign(dot.actor, dot, dot.value, undefined);
@@ -235,7 +234,7 @@ export class StateReader {
     const seen = new Set<number>();
     for (let index = 0; index < count; index++) {
       const dot = this.#dot();
-      if (seen.has(dot.actor)) throw malformed(detail("an actor has two live writes in one register"));
+      if (seen.has(dot.actor)) throw malformed("an actor has two live writes in one register");
       seen.add(dot.actor);
       dots.push(dot);
     }
@@ -244,12 +243,12 @@ export class StateReader {
 
   #log(log: LogStore, depth: number): void {
     const count = this.#reader.count(DOT_BYTES_MIN + 1);
-    if (depth > 0 && count === 0) throw malformed(detail("an empty log in a map"));
+    if (depth > 0 && count === 0) throw malformed("an empty log in a map");
     const entries: LogEntry[] = [];
     for (let index = 0; index < count; index++) entries.push(this.#dot(true));
     log.hasUndone = entries.some(isHiding);
     log.entries = sortEntries(this.state.actors, [...entries]);
-    if (log.entries.some((entry, index) => entry !== entries[index])) throw malformed(detail("a log is out of order"));
+    if (log.entries.some((entry, index) => entry !== entries[index])) throw malformed("a log is out of order");
   }
 
   #dot(inLog = false): LogEntry {
@@ -260,7 +259,7 @@ export class StateReader {
     const time = this.#baseTime + reader.uintMax(Number.MAX_SAFE_INTEGER - this.#baseTime, "a time");
     const index = inLog ? reader.uint() : 0;
     if (head % 2 === 1) {
-      if (seq > (this.#known[actor] as number)) throw malformed(detail("a value is missing"));
+      if (seq > (this.#known[actor] as number)) throw malformed("a value is missing");
       return { actor, seq, time, index, value: OMITTED };
     }
     return { actor, seq, time, index, value: readStored(reader) };
@@ -269,11 +268,11 @@ export class StateReader {
   #counter(counter: CounterStore, depth: number): void {
     const reader = this.#reader;
     const count = reader.count(ROW_BYTES_MIN);
-    if (depth > 0 && count === 0) throw malformed(detail("an empty counter in a map"));
+    if (depth > 0 && count === 0) throw malformed("an empty counter in a map");
     const seen = new Set<number>();
     for (let index = 0; index < count; index++) {
       const row = this.#row(counter.kind);
-      if (seen.has(row.actor)) throw malformed(detail("an actor has two rows in one counter"));
+      if (seen.has(row.actor)) throw malformed("an actor has two rows in one counter");
       seen.add(row.actor);
       counter.rows.push(row);
     }
@@ -290,7 +289,7 @@ export class StateReader {
     if (head % 2 === 0) return row;
     // More may be cancelled than was counted: a removal by a peer that lies says so, and what was applied must be readable.
     row.cancelled = reader.uintMax(SEQ_MAX, "a cancelled sequence number");
-    if (row.cancelled === 0) throw malformed(detail("a row is cancelled up to nothing"));
+    if (row.cancelled === 0) throw malformed("a row is cancelled up to nothing");
     row.baseline = readAmount(reader, kind);
     const remover = reader.uint();
     if (remover > 0) row.remover = this.#actor(remover - 1);
@@ -299,7 +298,7 @@ export class StateReader {
   }
 
   #actor(index: number): number {
-    if (index >= this.state.actors.names.length) throw malformed(detail(`no actor has the index ${index}`));
+    if (index >= this.state.actors.names.length) throw malformed(`no actor has the index ${index}`);
     return index;
   }
 }

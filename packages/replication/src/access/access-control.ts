@@ -1,6 +1,5 @@
 // Calls the application's `identify` and `decide`, and checks their answers.
 import type { GroupId } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import { callBack } from "../callbacks.ts";
 import { CompiledRules, type User } from "../core/permissions/rules.ts";
 import { CREDENTIAL_BYTES_MAX, LEVELS, type Level } from "../core/wire/messages.ts";
@@ -117,10 +116,8 @@ function checkUser({ id, expiresAt, rules, budget }: User): void {
   if (expiresAt !== undefined && (typeof expiresAt !== "number" || Number.isNaN(expiresAt))) {
     throw new TypeError("a user's expiresAt must be a number of Unix milliseconds");
   }
-  // A released program may return its own data under this name.
   void new CompiledRules(rules);
-  // A page has no accounts.
-  if (IS_PAGE) return;
+  // A released program may return its own data as `budget`, so other names are allowed.
   for (const name of [
     "bytesMax",
     "groupsMax",

@@ -1,6 +1,5 @@
 // What a node has shared by links. Each secret stands for one rule; only its hash is stored.
 import { type GroupId, type BaseGroupStorage, StorageError, checkGroupId } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import { bytesToHex, randomBytes, sha256, utf8ToBytes, decodeJson, encodeJson } from "../bytes.ts";
 import type { Rules, User } from "../core/permissions/rules.ts";
 import { checkNames, checkStrings, invalid } from "../option-checks.ts";
@@ -69,7 +68,7 @@ export class Shares {
   /** Rejects with `CORRUPT`. */
   static async open(environment: SharesEnvironment): Promise<Shares> {
     const { rows } = environment;
-    if (!IS_PAGE && rows !== undefined) {
+    if (rows !== undefined) {
       const shares = new Shares(environment, []);
       rows.watch(() => shares.#reload(rows));
       await shares.#reload(rows);
@@ -133,7 +132,7 @@ export class Shares {
   async #store(share: StoredShare): Promise<void> {
     const { rows } = this.#environment;
     const lifetimeMs = share.expiresAt && Math.ceil(share.expiresAt - this.#environment.now());
-    if (!IS_PAGE && rows !== undefined) return await rows.add(share.id, encodeJson(share), lifetimeMs);
+    if (rows !== undefined) return await rows.add(share.id, encodeJson(share), lifetimeMs);
     this.#shares.set(share.id, share);
     await this.#write().catch((error: unknown) => {
       this.#shares.delete(share.id);
@@ -143,7 +142,7 @@ export class Shares {
 
   async remove(id: string): Promise<boolean> {
     const { rows } = this.#environment;
-    if (!IS_PAGE && rows !== undefined) return /^[0-9a-f]{16}$/.test(id) && (await rows.remove(id));
+    if (rows !== undefined) return /^[0-9a-f]{16}$/.test(id) && (await rows.remove(id));
     const wasThere = this.#shares.delete(id);
     if (wasThere) this.#environment.recheck(userOf(id));
     // Also when it was not: an earlier call may have failed to store that.

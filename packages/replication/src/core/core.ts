@@ -1,7 +1,6 @@
 // A node without I/O: puts the rooms of this folder together.
 import { type Actor, type AnyCrdtType, actorNode } from "@coppice/crdt";
 import type { CatalogueRow, GroupId, StoredGroup } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { Link, PeerId } from "../transport.ts";
 import type { AckHandle, PeerAckLevel } from "./sync/acknowledgements.ts";
 import { OwnLevels } from "./client/own-levels.ts";
@@ -63,9 +62,7 @@ export class Core {
   readonly #notice: CoreEffects["notice"] = (...notice) => this.#effects.notice(...notice);
   declare readonly table: GroupTable;
   readonly peerTable: PeerTable = new PeerTable();
-  readonly #steps = new StepQueue(() => this.#wake());
-  /** The same, for the services of a server; not set in a page. */
-  declare readonly steps: StepQueue;
+  readonly steps: StepQueue = new StepQueue(() => this.#wake());
   readonly #changed = new Set<Group>();
   readonly #sync: SyncParts;
   readonly #protocol: PeerProtocol;
@@ -78,7 +75,7 @@ export class Core {
       this.pipeline.note(note);
       this.#wake();
     },
-    () => this.#writeNow(),
+    () => this.#tickClock.now(),
   );
   readonly counts: Counts = noCounts();
   readonly #housekeeping: Housekeeping;
@@ -91,12 +88,10 @@ export class Core {
   readonly actors: Map<number, Actor> = new Map();
   /** For intervals: the wall clock may be set back. */
   readonly #steadyNow: () => number;
-  /** Not in a page, which writes too seldom to gain from it. */
-  readonly #tickClock: TickClock | undefined;
   /** The wall clock for writes. */
-  readonly #writeNow: () => number;
+  readonly #tickClock: TickClock;
   #nextHeartbeatAt: number;
-  declare private sweeps: SweepPace | undefined;
+  readonly #sweeps = new SweepPace();
   #isAwake = false;
   #isSending = false;
   #isResting = false;
@@ -105,11 +100,9 @@ export class Core {
   constructor(options: CoreOptions, createRole: (environment: RoleEnvironment) => CoreRole = () => ({})) {
     this.#options = options;
     this.#effects = options.effects;
-    if (!IS_PAGE) this.steps = this.#steps;
     this.#steadyNow = steadyClock(() => options.now());
     const corrected = (): number => options.now() + (this.role.clockOffsetMs ?? 0);
-    if (!IS_PAGE) this.#tickClock = new TickClock(corrected);
-    this.#writeNow = IS_PAGE ? corrected : (this.#tickClock as TickClock).now;
+    this.#tickClock = new TickClock(corrected);
     this.actors.set(1, options.actor(false));
     this.levels = new OwnLevels(
       () => options.now(),
@@ -164,24 +157,21 @@ export class Core {
     return new CommitPipeline({
       role: () => this.role,
       now: () => options.now(),
-      steps: this.#steps,
+      steps: this.steps,
       durabilityOf: (group) => this.durabilityOf(group),
       smallStateBytes: options.smallStateBytes,
       unstoredRuns: options.unstoredRuns,
       storesStates: options.storesStates,
       publishesAtOnce: (group) =>
-        options.publishesAtOnce?.(group.domain, group.key) === true &&
-        (IS_PAGE || this.role.storesFirst?.(group) !== true),
-      ...(!IS_PAGE && {
-        // What another member has sent is relayed also while the storage fails.
-        storesFirst: (group, fresh, isAny = false) =>
-          (isAny || this.role.storesFirst?.(group) === true) &&
-          (fresh?.source === undefined || !this.peers.has(fresh.source)),
-        awaited: () => {
-          if (this.#isResting) this.#wake();
-        },
-        syncTicket: () => this.role.syncTicket ?? 0,
-      }),
+        options.publishesAtOnce?.(group.domain, group.key) === true && this.role.storesFirst?.(group) !== true,
+      // What another member has sent is relayed also while the storage fails.
+      storesFirst: (group, fresh, isAny = false) =>
+        (isAny || this.role.storesFirst?.(group) === true) &&
+        (fresh?.source === undefined || !this.peers.has(fresh.source)),
+      awaited: () => {
+        if (this.#isResting) this.#wake();
+      },
+      syncTicket: () => this.role.syncTicket ?? 0,
       commit: (commit, sync) => {
         const write = (failure?: Error): void =>
           failure === undefined ? this.#effects.commit(commit, sync) : this.committed(failure);
@@ -209,7 +199,7 @@ export class Core {
       replicates: (key) => this.selection.replicates(key),
       pipeline: this.pipeline,
       unseen: this.unseen,
-      steps: this.#steps,
+      steps: this.steps,
       Engine: options.Engine,
       engine: {
         limits: options.limits,
@@ -223,7 +213,7 @@ export class Core {
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
         recounts: options.features?.includes("vouching") ?? true,
         altered: (key) => this.levels.setAltered(key, true),
-        now: this.#writeNow,
+        now: this.#tickClock.now,
         actor: (fresh, epoch) => (fresh ? options.actor(true) : this.#actorIn(epoch)),
         checkMembership: (group) => options.checkMembership(group),
         builders: new RunBuilders(),
@@ -303,7 +293,7 @@ export class Core {
       features: this.#options.features ?? OWN_FEATURES,
       wholeVectorActorsMax: this.#options.wholeVectorActorsMax ?? WHOLE_VECTOR_ACTORS_MAX,
       smallStateBytes: this.#options.smallStateBytes,
-      steps: this.#steps,
+      steps: this.steps,
       selection: this.selection,
       add: (id, ref) => this.table.addFromPeer(id, ref),
       room: () => this.table.room(),
@@ -447,9 +437,9 @@ export class Core {
   /** Waits for peers to have an own event, by default the latest; see `Acknowledgements.expect`. */
   expectAcks(group: Group, level: PeerAckLevel, done: (refusal?: Error) => void, event?: Issued): AckHandle {
     // Only tests leave the event out.
-    const issued = IS_PAGE ? event : (event ?? group.engine?.issued);
-    if (!IS_PAGE && issued === undefined) throw new TypeError("nothing was written");
-    return this.#sync.acknowledgements.expect(group, { ...(issued as Issued), ...level }, done);
+    const issued = event ?? group.engine?.issued;
+    if (issued === undefined) throw new TypeError("nothing was written");
+    return this.#sync.acknowledgements.expect(group, { ...issued, ...level }, done);
   }
 
   /** Waits for peers to have any event and all before it; see `Acknowledgements.expectPast`. */
@@ -476,8 +466,8 @@ export class Core {
   readonly #wake = (): void => {
     if (this.#isAwake) return;
     this.#isAwake = true;
-    if (!IS_PAGE) this.#tickClock?.begin();
-    this.#effects.wake(this.#isSending || !this.#steps.isEmpty);
+    this.#tickClock.begin();
+    this.#effects.wake(this.#isSending || !this.steps.isEmpty);
   };
 
   // Peers
@@ -535,7 +525,7 @@ export class Core {
   tick(): void {
     const now = this.#steadyNow();
     const isBeat = now >= this.#nextHeartbeatAt;
-    const sweeps = isBeat && (IS_PAGE || (this.sweeps ??= new SweepPace()).takes(now, this.table.active.size));
+    const sweeps = isBeat && this.#sweeps.takes(now, this.table.active.size);
     if (isBeat) {
       this.#nextHeartbeatAt = now + this.#options.heartbeatMs;
       this.#protocol.greetAgain();
@@ -580,10 +570,10 @@ export class Core {
 
   /** Tells watchers what has changed in this tick, and starts the commit; sends what is committed. */
   flush(): void {
-    if (!this.#steps.isEmpty && !this.pipeline.hasEnded) this.#steps.advance();
+    if (!this.steps.isEmpty && !this.pipeline.hasEnded) this.steps.advance();
     this.role.resume?.();
     this.#isAwake = false;
-    if (!IS_PAGE) this.#tickClock?.end();
+    this.#tickClock.end();
     const changed = [...this.#changed];
     if (changed.length > 0) this.#changed.clear();
     // Watchers hear of remote changes first. Own writes are committed before watchers hear of them.
@@ -594,14 +584,13 @@ export class Core {
     for (const group of changed) this.role.changed?.(group);
     this.#send();
     for (const group of changed) this.#tell(group, false);
-    if (!this.#steps.isEmpty && !this.pipeline.hasEnded) this.#wake();
+    if (!this.steps.isEmpty && !this.pipeline.hasEnded) this.#wake();
   }
 
   /** A receiver or proxy on this machine is mostly woken on this core, and would wait until the commit is under way. */
   #publishAndCommit(): void {
     if (this.pipeline.publishAtOnce()) this.#sendQueues();
-    if (IS_PAGE || this.#isResting || this.#effects.rest === undefined || !this.pipeline.canWait)
-      return this.pipeline.flush();
+    if (this.#isResting || this.#effects.rest === undefined || !this.pipeline.canWait) return this.pipeline.flush();
     this.#isResting = true;
     this.#effects.rest(() => {
       this.#isResting = false;
@@ -632,7 +621,7 @@ export class Core {
 
   #resumeLinks(): void {
     // States that wait to be decoded are not committed either.
-    if (this.#steps.isEmpty) this.#backpressure.release();
+    if (this.steps.isEmpty) this.#backpressure.release();
     this.role.release?.();
   }
 

@@ -1,6 +1,5 @@
 // The role of a member's core.
 import type { VersionVector } from "@coppice/crdt";
-import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
 import { stealRequests, stealWanted, takeOffers } from "./sync/work-stealing.ts";
@@ -79,7 +78,7 @@ export class MemberProtocol implements CoreRole {
   readonly #meters = new Map<PeerId, PeerMeter>();
   readonly #quiet: QuietComparisons;
   /** They are for the operator of a server. */
-  readonly #warnings: ActorWarnings | undefined;
+  readonly #warnings: ActorWarnings;
   readonly #environment: RoleEnvironment;
   readonly #verification: Verification;
   readonly #stability: Stability;
@@ -136,7 +135,7 @@ export class MemberProtocol implements CoreRole {
     antiEntropy.missing.onTick = (now) => stealWanted(core, antiEntropy.missing, now);
     this.#quiet = new QuietComparisons(environment.syncIntervalMs);
     environment.table.changeListeners.add(() => this.#quiet.changed());
-    if (!IS_PAGE) this.#warnings = new ActorWarnings(core);
+    this.#warnings = new ActorWarnings(core);
     this.restores = new AwaitedRestores(core, antiEntropy.requests);
     environment.admission.onAdded = (group) => this.restores.enters(group, group.epoch, 0);
     this.#compareAt = core.now() + environment.syncIntervalMs;
@@ -168,7 +167,7 @@ export class MemberProtocol implements CoreRole {
   }
 
   changed(group: Group): void {
-    this.#warnings?.check(group);
+    this.#warnings.check(group);
     this.collection.check(group);
   }
 
@@ -241,9 +240,9 @@ export class MemberProtocol implements CoreRole {
     }
   }
 
-  /** Clients and pages store no arrival times: they take no backups, and a tab of a release must read their store. */
+  /** Only members record arrival times, because clients take no backups. */
   arrivalOf({ time }: GroupEngine): number | undefined {
-    return IS_PAGE ? undefined : arrivalOf(time, this.#environment.core.wallNow());
+    return arrivalOf(time, this.#environment.core.wallNow());
   }
 
   checkWritable(): void {

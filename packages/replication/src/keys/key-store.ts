@@ -1,5 +1,4 @@
 // Where a node keeps the texts of a key ring: in a secret with one on each line, and in the rings of its other tabs.
-import { IS_PAGE } from "#page";
 import { bytesToUtf8, utf8ToBytes } from "../bytes.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { Driver } from "../node/driver.ts";
@@ -60,8 +59,7 @@ export class KeyStore {
     const replace = async (stored: string): Promise<string[]> => {
       const texts = change(stored.split("\n").filter(Boolean));
       if (texts.join("\n") !== stored) {
-        // The storage of a page cannot be migrated.
-        if (!IS_PAGE) await listRing(storage, secret);
+        await listRing(storage, secret);
         await storage.writeSecret(secret, utf8ToBytes(texts.join("\n")));
       }
       return texts;

@@ -1,7 +1,6 @@
 // Fetches what the peers have of encrypted groups, writes it under the newest key, and checks the result.
 import { CrdtError, type SealedState, sealedState } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { LocalRole } from "../node/local-role.ts";
@@ -73,7 +72,7 @@ async function resealGroup(
   // The core of a tab has no peers.
   const peers = !group || "holder" in driver ? role.peers() : driver.core.peersOf(group);
   // A server of a fleet has none either: what the others have written is in the database.
-  const from = typeof ack === "object" ? ack.replicas : peers.length || (!IS_PAGE && "findBelow" in role) ? 1 : 0;
+  const from = typeof ack === "object" ? ack.replicas : peers.length || "findBelow" in role ? 1 : 0;
   if (from) await host.readBarrier({ ...wait, from }, due);
   device.refresh(key);
   const state = host.engine().state as SealedState;

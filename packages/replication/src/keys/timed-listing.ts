@@ -1,7 +1,6 @@
 // Bounds the time that `reseal` waits for the partitions of a table.
 import { type GroupId, domainOf, formatGroupId } from "@coppice/storage";
 import { onAbort } from "@coppice/storage/basics";
-import { IS_PAGE } from "#page";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
 import { ReplicationError } from "../error.ts";
 import { isFetchingGroups } from "../node/groups-below.ts";
@@ -25,7 +24,7 @@ export function listDemand(
 ): ListDemand | undefined {
   const domain = domainOf(id);
   const demand = { replicas: 1, among: undefined, due, timeoutMs };
-  if (!IS_PAGE && role.findBelow !== undefined) return demand;
+  if (role.findBelow !== undefined) return demand;
   if (typeof ack !== "object")
     return role.peers().some(({ domains }) => domains?.includes(domain) ?? true) ? demand : undefined;
   const { replicas } = ack;
@@ -55,7 +54,7 @@ export async function knowBelowInTime(
   const start = (): (() => void) => driver.startTimer(limitMs, late);
   // A busy node gains groups all the time. Only those that are fetched count; a server of a fleet fetches from its database.
   const isFetching = (): boolean =>
-    (!IS_PAGE && role.findBelow !== undefined) ||
+    role.findBelow !== undefined ||
     ("holder" in driver ? (driver as TabDriver).holder.isFetchingGroups : isFetchingGroups(driver));
   let [stopTimer, size, fetches] = [start(), driver.core.groups.size, isFetching()];
   const stopWatching = driver.subscriptions.ticks.add(() => {

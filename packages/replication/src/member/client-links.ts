@@ -1,7 +1,6 @@
 // The I/O of a member for its clients.
 import type { GroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
-import { IS_PAGE } from "#page";
 import { Shares } from "../access/shares.ts";
 import { concatBytes, sha256 } from "../bytes.ts";
 import { ClientProtocol } from "../core/serving/protocol.ts";
@@ -16,8 +15,8 @@ import type { NodeServices } from "./node-services.ts";
 
 /** Uses the native SHA-256 where the runtime has it. This module must not import it, because pages can be members. */
 function createHash(): Hash {
-  const native = IS_PAGE ? undefined : globalThis.process?.getBuiltinModule?.("node:crypto");
-  if (!IS_PAGE && native !== undefined) return native.createHash("sha256");
+  const native = globalThis.process?.getBuiltinModule?.("node:crypto");
+  if (native !== undefined) return native.createHash("sha256");
   const parts: Uint8Array[] = [];
   return { update: (bytes) => parts.push(bytes), digest: () => sha256(concatBytes(...parts)) };
 }
@@ -25,7 +24,7 @@ function createHash(): Hash {
 /** In a fleet another server may just have granted access. A round brings that change, whose subscribers ask for a recheck. */
 function decide({ access, fleet }: NodeServices, user: User, groups: readonly GroupId[]): Promise<readonly Level[]> {
   const decided = access.decide(user, groups);
-  if (IS_PAGE || fleet === undefined) return decided;
+  if (fleet === undefined) return decided;
   return decided.then(async (levels) => {
     if (levels.includes("none")) await fleet.round().then(nextTurn, () => {});
     return levels;
@@ -38,10 +37,10 @@ async function identify(
   peer: PeerId,
 ): Promise<Identity> {
   // Another server may just have made or revoked the credential.
-  if (!IS_PAGE && fleet !== undefined) await fleet.round();
+  if (fleet !== undefined) await fleet.round();
   const user = await access.identify(credential, peer);
-  if (!IS_PAGE && user !== undefined && accounts?.link(user, peer) === false) return "unavailable";
-  if (!IS_PAGE && fleet !== undefined && user !== undefined)
+  if (user !== undefined && accounts?.link(user, peer) === false) return "unavailable";
+  if (fleet !== undefined && user !== undefined)
     await Promise.all([fleet.claimClient(peer), accounts?.ledger.read(user.id)]);
   return user ?? "refused";
 }
@@ -61,7 +60,7 @@ export async function serveClients(
   const { access, members, fleet, guard, accounts, traffic } = services;
   access.shares = await Shares.open({
     storage: driver.storage,
-    ...(!IS_PAGE && { rows: fleet?.shareRows }),
+    rows: fleet?.shareRows,
     now: driver.options.now,
     addresses: () => transport.addresses(),
     recheck: (user) => members.rechecks.send(user, ""),
@@ -86,14 +85,15 @@ export async function serveClients(
         guard,
         deleted,
         isSole: () => mayBeSole && members.collection.known.ids.size === 0,
-        ...(!IS_PAGE && { lookups: fleet?.clients, later: laterOf(driver) }),
+        lookups: fleet?.clients,
+        later: laterOf(driver),
         identify: (peer, credential, done) =>
           void answer(() => identify(services, credential, peer), "unavailable", done),
         decide: (user, groups, done) =>
           void answer(
             () => decide(services, user, groups),
             undefined,
-            (levels) => done(levels, !IS_PAGE && fleet !== undefined),
+            (levels) => done(levels, fleet !== undefined),
           ),
         send: (link, frame) => {
           traffic.framesOut++;
@@ -110,7 +110,7 @@ export async function serveClients(
     linkUp: (link) => clients.linkUp(link),
     linkDown: (link) => {
       clients.linkDown(link);
-      if (!IS_PAGE) accounts?.unlink(link.peer);
+      accounts?.unlink(link.peer);
     },
     frame: (link, bytes) => {
       traffic.framesIn++;

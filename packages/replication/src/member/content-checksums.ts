@@ -8,7 +8,6 @@
 import { Writer } from "@coppice/crdt";
 import { type Digest, type GroupStorage, type ScannedSnapshot, withLookups } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
-import { IS_PAGE } from "#page";
 import { domainIfStoredAt } from "../core/directory/directory-queries.ts";
 import { groupHash } from "../core/group/digest.ts";
 import type { Peer } from "../core/peers/peer.ts";
@@ -57,16 +56,13 @@ export class ContentChecksums {
       // Not in the middle of the frame that brought the question.
       await nextTurn();
       const bytes = new Uint8Array(buckets * CHECKSUM_BYTES);
-      // The scan of a page is empty.
-      if (!IS_PAGE) {
-        const sums = new Sums(bytes);
-        let toldAt = performance.now();
-        for await (const _ of this.scan((group, hash) => peer.replicates(group) && sums.add(group, hash))) {
-          if (!this.isLinked(peer)) return;
-          if (performance.now() - toldAt < SIGN_OF_LIFE_MS) continue;
-          toldAt = performance.now();
-          this.send(peer, { id, isReply: true, buckets, sums: NO_SUMS });
-        }
+      const sums = new Sums(bytes);
+      let toldAt = performance.now();
+      for await (const _ of this.scan((group, hash) => peer.replicates(group) && sums.add(group, hash))) {
+        if (!this.isLinked(peer)) return;
+        if (performance.now() - toldAt < SIGN_OF_LIFE_MS) continue;
+        toldAt = performance.now();
+        this.send(peer, { id, isReply: true, buckets, sums: NO_SUMS });
       }
       this.send(peer, { id, isReply: true, buckets, sums: bytes });
     } finally {
@@ -76,8 +72,6 @@ export class ContentChecksums {
 
   /** Hashes each group once, and loads none. Yields after each slice of time. */
   async *scan(take: (group: Hashed, hash: Digest) => unknown): AsyncGenerator<void> {
-    // A page leaves all groups out, so a peer verifies its few groups one by one.
-    if (IS_PAGE) return;
     const inMemory = new Set<string>();
     const writer = new Writer();
     let sliceAt = performance.now();

@@ -3,7 +3,6 @@ import type { VersionVector } from "@coppice/crdt";
 import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
-import { IS_PAGE } from "#page";
 import { type Group, refOf } from "../core/directory/group.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 import { compareLife, rootOf, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
@@ -18,6 +17,7 @@ import type { PeerId } from "../transport.ts";
 import { serveClients } from "./client-links.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
+import { repeatRechecks } from "./repeated-rechecks.ts";
 import { keepKnownMembers } from "./stored-members.ts";
 
 /** How long `open` waits for the peers' answers. */
@@ -56,16 +56,16 @@ export class MemberRole extends LocalRole {
   }
 
   override async start(former: NodeRecord | undefined, signal: AbortSignal | undefined): Promise<void> {
-    const { fleet, members } = this.#services;
-    if (IS_PAGE || fleet === undefined) {
+    const { options, subscriptions } = this.driver;
+    const { access, fleet, members } = this.#services;
+    if (fleet === undefined) {
       // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
       this.#saveMembers = await keepKnownMembers(this.driver, members.collection, former);
       members.restores.resume(await this.driver.listNotes(ARRIVAL_NOTE), former === undefined);
     }
-    if (!IS_PAGE)
-      this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
+    this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
+    if (options.access !== undefined || options.clients !== undefined) repeatRechecks(this.driver, members, access);
     await super.start(former, signal);
-    const { options, subscriptions } = this.driver;
     this.driver.core.table.changeListeners.add((key) => this.#watchRoot(key));
     if (options.clients !== undefined) {
       const events = await serveClients(this.driver, this.#services, options.clients, (id) => this.startDeleting(id));
@@ -96,7 +96,7 @@ export class MemberRole extends LocalRole {
 
   protected override async saveFiles(): Promise<void> {
     await this.#saveMembers?.();
-    if (!IS_PAGE) await this.#services.accounts?.ledger.close();
+    await this.#services.accounts?.ledger.close();
   }
 
   protected override knownAddresses(former: readonly string[]): readonly string[] {

@@ -1,5 +1,4 @@
 // What a node of `createNode` has in any role, beyond one of `createClient`. Pages do not load it.
-import { IS_PAGE } from "#page";
 import {
   type GroupCommit,
   type GroupId,
@@ -65,7 +64,7 @@ export class NodeServices<OwnRole extends Role = Role> {
     this.checksums = new ContentChecksums(driver, storage);
     this.guard = createGuard(driver);
     // A fleet checks a deletion against all that the group holds.
-    this.members.isProtected = (group) => (IS_PAGE || this.fleet === undefined) && this.guard.protects(group);
+    this.members.isProtected = (group) => this.fleet === undefined && this.guard.protects(group);
     this.access = new AccessControl(options.access, {
       onStop: driver.onStop,
       now: options.now,
@@ -111,7 +110,6 @@ export class NodeServices<OwnRole extends Role = Role> {
 
   /** Activates the resting groups of a page of a scan; returns their keys. */
   adopt(page: readonly StoredGroup[]): readonly string[] {
-    if (IS_PAGE) return [];
     const keys: string[] = [];
     for (const stored of page)
       if (adoptScanned(this.#driver.core.table, stored, this.#driver.options.now())) keys.push(stored.row.key);

@@ -1,7 +1,6 @@
 // What the node of `createNode` has for members, servers and operators.
 import { type GroupId, decodeGroupKey, encodeGroupId } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
-import { IS_PAGE } from "#page";
 import type { RecheckOptions } from "../access/access-options.ts";
 import type { NewShare, Share, ShareOptions, Shares } from "../access/shares.ts";
 import { countGroups } from "../core/directory/directory-queries.ts";
@@ -64,7 +63,7 @@ export class Node extends BaseNode {
     this.#driver.checkOpen();
     const signal = checkSignal("find", options);
     checkAborted(signal);
-    if (!IS_PAGE) await this.#services.fleet?.find(id, signal);
+    await this.#services.fleet?.find(id, signal);
     return (this.#driver.core.groups.view(encodeGroupId(id))?.phase ?? "deleted") !== "deleted";
   }
 
@@ -85,7 +84,6 @@ export class Node extends BaseNode {
    * on peers. A server of a fleet takes no snapshots, and waits at most ten seconds for its database.
    */
   override close(): Promise<void> {
-    if (IS_PAGE) return super.close();
     const { fleet } = this.#services;
     fleet?.closing();
     // The notice and the rejected writes have reported that.

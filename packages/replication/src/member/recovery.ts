@@ -1,6 +1,5 @@
 import type { Damage, GroupId, StoredGroup } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
-import { IS_PAGE } from "#page";
 import type { GroupView } from "../core/directory/group.ts";
 import type { OptionNames } from "../option-checks.ts";
 import type { GroupStatus } from "../replica/group-status.ts";
@@ -173,11 +172,11 @@ async function loadAll(
   const last = ranked.at(-1);
   // Those with a journal tail are being loaded since the start: a scan would read them a second time.
   const start = ranked.findLastIndex(({ rank, hasJournalTail }) => hasJournalTail || rank !== last?.rank) + 1;
-  const scanned = !IS_PAGE && ranked.length - start >= SCAN_SHARE * ranked.length ? ranked.slice(start) : [];
+  const scanned = ranked.length - start >= SCAN_SHARE * ranked.length ? ranked.slice(start) : [];
   const first = ranked.slice(0, ranked.length - scanned.length).map(({ key }) => key);
   await loadEach(source, first, options.signal, note);
   const left = new Set(scanned.map(({ key }) => key));
-  if (!IS_PAGE && left.size > 0) {
+  if (left.size > 0) {
     for await (const page of readable(source.contents(options.signal), options.signal)) {
       options.signal?.throwIfAborted();
       for (const key of source.adopt(page)) if (left.delete(key)) note(key, true);

@@ -1,7 +1,6 @@
 // `Node.listGroups`: pages of all groups, which in a fleet are more than the directory holds.
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
-import { IS_PAGE } from "#page";
 import { listGroups } from "../node/group-list.ts";
 import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
 import type { NodeServices } from "./node-services.ts";
@@ -40,7 +39,7 @@ export async function listStoredGroups(
   if (!(Number.isInteger(limit) && limit >= 1 && limit <= 10_000))
     throw invalid(`limit must be an integer from 1 to 10000, not ${limit}`);
   signal?.throwIfAborted();
-  if (!IS_PAGE && fleet !== undefined) {
+  if (fleet !== undefined) {
     const prefix = range.prefix === undefined ? undefined : encodeGroupPrefix(range.prefix);
     const after = range.after === undefined ? undefined : encodeGroupId(range.after);
     const rows = await abortable(fleet.journal.list({ prefix, after, limit, deleted: range.deleted }), signal);

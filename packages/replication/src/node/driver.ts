@@ -10,7 +10,6 @@ import {
   formatGroupId,
 } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
-import { IS_PAGE } from "#page";
 import { randomBytes } from "../bytes.ts";
 import { callBack } from "../callbacks.ts";
 import type { CoreEffects, CoreOptions } from "../core/core-options.ts";
@@ -163,8 +162,7 @@ export class Driver {
         // Node.js makes an `AsyncResource` for each `queueMicrotask`.
         else void Promise.resolve().then(() => this.#endTick());
       },
-      // Not in a page: the timers of a hidden one wait for a second or more.
-      ...(!IS_PAGE && typeof setImmediate === "function" && { rest: (then) => void setTimeout(then, 1) }),
+      ...(hasPromptTimers() && { rest: (then) => void setTimeout(then, 1) }),
       load: (group) =>
         void this.#read(
           group,
@@ -354,7 +352,7 @@ export class Driver {
     const group = about.group === undefined ? {} : { group: formatGroupId(about.group) };
     const peer = about.peer === undefined ? {} : { peer: about.peer };
     logger[isGoodNews(code) ? "info" : "warn"]({ code, ...group, ...peer }, message);
-    if (!IS_PAGE) for (const watcher of this.noticeWatchers ?? []) watcher({ code, message, ...about });
+    for (const watcher of this.noticeWatchers ?? []) watcher({ code, message, ...about });
     callBack(
       () => onNotice({ code, message, ...about }),
       (error) => logger.error({ event: "listener-failed", code }, `onNotice threw: ${String(error)}`),
@@ -396,4 +394,9 @@ export class Driver {
 /** Notices that something is well again. */
 function isGoodNews(code: string): boolean {
   return code === "STORAGE_RECOVERED" || code === "UNSTUCK";
+}
+
+/** The timers of a hidden page wait for a second or more. A page can have `setImmediate` from a polyfill. */
+function hasPromptTimers(): boolean {
+  return typeof setImmediate === "function" && !("document" in globalThis);
 }

@@ -1,5 +1,4 @@
 import { type GroupId, encodeDomainPrefixes, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { GroupView } from "../core/directory/group.ts";
 import type { Groups } from "../core/directory/group-directory.ts";
 import { selectionOf } from "../core/directory/selections.ts";
@@ -53,7 +52,7 @@ function rangesOf(domains: readonly string[], prefix: string): readonly string[]
 }
 
 function* sorted(groups: Groups, prefix: string, ranges: readonly string[], after: string): Generator<GroupView> {
-  const keys = IS_PAGE ? sortedKeys(groups, prefix) : keysInOrder(groups, prefix);
+  const keys = keysInOrder(groups, prefix);
   for (const range of ranges.toSorted()) {
     const from = after > range ? after : range;
     for (let at = lowerBound(keys, (key) => key <= from); keys[at]?.startsWith(range) === true; at++) {

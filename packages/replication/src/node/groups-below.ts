@@ -1,6 +1,5 @@
 // Replicates and lists the groups below an id, as tables do. For a node that may be a tab, see `tabs/through-holder.ts`.
 import { type GroupId, domainOf, encodeGroupPrefix } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { Peer } from "../core/peers/peer.ts";
 import { Listing, isFetchingFrom } from "../core/sync/listing.ts";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
@@ -16,7 +15,7 @@ const callersOf = new WeakMap<Role, Map<string, number>>();
 
 /** Replicates all groups below an id, until every caller has called the function that it got. */
 export function selectBelowHere(role: Role, id: GroupId): () => void {
-  if (!IS_PAGE && role.selectBelow !== undefined) return role.selectBelow(id);
+  if (role.selectBelow !== undefined) return role.selectBelow(id);
   const prefix = encodeGroupPrefix(id);
   const selected = callersOf.get(role) ?? new Map<string, number>();
   callersOf.set(role, selected);
@@ -40,7 +39,7 @@ export function knowBelowHere(
   signal: AbortSignal | undefined,
   level?: ReadLevel,
 ): Promise<void> {
-  if (!IS_PAGE && role.knowBelow !== undefined) return role.knowBelow(id, signal, level);
+  if (role.knowBelow !== undefined) return role.knowBelow(id, signal, level);
   const release = selectBelowHere(role, id);
   return awaitLists(role, id, signal, level).finally(release);
 }

@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#page";
 import {
   type Damage,
   type GroupStoreOptions,
@@ -30,7 +29,7 @@ export function groupStorage<Store>(
   if (storage instanceof StorageBackend) return createStore(storage, { onDamage });
   if (typeof storage === "object" && storage !== null && typeof storage.listGroups === "function") return storage;
   const message = 'storage must be a backend, such as memoryStorage() or levelStorage("./data")';
-  throw invalid(IS_PAGE ? message : `${message}; createNode also takes a URI such as "level:./data"`);
+  throw invalid(`${message}; createNode also takes a URI such as "level:./data"`);
 }
 
 function isText(storage: NodeStorage): storage is StorageTarget | string {

@@ -1,5 +1,4 @@
 // What one open handle can do with its group, whatever the type.
-import { IS_PAGE } from "#page";
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { checkAborted, warnOfFewNames } from "@coppice/storage/basics";
@@ -85,9 +84,8 @@ export function checkLoaded(group: Group): void {
     throw new ReplicationError("STORAGE_FAILED", message, { cause: group.failure });
   }
   if (group.phase === "failed") {
-    // The command cannot read a browser's storage.
-    const remedy = IS_PAGE ? "" : ': stop the node and run "coppice check" on its data directory';
-    const message = `group ${name} is stored here but cannot be read; it stays as it is${remedy}`;
+    const remedy = 'if the node has a data directory, stop it and run "coppice check" there';
+    const message = `group ${name} is stored here but cannot be read; it stays as it is: ${remedy}`;
     throw new ReplicationError("GROUP_DEGRADED", message, { cause: group.failure });
   }
 }

@@ -1,6 +1,5 @@
 // One link over a WebSocket, the same at both ends. A browser's WebSocket can neither stop reading nor tell when it has
 // room, and hides pings, so flow control and signs of life are messages of the link.
-import { IS_PAGE } from "#page";
 import { ReplicationError } from "../error.ts";
 import { invalid } from "../option-checks.ts";
 import { FRAME_BYTES_MAX, type Link, type LinkEnd, type TransportEvents } from "../transport.ts";
@@ -25,7 +24,7 @@ export interface Socket {
 
 /** Closes without waiting for the other end, where the platform can. */
 export function destroy(socket: Socket): void {
-  if (IS_PAGE || socket.terminate === undefined) socket.close();
+  if (socket.terminate === undefined) socket.close();
   else socket.terminate();
 }
 
@@ -80,8 +79,8 @@ export class Channel {
   send(frame: Uint8Array): boolean {
     if (frame.length >= FRAGMENT_BYTES_MIN) this.#sentSinceFragment = 0;
     else this.#sentSinceFragment += frame.length + FRAME_COST;
-    const compressed = IS_PAGE ? undefined : this.compress?.(frame);
-    if (!IS_PAGE && compressed !== undefined) this.#socket.send(COMPRESSED);
+    const compressed = this.compress?.(frame);
+    if (compressed !== undefined) this.#socket.send(COMPRESSED);
     this.#socket.send(compressed ?? frame);
     this.#sent += frame.length + FRAME_COST;
     return this.#sent < WINDOW;

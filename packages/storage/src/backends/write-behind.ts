@@ -79,6 +79,14 @@ export class WriteBehindBackend extends MemoryReads {
     return true;
   }
 
+  override get stopsCleanly(): boolean {
+    return this.#backend.stopsCleanly;
+  }
+
+  override get keepsArrivalTimes(): boolean {
+    return this.#backend.keepsArrivalTimes;
+  }
+
   override get rottenFiles(): readonly RottenFile[] {
     return this.#backend.rottenFiles;
   }

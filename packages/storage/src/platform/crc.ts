@@ -1,4 +1,4 @@
-// CRC-32 (ISO-HDLC) in plain code, one byte at a time. This is all that a page needs; servers add `crc-slices.ts`.
+// CRC-32 (ISO-HDLC) in plain code, one byte at a time. `crc-slices.ts` is faster.
 
 /** What each byte makes of the remainder. */
 export const CRC_TABLE: Int32Array = Int32Array.from({ length: 256 }, (_, byte) => {

@@ -111,5 +111,3 @@ export function sideText(_location: string, _name: string): undefined {
 export function mayExist(_location: string): boolean {
   return true;
 }
-
-export const IS_PAGE: boolean = true;

@@ -215,9 +215,3 @@ async function identityOf(path: string): Promise<string> {
 export function mayExist(location: string): boolean {
   return existsSync(location);
 }
-
-/**
- * Whether this is a browser's bundle. A page has few groups and no inventory, and rarely closes its store, so a condition on
- * this constant lets bundlers drop the code for those.
- */
-export const IS_PAGE: boolean = false;

@@ -1,11 +1,11 @@
 // Keeps groups in one backend: loads, lists and commits them.
-import { type Codec, IS_PAGE } from "#platform";
+import type { Codec } from "#platform";
 import "../dispose-symbols.ts";
 import { checkOptions } from "../check-options.ts";
 import { isKey, type StorageBackend } from "../backend.ts";
 import { claim, type Claimant, hasClaim, unclaim } from "./backend-claims.ts";
 import { CommitPlanner } from "./commit-planner.ts";
-import { CountedTurns, Turns } from "../turns.ts";
+import { CountedTurns } from "../turns.ts";
 import { orDamaged, StorageError, throwIfAborted } from "../error.ts";
 import { decodeGroupKey, encodeGroupId, encodeGroupPrefix, type GroupId } from "../group-id.ts";
 import { corruption, type GroupReading, readGroup } from "./group-reader.ts";
@@ -39,14 +39,10 @@ import { recordHasJournalTail, storedGroup } from "./load-group.ts";
 import { decodeNote, noteKey } from "./formats/group-note.ts";
 import { decodeSuperseded, supersededKey } from "./formats/superseded.ts";
 import { readJournalEnd } from "./journals/journal-end.ts";
-import { createLogEnds } from "./journals/log-ends.ts";
-import { removeMark } from "./journals/journal-tails.ts";
+import { LogEnds } from "./journals/log-ends.ts";
 import { sweepGroup } from "./sweep.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Refusal } from "./commit-batches.ts";
-
-/** In a page, only `GroupStore` asks whether something was written between two moments. */
-type Queue = Turns & Partial<Pick<CountedTurns, "quiet">>;
 
 /**
  * The store of a client, and the base of that which `createGroupStore` makes.
@@ -54,18 +50,17 @@ type Queue = Turns & Partial<Pick<CountedTurns, "quiet">>;
  * @internal For the other packages of this project.
  */
 export class BaseGroupStore implements BaseGroupStorage, Claimant {
-  declare protected readonly backend: StorageBackend;
-  declare protected readonly engine: StoreEngine;
-  /** Undefined in a page, where IndexedDB costs far more than the promises of a load. The engine still joins the reads. */
-  readonly #loader: GroupLoader | undefined;
-  declare protected readonly codec: Codec;
-  declare protected readonly now: () => number;
-  declare protected readonly onDamage: (damage: Damage) => void;
+  protected readonly backend: StorageBackend;
+  protected readonly engine: StoreEngine;
+  readonly #loader: GroupLoader;
+  protected readonly codec: Codec;
+  protected readonly now: () => number;
+  protected readonly onDamage: (damage: Damage) => void;
   /** Undefined where nobody listens, who would be told of it the next time. */
   readonly #tellEngine: ((damage: Damage) => void) | undefined;
-  declare protected readonly states: WriteStateCache;
+  protected readonly states: WriteStateCache;
   protected readonly reads: GroupReads = new GroupReads();
-  protected readonly queue: Queue = IS_PAGE ? new Turns() : new CountedTurns();
+  protected readonly queue: CountedTurns = new CountedTurns();
   readonly #lifecycle = new Lifecycle();
 
   constructor(
@@ -79,18 +74,16 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     this.states = new WriteStateCache(this.engine, async (slots, id) => {
       return (await this.readAndRepair(slots.key, id, false, slots))?.state;
     });
-    if (!IS_PAGE) {
-      this.#loader = new GroupLoader({
-        engine: this.engine,
-        reads: this.reads,
-        loadAlone: (load) => this.#loadAlone(load),
-        remember: (key, state) => this.#remember(key, state),
-      });
-    }
+    this.#loader = new GroupLoader({
+      engine: this.engine,
+      reads: this.reads,
+      loadAlone: (load) => this.#loadAlone(load),
+      remember: (key, state) => this.#remember(key, state),
+    });
     this.codec = codec;
     this.now = options.now ?? Date.now;
     this.onDamage = options.onDamage ?? (() => undefined);
-    if (!IS_PAGE) this.#tellEngine = options.onDamage;
+    this.#tellEngine = options.onDamage;
   }
 
   durability(_id: GroupId): ReturnType<GroupStorage["durability"]> {
@@ -117,13 +110,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 
   async #start(): Promise<void> {
     await this.#forgetAll();
-    if (IS_PAGE) await removeMark(this.backend);
-    else {
-      await this.engine.tails?.open();
-      await this.engine.inventory?.open();
-    }
-    // A page has no files that an engine could repair.
-    if (!IS_PAGE) await tellRotten(this.backend, this.#tellEngine);
+    await this.engine.tails.open();
+    await this.engine.inventory?.open();
+    await tellRotten(this.backend, this.#tellEngine);
     // Deletions that a crash kept from being swept.
     for await (const page of this.backend.scan({ prefix: SWEEP_SPACE, values: false })) {
       for (const { key } of page) {
@@ -131,11 +120,11 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       }
     }
     await this.#removeLooseParts();
-    // The indexes of an empty store are complete. A page has only that of the journals, which takes one read as well.
-    if (!IS_PAGE && !(await hasRecords(this.backend))) {
-      this.engine.journals.ends = createLogEnds();
-      this.states.filter?.complete();
-      this.engine.tails?.counted(0);
+    // The indexes of an empty store are complete.
+    if (!(await hasRecords(this.backend))) {
+      this.engine.journals.ends = new LogEnds();
+      this.states.filter.complete();
+      this.engine.tails.counted(0);
       this.engine.inventory?.begin();
     }
   }
@@ -156,11 +145,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     this.checkOpen();
     throwIfAborted(options.signal);
     const key = encodeGroupId(id);
-    if (!IS_PAGE) return await this.#loader?.load(id, key, options.signal);
-    const reading = this.reads.begin(key);
-    return await this.#loadAlone({ id, key, signal: options.signal, reading }).finally(() =>
-      this.reads.end(key, reading),
-    );
+    return await this.#loader.load(id, key, options.signal);
   }
 
   async #loadAlone({ key, id, slots, signal, reading: own }: Load): Promise<StoredGroup | undefined> {
@@ -188,41 +173,39 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     const { deleted = false, journalled = false } = options;
     this.checkOpen();
     const { journals } = this.engine;
-    const before = IS_PAGE ? undefined : this.queue.quiet;
-    const areNone = (): boolean => this.engine.tails?.areNone === true && isQuietSince(this.queue, before);
+    const before = this.queue.quiet;
+    const areNone = (): boolean => this.engine.tails.areNone && isQuietSince(this.queue, before);
     let tailed = 0;
     let groups = 0;
     let sum = 0;
-    const known = IS_PAGE ? undefined : this.states.filter;
-    const filter = !IS_PAGE && options.prefix === undefined && known?.isComplete === false ? known : undefined;
+    const known = this.states.filter;
+    const filter = options.prefix === undefined && !known.isComplete ? known : undefined;
     for await (const page of this.scan(options)) {
-      if (journalled && (IS_PAGE || !areNone())) await journals.ready();
+      if (journalled && !areNone()) await journals.ready();
       const rows: CatalogueRow[] = [];
       const large: GroupRecord[] = [];
-      if (!IS_PAGE) groups += page.length;
+      groups += page.length;
       for (const slots of page) {
         const whole = wholeRecords(slots);
-        if (!IS_PAGE) filter?.add(whole?.seed ?? recordSeed(slots.key));
-        if (!IS_PAGE && whole !== undefined) sum = (sum + epochHash(whole.seed, whole.newest.epoch)) | 0;
+        filter?.add(whole?.seed ?? recordSeed(slots.key));
+        if (whole !== undefined) sum = (sum + epochHash(whole.seed, whole.newest.epoch)) | 0;
         const row = whole?.newest ?? (await this.recordOf(slots));
-        if (!IS_PAGE && journalled && whole === undefined) await journals.ready();
+        if (journalled && whole === undefined) await journals.ready();
         if (row === undefined || (!deleted && row.epoch % 2 === 0)) continue;
-        if (journalled) row.isJournalled = (IS_PAGE || !areNone()) && recordHasJournalTail(this.engine, row);
+        if (journalled) row.isJournalled = !areNone() && recordHasJournalTail(this.engine, row);
         rows.push(row);
         if (row.isJournalled !== true) continue;
-        if (!IS_PAGE) tailed++;
+        tailed++;
         if (row.isApart) large.push(row);
-        else if (!IS_PAGE && whole !== undefined && isQuietSince(this.queue, before))
-          this.#loader?.keepListed(slots.key, whole);
+        else if (whole !== undefined && isQuietSince(this.queue, before)) this.#loader.keepListed(slots.key, whole);
       }
       await Promise.all(large.map(async (row) => (row.journalEnd = await readJournalEnd(this.engine, row, true))));
       if (rows.length > 0) yield rows;
     }
-    if (IS_PAGE) return;
     filter?.complete();
     if (options.prefix !== undefined || !isQuietSince(this.queue, before)) return;
     this.listed?.(groups, sum);
-    if (journalled) this.engine.tails?.counted(tailed);
+    if (journalled) this.engine.tails.counted(tailed);
   }
 
   /** All groups were listed while nothing was written. */
@@ -288,9 +271,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   async sync(): Promise<void> {
     this.checkOpen();
     // The commits before this call are written first.
-    const end = await this.queue.alone(async () => (IS_PAGE ? undefined : this.engine.inventory?.end));
+    const end = await this.queue.alone(async () => this.engine.inventory?.end);
     await this.backend.sync();
-    if (!IS_PAGE) await this.engine.inventory?.synced(end);
+    await this.engine.inventory?.synced(end);
   }
 
   async close(): Promise<void> {
@@ -303,10 +286,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   async #stop(): Promise<void> {
     await this.#forgetAll();
     if (!hasClaim(this.backend, this)) return;
-    if (IS_PAGE) return await this.#release();
     // Without the mark the next start only takes longer.
     const isOpen = this.backend.status === "open";
-    if (isOpen) await this.engine.tails?.mark().catch(() => undefined);
+    if (isOpen) await this.engine.tails.mark().catch(() => undefined);
     await this.#release();
     if (isOpen) await this.engine.inventory?.close();
   }
@@ -358,9 +340,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       this.#forget(commits);
       throw error;
     }
-    if (!IS_PAGE) this.engine.tails?.add(planner.tails);
-    if (!IS_PAGE) this.states.trim();
-    if (!IS_PAGE) await this.engine.inventory?.committed(planner.begun, sync, this.backend);
+    this.engine.tails.add(planner.tails);
+    this.states.trim();
+    await this.engine.inventory?.committed(planner.begun, sync, this.backend);
     for (const key of planner.sweeps) await sweepGroup(this.engine, key);
     if (planner.dropsParts) await this.#removeLooseParts();
   }
@@ -372,7 +354,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 
   async #forgetAll(): Promise<void> {
     this.states.clear();
-    if (!IS_PAGE) this.reads.listed.clear();
+    this.reads.listed.clear();
     await this.engine.journals.clear();
   }
 
@@ -392,7 +374,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     if (reading === undefined) return undefined;
     if (reading.repairs.length > 0) {
       // It may have gone back to an older record, behind which the journal goes on.
-      if (!IS_PAGE) this.engine.tails?.doubt();
+      this.engine.tails.doubt();
       this.reads.writes(key);
       await this.engine.write(reading.repairs, { sync: true });
       for (const damage of reading.damage) this.onDamage(damage);
@@ -405,9 +387,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   /** Keeps the state of a group that was read while nothing was written: what is loaded is mostly written to next. */
   #remember(key: string, state: WriteState): void {
     this.states.set(key, state);
-    if (!IS_PAGE && hasJournalTail(state)) this.engine.tails?.found();
+    if (hasJournalTail(state)) this.engine.tails.found();
     // A commit under way trims them when it is done.
-    if (!IS_PAGE && this.queue.quiet !== undefined) this.states.trim();
+    if (this.queue.quiet !== undefined) this.states.trim();
   }
 
   /** The newest of a group's records, after repair when one is damaged; undefined when nothing is left of it. */
@@ -439,6 +421,6 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 }
 
 /** Whether nothing was written since `quiet` was read. */
-export function isQuietSince(queue: Queue, before: number | undefined): boolean {
+export function isQuietSince(queue: CountedTurns, before: number | undefined): boolean {
   return before !== undefined && queue.quiet === before;
 }

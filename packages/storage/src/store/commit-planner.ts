@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#platform";
 import type { Op } from "../backend.ts";
 import { formatGroupId } from "../group-id.ts";
 import { apartSeed, emptyRecord, finishRecord, type Mark, slotOf, withDegraded } from "./formats/group-record.ts";
@@ -44,16 +43,15 @@ export class CommitPlanner {
   /** Groups with leftovers of lower epochs. */
   readonly sweeps: string[] = [];
   /** What began an epoch of its group. */
-  declare readonly begun: BegunEpoch[];
+  readonly begun: BegunEpoch[] = [];
   /** How many more groups have a journal behind their newest record than before. */
-  declare tails: number;
+  tails = 0;
   /** Whether the operations store the end of a journal. */
   hasEnds = false;
   readonly #engine: StoreEngine;
   readonly #now: number;
 
   constructor(engine: StoreEngine, now: number) {
-    if (!IS_PAGE) [this.begun, this.tails] = [[], 0];
     this.#engine = engine;
     this.#now = now;
   }
@@ -84,12 +82,12 @@ export class CommitPlanner {
   #begin(group: PackedEpoch): void {
     const { key, seed, state, epoch, record } = group;
     if (state.epoch >= epoch) return;
-    if (!IS_PAGE) this.begun.push({ group, isNew: state.epoch === 0 });
+    this.begun.push({ group, isNew: state.epoch === 0 });
     finishRecord(record, { generation: 0, seq: 0, takenAt: 0, isDegraded: false }, seed);
     for (const slot of SLOTS) this.#put(recordKey(key, slot), record);
     // Removals come last, everywhere: should an engine tear a batch after all, it tears off what is least missed.
     this.#drop(key, state);
-    if (!IS_PAGE && hasJournalTail(state)) this.tails--;
+    if (hasJournalTail(state)) this.tails--;
     beginEpoch(state, epoch);
   }
 
@@ -135,7 +133,7 @@ export class CommitPlanner {
     if (state.epoch === 0) return;
     for (const slot of SLOTS) this.ops.push({ op: "del", key: recordKey(key, slot) });
     this.#dropContents(key, state);
-    if (!IS_PAGE && hasJournalTail(state)) this.tails--;
+    if (hasJournalTail(state)) this.tails--;
     beginEpoch(state, 0);
   }
 
@@ -150,8 +148,9 @@ export class CommitPlanner {
       throw new TypeError(`a record of ${formatGroupId(id)} is at ${position}, the journal ends at ${end}`);
     }
     const log = journalLog(key, epoch);
-    this.ops.push({ op: "append", log, seq: state.nextSeq, value: encodeEntry(record, log, state.nextSeq) });
-    if (!IS_PAGE && !hasJournalTail(state)) this.tails++;
+    const entry = this.#engine.backend.keepsArrivalTimes ? record : { ...record, arrivedAt: undefined };
+    this.ops.push({ op: "append", log, seq: state.nextSeq, value: encodeEntry(entry, log, state.nextSeq) });
+    if (!hasJournalTail(state)) this.tails++;
     appendTo(state, position, count);
   }
 
@@ -162,9 +161,9 @@ export class CommitPlanner {
       this.#next(snapshot, state);
       return;
     }
-    if (!IS_PAGE) this.begun.push({ group: snapshot, isNew: state.epoch === 0 });
+    this.begun.push({ group: snapshot, isNew: state.epoch === 0 });
     const before = state.epoch === 0 ? undefined : { ...state };
-    if (!IS_PAGE && hasJournalTail(state)) this.tails--;
+    if (hasJournalTail(state)) this.tails--;
     beginEpoch(state, epoch);
     this.#next(snapshot, state);
     // The other slot says what there is, should the snapshot rot.
@@ -203,7 +202,7 @@ export class CommitPlanner {
     }
     if (state.tail.length > 0) {
       state.tail = state.tail.slice(mark.seq - newest.seq);
-      if (!IS_PAGE && !hasJournalTail(state)) this.tails--;
+      if (!hasJournalTail(state)) this.tails--;
     }
     state.newest = mark;
     state.previous = newest;

@@ -1,5 +1,4 @@
 import { CODEC_NONE } from "#platform";
-import { IS_PAGE } from "#platform";
 import { isKey, type Op } from "../backend.ts";
 import { StorageError, throwIfAborted } from "../error.ts";
 import type { GroupId } from "../group-id.ts";
@@ -88,8 +87,8 @@ export async function readGroup(
   const [top] = records;
   if (top === undefined) {
     repairs.push(...(await moveRest(engine, key)));
-    const record = IS_PAGE ? undefined : await engine.inventory?.find(key);
-    if (!IS_PAGE && record !== undefined) {
+    const record = await engine.inventory?.find(key);
+    if (record !== undefined) {
       repairs.push(...putRecords(key, record, undefined));
       return { record, state: stateOf(record, undefined), body: undefined, entries: [], damage, repairs };
     }
@@ -256,7 +255,7 @@ async function readJournal(
   if (!(await engine.journals.reaches(log, state.nextSeq))) return entries;
   let hole: string | undefined;
   let last = -1;
-  const short = IS_PAGE ? undefined : await readShortLog(engine, log, state.nextSeq);
+  const short = await readShortLog(engine, log, state.nextSeq);
   for await (const page of short ?? engine.backend.readLog(log, state.nextSeq, { ...(signal && { signal }) })) {
     for (const { seq, value } of page) {
       last = seq;

@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#platform";
 import type { WholeRecords } from "./record-slots.ts";
 
 /** A read of a group, or several at once. */
@@ -39,7 +38,7 @@ export class GroupReads {
   /** A group is about to be written to, until `wrote`. */
   writes(key: string): void {
     this.#written.add(key);
-    if (!IS_PAGE) this.listed.delete(key);
+    this.listed.delete(key);
     const reading = this.#readings.get(key);
     if (reading !== undefined) reading.isOverlapped = true;
   }

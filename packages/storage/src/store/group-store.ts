@@ -1,5 +1,4 @@
 // Adds to the base store what members and tools need: concurrent commits, scans of all contents, history, receipts and the inventory.
-import { IS_PAGE } from "#platform";
 import { CommitQueue } from "../backends/commit-queue.ts";
 import { checkCommitNames, checkOptions } from "../check-options.ts";
 import { isStorageBackend, PAGE_BYTES, type StorageBackend } from "../backend.ts";
@@ -22,7 +21,6 @@ import type {
 } from "./storage-types.ts";
 import { checkStoreOptions, type GroupStoreOptions } from "./group-store-options.ts";
 import { type Found, settled, tombstone, wholeGroup } from "./load-group.ts";
-import { CountedTurns } from "../turns.ts";
 import { BaseGroupStore, isQuietSince } from "./base-group-store.ts";
 import { type PackingCommit, writeTogether } from "./commit-batches.ts";
 import { Inventory } from "./inventory.ts";
@@ -66,8 +64,7 @@ export function withLookups(storage: GroupStorage): GroupStorage {
 }
 
 class GroupStore extends BaseGroupStore implements GroupStorage {
-  protected override readonly queue = new CountedTurns();
-  readonly #lost: LostGroups | undefined;
+  readonly #lost: LostGroups;
   readonly #commits = new CommitQueue<PackingCommit>(
     (commits) => writeTogether(commits, (batch, sync) => this.writeBatch(batch, sync)),
     this.queue,
@@ -77,13 +74,8 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
   #expiredAt = Number.NEGATIVE_INFINITY;
 
   constructor(backend: StorageBackend, options: GroupStoreOptions) {
-    super(
-      backend,
-      options,
-      codecOf(options.compression ?? "auto"),
-      IS_PAGE ? undefined : new Inventory(backend.inventory),
-    );
-    if (!IS_PAGE) this.#lost = new LostGroups(this.engine, this.reads, this.onDamage);
+    super(backend, options, codecOf(options.compression ?? "auto"), new Inventory(backend.inventory));
+    this.#lost = new LostGroups(this.engine, this.reads, this.onDamage);
   }
 
   // Programs call only this store, so the base store does not check the names of these options.
@@ -190,7 +182,7 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
   async row(id: GroupId): Promise<CatalogueRow | undefined> {
     this.checkOpen();
     const key = encodeGroupId(id);
-    if (this.states.filter?.lacks(recordSeed(key)) === true) return undefined;
+    if (this.states.filter.lacks(recordSeed(key))) return undefined;
     const [slots] = await readSlots(this.engine, [key]);
     return slots && (await this.recordOf(slots));
   }
@@ -206,9 +198,9 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
       let found: Found[] = [];
       let bytes = 0;
       for (const slots of page) {
-        // What was written since the scan began may be in the journal, of which the scan shows nothing. A page has few groups, and loads each.
+        // What was written since the scan began may be in the journal, of which the scan shows nothing.
         const record = isQuietSince(this.queue, before) ? wholeRecords(slots)?.newest : undefined;
-        const group = !IS_PAGE && record !== undefined ? wholeGroup(this.engine, record) : undefined;
+        const group = record !== undefined ? wholeGroup(this.engine, record) : undefined;
         const isThere = group !== undefined && !(group instanceof Promise);
         found.push(isThere ? group : this.#loadSlots(slots, group, options));
         bytes += record?.snapshotBytes ?? 0;
@@ -249,11 +241,11 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
   }
 
   protected override listed(groups: number, sum: number): void {
-    this.#lost?.listed(groups, sum);
+    this.#lost.listed(groups, sum);
   }
 
   protected override async closing(): Promise<void> {
-    await this.#lost?.stop();
+    await this.#lost.stop();
     await this.#expiring;
     this.#expiredAt = Number.NEGATIVE_INFINITY;
   }

@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#platform";
 import type { LogEntry, LogRange, Op, StorageBackend, WriteOptions } from "../backend.ts";
 import { CoalescedReader } from "./coalesced-reader.ts";
 import type { Inventory } from "./inventory.ts";
@@ -10,23 +9,19 @@ export const SHORT_LOG_MAX = 32;
 
 /** A backend as a group store uses it: reads are coalesced, and it is known what journals there are, and whether any has a tail. */
 export class StoreEngine {
-  declare readonly backend: StorageBackend;
-  declare readonly journals: JournalIndex;
-  /** Undefined in a page. */
-  declare readonly tails: JournalTails | undefined;
-  declare readonly inventory: Inventory | undefined;
+  readonly backend: StorageBackend;
+  readonly journals: JournalIndex;
+  readonly tails: JournalTails;
+  readonly inventory: Inventory | undefined;
   readonly #reader: CoalescedReader<string, Uint8Array | undefined>;
-  /** Undefined in a page: IndexedDB reads each log by itself anyway. */
-  declare readonly logs: CoalescedReader<LogRange, LogEntry[]> | undefined;
+  readonly logs: CoalescedReader<LogRange, LogEntry[]>;
 
   constructor(backend: StorageBackend, inventory?: Inventory) {
     this.backend = backend;
     this.journals = new JournalIndex(backend);
-    if (!IS_PAGE) {
-      this.tails = new JournalTails(backend);
-      this.inventory = inventory;
-      this.logs = new CoalescedReader((ranges) => backend.readLogs(ranges));
-    }
+    this.tails = new JournalTails(backend);
+    this.inventory = inventory;
+    this.logs = new CoalescedReader((ranges) => backend.readLogs(ranges));
     this.#reader = new CoalescedReader((keys) => backend.getMany(keys));
   }
 
@@ -40,16 +35,15 @@ export class StoreEngine {
   }
 
   async write(ops: readonly Op[], options?: WriteOptions): Promise<void> {
-    const guarded = IS_PAGE ? undefined : this.tails?.guard(ops);
+    const guarded = this.tails.guard(ops);
     try {
-      if (IS_PAGE || guarded === undefined) await this.backend.write(ops, options);
-      else await this.backend.write(guarded.ops, guarded.removes ? { ...options, sync: true } : options);
+      await this.backend.write(guarded.ops, guarded.removes ? { ...options, sync: true } : options);
     } catch (error) {
       this.journals.attempted(ops);
-      if (!IS_PAGE) this.tails?.doubt();
+      this.tails.doubt();
       throw error;
     }
-    if (!IS_PAGE && guarded?.removes === true) this.tails?.removed();
+    if (guarded.removes) this.tails.removed();
     this.journals.written(ops);
   }
 }
@@ -62,5 +56,5 @@ export function readShortLog(
 ): Promise<LogEntry[][]> | undefined {
   const last = journals.last(log);
   const isShort = last >= first && last - first < SHORT_LOG_MAX;
-  return isShort ? logs?.getMany([{ log, first, last }]) : undefined;
+  return isShort ? logs.getMany([{ log, first, last }]) : undefined;
 }

@@ -1,5 +1,4 @@
 import { GroupFilter } from "./group-filter.ts";
-import { IS_PAGE } from "#platform";
 import type { GroupId } from "../group-id.ts";
 import { readSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
 import { emptyState, type WriteState, stateOf } from "./write-state.ts";
@@ -14,20 +13,15 @@ type Repair = (slots: SlotValues, id: GroupId) => Promise<WriteState | undefined
 export class WriteStateCache {
   readonly #engine: StoreEngine;
   readonly #repair: Repair;
-  /** A page has few groups, and keeps the states of all. */
-  readonly #cache: StateCache | Map<string, WriteState> = IS_PAGE ? new Map() : new StateCache();
-  /**
-   * The groups that may be stored: to be told of all of them by a listing while it is not complete. Undefined in a page, which
-   * creates few groups and reads before it does.
-   */
-  declare filter: GroupFilter | undefined;
+  readonly #cache = new StateCache();
+  /** The groups that may be stored. A listing of all groups completes it. */
+  filter: GroupFilter = new GroupFilter();
   /** Since a group that was there before was written to. */
   #newInARow = 0;
 
   constructor(engine: StoreEngine, repair: Repair) {
     this.#engine = engine;
     this.#repair = repair;
-    if (!IS_PAGE) this.filter = new GroupFilter();
   }
 
   set(key: string, state: WriteState): void {
@@ -40,33 +34,33 @@ export class WriteStateCache {
 
   /** Drops what was not used for a while; not while a commit is under way. */
   trim(): void {
-    if (!IS_PAGE) (this.#cache as StateCache).trim();
+    this.#cache.trim();
   }
 
   clear(): void {
     this.#cache.clear();
     // A new one: a listing that is still under way completes the old one.
-    if (!IS_PAGE) this.filter = new GroupFilter();
+    this.filter = new GroupFilter();
   }
 
   /** Gives each group its state. */
   async assign(lists: readonly (readonly PackedGroup[])[]): Promise<void> {
     const missing = new Map<string, PackedGroup[]>();
-    const passing = IS_PAGE ? undefined : new PassingStates();
+    const passing = new PassingStates();
     for (const groups of lists) {
       for (const group of groups) {
-        if (!IS_PAGE && this.#isNew(group)) {
+        if (this.#isNew(group)) {
           group.state = emptyState();
-          if (passing !== undefined && ++this.#newInARow > NEW_MAX) passing.add(group);
+          if (++this.#newInARow > NEW_MAX) passing.add(group);
           else this.#cache.set(group.key, group.state);
           continue;
         }
-        const state = passing?.get(group.key) ?? this.#cache.get(group.key);
+        const state = passing.get(group.key) ?? this.#cache.get(group.key);
         if (state !== undefined) {
           group.state = state;
           continue;
         }
-        if (!IS_PAGE) this.#newInARow = 0;
+        this.#newInARow = 0;
         const others = missing.get(group.key);
         if (others === undefined) missing.set(group.key, [group]);
         else others.push(group);
@@ -77,22 +71,19 @@ export class WriteStateCache {
 
   /** Whether it is known without reading that nothing is stored of a group that is to be written; asked once of each. */
   #isNew({ seed }: PackedGroup): boolean {
-    const isAbsent = this.filter?.lacks(seed) === true;
-    if (isAbsent) this.filter?.add(seed);
+    const isAbsent = this.filter.lacks(seed);
+    if (isAbsent) this.filter.add(seed);
     return isAbsent;
   }
 
   async #read(missing: ReadonlyMap<string, readonly PackedGroup[]>): Promise<void> {
     await this.#engine.journals.ready();
     const all = await readSlots(this.#engine, [...missing.keys()]);
-    // A page has loaded nearly all that it writes to, and reads the rest with care.
-    const behind = IS_PAGE
-      ? all
-      : all.filter((slots) => {
-          const state = wholeState(this.#engine, slots, missing.get(slots.key) ?? []);
-          if (state !== undefined) this.#assign(slots.key, state, missing);
-          return state === undefined;
-        });
+    const behind = all.filter((slots) => {
+      const state = wholeState(this.#engine, slots, missing.get(slots.key) ?? []);
+      if (state !== undefined) this.#assign(slots.key, state, missing);
+      return state === undefined;
+    });
     // One after the other, each would wait for the backend.
     for (let from = 0; from < behind.length; from += JOURNALS_AT_ONCE) {
       const read = behind.slice(from, from + JOURNALS_AT_ONCE).map(async (slots) => {
@@ -108,7 +99,7 @@ export class WriteStateCache {
     this.#cache.set(key, state);
     for (const group of missing.get(key) ?? []) {
       group.state = state;
-      if (!IS_PAGE) this.filter?.add(group.seed);
+      this.filter.add(group.seed);
     }
   }
 }
@@ -127,7 +118,7 @@ function wholeState(
   const last = journals.last(log);
   const state = stateOf(newest, other);
   if (last < newest.seq) return state;
-  const end = journals.ends?.position?.(log) ?? 0;
+  const end = journals.ends?.position(log) ?? 0;
   if (groups.length !== 1 || !groups.every((group) => isSnapshotAt(group, newest.epoch, end))) return undefined;
   // The snapshot takes the place of the journal's tail, so the positions in that do not matter.
   state.nextSeq = last + 1;

@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#platform";
 import { type GroupRecord, type Mark, markOf, NO_MARK, type Parts } from "./formats/group-record.ts";
 
 /**
@@ -82,8 +81,8 @@ export function hasJournalTail({ tail }: WriteState): boolean {
 /** Takes note of a record at the journal's end. */
 export function appendTo(state: WriteState, position: number, count: number): void {
   // Most groups have no tail most of the time, so the empty one is shared.
-  if (state.tail.length === 0) state.tail = !IS_PAGE && position === 0 ? FIRST_TAIL : [position];
-  else if (!IS_PAGE && state.tail === FIRST_TAIL) state.tail = [0, position];
+  if (state.tail.length === 0) state.tail = position === 0 ? FIRST_TAIL : [position];
+  else if (state.tail === FIRST_TAIL) state.tail = [0, position];
   else (state.tail as number[]).push(position);
   state.nextSeq++;
   state.nextPosition = Math.max(state.nextPosition, position + count);

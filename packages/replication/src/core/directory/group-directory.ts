@@ -1,10 +1,9 @@
 import { type CatalogueRow, type Digest, type GroupId, decodeGroupKey, domainOf } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { Selections } from "./selections.ts";
 import { equalDigest } from "../group/digest.ts";
 import { DomainIndex } from "./domain-index.ts";
 import type { DomainSums } from "./domain-sums.ts";
-import { Group, type GroupView, canRest, emptyMeta, restingOf } from "./group.ts";
+import { Group, type GroupView, emptyMeta } from "./group.ts";
 import { COUNTED, DEGRADED, DELETED, GroupRows, type RowNumber, STORED, JOURNAL_TAIL, VACANT } from "./group-rows.ts";
 import { lowerBound } from "../../lower-bound.ts";
 import { KeyOrder } from "./key-order.ts";
@@ -310,9 +309,8 @@ export class GroupDirectory implements Groups {
     if (this.#dozingLeft === 0) this.#dozingCursor = this.#dozing.entries();
   }
 
-  /** Lets the groups that nobody uses rest. Not in a page, where a record is no smaller than an unloaded group. */
+  /** Lets the groups that nobody uses rest. */
   rest(): void {
-    if (IS_PAGE) return;
     this.#forgetCollected();
     const rows = this.#rows.size;
     for (const row of this.#vacant) {
@@ -323,10 +321,10 @@ export class GroupDirectory implements Groups {
     }
     if (this.#rows.size < rows) this.#rows.trim();
     for (const group of this.#awake.values()) {
-      if (!canRest(group)) continue;
+      if (!group.canRest) continue;
       const { key, row } = group;
       this.update(group);
-      this.#records.replace(row, restingOf(group));
+      this.#records.replace(row, group.resting());
       this.#awake.delete(key);
       this.#dozing.set(key, new WeakRef(group));
     }

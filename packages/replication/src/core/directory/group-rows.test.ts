@@ -4,8 +4,6 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { GroupRows, VACANT } from "./group-rows.ts";
 import { emptyMeta } from "./group.ts";
-import { PackedRecords } from "./packed-records.ts";
-import { PlainRecords } from "./plain-records.ts";
 
 function resting(key: string, digest: Digest = [1, 2]) {
   const meta = { ...emptyMeta(key, key, "gcounter", 1), digest };
@@ -17,7 +15,7 @@ describe("removed rows", () => {
     const steps = fc.array(fc.record({ key: fc.nat(60), isRemoved: fc.boolean() }), { maxLength: 300 });
     fc.assert(
       fc.property(steps, (taken) => {
-        const rows = new GroupRows(new PackedRecords());
+        const rows = new GroupRows();
         const model = new Map<string, number>();
         let most = 0;
         for (const { key: number, isRemoved } of taken) {
@@ -45,7 +43,7 @@ describe("removed rows", () => {
   });
 
   it("shrinks after a peak, also if the last group of the peak is the last to leave", () => {
-    const rows = new GroupRows(new PackedRecords());
+    const rows = new GroupRows();
     const add = (key: string) => rows.add(resting(key), 0);
     const remove = (row: number) => {
       rows.set(row, VACANT, true);
@@ -64,19 +62,16 @@ describe("removed rows", () => {
   });
 });
 
-describe.for([
-  { name: "packed", Records: PackedRecords },
-  { name: "plain", Records: PlainRecords },
-])("rows with $name records", ({ Records }) => {
+describe("the records of rows", () => {
   it("finds each group by its key", () => {
-    const rows = new GroupRows(new Records());
+    const rows = new GroupRows();
     const keys = Array.from({ length: 100 }, (_, number) => `s-${number}`);
     const added = keys.map((key) => rows.add(resting(key), 0));
     expect([...keys, "s-other"].map((key) => rows.records.find(key))).toEqual([...added, undefined]);
   });
 
   it("returns a group as it was when it went to rest, with the digest of its row", () => {
-    const rows = new GroupRows(new Records());
+    const rows = new GroupRows();
     const [key, actor] = [encodeGroupId("a"), parseActor("1".repeat(32))];
     const row = rows.add(resting(key), 0);
     const meta = { ...emptyMeta("a", key, "lwwmap", 3), frontier: [actor], time: 77 };

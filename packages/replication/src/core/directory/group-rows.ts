@@ -1,9 +1,7 @@
 import type { Digest } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import { copied, roomFor } from "./columns.ts";
 import { PackedRecords } from "./packed-records.ts";
-import { PlainRecords } from "./plain-records.ts";
-import type { RestingGroup, RestingRecords, RowNumber } from "./resting-group.ts";
+import type { RestingGroup, RowNumber } from "./resting-group.ts";
 
 export type { RowNumber } from "./resting-group.ts";
 
@@ -37,30 +35,25 @@ export type RowFlag =
 
 /** One row for each group that a node knows, in columns: domain, digest and flags, beside its record. */
 export class GroupRows {
+  readonly #records = new PackedRecords();
   /** Rows are added, removed and trimmed only through this class. */
-  readonly records: Omit<RestingRecords, "add" | "remove" | "trim">;
-  readonly #records: RestingRecords;
+  readonly records: Omit<PackedRecords, "add" | "remove" | "trim"> = this.#records;
   #size = 0;
-  // In a page the columns are arrays, which grow by themselves.
-  #domains: Uint32Array | number[] = IS_PAGE ? [] : new Uint32Array(16);
-  #digests: Uint32Array | number[] = IS_PAGE ? [] : new Uint32Array(32);
-  #flags: Uint16Array | number[] = IS_PAGE ? [] : new Uint16Array(16);
+  #domains: Uint32Array = new Uint32Array(16);
+  #digests: Uint32Array = new Uint32Array(32);
+  #flags: Uint16Array = new Uint16Array(16);
   #journalTails = 0;
   #tombstones = 0;
   /** Rows that were removed. */
   #free: RowNumber[] = [];
 
-  constructor(records: RestingRecords = IS_PAGE ? new PlainRecords() : new PackedRecords()) {
-    this.records = this.#records = records;
-  }
-
   get size(): number {
-    return IS_PAGE ? this.#size : this.#size - this.#free.length;
+    return this.#size - this.#free.length;
   }
 
   /** Every row that was not removed. */
   *all(): Generator<RowNumber> {
-    for (let row = 0; row < this.#size; row++) if (IS_PAGE || ((this.#flags[row] as number) & FREE) === 0) yield row;
+    for (let row = 0; row < this.#size; row++) if (((this.#flags[row] as number) & FREE) === 0) yield row;
   }
 
   /** Every row that is not flagged `VACANT`. */
@@ -79,8 +72,8 @@ export class GroupRows {
   }
 
   add(resting: RestingGroup, domain: number): RowNumber {
-    const free = IS_PAGE ? undefined : this.#free.pop();
-    if (!IS_PAGE && free === undefined && this.#size === this.#flags.length) this.#resize();
+    const free = this.#free.pop();
+    if (free === undefined && this.#size === this.#flags.length) this.#resize();
     const row = free ?? this.#size++;
     this.#flags[row] = 0;
     this.#domains[row] = domain;
@@ -91,15 +84,14 @@ export class GroupRows {
 
   /** A row flagged `VACANT`, and no other, is there no more: the next group may get it. */
   remove(row: RowNumber): void {
-    if (IS_PAGE) return;
-    this.#records.remove?.(row);
+    this.#records.remove(row);
     this.#flags[row] = (this.#flags[row] as number) | FREE;
     this.#free.push(row);
   }
 
   /** Frees the memory of removed rows once they are the majority, as they are after a peak of open groups. */
   trim(): void {
-    if (IS_PAGE || 2 * this.#free.length <= this.#size) return;
+    if (2 * this.#free.length <= this.#size) return;
     // Rows cannot move. New groups take the lowest ones, so that the highest become free in time.
     this.#free.sort((a, b) => b - a);
     let size = this.#size;
@@ -108,7 +100,7 @@ export class GroupRows {
     this.#free = this.#free.slice(this.#size - size);
     this.#size = size;
     this.#resize();
-    this.#records.trim?.(size);
+    this.#records.trim(size);
   }
 
   domain(row: RowNumber): number {
@@ -137,9 +129,9 @@ export class GroupRows {
 
   #resize(): void {
     const length = roomFor(this.#size);
-    this.#domains = copied(this.#domains as Uint32Array, new Uint32Array(length));
-    this.#digests = copied(this.#digests as Uint32Array, new Uint32Array(2 * length));
-    this.#flags = copied(this.#flags as Uint16Array, new Uint16Array(length));
+    this.#domains = copied(this.#domains, new Uint32Array(length));
+    this.#digests = copied(this.#digests, new Uint32Array(2 * length));
+    this.#flags = copied(this.#flags, new Uint16Array(length));
   }
 }
 

@@ -1,7 +1,6 @@
 import { type Actor, VersionVector } from "@coppice/crdt";
 import type { Digest, GroupId, GroupMeta } from "@coppice/storage";
 import { groupSeed } from "../group/digest.ts";
-import { IS_PAGE } from "#page";
 import type { GroupRef } from "../wire/messages.ts";
 import {
   COMPARED,
@@ -175,7 +174,9 @@ export class Group {
   }
 
   /** The released name of `engine`. Only for the core of `./testing`, whose engines are of this class. */
-  declare readonly server: ReleasedEngine | undefined;
+  get server(): ReleasedEngine | undefined {
+    return this.#engine as ReleasedEngine | undefined;
+  }
 
   get typeName(): string {
     return this.#engine?.typeName ?? this.#meta.type;
@@ -236,9 +237,17 @@ export class Group {
     return this.#engine?.meta() ?? this.#meta;
   }
 
-  /** See the functions `canRest` and `restingOf`. Pages, whose groups never rest, lack these two. */
-  declare readonly canRest: boolean;
-  declare readonly resting: () => RestingGroup;
+  /** Whether nobody needs more of it than its directory keeps. */
+  get canRest(): boolean {
+    const isQuiet = this.phase === "deleted" || (this.phase === "stored" && this.failure === undefined);
+    return isQuiet && this.#engine === undefined && this.handles === 0 && this.watchers === 0;
+  }
+
+  /** What is left of it at rest, when it is not loaded. */
+  resting(): RestingGroup {
+    const { key, snapshotAt, snapshotBytes, journalBytes, issued } = this;
+    return { key, meta: this.meta(), snapshotAt, snapshotBytes, journalBytes, issued };
+  }
 
   /** The last event that this node has issued in it, as of its last unloading. */
   get issued(): Issued | undefined {
@@ -317,35 +326,3 @@ export function emptyMeta(id: GroupId, key: string, type: string, epoch: number)
 export function refOf(group: Group): GroupRef {
   return { key: group.key, type: group.typeName, epoch: group.epoch };
 }
-
-/** Whether nobody needs more of a group than its directory keeps. */
-export function canRest({ phase, failure, engine, handles, watchers }: Group): boolean {
-  const isQuiet = phase === "deleted" || (phase === "stored" && failure === undefined);
-  return isQuiet && engine === undefined && handles === 0 && watchers === 0;
-}
-
-/** What is left at rest of a group that is not loaded. */
-export function restingOf(group: Group): RestingGroup {
-  const { key, snapshotAt, snapshotBytes, journalBytes, issued } = group;
-  return { key, meta: group.meta(), snapshotAt, snapshotBytes, journalBytes, issued };
-}
-
-// `Group` is exported for tests, and releases have these as its members.
-if (!IS_PAGE)
-  Object.defineProperties(Group.prototype, {
-    server: {
-      get(this: Group): GroupEngine | undefined {
-        return this.engine;
-      },
-    },
-    canRest: {
-      get(this: Group): boolean {
-        return canRest(this);
-      },
-    },
-    resting: {
-      value(this: Group): RestingGroup {
-        return restingOf(this);
-      },
-    },
-  });

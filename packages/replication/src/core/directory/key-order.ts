@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#page";
 import { lowerBound } from "../../lower-bound.ts";
 import type { RowNumber } from "./group-rows.ts";
 
@@ -18,9 +17,8 @@ export class KeyOrder {
     this.#added.push(row);
   }
 
-  /** Call while the row still has its key. A page removes no rows. */
+  /** Call while the row still has its key. */
   remove(row: RowNumber): void {
-    if (IS_PAGE) return;
     const key = this.#keyOf(row);
     this.#settle();
     const at = lowerBound(this.#rows, (other) => this.#keyOf(other) < key);
@@ -38,12 +36,6 @@ export class KeyOrder {
 
   #settle(): void {
     if (this.#added.length === 0) return;
-    if (IS_PAGE) {
-      // Its keys need no decoding, and a sort is quick where most are in order.
-      const all = [...this.#rows, ...this.#added.splice(0)];
-      this.#rows = Uint32Array.from(all.sort((a, b) => (this.#keyOf(a) < this.#keyOf(b) ? -1 : 1)));
-      return;
-    }
     const added = this.#added.map((row) => ({ row, key: this.#keyOf(row) })).sort((a, b) => (a.key < b.key ? -1 : 1));
     const rows = new Uint32Array(this.#rows.length + added.length);
     let [read, written] = [0, 0];

@@ -5,7 +5,7 @@ import { groupHash } from "../group/digest.ts";
 import { ByteArena } from "./byte-arena.ts";
 import { copied, roomFor } from "./columns.ts";
 import { RestingCodec, isRecordOf, recordKey } from "./resting-codec.ts";
-import type { RestingGroup, RestingRecords, RowNumber } from "./resting-group.ts";
+import type { RestingGroup, RowNumber } from "./resting-group.ts";
 
 /** How full the table of hashes gets before it doubles. */
 const LOAD_MAX = 0.8;
@@ -14,7 +14,7 @@ const LOAD_MAX = 0.8;
  * Resting groups as bytes in an arena. No object for each group: that would cost some 100 bytes before anything is in it.
  * Rows are found by key or by hash in an open-addressed table.
  */
-export class PackedRecords implements RestingRecords {
+export class PackedRecords {
   readonly #codec = new RestingCodec();
   /** Including removed rows, whose records are empty. */
   #size = 0;
@@ -24,6 +24,7 @@ export class PackedRecords implements RestingRecords {
   #table = new Uint32Array(32);
   #arena = new ByteArena();
 
+  /** The row must be unused, and at most one above the highest in use so far. */
   add(row: RowNumber, resting: RestingGroup): void {
     if (row === this.#hashes.length) this.#resize();
     this.#size = Math.max(this.#size, row + 1);
@@ -33,6 +34,7 @@ export class PackedRecords implements RestingRecords {
     this.#enter(row);
   }
 
+  /** The key must stay the same. */
   replace(row: RowNumber, resting: RestingGroup): void {
     this.#write(row, this.#codec.encode(resting));
   }
@@ -42,6 +44,7 @@ export class PackedRecords implements RestingRecords {
     this.#write(row, new Writer());
   }
 
+  /** Frees the memory of the rows from `size` on, which are all removed. */
   trim(size: number): void {
     this.#size = size;
     this.#resize();
@@ -65,6 +68,7 @@ export class PackedRecords implements RestingRecords {
     return this.withHash(groupHash(key)).find((row) => isRecordOf(this.#record(row), key));
   }
 
+  /** The rows of groups whose keys have this hash; mostly one or none. */
   withHash(hash: number): readonly RowNumber[] {
     const rows: RowNumber[] = [];
     const mask = this.#table.length - 1;

@@ -1,5 +1,4 @@
 import { ACTOR_BYTES, Reader } from "@coppice/crdt";
-import { IS_PAGE } from "#page";
 import { type Dependency, Run } from "./run.ts";
 
 /** Bytes of the longest run that is worth packing. */
@@ -10,7 +9,7 @@ const head = new Uint8Array(HEAD_BYTES_MAX);
 
 /**
  * A run as it is kept in memory for long. Small ones are strings with one character for each byte: a `Run` with its
- * byte array takes 330 bytes more. A page has few groups, and packs none.
+ * byte array takes 330 bytes more.
  */
 export type KeptRun = Run | string;
 
@@ -18,7 +17,6 @@ export type KeptRun = Run | string;
 const codesByLength: number[][] = [];
 
 export function pack(run: Run): KeptRun {
-  if (IS_PAGE) return run;
   const { bytes } = run;
   const { length } = bytes;
   if (length > PACKED_MAX) return run;
@@ -28,14 +26,14 @@ export function pack(run: Run): KeptRun {
 }
 
 export function unpack(kept: KeptRun): Run {
-  if (IS_PAGE || typeof kept !== "string") return kept as Run;
+  if (typeof kept !== "string") return kept;
   return Run.decode(bytesOf(kept, new Uint8Array(kept.length)));
 }
 
 /** The last event of a run. */
 export function lastOf(kept: KeptRun): Dependency {
-  if (IS_PAGE || typeof kept !== "string") {
-    const { actor, lastSeq } = kept as Run;
+  if (typeof kept !== "string") {
+    const { actor, lastSeq } = kept;
     return { actor, seq: lastSeq };
   }
   const reader = new Reader(bytesOf(kept, head));
@@ -46,7 +44,7 @@ export function lastOf(kept: KeptRun): Dependency {
 
 /** About what a run takes in memory, with its place in a list. */
 export function memoryOf(kept: KeptRun): number {
-  return !IS_PAGE && typeof kept === "string" ? kept.length + 32 : (kept as Run).bytes.length + 300;
+  return typeof kept === "string" ? kept.length + 32 : kept.bytes.length + 300;
 }
 
 /** Fills `bytes` with what a string begins with. */

@@ -1,5 +1,4 @@
 import { type Actor, type HybridTime, type Stamp, Writer } from "@coppice/crdt";
-import { IS_PAGE } from "#page";
 import { type Dependency, type DependencyRow, Run } from "./run.ts";
 import { UndoLog } from "./undo-log.ts";
 
@@ -99,16 +98,15 @@ export function writeDependencies(writer: Writer, rows: readonly DependencyRow[]
   }
 }
 
-/** A pool of builders: a group uses one only from its first event in a tick to the end of the tick. A page keeps none. */
+/** A pool of builders: a group uses one only from its first event in a tick to the end of the tick. */
 export class RunBuilders {
   readonly #kept: RunBuilder[] = [];
 
   take(): RunBuilder {
-    return (IS_PAGE ? undefined : this.#kept.pop()) ?? new RunBuilder();
+    return this.#kept.pop() ?? new RunBuilder();
   }
 
   giveBack(builder: RunBuilder): void {
-    if (IS_PAGE) return;
     if (this.#kept.length < KEPT_MAX && builder.capacity <= KEPT_BYTES_MAX) this.#kept.push(builder);
   }
 }

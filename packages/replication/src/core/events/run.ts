@@ -15,7 +15,6 @@
  * The dependencies of an event are the causal frontier it was made on, without its actor's own previous event, which
  * every event follows. Columns, because then most entries take one byte.
  */
-import { detail } from "#page";
 import {
   type Actor,
   type EventWalk,
@@ -102,15 +101,15 @@ export class Run {
     const actor = reader.actor();
     const firstSeq = reader.uintMax(SEQ_MAX, "a sequence number");
     const count = reader.count(2);
-    if (firstSeq === 0 || count === 0) throw malformed(detail("a run without events"));
-    if (firstSeq + count - 1 > SEQ_MAX) throw malformed(detail("a sequence number is too large"));
+    if (firstSeq === 0 || count === 0) throw malformed("a run without events");
+    if (firstSeq + count - 1 > SEQ_MAX) throw malformed("a sequence number is too large");
     const times = reader.at;
     checkTimes(reader, count);
     const dependencies = readDependencies(reader, actor, count);
     const lengths = reader.at;
     let total = 0;
     for (let index = 0; index < count; index++) total += reader.uint();
-    if (total !== reader.left) throw malformed(detail(`the deltas have ${reader.left} bytes instead of ${total}`));
+    if (total !== reader.left) throw malformed(`the deltas have ${reader.left} bytes instead of ${total}`);
     return new Run(bytes, actor, firstSeq, count, dependencies, { times, lengths, deltas: reader.at });
   }
 }
@@ -156,10 +155,10 @@ function checkTimes(reader: Reader, count: number): void {
   let time = reader.uint();
   for (let index = 1; index < count; index++) {
     const step = reader.uint();
-    if (step === 0) throw malformed(detail("the times of a run do not increase"));
+    if (step === 0) throw malformed("the times of a run do not increase");
     time += step;
   }
-  if (time > Number.MAX_SAFE_INTEGER) throw malformed(detail("a time is out of range"));
+  if (time > Number.MAX_SAFE_INTEGER) throw malformed("a time is out of range");
 }
 
 function readDependencies(reader: Reader, self: Actor, count: number): readonly DependencyRow[] {
@@ -169,17 +168,17 @@ function readDependencies(reader: Reader, self: Actor, count: number): readonly 
   let index = 0;
   for (let row = 0; row < length; row++) {
     const step = reader.uint();
-    if (step === 0 && row > 0) throw malformed(detail("a run has an invalid dependency"));
+    if (step === 0 && row > 0) throw malformed("a run has an invalid dependency");
     index += step;
-    if (index >= count) throw malformed(detail("a run has an invalid dependency"));
+    if (index >= count) throw malformed("a run has an invalid dependency");
     const list: Dependency[] = [];
     for (let left = reader.count(DEPENDENCY_BYTES_MIN); left > 0; left--) {
       const actor = reader.actor();
       const seq = reader.uintMax(SEQ_MAX, "a sequence number");
-      if (actor === self || seq === 0) throw malformed(detail("a run has an invalid dependency"));
+      if (actor === self || seq === 0) throw malformed("a run has an invalid dependency");
       list.push({ actor, seq });
     }
-    if (list.length === 0) throw malformed(detail("a run has an invalid dependency"));
+    if (list.length === 0) throw malformed("a run has an invalid dependency");
     rows.push({ index, list });
   }
   return rows;

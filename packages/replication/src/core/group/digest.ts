@@ -6,7 +6,6 @@
  * chance of a false match is 2^-64 for each comparison. `H` is part of the protocol. It is not cryptographic: members
  * are admitted, and a forged digest only hides the forger's own events.
  */
-import { IS_PAGE } from "#page";
 import type { Actor } from "@coppice/crdt";
 import { type Digest, hashText } from "@coppice/storage";
 
@@ -60,12 +59,11 @@ function formatLane(lane: number): string {
   return (lane >>> 16).toString(16).padStart(4, "0") + (lane & 0xffff).toString(16).padStart(4, "0");
 }
 
-/** A new group is looked for several times in a row. A page has few groups. */
+/** A new group is looked for several times in a row. */
 let latest = { key: "", hash: /* @__PURE__ */ foldedHash("") };
 
 /** A group's place in lists and sketches: 32 bits of its key's hash. Two groups may share one. */
 export function groupHash(key: string): number {
-  if (IS_PAGE) return foldedHash(key);
   if (latest.key !== key) latest = { key, hash: foldedHash(key) };
   return latest.hash;
 }

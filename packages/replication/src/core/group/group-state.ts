@@ -2,7 +2,6 @@
 import type { Actor, AnyCrdtType, HybridTime, Stepwise, VersionVector } from "@coppice/crdt";
 import { HybridClock, rebaserOf, stepwise, Writer } from "@coppice/crdt";
 import type { Digest, GroupId, GroupMeta, GroupSnapshot } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { Limits } from "../limits.ts";
 import { type Steps, lengthOf } from "../steps.ts";
 import { CausalPast } from "./causal-past.ts";
@@ -161,7 +160,7 @@ export class GroupState {
   /** Decodes a body for this replica; undefined when that is to be done at one go. `isOwn`: it is not to be joined. */
   decodeInSteps(body: Uint8Array, isOwn?: boolean): Steps<unknown> | undefined {
     const steps = this.stepwise;
-    if (!IS_PAGE && isOwn === true && steps === undefined && body.length > this.#limits.stepBytesMax) {
+    if (isOwn === true && steps === undefined && body.length > this.#limits.stepBytesMax) {
       const { load } = this.type.decode as { load?: (body: Uint8Array, stepBytes: number) => Steps<unknown> };
       return load?.(body, this.#limits.stepBytesMax);
     }

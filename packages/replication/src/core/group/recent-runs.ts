@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#page";
 import { VersionVector } from "@coppice/crdt";
 import { equals } from "uint8arrays/equals";
 import { type KeptRun, lastOf, memoryOf, pack, unpack } from "../events/kept-run.ts";
@@ -46,7 +45,7 @@ export class RecentRuns {
     // `concat` allocates the exact length; `push` and spread reserve room for sixteen more.
     const kept = pack(run);
     if (this.#runs.length === 0) this.#runs = [kept];
-    else if (!IS_PAGE && this.#runs.length < RUNS_FEW) this.#runs = this.#runs.concat([kept]);
+    else if (this.#runs.length < RUNS_FEW) this.#runs = this.#runs.concat([kept]);
     else this.#runs.push(kept);
     this.#bytes += memoryOf(kept);
   }
@@ -58,7 +57,7 @@ export class RecentRuns {
       this.#bytes -= memoryOf(oldest);
       const { actor, seq } = lastOf(oldest);
       if (this.#floor.get(actor) >= seq) continue;
-      if (!IS_PAGE && this.#floor === GROUND) this.#floor = new VersionVector();
+      if (this.#floor === GROUND) this.#floor = new VersionVector();
       this.#floor.set(actor, seq);
     }
   }
@@ -88,7 +87,7 @@ export class RecentRuns {
 }
 
 function copyOf(floor: VersionVector): VersionVector {
-  return !IS_PAGE && floor.size === 0 ? GROUND : floor.clone();
+  return floor.size === 0 ? GROUND : floor.clone();
 }
 
 // Only members need these.

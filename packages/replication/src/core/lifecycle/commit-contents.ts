@@ -9,7 +9,6 @@ import type {
   JournalEnd,
   JournalRecord,
 } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import { type Group, emptyMeta } from "../directory/group.ts";
 import { needsNoSnapshot, vectorBytes } from "../directory/short-journal.ts";
 import { type Run, encodeRuns } from "../events/run.ts";
@@ -170,7 +169,7 @@ export class CommitContents {
     const records: JournalRecord[] = [];
     const ends: JournalEnd[] = [];
     for (const { group, engine, fresh, positionBefore, snapshot, end, repeated } of commit.parts.values()) {
-      const arrivedAt = IS_PAGE ? undefined : engine && this.#environment.role().arrivalOf?.(engine);
+      const arrivedAt = engine && this.#environment.role().arrivalOf?.(engine);
       if (end !== undefined) ends.push(end);
       if (fresh.length > 0 || repeated.length > 0) {
         if (!group.isStored) created.push(emptyMeta(group.id, group.key, group.typeName, group.epoch));
@@ -231,5 +230,5 @@ function* fillBody(snapshot: { body: Uint8Array }, encoding: Steps<Uint8Array[]>
 function recordOf({ id, epoch }: Group, position: number, runs: readonly Run[], arrivedAt?: number): JournalRecord {
   const count = runs.reduce((sum, run) => sum + run.count, 0);
   const record = { id, epoch, position, count, bytes: encodeRuns(runs) };
-  return IS_PAGE || arrivedAt === undefined ? record : { ...record, arrivedAt };
+  return arrivedAt === undefined ? record : { ...record, arrivedAt };
 }

@@ -1,6 +1,5 @@
 // Collects what groups have to store into commits, and lets it leave the node afterwards.
 import { type GroupCommit, type GroupMeta, type GroupNote, encodeGroupId } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import { ReplicationError, closed } from "../../error.ts";
 import type { NoticeSubject } from "../notice.ts";
 import type { Group } from "../directory/group.ts";
@@ -41,11 +40,11 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   durabilityOf(group: Group): Durability;
   publishesAtOnce(group: Group): boolean;
   /** Whether a group, or that run of it, waits for a synced commit that succeeds; see `CoreRole.storesFirst`. `isAny`: in any group. */
-  storesFirst?(group: Group, fresh?: FreshRun, isAny?: boolean): boolean;
+  storesFirst(group: Group, fresh?: FreshRun, isAny?: boolean): boolean;
   /** See `CoreRole.syncTicket`. */
-  syncTicket?(): number;
+  syncTicket(): number;
   /** Somebody has begun to wait for a commit. */
-  awaited?(): void;
+  awaited(): void;
   /** A group's runs may now leave this node. */
   publish(group: Group, fresh: readonly FreshRun[]): void;
   superseded(state: Superseded): void;
@@ -160,7 +159,7 @@ export class CommitPipeline {
     const waiters = this.#waiters.get(ticket);
     if (waiters === undefined) this.#waiters.set(ticket, [{ resolve, reject }]);
     else waiters.push({ resolve, reject });
-    if (!IS_PAGE) this.#environment.awaited?.();
+    this.#environment.awaited();
   }
 
   /**
@@ -171,7 +170,7 @@ export class CommitPipeline {
     if (this.isIdle) return callback();
     // The next commit takes everything but the snapshots that are too many for one.
     this.#barriers.push({ ticket: this.#lastTicket + 1, due: new Set(this.#due), callback });
-    if (!IS_PAGE) this.#environment.awaited?.();
+    this.#environment.awaited();
     this.retry();
   }
 
@@ -203,14 +202,13 @@ export class CommitPipeline {
       engine.isSynced = false;
     }
     this.#dirty.add(group);
-    if (!IS_PAGE) this.#published.delete(group);
+    this.#published.delete(group);
     if (!this.#keepsJournal(group)) this.#unjournalled.add(group);
     else if (this.#environment.publishesAtOnce(group)) this.#unpublished.add(group);
   }
 
   /** Whether all that has changed is published, and nobody here waits for its commit. */
   get canWait(): boolean {
-    if (IS_PAGE) return false;
     const isAwaited = this.#wantsSync || this.#waiters.size + this.#barriers.length > 0;
     return !isAwaited && this.#published.size > 0 && this.#published.size === this.#dirty.size;
   }
@@ -226,7 +224,7 @@ export class CommitPipeline {
     if (this.#unpublished.size === 0) return this.#unjournalled.size > 0;
     for (const group of this.#unpublished) {
       // The first other member may have linked since the write. A move must not go ahead of the deletion of its origin.
-      if (!IS_PAGE && (this.#next.deletions.length > 0 || this.#environment.storesFirst?.(group) === true)) {
+      if (this.#next.deletions.length > 0 || this.#environment.storesFirst(group)) {
         this.#unpublished.delete(group);
         continue;
       }
@@ -236,7 +234,7 @@ export class CommitPipeline {
       const fresh = group.engine?.takeUnpublished(mustWait) ?? [];
       this.#unpublished.delete(group);
       if (fresh.length === 0) continue;
-      if (!IS_PAGE) this.#published.add(group);
+      this.#published.add(group);
       this.#unstored?.ahead.add(group);
       this.#environment.publish(group, fresh);
     }
@@ -295,7 +293,7 @@ export class CommitPipeline {
   forget(group: Group): void {
     this.#dirty.delete(group);
     this.#unjournalled.delete(group);
-    if (!IS_PAGE) this.#published.delete(group);
+    this.#published.delete(group);
     this.#unstored?.forget(group);
     this.#notDue(group);
     this.#next.repaired.delete(group);
@@ -357,12 +355,10 @@ export class CommitPipeline {
    * returns, which sends, once that commit has succeeded. If it fails, nothing is sent: the peer repeats its request.
    */
   respond(group: Group, prepare: () => () => void): void {
-    if (!IS_PAGE) {
-      const ticket = this.#environment.syncTicket?.() ?? 0;
-      if (ticket > this.#committedTicket && this.#environment.storesFirst?.(group) === true) {
-        const again = (): void => this.respond(group, prepare);
-        return this.whenCommitted(ticket, again, () => {});
-      }
+    const ticket = this.#environment.syncTicket();
+    if (ticket > this.#committedTicket && this.#environment.storesFirst(group)) {
+      const again = (): void => this.respond(group, prepare);
+      return this.whenCommitted(ticket, again, () => {});
     }
     if (this.failure !== undefined) return this.withholds(group) ? undefined : prepare()();
     if (this.#deleting.has(group.key)) return this.whenDeleted(() => this.respond(group, prepare));
@@ -437,7 +433,7 @@ export class CommitPipeline {
     this.#dirty = new Set();
     // Clearing allocates a new table, even for an empty set.
     for (const set of [this.#unjournalled, this.#unstored?.ahead]) if (set?.size) set.clear();
-    if (!IS_PAGE && this.#published.size > 0) this.#published.clear();
+    if (this.#published.size > 0) this.#published.clear();
     const room = new SnapshotRoom();
     const hasRoom = (): boolean => room.isLeft && this.#contents.unencoded.length === 0;
     for (const group of dirty) {
@@ -505,14 +501,14 @@ export class CommitPipeline {
     this.#inFlight = undefined;
     if (failure === undefined) this.#succeeded(commit);
     else this.#failed(commit, failure);
-    const holdsBack = !IS_PAGE && (failure !== undefined || commit.ticket < (this.#environment.syncTicket?.() ?? 0));
-    if (!IS_PAGE && !holdsBack) for (const part of this.#heldBack.splice(0)) this.#finish(part);
+    const holdsBack = failure !== undefined || commit.ticket < this.#environment.syncTicket();
+    if (!holdsBack) for (const part of this.#heldBack.splice(0)) this.#finish(part);
     for (const part of commit.parts.values()) {
-      if (IS_PAGE || !holdsBack) this.#finish(part);
+      if (!holdsBack) this.#finish(part);
       else {
         // A deletion leaves only once it is stored. Without it, a row that was moved out of its group would be in both places.
         const isAny = failure !== undefined && this.#deleting.size > 0;
-        const waits = (fresh: FreshRun): boolean => this.#environment.storesFirst?.(part.group, fresh, isAny) === true;
+        const waits = (fresh: FreshRun): boolean => this.#environment.storesFirst(part.group, fresh, isAny);
         const held = part.fresh.filter(waits);
         if (held.length > 0) this.#heldBack.push({ ...part, fresh: held, afterwards: [] });
         this.#finish({ ...part, fresh: part.fresh.filter((fresh) => !waits(fresh)) });

@@ -1,5 +1,4 @@
 // The life of groups: opened, loaded, unloaded, deleted, recreated.
-import { IS_PAGE } from "#page";
 import { type AnyCrdtType, SEQ_MAX, type VersionVector, unixMs } from "@coppice/crdt";
 import { type GroupId, StorageError, type StoredGroup, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { isRestoredEpoch, spansRestore } from "../group/restored-epoch.ts";
@@ -459,7 +458,7 @@ export class GroupTable {
 
   #restart(group: Group, epoch: number, typeName: string, former?: VersionVector): void {
     this.groups.keepAwake(group);
-    if (!IS_PAGE && group.engine !== undefined) this.#environment.pipeline.onEnded?.(group.engine);
+    if (group.engine !== undefined) this.#environment.pipeline.onEnded?.(group.engine);
     this.#environment.pipeline.forget(group);
     this.#active.delete(group);
     this.#restoring.delete(group);

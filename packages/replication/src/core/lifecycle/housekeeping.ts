@@ -1,4 +1,3 @@
-import { IS_PAGE } from "#page";
 import type { CommitPipeline } from "./commit-pipeline.ts";
 import type { Counts } from "../counts.ts";
 import type { Group } from "../directory/group.ts";
@@ -40,7 +39,7 @@ export class Housekeeping {
   readonly #options: HousekeepingOptions;
   readonly #environment: HousekeepingEnvironment;
   readonly #comparedAt = new WeakMap<Group, number>();
-  declare private sweeps: SweepPace | undefined;
+  readonly #sweeps = new SweepPace();
   #sweptAt = -Infinity;
 
   constructor(options: HousekeepingOptions, environment: HousekeepingEnvironment) {
@@ -76,7 +75,7 @@ export class Housekeeping {
     const now = this.#options.now();
     const { active } = this.#environment.table;
     if (active.size >= MANY_GROUPS && Math.abs(now - this.#sweptAt) < MANY_SWEEP_MS) return;
-    if (!IS_PAGE && !(this.sweeps ??= new SweepPace()).takes(now, active.size)) return;
+    if (!this.#sweeps.takes(now, active.size)) return;
     this.#sweptAt = now;
     for (const group of active) {
       const snapshotIntervalMs = this.#options.snapshotIntervalMs(group.domain, group.key);

@@ -1,5 +1,4 @@
-// Keeps periodic looks at all groups from taking a share of the time that grows with their number. A page needs none: below
-// 20 000 loaded groups, no sweep of each second is put off.
+// Keeps periodic looks at all groups from taking a share of the time that grows with their number.
 
 /** Groups that one kind of sweep looks at in a millisecond, on average. */
 const GROUPS_PER_MS = 20;

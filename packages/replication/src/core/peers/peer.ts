@@ -1,16 +1,8 @@
 import type { VersionVector } from "@coppice/crdt";
-import { IS_PAGE } from "#page";
 import type { Link, PeerId } from "../../transport.ts";
 import type { PeerResponses } from "./peer-responses.ts";
 import { Selections } from "../directory/selections.ts";
-import {
-  FRAGMENT_BYTES_MAX,
-  type FragmentStart,
-  Reassembly,
-  framesOf,
-  packFrames,
-  packShared,
-} from "../wire/frames.ts";
+import { FRAGMENT_BYTES_MAX, type FragmentStart, Reassembly, framesOf, packShared } from "../wire/frames.ts";
 import { type Limits, assumedMessageBytesMax } from "../limits.ts";
 import type { Group } from "../directory/group.ts";
 import type { Feature } from "../wire/features.ts";
@@ -248,7 +240,7 @@ export class Peer {
     this.#answersBytesMax = Math.min(nextMax, ANSWERS_PART * this.#queueBytesMax);
     this.discardQueue();
     if (isLong) this.#unsent = framesOf(queue, nextId, this.fragmentBytes, this.fragmentStarts);
-    else for (const frame of (IS_PAGE ? packFrames : packShared)(queue, nextId)) this.#send(send, frame);
+    else for (const frame of packShared(queue, nextId)) this.#send(send, frame);
     this.#sendUnsent(send);
     return this.#isBlocked ? [] : this.#takeDropped();
   }

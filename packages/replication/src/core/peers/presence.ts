@@ -1,5 +1,4 @@
 import { equals } from "uint8arrays/equals";
-import { IS_PAGE } from "#page";
 import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import type { Group } from "../directory/group.ts";
@@ -72,7 +71,7 @@ export class PresenceTable {
     if (state !== undefined || own.size > 0) this.own.set(group, own);
     else this.own.delete(group);
     this.#say(group, origin, state ?? GONE);
-    if (!IS_PAGE && state === undefined) {
+    if (state === undefined) {
       // A client that has closed the group misses the message, and keeps the former state for this long.
       const entries = this.received.get(group.key)?.entries ?? new Map<PeerId, Entry>();
       if (entries.size < ORIGINS_MAX)

@@ -1,5 +1,4 @@
 import { decodeGroupKey, domainOf } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { PeerId } from "../../transport.ts";
 import { isPrefix } from "../directory/selections.ts";
 import type { CoreEnvironment, Route } from "./core-environment.ts";
@@ -57,7 +56,7 @@ export function relayAlong(
   const encode = encoderFor(core, via, (named) => encodeMessage({ ...message, via: named }));
   let dropped = 0;
   core.peers.onRelay?.(message, from);
-  const waitMs = IS_PAGE ? 0 : waitMsOf(peers.length, isRepeat);
+  const waitMs = waitMsOf(peers.length, isRepeat);
   for (const peer of peers) {
     const isOrigin = peer.isOriginOf?.(message.origin) ?? message.origin === peer.id;
     if (!isOrigin && !peer.postIfRoom(encode(peer), waitMs)) dropped++;

@@ -1,6 +1,5 @@
 // What one accepted credential allows, and the questions to the application that keep this current.
 import { type GroupId, decodeGroupKey } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { Level } from "../wire/messages.ts";
 import { CompiledRules, type User } from "./rules.ts";
 
@@ -91,7 +90,6 @@ export class Rights {
 
   /** Whether an answer is awaited that may withdraw a right. Retries of failed questions do not count. */
   get mayWithdraw(): boolean {
-    if (IS_PAGE) return false;
     const isAsked = [...this.#calls].some(({ purpose, kind }) => purpose === "batch" && kind === "decided");
     return this.isRechecking || isAsked || [...this.#wanted].some((key) => this.#decided.has(key));
   }

@@ -1,7 +1,6 @@
 // Applies the parts of a client's transactions together, or none of them.
 import { type Dot, VersionVector, actorNode, malformed } from "@coppice/crdt";
 import { decodeGroupKey } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
 import { Run } from "../events/run.ts";
@@ -61,7 +60,7 @@ export class ClientBundles {
     const created = this.#create(client, shares);
     const isAccepted =
       shares.every(({ ref }) => groups.get(ref.key)?.engine !== undefined) &&
-      (IS_PAGE || this.#fitsMemory(client, shares)) &&
+      this.#fitsMemory(client, shares) &&
       all(shares, (share) => this.#passesChecks(client, share));
     if (!isAccepted) {
       for (const group of created) this.#environment.table.released(group);

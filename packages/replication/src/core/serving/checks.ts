@@ -1,6 +1,5 @@
 // Takes the runs of clients through the `WriteGuard`.
 import type { Actor, Dot } from "@coppice/crdt";
-import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import { type Run, RunWalk } from "../events/run.ts";
 import type { GroupEngine } from "../group/engine.ts";
@@ -58,7 +57,7 @@ export class ClientChecks {
     if (!hasRoom && !isBuiltIn(engine.type))
       hasRoom =
         sizes.hasRoom(engine, total, charge) || (later.length === 0 && sizes.fitsAsCheckpoint(engine, run, charge));
-    const isTight = !IS_PAGE && guard.budgets?.isTight(user, engine.key, total) === true;
+    const isTight = guard.budgets?.isTight(user, engine.key, total) === true;
     if (hasRoom && !isTight && !guard.covers(engine.key)) return undefined;
     const hearing = guard.hear(user, engine, !hasRoom, isTight, charge);
     let refused = this.#firstRefused(client, engine, hearing, run);
@@ -71,7 +70,7 @@ export class ClientChecks {
     const guard = this.#guard;
     const { length } = run.bytes;
     // The limits keep a sum of the events in a hearing, and would count an applied one twice.
-    if (IS_PAGE || !guard.sizes.seemsToFit(engine, length) || guard.budgets?.isTight(user, engine.key, length) === true)
+    if (!guard.sizes.seemsToFit(engine, length) || guard.budgets?.isTight(user, engine.key, length) === true)
       return (single) => this.judge(client, user, engine, single);
     let hearing: Hearing | undefined;
     let version = -1;

@@ -1,5 +1,4 @@
 // A linked client, as the member that serves it sees it.
-import { IS_PAGE } from "#page";
 import { bytesToHex } from "../../bytes.ts";
 import type { Link, PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
@@ -192,13 +191,12 @@ export class Client extends Peer {
   override answer(message: Uint8Array, key: string): void {
     if (!this.replicates({ key })) return;
     super.answer(message, key);
-    if (!IS_PAGE) this.bypass?.answered(key);
+    this.bypass?.answered(key);
     this.#environment.queued(this);
   }
 
   override reply(message: Uint8Array, key: string): void {
-    if (!IS_PAGE && this.replicates({ key }) && this.bypass?.takes(message, key) === true)
-      return this.#environment.queued(this);
+    if (this.replicates({ key }) && this.bypass?.takes(message, key) === true) return this.#environment.queued(this);
     if (this.replicates({ key })) this.post(message);
   }
 

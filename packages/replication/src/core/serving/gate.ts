@@ -17,7 +17,6 @@
  */
 import { ACTOR_BYTES, VersionVector, actorNode } from "@coppice/crdt";
 import { decodeGroupKey } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import { type Group, refOf } from "../directory/group.ts";
 import { isRestoredEpoch, spansRestore } from "../group/restored-epoch.ts";
 import { actorsWith, seqUnder } from "../group/write-ids.ts";
@@ -135,7 +134,7 @@ export class ClientGate {
     const isKept = group !== undefined && group.epoch > epoch && isRestoredEpoch(group.epoch);
     const isHeld = group !== undefined && (group.epoch === epoch || isKept) && group.phase !== "failed";
     // Until a deletion is stored, the group may come back with these events.
-    if (!IS_PAGE && !isHeld && !hasWaited && (group?.epoch ?? 0) > epoch)
+    if (!isHeld && !hasWaited && (group?.epoch ?? 0) > epoch)
       return this.#core.storage.whenSettled(() => this.#confirmOwn(client, question, bytes, true));
     if (isHeld && group.hasJournalTail && !this.#load(client, group)) return client.wait(question, bytes);
     const own = new VersionVector([...question.vector].filter(([actor]) => actorNode(actor) === client.node));
@@ -202,7 +201,7 @@ export class ClientGate {
     const { key, epoch } = message.group;
     const group = this.#core.groups.get(key);
     if (epoch <= (group?.epoch ?? 1)) return true;
-    if (!IS_PAGE && client.levels.get(key) === "delete" && !this.#environment.holds(key, true)) {
+    if (client.levels.get(key) === "delete" && !this.#environment.holds(key, true)) {
       client.tell({ kind: "access", level: "unavailable", selection: key });
       return false;
     }

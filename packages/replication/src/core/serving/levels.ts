@@ -1,6 +1,5 @@
 // Keeps what clients have selected, and what they were told, in step with their rights.
 import { decodeGroupKey, domainOf, hashText } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { type PresenceTable, entriesIn } from "../peers/presence.ts";
 import type { Rosters } from "../sync/closed-membership.ts";
@@ -98,7 +97,7 @@ export class ClientLevels {
   }
 
   #deselect(client: Client, selection: string): void {
-    if (!IS_PAGE && client.selections.prefixes.has(selection)) this.#environment.lookups?.prefixes(client);
+    if (client.selections.prefixes.has(selection)) this.#environment.lookups?.prefixes(client);
     this.#core.peers.selectors?.select(client, selection, false);
     for (const rights of client.login.rights) rights.deselect(selection);
     this.#set(client, selection, undefined);
@@ -172,7 +171,7 @@ export class ClientLevels {
   }
 
   #tellPrefix(client: Client, selection: string): void {
-    if (!IS_PAGE) this.#environment.lookups?.prefixes(client);
+    this.#environment.lookups?.prefixes(client);
     const key = `${selection}!`;
     const level = client.login.ruledLevelOf(key);
     const isMissing =
@@ -205,7 +204,7 @@ export class ClientLevels {
     if (!allows(level ?? "none", "write")) clientPresence.leave(client, key);
     if (level === undefined) return void client.levels.delete(key);
     const isHeld = this.#environment.holds(key);
-    if (!IS_PAGE && isHeld && level !== "none" && (client.levels.get(key) ?? "none") === "none")
+    if (isHeld && level !== "none" && (client.levels.get(key) ?? "none") === "none")
       this.#environment.lookups?.group(client, key);
     client.levels.set(key, level);
     if (!isHeld || !isTold)

@@ -1,7 +1,6 @@
 // Holds back the messages of a client that has to wait: for a rate limit, for its account's share of the time, for its turn in a
 // fleet, or until a large write is built.
 import { ACTOR_BYTES, type Actor, Reader, actorNode } from "@coppice/crdt";
-import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { allows } from "../permissions/rules.ts";
@@ -28,7 +27,7 @@ export interface PacingEnvironment {
   readonly lookups: ClientLookups | undefined;
   readonly takeNewGroup: UserRate<number>;
   /** Counts an actor once, however often it is called. */
-  mayAddActor?(client: Client, actor: Actor, group: Group | undefined): boolean;
+  mayAddActor(client: Client, actor: Actor, group: Group | undefined): boolean;
   pause(client: Client): void;
   /** Passes the held messages of a client to `admits` again, at once. */
   serve(client: Client): void;
@@ -97,10 +96,10 @@ export class Pacing {
     const { guard, lookups, takeNewGroup } = this.#environment;
     const { groups, limits } = this.#core;
     const now = this.#core.now();
-    const isBuilt = IS_PAGE ? undefined : built.get(message);
-    if ((!IS_PAGE && isBuilt === false) || !client.work.take(0, now)) return true;
+    const isBuilt = built.get(message);
+    if (isBuilt === false || !client.work.take(0, now)) return true;
     // A built write has been paid for, and cannot be kept.
-    if (!IS_PAGE && isBuilt === undefined && guard.budgets?.mustWait(user) === true) return true;
+    if (isBuilt === undefined && guard.budgets?.mustWait(user) === true) return true;
     if (!mayWrite(message)) return false;
     const hasEvents = message.kind === "events" || message.kind === "bundle";
     if (hasEvents && (!client.events.take(0, now) || this.#awaitsRoom(client, message, now))) return true;
@@ -108,16 +107,16 @@ export class Pacing {
     const isPaced = limits.clientNewGroupsPerMinuteMax >= PACED_PER_MINUTE_MIN;
     const creates = (key: string): boolean => (groups.get(key)?.phase ?? "deleted") === "deleted";
     if (isPaced && keys.some(creates) && !takeNewGroup(client.login.rights, 0)) return true;
-    if (!IS_PAGE && hasEvents && limits.clientNewActorsPerMinuteMax >= PACED_PER_MINUTE_MIN) {
+    if (hasEvents && limits.clientNewActorsPerMinuteMax >= PACED_PER_MINUTE_MIN) {
       const parts = message.kind === "bundle" ? message.parts : [message];
       if (parts.some((part) => awaitsActor(this.#environment, client, groups.get(part.group.key), part))) return true;
     }
-    const turn = IS_PAGE ? undefined : this.#turns.get(client);
-    if (!IS_PAGE && lookups !== undefined && keys.some((key) => guard.covers(key) && turn?.includes(key) !== true)) {
+    const turn = this.#turns.get(client);
+    if (lookups !== undefined && keys.some((key) => guard.covers(key) && turn?.includes(key) !== true)) {
       this.#needsTurn.add(client);
       return true;
     }
-    if (!IS_PAGE && isBuilt === undefined && message.kind === "events" && keys.length > 0) {
+    if (isBuilt === undefined && message.kind === "events" && keys.length > 0) {
       const write = (): void => {
         built.set(message, true);
         this.#environment.serve(client);
@@ -156,7 +155,7 @@ export class Pacing {
   /** Call after the messages of a frame, so that one turn serves them all. */
   served(client: Client): void {
     if (!client.isWaitingFull) this.#fullSince.delete(client);
-    if (IS_PAGE || this.#turns.has(client) || !this.#needsTurn.delete(client)) return;
+    if (this.#turns.has(client) || !this.#needsTurn.delete(client)) return;
     const { guard, lookups } = this.#environment;
     const wanted = new Set<string>();
     for (const { message } of this.#held.get(client) ?? []) {
@@ -186,5 +185,5 @@ function awaitsActor(
   if (new Reader(run, ACTOR_BYTES).uint() > 1) return false;
   const actor = new Reader(run).actor();
   if (group?.vector.covers(actor, 1) === true || actorNode(actor) !== client.node) return false;
-  return environment.mayAddActor?.(client, actor, group) === false;
+  return !environment.mayAddActor(client, actor, group);
 }

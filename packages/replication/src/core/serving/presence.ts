@@ -1,5 +1,4 @@
 // Presence and broadcasts of clients, under names that they cannot choose.
-import { IS_PAGE } from "#page";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { SyncParts } from "../sync/sync-parts.ts";
 import type { Broadcast, Presence } from "../wire/messages.ts";
@@ -38,7 +37,7 @@ export class ClientPresence {
     const origin = client.origin + suffix;
     const origins = client.present.get(message.key) ?? new Set();
     if (!origins.has(origin) && (origins.size >= STATES_MAX || message.state.length === 0)) return;
-    if (!IS_PAGE && message.state.length > 0) {
+    if (message.state.length > 0) {
       const { key, state } = message;
       if (this.#guard.budgets?.mayBePresent(userOf(client, key), `${key} ${origin}`, state.length) === false) return;
     }

@@ -1,6 +1,5 @@
 // A member's side of the links to its clients: their life, their frames, and what is due for them.
 import { type GroupId, decodeGroupKey, domainOf } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import { ReplicationError } from "../../error.ts";
 import type { Link, PeerId } from "../../transport.ts";
 import type { Group } from "../directory/group.ts";
@@ -126,14 +125,14 @@ export class ClientProtocol {
       guard: effects.guard,
       lookups: effects.lookups,
       takeNewGroup: this.takeNewGroup,
-      ...(!IS_PAGE && { mayAddActor: (...what) => writes.mayAddActor(...what) }),
+      mayAddActor: (...what) => writes.mayAddActor(...what),
       pause: ({ link }) => effects.pause(link),
       serve: (client) => {
         this.proceed(client);
         if (this.#clientOf(client.link) === client) this.#serve(client);
       },
     });
-    if (!IS_PAGE && effects.later !== undefined) {
+    if (effects.later !== undefined) {
       this.gathering = new Gathering(effects.later, (clients) => {
         for (const client of clients) this.#due.add(client);
         environment.wake();
@@ -147,14 +146,14 @@ export class ClientProtocol {
       answered: (client, keys) => this.#answered(client, keys),
       queued: (client, waitMs) => {
         // What has gathered must not take the room of other messages.
-        if (!IS_PAGE && waitMs && this.gathering && client.hasRoom) this.gathering.hold(client, waitMs);
+        if (waitMs && this.gathering && client.hasRoom) this.gathering.hold(client, waitMs);
         else this.#due.add(client);
       },
       defers: (client, key, isResponse) => this.#defers(client, key, isResponse),
     };
     const clientPresence = (this.#presence = new ClientPresence(core, environment, effects.guard));
     const holds = (key: string, isEnding?: boolean): boolean =>
-      (IS_PAGE || effects.lookups?.isUnavailable(key, isEnding) !== true) &&
+      effects.lookups?.isUnavailable(key, isEnding) !== true &&
       core.selection.replicates(key) &&
       (domains?.includes(domainOf(decodeGroupKey(key))) ?? true);
     const tellFeatures = (client: Client): void => this.#tellFeatures(client);
@@ -227,7 +226,7 @@ export class ClientProtocol {
   #remove(client: Client): void {
     this.#clients.delete(client.id);
     for (const set of [this.#unidentified, this.#paused, this.#deferred]) set.delete(client);
-    if (!IS_PAGE) this.gathering?.forget(client);
+    this.gathering?.forget(client);
     this.#levels.former.keep(client.id, client.selections);
     this.downloads.left(client);
     this.uploads.left(client, this.#core.now());
@@ -289,7 +288,6 @@ export class ClientProtocol {
   }
 
   #defers(client: Client, key: string, isResponse: boolean): boolean {
-    if (IS_PAGE) return false;
     const [user, { budgets }] = [client.login.rights[0]?.user, this.#effects.guard];
     const may = user && (isResponse ? budgets?.mayRespond(user, client, key) : budgets?.mayLoad(user, key));
     if (may === false) this.#deferred.add(client);
@@ -309,9 +307,9 @@ export class ClientProtocol {
   /** Handles the waiting messages that may go on, then a frame. */
   #serve(client: Client, frame?: Uint8Array): void {
     this.#checkExpiry(client);
-    if (IS_PAGE || frame === undefined || this.#ready.has(client)) this.#due.add(client);
+    if (frame === undefined || this.#ready.has(client)) this.#due.add(client);
     const user = client.login.rights[0]?.user;
-    const served = IS_PAGE ? undefined : user && this.#effects.guard.budgets?.serving(user, client);
+    const served = user && this.#effects.guard.budgets?.serving(user, client);
     try {
       if (this.#ready.delete(client)) this.#takeWaiting(client);
       const messages = frame === undefined ? [] : unpackFrame(frame);
@@ -319,7 +317,7 @@ export class ClientProtocol {
       const decoded = client.user === undefined ? [] : messages.map((encoded) => decodeAnyMessage(encoded));
       chainMessages(decoded);
       // Presence and broadcasts need no answer, so what has gathered for their sender goes on waiting.
-      if (!IS_PAGE && (decoded.length === 0 || !decoded.every(isEphemeral))) this.#due.add(client);
+      if (decoded.length === 0 || !decoded.every(isEphemeral)) this.#due.add(client);
       for (const [index, encoded] of messages.entries()) this.#receive(client, encoded, decoded[index]);
       this.#pacing.served(client);
       served?.(this.#pacing.heldOf(client));
@@ -346,7 +344,7 @@ export class ClientProtocol {
   #compareIfDecided(client: Client): void {
     const { firstSums, levels, selections } = client;
     if (firstSums === undefined || client.user === undefined || levels.size < selections.groups.size) return;
-    if (!IS_PAGE && this.#effects.lookups?.mustWait(client) === true) return;
+    if (this.#effects.lookups?.mustWait(client) === true) return;
     client.firstSums = undefined;
     this.#take(client, firstSums, 0);
   }
@@ -396,7 +394,7 @@ export class ClientProtocol {
           this.#levels.onSelections(client, message);
           return this.#compareIfDecided(client);
         }
-        if (!IS_PAGE && message.kind !== "select" && this.#effects.lookups?.mustWait(client, message) === true)
+        if (message.kind !== "select" && this.#effects.lookups?.mustWait(client, message) === true)
           return client.wait(message, bytes);
         return message.kind === "select"
           ? this.#levels.onSelect(client, message)
@@ -421,7 +419,7 @@ export class ClientProtocol {
       client.lastUser = client.user;
     }
     this.#levels.update(client, keys);
-    if (!IS_PAGE && keys === undefined) this.#effects.lookups?.identified(client);
+    if (keys === undefined) this.#effects.lookups?.identified(client);
     this.#ready.add(client);
     this.#environment.wake();
   }
@@ -437,7 +435,7 @@ export class ClientProtocol {
     for (const client of this.#clients.values()) {
       if (!client.login.recheck(user, prefix)) continue;
       this.#rechecked.add(client);
-      if (!IS_PAGE) this.#effects.lookups?.rechecks(client);
+      this.#effects.lookups?.rechecks(client);
     }
   }
 
@@ -477,7 +475,7 @@ export class ClientProtocol {
   /** Sends what is queued, and asks the application what is due. */
   send(): void {
     if (this.#rechecked.size > 0) this.#beginRechecks();
-    if (!IS_PAGE && this.#environment.presence.hasLeft) this.gathering?.release();
+    if (this.#environment.presence.hasLeft) this.gathering?.release();
     if (this.#due.size === 0) return;
     const { antiEntropy, responder } = this.#environment;
     const due = this.#due;
@@ -485,15 +483,15 @@ export class ClientProtocol {
     for (const client of due) {
       if (this.#clientOf(client.link) !== client) continue;
       this.#checkExpiry(client);
-      if (!IS_PAGE) this.gathering?.forget(client);
+      this.gathering?.forget(client);
       for (const rights of client.login.rights) rights.ask();
-      if (!IS_PAGE) for (const frame of client.bypass?.takeFrames() ?? []) this.#effects.send(client.link, frame);
-      if (!IS_PAGE && this.#effects.lookups?.holdsOutput(client) === true) continue;
+      for (const frame of client.bypass?.takeFrames() ?? []) this.#effects.send(client.link, frame);
+      if (this.#effects.lookups?.holdsOutput(client) === true) continue;
       for (const key of client.flush((link, frame) => this.#effects.send(link, frame))) {
         const group = this.#core.groups.get(key);
         if (group !== undefined) antiEntropy.tell(client, group, "tell");
       }
-      if (!IS_PAGE && !client.isBlocked) client.bypass?.flushed();
+      if (!client.isBlocked) client.bypass?.flushed();
       responder.resume(client);
     }
   }

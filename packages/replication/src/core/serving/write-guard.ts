@@ -1,7 +1,6 @@
 // Applies an application's checks and the size limit to the writes of users, whichever way they reach this member.
 import { type Actor, CrdtError, type Dot, type Stamp, type Trial, type TrialOutcome } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
 import { selectionOf } from "../directory/selections.ts";
 import type { GroupEngine } from "../group/engine.ts";
@@ -53,8 +52,8 @@ const NOTICES_BURST = 20;
 const FAILED: Objection = { cause: "failed", reason: "the server could not check the write" };
 
 export class WriteGuard {
-  /** For the dashboard, which a page cannot serve. */
-  readonly refusals: RefusalLog | undefined = IS_PAGE ? undefined : new RefusalLog();
+  /** For the dashboard. */
+  readonly refusals: RefusalLog = new RefusalLog();
   declare readonly sizes: GroupSizes;
   declare budgets: Budgets | undefined;
   readonly #environment: WriteGuardEnvironment;
@@ -145,7 +144,7 @@ export class WriteGuard {
     const unique = checks.map((check, index) => check.uniqueValues?.(engine)?.update(trials[index] as Trial));
     const outcomes: TrialOutcome[] = [];
     const admits = mayBeFull ? this.sizes.admission(engine, charge) : undefined;
-    const affords = IS_PAGE || !isTight ? undefined : this.budgets?.admission(user, engine);
+    const affords = isTight ? this.budgets?.admission(user, engine) : undefined;
     let isNew = engine.isEmpty;
     const judge = (event: WrittenEvent, isIntentOnly: boolean): Objection | undefined => {
       outcomes.length = 0;
@@ -230,7 +229,7 @@ export class WriteGuard {
   }
 
   refused(user: string, group: GroupId, reason: string): void {
-    this.refusals?.add(this.#environment.now(), user, group, reason);
+    this.refusals.add(this.#environment.now(), user, group, reason);
   }
 
   /** Runs `write`, and reports what it has changed in a loaded group. `actor` is the writer, unless that is this node. */
@@ -248,7 +247,7 @@ export class WriteGuard {
     } finally {
       engine.tap = tap;
       // A table keeps its schema version under this key, which is no row.
-      if (!IS_PAGE && engine.typeName === "rowmap") keys.delete("$schema");
+      if (engine.typeName === "rowmap") keys.delete("$schema");
       const event = actor === undefined ? engine.issued : { actor, seq: engine.vector.get(actor) };
       if (engine.version !== version)
         wrote(group, { user, group: group.id, keys: [...keys], isDeletion: false }, event);
@@ -256,7 +255,7 @@ export class WriteGuard {
   }
 
   recordDeletion(user: User, group: Group): void {
-    if (!IS_PAGE) this.budgets?.deleted(user, group.key);
+    this.budgets?.deleted(user, group.key);
     this.#environment.wrote?.(group, { user, group: group.id, keys: [], isDeletion: true });
   }
 }

@@ -10,9 +10,8 @@ import {
   parseActor,
 } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
-import { IS_PAGE } from "#page";
 import type { Group } from "../directory/group.ts";
-import { divideRun, prefixOf } from "../events/run-parts.ts";
+import { prefixOf } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
 import { HeldWrites, actorsWith } from "../group/write-ids.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
@@ -216,7 +215,7 @@ export class ClientWrites {
     let refused: RefusedEvent | undefined;
     engine.recent.held = [];
     try {
-      for (const single of IS_PAGE ? divideRun(run, 0) : singleEvents(run)) {
+      for (const single of singleEvents(run)) {
         if (group.engine !== engine || client.user === undefined) return;
         refused = judge(single);
         if (refused === undefined) this.apply(client, user, group, unanswered, single);
@@ -261,7 +260,7 @@ export class ClientWrites {
   apply(client: Client, user: User, group: Group, { group: ref, wants }: Events, run: Run): void {
     try {
       const { guard } = this.#environment;
-      if (!IS_PAGE && group.engine !== undefined) guard.budgets?.chargeRun(user, group.engine, run);
+      if (group.engine !== undefined) guard.budgets?.chargeRun(user, group.engine, run);
       const received = guard.record(user, group, () => group.engine?.receive(run, client.id, false), run.actor);
       if (received?.isNew === true) client.counts.events += run.count;
     } catch (error) {
@@ -292,7 +291,6 @@ export class ClientWrites {
 
   /** Records a write or deletion that the gate has dropped. */
   forbidden(client: Client, key: string, needed: Level): void {
-    if (IS_PAGE) return;
     const reason = `this needs the permission to ${needed} the group`;
     this.#environment.guard.refused(userOf(client, key).id, decodeGroupKey(key), reason);
   }
@@ -303,7 +301,7 @@ export class ClientWrites {
     const { rights } = client.login;
     let reason = "creates groups too quickly (clientNewGroupsPerMinuteMax)";
     if (takeNewGroup(rights, 1)) {
-      if (IS_PAGE || !unknown || rights.every(({ user }) => guard.budgets?.mayCreate(user) !== false)) return true;
+      if (!unknown || rights.every(({ user }) => guard.budgets?.mayCreate(user) !== false)) return true;
       // The retries would use up the rate, which pauses the link and the deletions on it.
       takeNewGroup(rights, -1);
       reason = "has created many groups, and the server is short of memory";

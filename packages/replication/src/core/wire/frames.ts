@@ -4,7 +4,6 @@
  * consecutive groups begin alike). A message that does not fit into a frame travels as fragments.
  */
 import { Reader, Writer, malformed } from "@coppice/crdt";
-import { IS_PAGE } from "#page";
 import { FRAME_BYTES_MAX } from "../../transport.ts";
 import { encodeMessage } from "./message-codec.ts";
 import type { Fragment } from "./messages.ts";
@@ -51,8 +50,8 @@ const writer = new Writer(1024);
 
 /** Packs encoded messages into frames, cutting those that do not fit into fragments. */
 export function packFrames(messages: readonly Uint8Array[], nextFragmentId: () => number): Uint8Array[] {
-  const only = !IS_PAGE && messages.length === 1 ? messages[0] : undefined;
-  if (!IS_PAGE && only !== undefined && only.length <= SHORT_BYTES_MAX) return [shortFrame(only)];
+  const only = messages.length === 1 ? messages[0] : undefined;
+  if (only !== undefined && only.length <= SHORT_BYTES_MAX) return [shortFrame(only)];
   const frames: Uint8Array[] = [];
   writer.reset();
   const room = FRAME_BYTES_MAX - FRAME_OVERHEAD;

@@ -1,5 +1,4 @@
 /** The bytes of each message: the table stands at the head of `messages.ts`. */
-import { IS_PAGE, detail } from "#page";
 import { ACTOR_BYTES, Reader, SEQ_MAX, VersionVector, Writer, malformed } from "@coppice/crdt";
 import { type Digest, GROUP_KEY_BYTES_MAX } from "@coppice/storage";
 import {
@@ -362,7 +361,7 @@ function readList(reader: Reader): List {
   let last = from - 1;
   const entries = readMany(reader, 9, () => {
     const hash = last + 1 + readHash(reader);
-    if (hash > to) throw malformed(detail("a list has a hash beyond its page"));
+    if (hash > to) throw malformed("a list has a hash beyond its page");
     last = hash;
     return { hash, digest: readDigest(reader) };
   });
@@ -374,7 +373,7 @@ function readState(reader: Reader): State {
   const whole = readFlag(reader);
   const vector = VersionVector.decode(reader);
   const frontier = readMany(reader, 16, () => reader.actor());
-  for (const actor of frontier) if (vector.get(actor) === 0) throw malformed(detail("a frontier beyond its vector"));
+  for (const actor of frontier) if (vector.get(actor) === 0) throw malformed("a frontier beyond its vector");
   return { kind: "state", group, whole, vector, frontier, time: reader.uint(), body: reader.bytes() };
 }
 
@@ -393,7 +392,7 @@ function readFragment(reader: Reader): Fragment {
   const id = reader.uint();
   const index = reader.uint();
   const count = reader.uint();
-  if (index >= count) throw malformed(detail("a fragment beyond its message"));
+  if (index >= count) throw malformed("a fragment beyond its message");
   return { kind: "fragment", id, index, count, bytes: reader.bytes() };
 }
 
@@ -431,13 +430,13 @@ export function readDomain(reader: Reader): string {
 
 export function readFlag(reader: Reader): boolean {
   const byte = reader.byte();
-  if (byte > 1) throw malformed(detail("a flag is neither 0 nor 1"));
+  if (byte > 1) throw malformed("a flag is neither 0 nor 1");
   return byte === 1;
 }
 
 function readIntent(reader: Reader): VectorIntent {
   const intent = INTENTS[reader.byte()];
-  if (intent === undefined) throw malformed(detail("a vector without a known intent"));
+  if (intent === undefined) throw malformed("a vector without a known intent");
   return intent;
 }
 
@@ -445,12 +444,12 @@ function readIntent(reader: Reader): VectorIntent {
 let lastGroup: GroupRef = { key: "", type: "-", epoch: 0 };
 
 function readGroup(reader: Reader): GroupRef {
-  const type = IS_PAGE ? reader.string() : reader.stringLike(lastGroup.type);
-  if ((IS_PAGE || type !== lastGroup.type) && !TYPE_NAME.test(type)) throw malformed(detail("not a type name"));
+  const type = reader.stringLike(lastGroup.type);
+  if (type !== lastGroup.type && !TYPE_NAME.test(type)) throw malformed("not a type name");
   const epoch = reader.uintMax(SEQ_MAX, "an epoch");
-  const key = IS_PAGE ? reader.string() : reader.stringLike(lastGroup.key);
+  const key = reader.stringLike(lastGroup.key);
   if (key.length > KEY_BYTES_MAX) throw malformed("a group key is too long");
-  return IS_PAGE ? { key, type, epoch } : (lastGroup = { key, type, epoch });
+  return (lastGroup = { key, type, epoch });
 }
 
 export function readVector(reader: Reader): Vector {
@@ -460,7 +459,7 @@ export function readVector(reader: Reader): Vector {
   let last = "";
   for (const actor of actors) {
     const seq = reader.uintMax(SEQ_MAX, "a sequence number");
-    if (actor <= last || seq === 0) throw malformed(detail("a version vector is out of order"));
+    if (actor <= last || seq === 0) throw malformed("a version vector is out of order");
     last = actor;
     vector.set(actor, seq);
   }
@@ -470,7 +469,7 @@ export function readVector(reader: Reader): Vector {
 function readShort(reader: Reader): ShortVector {
   const [group, intent, size] = [readGroup(reader), readIntent(reader), reader.uintMax(HASH_MAX, "a size")];
   const cells = reader.count(4 * VECTOR_CELL_WORDS);
-  if (cells % PARTS !== 0 || cells > VECTOR_CELLS_MAX) throw malformed(detail(`a vector in ${cells} cells`));
+  if (cells % PARTS !== 0 || cells > VECTOR_CELLS_MAX) throw malformed(`a vector in ${cells} cells`);
   const table = Uint32Array.from({ length: cells * VECTOR_CELL_WORDS }, () => reader.uint32());
   return { kind: "short", group, intent, size, table };
 }
@@ -486,7 +485,7 @@ export function readDigest(reader: Reader): Digest {
 function readSketch(reader: Reader): Sketch {
   const [domain, version, from] = [readDomain(reader), reader.uint(), reader.uint()];
   const count = reader.count(4 * CELL_WORDS);
-  if (from + count > SKETCH_CELLS_MAX) throw malformed(detail("a sketch of too many cells"));
+  if (from + count > SKETCH_CELLS_MAX) throw malformed("a sketch of too many cells");
   const cells = Uint32Array.from({ length: count * CELL_WORDS }, () => reader.uint32());
   return { kind: "sketch", domain, version, from, cells };
 }

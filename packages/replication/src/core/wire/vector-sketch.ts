@@ -6,7 +6,6 @@
  * number, and a checksum of both.
  */
 import { type Actor, SEQ_MAX, type VersionVector } from "@coppice/crdt";
-import { IS_PAGE } from "#page";
 import { ZERO_DIGEST, entryHash } from "../group/digest.ts";
 
 export const VECTOR_CELL_WORDS = 6;
@@ -48,8 +47,8 @@ function toggle(table: Uint32Array, actor: Actor, seq: number, touched?: number[
 
 function toggleAll(table: Uint32Array, vector: VersionVector): Uint32Array {
   // The cache pays on a server, which sketches one vector for many clients.
-  const long = !IS_PAGE && CACHED_CELLS % (table.length / VECTOR_CELL_WORDS) === 0 ? vector.shared() : undefined;
-  if (IS_PAGE || long === undefined) {
+  const long = CACHED_CELLS % (table.length / VECTOR_CELL_WORDS) === 0 ? vector.shared() : undefined;
+  if (long === undefined) {
     for (const [actor, seq] of vector) if (seq > 0) toggle(table, actor, seq);
     return table;
   }

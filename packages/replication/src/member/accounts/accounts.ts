@@ -23,7 +23,6 @@ import { Ledger } from "./ledger.ts";
 import { LinkMemory } from "./link-memory.ts";
 import { MemoryGuard, encodedBytes } from "./memory-guard.ts";
 import { PresenceMemory } from "./presence-memory.ts";
-import { repeatRechecks } from "./repeated-rechecks.ts";
 import { TimeShares } from "./time-shares.ts";
 import { EXPANSION_MAX, deltaMemory, isAutomerge, isYjs, yjsMemory } from "./write-memory.ts";
 
@@ -450,6 +449,5 @@ export async function openAccounts(driver: Driver, environment: AccountsEnvironm
   if (driver.options.access === undefined && driver.options.clients === undefined) return undefined;
   const accounts = new Accounts(driver, environment);
   await accounts.ledger.open();
-  repeatRechecks(driver, environment.members, environment.access);
   return accounts;
 }

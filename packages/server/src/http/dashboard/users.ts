@@ -34,7 +34,7 @@ const REFUSALS_SHOWN = 30;
 
 /** The newest first. */
 export function listRefusals({ guard }: UserWrites): ListedRefusal[] {
-  return (guard.refusals?.list() ?? []).map((refusal) => ({ ...refusal, group: formatGroupId(refusal.group) }));
+  return guard.refusals.list().map((refusal) => ({ ...refusal, group: formatGroupId(refusal.group) }));
 }
 
 export function usersOverview(node: Node, userWrites: UserWrites): UsersOverview {

@@ -1,6 +1,5 @@
 // `levelStorage`: LevelDB in Node.js, IndexedDB in a page.
 import { createBackend } from "#level";
-import { IS_PAGE } from "#platform";
 import type { StorageBackend } from "../../backend.ts";
 import { checkOptions } from "../../check-options.ts";
 import { StorageError } from "../../error.ts";
@@ -38,13 +37,5 @@ export function levelStorage(location: string, options: LevelOptions = {}): Stor
   }
   checkOptions("levelStorage", options, ["writeBufferBytes", "cacheBytes"]);
   const { writeBufferBytes = 32 << 20, cacheBytes = 8 << 20 } = options;
-  // IndexedDB has neither setting.
-  if (!IS_PAGE) checkBytes("writeBufferBytes", writeBufferBytes);
-  if (!IS_PAGE) checkBytes("cacheBytes", cacheBytes);
   return createBackend(location, { writeBufferBytes, cacheBytes });
-}
-
-function checkBytes(name: string, value: number): void {
-  if (Number.isSafeInteger(value) && value >= 64 << 10 && value <= 1 << 30) return;
-  throw new StorageError("INVALID_OPTIONS", `${name} must be an integer from 64 KiB to 1 GiB, not ${value}`);
 }

@@ -187,3 +187,13 @@ it("loads the snapshots of many groups in one transaction", async () => {
   expect(await Promise.all(ids.map((id) => store.load(id)))).toMatchObject(ids.map((id) => ({ snapshot: { id } })));
   expect(transaction).toHaveBeenCalledTimes(1);
 });
+
+it("stores no arrival times, which a tab of an earlier release could not read", async () => {
+  await using store = (await openStore(levelStorage(place))).store;
+  await store.commit({ created: [meta("a")], records: [{ ...record("a", 0), arrivedAt: 5 }] });
+  expect((await store.load("a"))?.records).toEqual([record("a", 0)]);
+});
+
+it("ignores the sizes of LevelDB", () => {
+  expect(() => levelStorage(place, { cacheBytes: 0 })).not.toThrow();
+});

@@ -69,6 +69,16 @@ class IndexedDbBackend extends StorageBackend implements Erasable {
     this.#connection = new IndexedDbConnection(location);
   }
 
+  /** A page gets no time to close its storage. */
+  override get stopsCleanly(): boolean {
+    return false;
+  }
+
+  /** A tab of an earlier release may take over the database at any time. */
+  override get keepsArrivalTimes(): boolean {
+    return false;
+  }
+
   protected override async doOpen(): Promise<void> {
     this.#close = await openLocked(this.#location, this.#connection);
   }

@@ -62,7 +62,14 @@ interface Sizes {
 }
 
 export function createBackend(location: string, sizes: Sizes): StorageBackend {
+  checkBytes("writeBufferBytes", sizes.writeBufferBytes);
+  checkBytes("cacheBytes", sizes.cacheBytes);
   return new LevelBackend(location, sizes);
+}
+
+function checkBytes(name: string, value: number): void {
+  if (Number.isSafeInteger(value) && value >= 64 << 10 && value <= 1 << 30) return;
+  throw new StorageError("INVALID_OPTIONS", `${name} must be an integer from 64 KiB to 1 GiB, not ${value}`);
 }
 
 class LevelBackend extends StorageBackend implements Erasable {

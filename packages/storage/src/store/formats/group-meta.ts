@@ -15,7 +15,6 @@
  * | frontier | uint count, then that many actors |
  */
 import { ACTOR_BYTES, type Actor, type Reader, VersionVector, type Writer } from "@coppice/crdt";
-import { IS_PAGE } from "#platform";
 import type { GroupMeta } from "../storage-types.ts";
 
 /** {@link GroupMeta} without the id, which is in the key, and the epoch. */
@@ -44,7 +43,7 @@ export function writeHistory(writer: Writer, { vector, frontier }: History): voi
 /** Throws `MALFORMED` as {@link VersionVector.decode} does. */
 export function readFacts(reader: Reader): Facts {
   return {
-    type: IS_PAGE ? reader.string() : readType(reader),
+    type: readType(reader),
     time: reader.uint(),
     digest: [reader.uint32(), reader.uint32()],
   };
@@ -63,13 +62,12 @@ interface KnownType {
   readonly bytes: Uint8Array;
 }
 
-/** Many groups have few types, and mostly that of the one before: one string for each will do. A page has few groups. */
+/** Many groups have few types, and mostly that of the one before: one string for each will do. */
 const types = new Map<string, KnownType>();
 const TYPES_MAX = 1000;
 let last: KnownType = { type: "", bytes: /* @__PURE__ */ new Uint8Array(1) };
 
 function readType(reader: Reader): string {
-  if (IS_PAGE) return reader.string();
   if (reader.skip(last.bytes)) return last.type;
   const start = reader.at;
   const type = reader.string();

@@ -11,7 +11,6 @@
  * | seal     | 4: CRC-32 over log, space, sequence number, then these bytes   |
  */
 import { Reader } from "@coppice/crdt";
-import { IS_PAGE } from "#platform";
 import { newerFormat } from "../../error.ts";
 import { type PackedBody, readPackedBody, writePackedBody } from "./packed-body.ts";
 import { checkSeal, decodeSealed, recordWriter, seal } from "../../sealed.ts";
@@ -30,17 +29,16 @@ export interface JournalEntry {
 
 /** A record with the arrival time of another one. Most have none, and get no such property. */
 export function withArrival<Record extends object>(record: Record, from: Pick<JournalEntry, "arrivedAt">): Record {
-  return IS_PAGE || from.arrivedAt === undefined ? record : { ...record, arrivedAt: from.arrivedAt };
+  return from.arrivedAt === undefined ? record : { ...record, arrivedAt: from.arrivedAt };
 }
 
 export function encodeEntry(entry: JournalEntry, log: string, seq: number): Uint8Array {
   const writer = recordWriter(entry.body.bytes.length + ENTRY_BYTES);
   const start = writer.length;
-  // A tab of a release may share the storage of a page, and could not read the second version.
-  writer.byte(IS_PAGE || entry.arrivedAt === undefined ? VERSION : VERSION_WITH_ARRIVAL);
+  writer.byte(entry.arrivedAt === undefined ? VERSION : VERSION_WITH_ARRIVAL);
   writer.uint(entry.position);
   writer.uint(entry.count);
-  if (!IS_PAGE && entry.arrivedAt !== undefined) writer.uint(entry.arrivedAt);
+  if (entry.arrivedAt !== undefined) writer.uint(entry.arrivedAt);
   writePackedBody(writer, entry.body);
   return seal(writer, `${log} ${seq}`, start);
 }

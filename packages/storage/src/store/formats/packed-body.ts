@@ -8,16 +8,7 @@
  * | body    | all that is left                                             |
  */
 import type { Reader, Writer } from "@coppice/crdt";
-import {
-  CODEC_DEFLATE,
-  CODEC_NONE,
-  CODEC_ZSTD,
-  IS_PAGE,
-  type Codec,
-  compress,
-  decompress,
-  supportsCodec,
-} from "#platform";
+import { CODEC_DEFLATE, CODEC_NONE, CODEC_ZSTD, type Codec, compress, decompress, supportsCodec } from "#platform";
 import { StorageError } from "../../error.ts";
 
 /** Bodies below this are stored as they are. */
@@ -45,7 +36,7 @@ export function codecOf(compression: Compression): Codec {
 }
 
 export function bestCodec(): Codec {
-  return !IS_PAGE && supportsCodec(CODEC_ZSTD) ? CODEC_ZSTD : CODEC_DEFLATE;
+  return supportsCodec(CODEC_ZSTD) ? CODEC_ZSTD : CODEC_DEFLATE;
 }
 
 /** Compresses `bytes`, unless they are few or it saves little. */
@@ -84,8 +75,7 @@ export function writePackedBody(writer: Writer, body: PackedBody): void {
 export function readPackedBody(reader: Reader): PackedBody {
   const codec = reader.byte();
   if (!supportsCodec(codec)) {
-    const advice =
-      !IS_PAGE && codec === CODEC_ZSTD ? "zstd needs a newer Node.js" : "it was written by a newer version";
+    const advice = codec === CODEC_ZSTD ? "zstd needs a newer Node.js" : "it was written by a newer version";
     throw new StorageError("UNSUPPORTED_FORMAT", `unknown compression ${codec}: ${advice}`);
   }
   const length = codec === CODEC_NONE ? reader.left : reader.uint();

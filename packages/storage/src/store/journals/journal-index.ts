@@ -1,7 +1,6 @@
-import { IS_PAGE } from "#platform";
 import type { Op, StorageBackend } from "../../backend.ts";
 import { endOfEntry } from "../formats/journal-entry.ts";
-import { createLogEnds, type LogEnds } from "./log-ends.ts";
+import { LogEnds } from "./log-ends.ts";
 
 /**
  * The logs that have entries, with their last sequence number, so that nothing is read where there is nothing. Filled
@@ -59,11 +58,11 @@ export class JournalIndex {
   attempted(ops: readonly Op[]): void {
     const appended = ops.filter((op) => op.op === "append");
     this.written(appended);
-    if (!IS_PAGE) for (const { log } of appended) this.ends?.set(log, this.last(log));
+    for (const { log } of appended) this.ends?.set(log, this.last(log));
   }
 
   async #fill(): Promise<void> {
-    const last = createLogEnds();
+    const last = new LogEnds();
     const { signal } = this.#stop;
     this.#meanwhile = [];
     for await (const page of this.#backend.listLogs({ signal })) {
@@ -78,8 +77,8 @@ export class JournalIndex {
     for (const op of ops) {
       if (op.op === "append") {
         const former = last.get(op.log);
-        if (op.seq > former) last.set(op.log, op.seq, IS_PAGE ? 0 : endOfEntry(op.value));
-        else if (!IS_PAGE) last.set(op.log, former);
+        if (op.seq > former) last.set(op.log, op.seq, endOfEntry(op.value));
+        else last.set(op.log, former);
       } else if (op.op === "truncate") {
         const end = last.get(op.log);
         if (end < 0 || op.upto <= end || op.from > end) continue;

@@ -36,6 +36,11 @@ export class JournalTails {
     const mark = await this.#backend.get(TAILS_KEY);
     this.#isMarked = mark !== undefined;
     this.#count = mark !== undefined && isWhole(mark) ? 0 : undefined;
+    if (!this.#isMarked || this.#backend.stopsCleanly) return;
+    // An earlier release has left it, and would trust it.
+    await this.#backend.write([REMOVAL], { sync: true });
+    this.removed();
+    this.doubt();
   }
 
   /** Whether no group has a tail, for certain. */
@@ -80,18 +85,13 @@ export class JournalTails {
   /** Leaves the mark if no group has a tail, and none if one may have; for the last write before the backend closes. */
   async mark(): Promise<void> {
     const { areNone } = this;
-    if (this.#isMarked === areNone) return;
+    if (this.#isMarked === areNone || !this.#backend.stopsCleanly) return;
     // Were it written with the records that it stands for, a power cut could leave it without them.
     if (areNone) await this.#backend.sync();
     const op: Op = areNone ? { op: "put", key: TAILS_KEY, value: encodeMark() } : REMOVAL;
     await this.#backend.write([op], { sync: true });
     this.#isMarked = areNone;
   }
-}
-
-/** For a page, which rarely closes its store and so counts no tails. A release may have left the mark, and would trust it. */
-export async function removeMark(backend: StorageBackend): Promise<void> {
-  if ((await backend.get(TAILS_KEY)) !== undefined) await backend.write([REMOVAL], { sync: true });
 }
 
 function encodeMark(): Uint8Array {

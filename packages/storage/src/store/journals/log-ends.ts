@@ -1,38 +1,14 @@
-import { IS_PAGE } from "#platform";
 import { hashText } from "../../hash-text.ts";
 import type { Digest } from "../storage-types.ts";
 
 /** Rows that are full before the table doubles. */
 const LOAD_MAX = 0.75;
 
-/** The last sequence number of each log, and a position there, by name. */
-export interface LogEnds {
-  /** -1 for a log that is not known. */
-  get(log: string): number;
-  /** What was set with the log's last entry; 0 when that is not known. A page keeps no positions. */
-  position?(log: string): number;
-  /** @param last -1 when the log has no entries any more */
-  set(log: string, last: number, position?: number): void;
-}
-
-export function createLogEnds(): LogEnds {
-  return IS_PAGE ? plainLogEnds() : new PackedLogEnds();
-}
-
-export function plainLogEnds(): LogEnds {
-  const ends = new Map<string, number>();
-  return {
-    get: (log) => ends.get(log) ?? -1,
-    set: (log, last) => void (last < 0 ? ends.delete(log) : ends.set(log, last)),
-  };
-}
-
 /**
- * For very many logs: 24 bytes a log in an open-addressed
- * table, where a `Map` would take ten times as much. Names are kept as 64 bits of their hash: two of a million logs share them with a chance
- * of 3 in 10^8.
+ * The last sequence number of each log, and a position there, by name. A log takes 24 bytes in an open-addressed table, where a `Map` would
+ * take ten times as much. Names are kept as 64 bits of their hash: two of a million logs share them with a chance of 3 in 10^8.
  */
-export class PackedLogEnds implements LogEnds {
+export class LogEnds {
   #hashes = new Uint32Array(2 * 64);
   /** Last + 1 of the log at the same place; 0 is free. One that has ended again is 0.5. */
   #ends = new Float64Array(64);
@@ -46,15 +22,18 @@ export class PackedLogEnds implements LogEnds {
     return this.#latest.hash;
   }
 
+  /** -1 for a log that is not known. */
   get(log: string): number {
     const end = this.#ends[this.#place(this.#hash(log))] as number;
     return end < 1 ? -1 : end - 1;
   }
 
+  /** What was set with the log's last entry; 0 when that is not known. */
   position(log: string): number {
     return this.#positions[this.#place(this.#hash(log))] as number;
   }
 
+  /** @param last -1 when the log has no entries any more */
   set(log: string, last: number, position = 0): void {
     const hash = this.#hash(log);
     let at = this.#place(hash);

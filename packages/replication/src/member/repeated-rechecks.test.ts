@@ -1,7 +1,7 @@
 import { gCounter } from "@coppice/crdt";
 import { expect, test } from "vitest";
-import type { Access } from "../../access/access-options.ts";
-import { Application } from "../../client/clients.test-support.ts";
+import type { Access } from "../access/access-options.ts";
+import { Application } from "../client/clients.test-support.ts";
 
 const SOON = { interval: 5 };
 

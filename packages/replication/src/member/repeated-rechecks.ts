@@ -1,9 +1,9 @@
 // Repeats the rechecks that may have overtaken the change of a group in which the application keeps permissions.
-import type { AccessControl } from "../../access/access-control.ts";
-import { RecheckSet } from "../../access/recheck-set.ts";
-import type { MemberProtocol } from "../../core/member-protocol.ts";
-import { backlogOf, completeComparison } from "../../core/sync/backlog.ts";
-import type { Driver } from "../../node/driver.ts";
+import type { AccessControl } from "../access/access-control.ts";
+import { RecheckSet } from "../access/recheck-set.ts";
+import type { MemberProtocol } from "../core/member-protocol.ts";
+import { backlogOf, completeComparison } from "../core/sync/backlog.ts";
+import type { Driver } from "../node/driver.ts";
 
 /** Each is repeated at most once, on this member only: after it has caught up with the others, if a group has changed by then. */
 export function repeatRechecks(driver: Driver, members: MemberProtocol, access: AccessControl): void {
@@ -12,7 +12,11 @@ export function repeatRechecks(driver: Driver, members: MemberProtocol, access: 
   const [heard, due] = [new RecheckSet(), new RecheckSet()];
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isRepeating = false;
-  const wait = (): void => void (timer ??= setTimeout(beat, options.heartbeatMs).unref());
+  const wait = (): void => {
+    timer ??= setTimeout(beat, options.heartbeatMs);
+    // A browser's timer is a number.
+    timer.unref?.();
+  };
   const beat = (): void => {
     timer = undefined;
     const { isCompared, groups } = backlogOf(core.peerTable.members.values());
