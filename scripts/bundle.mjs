@@ -2,7 +2,7 @@
 // the package has the project's own modules in a few files. Browsers and the workspace's packages use `dist`.
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isAbsolute, join, relative, sep } from "node:path";
-import { BUNDLE, bundledFiles, publishedPackages } from "./manifest.mjs";
+import { BUNDLE, bundledFiles, modulesWithEffects } from "./manifest.mjs";
 
 /**
  * Bundles the built packages below a folder, after `trimPackages`. All entry points are in one build and share their
@@ -72,9 +72,8 @@ function makeCommandsExecutable(root) {
 /** Polyfills must run before the dependencies that need them, so each stays a file: imports precede the code of a chunk. */
 function filesWithEffects() {
   const known = new Set(bundledFiles().map(({ source }) => source));
-  return publishedPackages()
-    .flatMap(({ folder, manifest }) => (manifest.sideEffects || []).map((path) => `${folder}${path.slice(1)}`))
-    .filter((source) => source.endsWith(".js") && !known.has(source))
+  return modulesWithEffects()
+    .filter((source) => !known.has(source))
     .map((source) => ({ source, name: source.replaceAll(/^packages\/|dist\/|\.js$/g, "").replaceAll("/", ".") }));
 }
 

@@ -42,11 +42,20 @@ export function rootManifest() {
     author,
     engines,
     bin,
+    // Vite reads this field here, not in the package.json nearest to a module. Any file of the bundle may hold or import such a module.
+    sideEffects: [`./${BUNDLE}/*.js`, ...modulesWithEffects().map((path) => `./${path}`)],
     exports: { ...entryPoints(packages), "./package.json": "./package.json" },
     dependencies: merged(packages, "dependencies"),
     peerDependencies: merged(packages, "peerDependencies"),
     peerDependenciesMeta: merged(packages, "peerDependenciesMeta"),
   };
+}
+
+/** The built modules that a bundler must keep although nothing uses their exports. */
+export function modulesWithEffects() {
+  return publishedPackages()
+    .flatMap(({ folder, manifest }) => (manifest.sideEffects || []).map((path) => `${folder}${path.slice(1)}`))
+    .filter((path) => path.endsWith(".js"));
 }
 
 /** The entry points and commands: the built module of each, and the name of its file in the bundle. */

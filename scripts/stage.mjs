@@ -81,7 +81,7 @@ function referencesOf(folder, path) {
   if (path.startsWith("examples")) return [];
   if (path.endsWith("package.json")) {
     const { exports, imports, sideEffects, bin } = JSON.parse(read());
-    return targetsOf([exports, imports, sideEffects, bin]);
+    return targetsOf([exports, imports, sideEffects, bin]).filter((target) => !target.includes("*"));
   }
   if (!/\.(js|d\.ts)$/.test(path)) return [];
   const imported = all(IMPORT, read().replaceAll(/^\s*\/?\*.*/gm, ""))

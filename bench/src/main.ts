@@ -16,7 +16,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["peers", "nodes beside y-websocket, Hocuspocus and Loro, which it installs: ten minutes"],
   ["ageing", "old groups and slow links, beside y-websocket, Hocuspocus and automerge-repo: half an hour"],
   ["editors", "a server's CPU time, memory and pauses with many editors, beside the same systems: four minutes"],
-  ["pages", "a page's download and start beside Yjs with y-indexeddb, needs Chromium: a minute"],
+  ["pages", "a page's start beside Yjs with y-indexeddb, needs Chromium: a minute"],
   ["growth", "time at three sizes, up to 100 000 groups, a million keys, 250 MB: two minutes"],
   ["traces", "editing histories beside plain Yjs and Automerge, needs --traces PATH: a minute or two"],
   ["crdt", "the types alone, beside Yjs: ten seconds"],

@@ -1,5 +1,5 @@
 /**
- * What a page costs, beside Yjs with y-websocket and y-indexeddb: its download, and the CPU time until it shows its rows.
+ * What a page costs, beside Yjs with y-websocket and y-indexeddb: the CPU time until it shows its rows, and that peer's download.
  *
  * Run: `npm run bench -- pages [--only SECTION,…] [--json FILE]`.
  */

@@ -169,4 +169,4 @@ for (const [what, work, writers] of [
 const longest: number[] = [];
 for (const type of both(map)) longest.push(await longestWriteMs(type));
 report("the longest write, with checkpoints of 3.9 MB", "ms", longest, 50, "50 ms");
-console.log("\ntest/browser/size.test.ts measures the download of a page.");
+console.log("\ntest/package/sizes.deep.test.ts measures the download of a page.");

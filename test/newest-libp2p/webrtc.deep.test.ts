@@ -6,8 +6,9 @@ import { type Page, chromium } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
 import { QUIET, findChromium } from "../browser/chromium.ts";
 import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
+import { bundlePage } from "../support/bundle-page.ts";
 import { type LabDevice, NatLab, type NatKind, PUBLIC_IP, canMakeNatLab } from "../support/nat-lab.ts";
-import { NEWEST, bundle, exampleWith } from "./newest.ts";
+import { NEWEST, exampleWith } from "./newest.ts";
 
 const executable = findChromium() ?? "";
 const isMissing = NEWEST === "" || executable === "" || !canMakeNatLab();
@@ -21,10 +22,11 @@ globalThis.write = (prefix, count) => {
     notes.mutate((map) => map.set(prefix + index, crypto.getRandomValues(new Uint8Array(16_000))));
   }
 };`;
-let bundled: ReturnType<typeof bundle> | undefined;
+let bundled: ReturnType<typeof bundlePage> | undefined;
 
 async function openPage(lab: NatLab, device: LabDevice): Promise<Page> {
-  const { code } = await (bundled ??= bundle(PROGRAM, true));
+  const { chunks } = await (bundled ??= bundlePage(PROGRAM, join(import.meta.dirname, ".."), NEWEST));
+  expect(chunks).toHaveLength(1);
   const executablePath = join(await temporaryDirectory(), "chromium");
   await writeFile(executablePath, `#!/bin/sh\nexec ${lab.prefix(device).join(" ")} "$BROWSER" "$@"\n`, { mode: 0o755 });
   const args = QUIET.map((flag) => (flag.startsWith("--host-resolver-rules") ? `${flag}, EXCLUDE ${PUBLIC_IP}` : flag));
@@ -33,7 +35,7 @@ async function openPage(lab: NatLab, device: LabDevice): Promise<Page> {
   const page = await browser.newPage();
   await page.route("http://localhost/**", (route) =>
     route.request().url().endsWith(".js")
-      ? route.fulfill({ contentType: "text/javascript", body: code })
+      ? route.fulfill({ contentType: "text/javascript", body: chunks.join("") })
       : route.fulfill({
           contentType: "text/html",
           body: '<meta charset="utf-8"><script type="module" src="/page.js"></script>',

@@ -1,36 +1,18 @@
 import { execFile } from "node:child_process";
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { promisify, stripVTControlCharacters } from "node:util";
 import { build, transformWithOxc } from "vite";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { faultsOf, stage } from "../../scripts/stage.mjs";
+import { faultsOf } from "../../scripts/stage.mjs";
 import { PROGRAM_PAGES, programOf, promisedBy } from "../support/document-program.ts";
-
-// A project that has installed the tarballs: what they depend on, and nothing else, is linked from here, so that no network
-// is needed. `npm run release` installs them from the registry.
+import { install } from "./installed-project.ts";
 
 const root = join(import.meta.dirname, "../..");
 const project = mkdtempSync(join(tmpdir(), "coppice-install-"));
 const modules = join(project, "node_modules");
 let packages: string[];
-
-function link(name: string, from: string): void {
-  mkdirSync(dirname(join(modules, name)), { recursive: true });
-  symlinkSync(realpathSync(join(from, "node_modules", name)), join(modules, name), "dir");
-}
 
 async function node(...args: string[]): Promise<string> {
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project, timeout: 60_000 });
@@ -44,14 +26,7 @@ function compile(file: string, ...options: string[]): Promise<string> {
 }
 
 beforeAll(async () => {
-  packages = await stage(modules);
-  const { dependencies } = JSON.parse(readFileSync(join(modules, "coppice/package.json"), "utf8")) as {
-    dependencies: Record<string, string>;
-  };
-  for (const name of Object.keys(dependencies)) link(name, root);
-  for (const name of ["yjs", "@automerge/automerge", "zod", "vue", "svelte"]) link(name, join(root, "test"));
-  link("@types/node", root);
-  writeFileSync(join(project, "package.json"), '{ "type": "module" }');
+  packages = await install(project, ["yjs", "@automerge/automerge", "zod", "vue", "svelte"]);
   const readme = readFileSync(join(root, "README.md"), "utf8");
   const [, example = ""] = /^```ts\n(import \{ createNode, gCounter \} from "coppice";.*?)^```$/ms.exec(readme) ?? [];
   for (const name of ["example.js", "example.ts"]) writeFileSync(join(project, name), example);
@@ -93,11 +68,9 @@ test("the declarations of all entry points find each other", async () => {
   expect(errors).not.toMatch(/^(all\.ts|node_modules\/coppice\/|error)/m);
 });
 
-test("the package has at most 9.75 MB, no sources, and only the maps of the bundle", () => {
+test("the package has no sources, and only the maps of the bundle", () => {
   const folder = join(modules, "coppice");
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" });
-  const sizes = files.map((path) => statSync(join(folder, path))).map((stats) => (stats.isFile() ? stats.size : 0));
-  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(9_750_000);
   expect(files.filter((path) => /^packages\/(\w+\/src|.*\.map$)/.test(path))).toEqual([]);
 });
 
