@@ -4,9 +4,10 @@ import { sep } from "node:path";
 import { type Plugin, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-/** Set by `npm test`, which has just built the packages: `deep` if it is given `--deep`, and otherwise `quick`. */
+/** Set by `npm test`, which has just built the packages: `quick`, `deep` or `full`. */
 const depth = process.env["COPPICE_TEST_DEPTH"];
 const isQuick = depth === "quick";
+const isFull = depth === "full";
 
 // After a build, a test gets the packages that it imports by name from `dist`, which Node.js loads much faster than vitest loads
 // sources. Otherwise it gets their sources, so a stale build is never what gets tested. Processes that tests start always run `dist`.
@@ -103,7 +104,10 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
       unstubEnvs: true,
       environment: "node",
       setupFiles: ["scripts/seed-properties.mjs", ...setupFiles],
-      tags: [{ name: "deep", description: "Left to `npm run test:deep` and CI.", skip: isQuick }],
+      tags: [
+        { name: "deep", description: "Left to `npm run test:deep` and CI.", skip: isQuick },
+        { name: "full", description: "Left to `npm run test:full`.", skip: !isFull },
+      ],
       testTimeout: TEST_TIMEOUT_MS,
       hookTimeout: TEST_TIMEOUT_MS,
       expect: { poll: { timeout: POLL_TIMEOUT_MS } },

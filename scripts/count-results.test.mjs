@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { countResults } from "./count-results.mjs";
+import { countResults, slowestFiles } from "./count-results.mjs";
 
 const file = (status, ...tests) => ({
   name: "a.test.ts",

@@ -1,7 +1,7 @@
 // The command line of the exhaustive test of a client's writes.
 import { type OptionTable, UsageError, oneOf, readOptions } from "../harness/options.ts";
-import { casesUpTo } from "./cases.ts";
-import { FAULTS } from "./faults.ts";
+import { type Case, casesUpTo } from "./cases.ts";
+import { FAULTS, type Fault } from "./faults.ts";
 import { formatFailure, runCase } from "./run.ts";
 
 interface Options {
@@ -9,6 +9,7 @@ interface Options {
   faults: string;
   case: string;
   without: string;
+  slice: boolean;
   verbose: boolean;
 }
 
@@ -17,8 +18,13 @@ const OPTIONS: OptionTable<Options> = {
   faults: ["all", `some of ${FAULTS.join()}`],
   case: ["", "one case: its writes and the positions of the refused ones, as in put,add,undo/02 or add/"],
   without: ["", "skips the cases with one of these writes, as in move,undo"],
+  slice: [false, "gives each case of three or more writes only one of the faults, in rotation"],
   verbose: [false, "prints the writes, messages and notices of each run"],
 };
+
+function sliceOf(cases: readonly Case[], fault: Fault): Case[] {
+  return cases.filter(({ writes }, index) => writes.length <= 2 || FAULTS[index % FAULTS.length] === fault);
+}
 
 /** Returns the number of failures. */
 async function main(options: Options): Promise<number> {
@@ -31,10 +37,13 @@ async function main(options: Options): Promise<number> {
   if (cases.length === 0) throw new UsageError("no case matches; --help shows how a case is written");
   const summary: string[] = [];
   let failures = 0;
+  let runs = 0;
   for (const fault of faults) {
+    const chosen = options.slice ? sliceOf(cases, fault) : cases;
+    runs += chosen.length;
     const kinds = new Map<string, number>();
     const before = process.cpuUsage();
-    for (const testCase of cases) {
+    for (const testCase of chosen) {
       if (options.verbose) console.log(`--- ${fault} ${testCase.name}`);
       const failure = await runCase(testCase, fault, options.verbose ? console.log : undefined);
       if (failure === undefined) continue;
@@ -43,11 +52,11 @@ async function main(options: Options): Promise<number> {
       console.log(formatFailure(testCase, fault, failure));
     }
     const { user, system } = process.cpuUsage(before);
-    const cpuMs = ((user + system) / 1000 / cases.length).toFixed(1);
+    const cpuMs = ((user + system) / 1000 / chosen.length).toFixed(1);
     const counts = [...kinds].map(([kind, count]) => `${count} ${kind}`).join(", ");
     summary.push(`${fault.padEnd(20)} ${cpuMs.padStart(5)} ms of CPU a run  ${counts || "all hold"}`);
   }
-  console.log(`\n${summary.join("\n")}\n${failures} of ${cases.length * faults.length} runs fail`);
+  console.log(`\n${summary.join("\n")}\n${failures} of ${runs} runs fail`);
   return failures;
 }
 

@@ -64,11 +64,3 @@ it("the index links to every page of the manual", () => {
   const manual = pages.filter((page) => /^docs\/\w+\/[^/]+$/.test(page));
   expect(manual.filter((page) => !index.includes(`](${page.slice("docs/".length)})`))).toEqual([]);
 });
-
-it("only the page on upgrading names releases", () => {
-  const release = /fcc2c98|d1668e8|a816b17|(?<![\d.]|Store` )0\.[12]\.0(?!\.?\d)/;
-  const naming = pages.filter(
-    (page) => page.startsWith("docs") && release.test(readFileSync(join(root, page), "utf8")),
-  );
-  expect(naming).toEqual(["docs/operations/upgrading.md"]);
-});

@@ -15,6 +15,7 @@ const { values } = parseArgs({
   options: {
     seeds: { type: "string", default: "1000" },
     only: { type: "string", default: "" },
+    every: { type: "string", default: "1" },
     workers: { type: "string", default: "2" },
     record: { type: "boolean", default: false },
   },
@@ -37,7 +38,8 @@ function tryBug(bug: PlantedBug): Promise<Catch> {
   });
 }
 
-const bugs = PLANTED_BUGS.filter(({ name }) => name.includes(values.only));
+const named = PLANTED_BUGS.filter(({ name }) => name.includes(values.only));
+const bugs = named.filter((_, index) => index % Number(values.every) === 0);
 const waiting = bugs.values();
 let missed = 0;
 

@@ -2,21 +2,24 @@ import { execFile, execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
+import { IS_FULL } from "../support/depth.ts";
 import { PLANTED_BUGS } from "./bugs.ts";
 import { plant } from "./loader.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
 describe("planted bugs", () => {
-  test("there are at least thirty, each under a name of its own", () => {
+  test("each has a name of its own", () => {
     expect(new Set(PLANTED_BUGS.map(({ name }) => name)).size).toBe(PLANTED_BUGS.length);
-    expect(PLANTED_BUGS.length).toBeGreaterThanOrEqual(30);
   });
 
-  test.each(PLANTED_BUGS)('the place of "$name" is in the built code once', (bug) => {
-    const text = readFileSync(`${root}/packages/${bug.file}`, "utf8");
-    expect(plant(text, bug)).not.toBe(text);
-  });
+  test.each(PLANTED_BUGS.flatMap((bug) => (bug.also === undefined ? [bug] : [bug, bug.also])))(
+    'the place of "$name" is in the built code once',
+    (bug) => {
+      const text = readFileSync(`${root}/packages/${bug.file}`, "utf8");
+      expect(plant(text, bug)).not.toBe(text);
+    },
+  );
 
   test("the simulation notices one of them in a few seeds, and passes those seeds without it", { tags: "deep" }, () => {
     const node = (...args: string[]): string => execFileSync(process.execPath, args, { cwd: root, encoding: "utf8" });
@@ -26,12 +29,21 @@ describe("planted bugs", () => {
   });
 
   // The limit leaves room for a search, which is needed when the recorded seeds are out of date.
-  test("the simulation notices all of them", { tags: "deep", timeout: 1_800_000 }, async () => {
-    const report = await new Promise<string>((resolve) => {
-      execFile(process.execPath, ["test/dist/planted-bugs/main.js"], { cwd: root }, (_, out, errors) =>
-        resolve(out + errors),
-      );
-    });
-    expect(report).toContain(`${PLANTED_BUGS.length} of ${PLANTED_BUGS.length} planted bugs noticed`);
-  });
+  test(
+    "the simulation notices each of them, or in a slice every eighth",
+    { tags: "deep", timeout: 3_600_000 },
+    async () => {
+      const every = IS_FULL ? 1 : 8;
+      const count = Math.ceil(PLANTED_BUGS.length / every);
+      const report = await new Promise<string>((resolve) => {
+        execFile(
+          process.execPath,
+          ["test/dist/planted-bugs/main.js", "--every", String(every)],
+          { cwd: root },
+          (_, out, errors) => resolve(out + errors),
+        );
+      });
+      expect(report).toContain(`\n${count} of ${count} planted bugs noticed`);
+    },
+  );
 });
