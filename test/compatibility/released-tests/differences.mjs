@@ -1,0 +1,7 @@
+/**
+ * The tests of each release that are expected to fail against the checkout, as `{ file, test, reason }`. A run prints a failure as
+ * `file > test`. The reason says why no program breaks, such as a corrected result, a reworded message or an internal member.
+ */
+export const DIFFERENCES = {
+  "0.3.0": [],
+};
