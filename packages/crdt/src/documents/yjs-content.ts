@@ -42,6 +42,8 @@ function convertItem(item: Y.Item, start: number, errors: TypeError[]): void {
     const added = content.str.slice(start);
     if (!added.isWellFormed()) content.str = content.str.slice(0, start) + added.toWellFormed();
   } else if (content instanceof Y.ContentAny) {
+    // Yjs freezes the array if NODE_ENV is `development`.
+    if (Object.isFrozen(content.arr)) content.arr = [...content.arr];
     for (let index = start; index < content.arr.length; index++) {
       content.arr[index] = guarded(() => asAny(content.arr[index], []), errors);
     }
