@@ -21,3 +21,8 @@ test("a run that failed without a failed test is a failure", () => {
   expect(countResults({ testResults: [file("passed", "passed")] }, 1)).toMatchObject({ passed: 1, failed: 1 });
   expect(countResults(undefined, 0)).toMatchObject({ passed: 0, failed: 1 });
 });
+
+test("the slowest files come first", () => {
+  const testResults = [2000, 10_500, 300].map((ms) => ({ name: `/project/${ms}.ts`, startTime: 7, endTime: 7 + ms }));
+  expect(slowestFiles({ testResults }, "/project", 2)).toEqual(["   10.5 s  10500.ts", "    2.0 s  2000.ts"]);
+});
