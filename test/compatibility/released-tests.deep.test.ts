@@ -2,6 +2,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { IS_FULL } from "../support/depth.ts";
 
 const MAIN = join(import.meta.dirname, "released-tests/main.mjs");
 const TIMEOUT_MS = 3_600_000;
@@ -17,7 +18,7 @@ const SLICE = [
 ];
 
 test("the last release's tests differ only as listed", { timeout: TIMEOUT_MS }, async ({ signal }) => {
-  const args = process.env["COPPICE_TEST_DEPTH"] === "full" ? [] : ["--workers", "1", ...SLICE];
+  const args = IS_FULL ? [] : ["--workers", "1", ...SLICE];
   const { error, output } = await new Promise<{ error: unknown; output: string }>((resolve) => {
     execFile(process.execPath, [MAIN, ...args], { signal, maxBuffer: 2 ** 26 }, (error, stdout) =>
       resolve({ error, output: stdout.replaceAll(/^passed .*\n/gm, "") }),

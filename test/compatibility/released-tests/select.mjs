@@ -30,7 +30,6 @@ export function selectTests({ root, paths, checkout, filters }) {
     .filter((path) => filters.length === 0 || filters.some((filter) => path.includes(filter)))
     .map((path) => {
       if (!/^(packages|test)\//.test(path) || REPOSITORY.test(path)) return { path, reason: "test the repository" };
-      if (path.endsWith(".deep.test.ts")) return { path, reason: "are long campaigns" };
       return { path, ...follow(path, context) };
     });
 }
