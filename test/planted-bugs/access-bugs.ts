@@ -1,5 +1,6 @@
 // Faults in the rights of clients, which the access worlds must notice: each row of the gate left out, and more.
 import type { PlantedBug } from "./bugs.ts";
+import { REGRESSION_BUGS } from "./regression-bugs.ts";
 
 const bug = (name: string, file: string, find: string, replace: string): PlantedBug => ({
   name: `access: ${name}`,
@@ -173,4 +174,5 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   bug("a tombstone is in a section", "directory/group-directory", " || rows.has(row, DELETED)", ""),
   bug("any number of selections", "serving/levels", "this.#core.limits.clientSelectionsMax", "Infinity"),
   bug("any number of messages wait", "serving/client", "countMax = Math.max(", "countMax = Math.max(Infinity, "),
+  ...REGRESSION_BUGS,
 ];

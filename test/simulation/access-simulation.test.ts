@@ -1,5 +1,29 @@
-import { expect, test } from "vitest";
+import { fork } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { assert, describe, expect, test } from "vitest";
+import type { PlantedBug } from "../planted-bugs/bugs.ts";
+import type { Catch, Task } from "../planted-bugs/planted.ts";
+import { REGRESSION_BUGS, SIMULATION_BUGS } from "../planted-bugs/regression-bugs.ts";
 import { AccessWorld } from "./access/world.ts";
+
+const SEEDS_FILE = new URL("../planted-bugs/seeds.json", import.meta.url);
+const SEEDS = JSON.parse(readFileSync(SEEDS_FILE, "utf8")) as Record<string, number | undefined>;
+const REGRESSIONS = [
+  ...REGRESSION_BUGS.map(
+    (bug) => [bug.name, bug, SEEDS[bug.name] ?? assert.fail(`"${bug.name}" has no seed`)] as const,
+  ),
+  ...SIMULATION_BUGS.map((bug) => [bug.name, bug, bug.seed] as const),
+];
+
+/** Runs only this seed, on the build with the bug in it. */
+function runPlanted(bug: PlantedBug, seed: number): Promise<Catch> {
+  return new Promise((resolve, reject) => {
+    fork(new URL("../dist/planted-bugs/planted.js", import.meta.url), { execArgv: [], timeout: 170_000 })
+      .on("message", resolve)
+      .on("close", (code, signal) => reject(new Error(`the process ended with ${String(signal ?? code)}`)))
+      .send({ bug, firstSeed: seed, seedsMax: 0 } satisfies Task);
+  });
+}
 
 function violations(from: number, count: number, hasChecks: boolean = false): unknown[] {
   const seeds = Array.from({ length: count }, (_, index) => from + index);
@@ -19,36 +43,19 @@ test("the oracles of access hold on a few seeds", () => {
   expect(violations(1, 10)).toEqual([]);
 });
 
-test("a write that is corrected for a clock jump stays after its writer's confirmed one", () => {
-  expect(violations(7363, 1)).toEqual([]);
-});
-
-test.for([
-  ["a deletion that a rebase found without a target still counts after a restore", 4787],
-  ["originals that have taken the place of their copies are sent again after a restore", 12575],
-  ["a write is still owed if a crash has lost the deletion of its group", 15133],
-  ["events that a server has failed to store do not confirm a deletion", 1220],
-  ["a write that is set aside for a lost row does not bar the updates of a row that exists", 5026],
-  ["another user's writes wait while the server has the originals of the present user's copies", 634],
-  ["at the level none, a confirmation covers no write that the client has not named", 14951],
-] as const)("%s", ([, seed]) => {
-  expect(violations(seed, 1)).toEqual([]);
-});
-
 test("the oracles hold with checks that refuse at random", () => {
   expect(violations(1, 4, true)).toEqual([]);
 });
 
-test("a write that its author's deletion has discarded is not acknowledged", () => {
-  expect(violations(555, 1, true)).toEqual([]);
-});
+describe.each(REGRESSIONS)("the world of the planted bug: %s", (_, bug, seed) => {
+  test("holds without it", { tags: "deep" }, () => {
+    expect(violations(seed, 1, bug.hasChecks)).toEqual([]);
+  });
 
-test.for([10_045, 19_225])("a put or deletion counts after a refused deletion and insertion, seed %i", (seed) => {
-  expect(violations(seed, 1, true)).toEqual([]);
-});
-
-test("a question that waits in a paused link gets the one answer that hides its group", () => {
-  expect(violations(19_444, 1, true)).toEqual([]);
+  test("fails with it", { tags: "deep" }, async () => {
+    // If the seed no longer reaches the case, find another or write a scripted test.
+    expect(await runPlanted(bug, seed)).toMatchObject({ seed, oracle: bug.oracle });
+  });
 });
 
 test(

@@ -1,0 +1,86 @@
+// Reversals of fixes for failures that few access worlds reach. `access-simulation.test.ts` runs the seed of each with and without it.
+import type { PlantedBug } from "./bugs.ts";
+
+const CORE = "replication/dist/core";
+const REBASE = "crdt/dist/rebase";
+
+const regression = (bug: PlantedBug): PlantedBug => ({
+  ...bug,
+  name: `access: regression: ${bug.name}`,
+  isOfAccess: true,
+});
+
+/** Their seeds are in `seeds.json`. A search for a new one may need `--seeds 20000`. */
+export const REGRESSION_BUGS: readonly PlantedBug[] = [
+  {
+    name: "a row counts as lost although a write has found it",
+    file: `${REBASE}/omissions.js`,
+    find: "if (this.#returning.has(key))",
+    replace: "if (false)",
+    oracle: "delivery",
+  },
+  {
+    name: "writes that the server holds under other actors displace another user's",
+    file: `${CORE}/client/writes/own-writes.js`,
+    find: "const unheld = held ?",
+    replace: "const unheld = false ?",
+    oracle: "delivery",
+  },
+  {
+    name: "a confirmation at the level none covers unnamed writes",
+    file: `${CORE}/serving/gate.js`,
+    find: "seqUnder(copy, { actor, seq: 1 }) > 1",
+    replace: "false",
+    oracle: "secrecy",
+  },
+  {
+    name: "a write that its author's deletion has discarded is acknowledged",
+    file: `${CORE}/sync/acknowledgements.js`,
+    find: "isEnded && this.#core.notes.hasTies(group)",
+    replace: "isEnded",
+    oracle: "confirmation",
+    hasChecks: true,
+  },
+  {
+    name: "a refused deletion and insertion bar a put",
+    file: `${REBASE}/omissions.js`,
+    find: "const isTaken = ",
+    replace: "const isTaken = overwritten.has(key) || this.#undeleted.has(key) || ",
+    oracle: "delivery",
+    hasChecks: true,
+  },
+  {
+    name: "a refused deletion and insertion bar a deletion",
+    file: `${REBASE}/omissions.js`,
+    find: 'effect === "delete" ?',
+    replace: 'effect === "delete" && !this.#changed.has(key) ?',
+    oracle: "delivery",
+    hasChecks: true,
+  },
+].map(regression);
+
+/**
+ * Faults of the simulation itself, with which an oracle accuses correct code. They are in no package, so `npm run planted-bugs`
+ * neither runs them nor records their seeds.
+ */
+export const SIMULATION_BUGS: readonly (PlantedBug & { readonly seed: number })[] = [
+  {
+    name: "the oracle forgets the writes of a group whose deletion a crash has lost",
+    file: "test/dist/simulation/access/fates.js",
+    find: "this.#deleting.add(fates);",
+    replace: "",
+    oracle: "selection",
+    isOfAccess: true,
+    seed: 15_133,
+  },
+  {
+    name: "the intruder's link ignores a pause",
+    file: "test/dist/simulation/access/member.js",
+    find: "this.#unread.set(link, []);",
+    replace: ";",
+    oracle: "secrecy",
+    isOfAccess: true,
+    hasChecks: true,
+    seed: 19_444,
+  },
+];
