@@ -228,6 +228,13 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "storing.pipeline.whenCommitted(storing.ticketOf(group, true), () => then(true), () => { });",
     "then(true);",
   ),
+  // Few worlds show this one, so a search may not replace its recorded seed. `durable-acknowledgements.test.ts` needs no seed.
+  core(
+    "a failed sync counts for the next durable answer",
+    "lifecycle/commit-pipeline",
+    "engine.ticket >= this.#failingSince",
+    "false",
+  ),
   // Reads
   core(
     "a reader is told one event too early",

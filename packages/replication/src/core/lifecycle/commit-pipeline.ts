@@ -101,7 +101,10 @@ export class CommitPipeline {
   readonly #contents: CommitContents;
   #inFlight: Commit | undefined;
   #lastTicket = 0;
+  /** The last commit that is over, whether it has succeeded or failed. */
   #committedTicket = 0;
+  /** The first of the commits that have failed since the last success. */
+  #failingSince = Number.POSITIVE_INFINITY;
   #wantsSync = false;
   readonly #waiters = new Map<number, Waiter[]>();
   readonly #failures = new Map<number, unknown>();
@@ -139,22 +142,30 @@ export class CommitPipeline {
   }
 
   /** The commit after which all that a group holds now is stored, or with `sync` on stable storage; 0 if it is already. */
-  ticketOf({ id, key, engine }: Group, sync: boolean): number {
-    if (engine === undefined) return 0;
+  ticketOf({ id, key, engine, isStored, phase }: Group, sync: boolean): number {
+    if (engine === undefined) {
+      // A deletion is always synced, but a group may have been unloaded without a sync.
+      if (!sync || !isStored || phase === "deleted") return 0;
+      this.#next.synced.push(id);
+      return this.ticket(true);
+    }
     // A group that was created again is empty only once its deletion is stored.
     if (!engine.isSynced && (sync || this.#deleting.has(key))) {
       engine.isSynced = true;
       engine.ticket = this.ticket(true);
       this.#next.synced.push(id);
     }
-    return engine.ticket > this.#committedTicket ? engine.ticket : 0;
+    if (engine.ticket > this.#committedTicket) return engine.ticket;
+    // The commit after a failed one takes over its work, and is synced.
+    return engine.ticket >= this.#failingSince ? this.#committedTicket + 1 : 0;
   }
 
   /** Calls back once the commit of that number is done. */
   whenCommitted(ticket: number, resolve: () => void, reject: (reason: unknown) => void): void {
     const failure = this.#failures.get(ticket);
     if (failure !== undefined) return reject(failure);
-    if (ticket <= this.#committedTicket) return resolve();
+    // An outage may last for more retries than are remembered.
+    if (ticket <= this.#committedTicket) return ticket < this.#failingSince ? resolve() : reject(this.failure);
     if (this.#hasEnded) return reject(closed());
     const waiters = this.#waiters.get(ticket);
     if (waiters === undefined) this.#waiters.set(ticket, [{ resolve, reject }]);
@@ -536,6 +547,7 @@ export class CommitPipeline {
   #recovered(): void {
     if (this.failure !== undefined) this.#environment.notice("STORAGE_RECOVERED", "the storage accepts writes again");
     this.failure = undefined;
+    this.#failingSince = Number.POSITIVE_INFINITY;
     this.#unstored?.stored(this.#dirty);
   }
 
@@ -553,6 +565,7 @@ export class CommitPipeline {
     const isNew = String(failure) !== String(this.failure);
     if (this.failure === undefined) for (const group of this.#dirty) this.#unstored?.failed.add(group);
     this.failure = failure;
+    this.#failingSince = Math.min(this.#failingSince, commit.ticket);
     this.#failures.set(commit.ticket, failure);
     if (this.#failures.size > FAILURES_MAX) this.#failures.delete(this.#failures.keys().next().value ?? 0);
     if (isNew) {
@@ -574,7 +587,8 @@ export class CommitPipeline {
     next.deletions.unshift(...former.deletions.filter(({ id }) => !this.#isForgotten(encodeGroupId(id))));
     next.forgotten.unshift(...former.forgotten);
     next.notes = [...former.notes, ...next.notes];
-    next.synced.unshift(...former.synced);
+    // Peers keep asking for the same groups during an outage.
+    for (const id of new Set(former.synced)) next.synced.push(id);
     for (const group of former.repaired) next.repaired.add(group);
     next.afterwards.unshift(...former.afterwards);
   }
