@@ -72,8 +72,8 @@ afterAll(() => rmSync(project, { recursive: true, force: true, maxRetries: 3 }))
 
 async function expectRecorded(name: string, bytes: number, { annotate }: TestContext): Promise<void> {
   await annotate(`"${name}": ${bytes}`);
-  const remedy = `If the growth is needed, set "${name}" to ${bytes} in test/package/sizes.json, with the reason in the commit`;
-  expect(bytes, remedy).toBeLessThan(ALARM * (RECORDED[name] ?? 0));
+  const remedy = `record ${bytes} in test/package/sizes.json, with the reason in the commit`;
+  expect(bytes, `if "${name}" had to grow, ${remedy}`).toBeLessThan(ALARM * (RECORDED[name] ?? 0));
 }
 
 test.for(PAGES)(
