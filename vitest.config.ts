@@ -50,29 +50,54 @@ const ISOLATED = [
   "**/*.deep.test.ts",
 ];
 
-/** The tests of the HTTP API and of editors, which deep runs repeat through nginx. */
-const THROUGH_NGINX = [
-  "packages/server/src/http/{routes,groups,dashboard}/*.test.ts",
-  "packages/server/src/http/server/{caching,permissions,users}.test.ts",
-  "packages/server/src/http-client/*.test.ts",
-];
+/** The tests of the HTTP API and of editors, which are repeated through nginx. CI repeats those of requests, streams and sockets. */
+const THROUGH_NGINX = isFull
+  ? [
+      "packages/server/src/http/{routes,groups,dashboard}/*.test.ts",
+      "packages/server/src/http/server/{caching,permissions,users}.test.ts",
+      "packages/server/src/http-client/*.test.ts",
+    ]
+  : ["packages/server/src/http/routes/{groups,socket,watch,yjs}.test.ts"];
 const NGINX_SETUP = ["test/support/through-nginx.ts"];
 
-/** The tests of the HTTP API, editors, permissions and tables, which deep runs repeat on a fleet of two servers. */
-const THROUGH_FLEET = [
-  "packages/server/src/http/routes/{documents,groups,operations,presence,socket,watch,yjs}.test.ts",
-  "packages/server/src/http/groups/{consistency,idempotency}.test.ts",
-  "packages/server/src/http/server/{permissions,users}.test.ts",
-  "packages/server/src/http/dashboard/routes.test.ts",
-  "packages/collections/src/table/{client-tables,partition-access}.test.ts",
-];
+/** The tests of the HTTP API, editors, permissions and tables, which are repeated on a fleet of two servers. CI repeats one of each. */
+const THROUGH_FLEET = isFull
+  ? [
+      "packages/server/src/http/routes/{documents,groups,operations,presence,socket,watch,yjs}.test.ts",
+      "packages/server/src/http/groups/{consistency,idempotency}.test.ts",
+      "packages/server/src/http/server/{permissions,users}.test.ts",
+      "packages/server/src/http/dashboard/routes.test.ts",
+      "packages/collections/src/table/{client-tables,partition-access}.test.ts",
+    ]
+  : [
+      "packages/server/src/http/routes/{groups,yjs}.test.ts",
+      "packages/server/src/http/server/permissions.test.ts",
+      "packages/collections/src/table/client-tables.test.ts",
+    ];
 const FLEET_SETUP = ["test/support/through-fleet.ts"];
 
 /** These load packages whose export condition `module` leads to files that only a bundler can read. */
 const UNBUNDLED = ["packages/storage/src/backends/s3/settings.test.ts"];
 
+/** Tests of real processes, browsers and databases. A deep run starts them last, so that they do not compete with the simulations. */
+const REAL = [
+  "test/{browser,checkers,compatibility,daemon,feeds,fleet,newest-libp2p,package,processes,soak,torture}/*.test.ts",
+  "test/{docs,users}/*.deep.test.ts",
+  "test/client-writes/fleet*.test.ts",
+  "examples/**/*.deep.test.ts",
+  "packages/**/postgres/*.deep.test.ts",
+];
+
 /** Without a cache, vitest begins with the largest files. These are small, and would run alone for minutes at the end. */
-const LONGEST = ["test/planted-bugs/planted-bugs.test.ts", "test/simulation/collection.test.ts"];
+const LONGEST = [
+  "test/client-writes/client-writes.deep.test.ts",
+  "test/planted-bugs/planted-bugs.test.ts",
+  "test/planted-bugs/planted-bugs-crdt.test.ts",
+  "test/simulation/access-simulation.test.ts",
+  "test/simulation/simulation.test.ts",
+  "packages/storage/src/backends/s3/s3.test.ts",
+  "test/compatibility/compatibility.test.ts",
+];
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -98,6 +123,7 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
         "**/{node_modules,dist,.tsbuild}/**",
         ...(isolate ? [] : [...ISOLATED, ...UNBUNDLED]),
         ...(isQuick ? ["**/*.deep.test.ts"] : []),
+        ...(isQuick || include === REAL ? [] : REAL),
       ],
       isolate,
       server: { deps: { external: isBuilt ? [DIST] : [] } },
@@ -115,29 +141,37 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
   };
 }
 
-function fleetProject(name: string, include: string[], isolate: boolean) {
-  const plain = project(name, include, isolate, FLEET_SETUP);
-  return { ...plain, test: { ...plain.test, globalSetup: ["test/support/fleet-database.ts"] } };
+/** A project of the second stage. Each of its files keeps about one core busy, with the processes that it starts. */
+function realProject(name: string, include: string[], isolate: boolean, setupFiles: string[] = []) {
+  const plain = project(name, include, isolate, setupFiles);
+  const globalSetup = setupFiles === FLEET_SETUP ? ["test/support/fleet-database.ts"] : [];
+  const stage = { sequence: { groupOrder: 1 }, maxWorkers: Math.max(2, availableParallelism()) };
+  return { ...plain, test: { ...plain.test, ...stage, globalSetup } };
 }
+
+const AUTOMERGE_ROUTES = ["packages/server/src/http/routes/automerge.test.ts"];
+const DEEP_PROJECTS = [
+  realProject("real", REAL, true),
+  realProject("nginx", THROUGH_NGINX, false, NGINX_SETUP),
+  realProject("fleet", THROUGH_FLEET, false, FLEET_SETUP),
+];
+const FULL_PROJECTS = [
+  realProject("nginx-isolated", AUTOMERGE_ROUTES, true, NGINX_SETUP),
+  realProject("fleet-isolated", AUTOMERGE_ROUTES, true, FLEET_SETUP),
+];
 
 export default defineConfig({
   test: {
-    // Many tests wait for timers or processes: it takes three files at a time to keep two cores busy, and four in a deep run.
-    maxWorkers: Math.max(isQuick ? 3 : 4, availableParallelism() - 1),
+    // Many tests wait for timers: it takes three files at a time to keep two cores busy.
+    maxWorkers: Math.max(3, availableParallelism() - 1),
     sequence: { sequencer: LongestFirst },
     projects: [
       // Files share processes, since importing the packages takes longer than the tests of most files.
       project("shared", ["{packages,test,examples,bench}/**/*.test.ts", "scripts/**/*.test.mjs"], false),
       project("isolated", ISOLATED, true),
-      ...(isQuick
-        ? []
-        : [
-            project("nginx", THROUGH_NGINX, false, NGINX_SETUP),
-            project("nginx-isolated", ["packages/server/src/http/routes/automerge.test.ts"], true, NGINX_SETUP),
-            fleetProject("fleet", THROUGH_FLEET, false),
-            fleetProject("fleet-isolated", ["packages/server/src/http/routes/automerge.test.ts"], true),
-          ]),
       project("unbundled", UNBUNDLED, true),
+      ...(isQuick ? [] : DEEP_PROJECTS),
+      ...(isFull ? FULL_PROJECTS : []),
     ],
   },
 });

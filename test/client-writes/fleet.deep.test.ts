@@ -10,6 +10,7 @@ import { checkRows, openTable, transact } from "coppice/collections";
 import { postgresFleet } from "coppice/postgres";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type PostgresServer, hasPostgres, postgresUrl, startPostgres } from "../support/postgres-server.ts";
+import { IS_FULL } from "../support/depth.ts";
 import { ITEMS, type Items } from "./table.ts";
 
 const SERVERS = ["a", "b", "c"];
@@ -144,7 +145,7 @@ async function run(journal: () => SharedJournal, seed: number): Promise<number> 
 
 test("in memory, a transaction counts once in both groups exactly if its promise says so", async () => {
   let fenced = 0;
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= (IS_FULL ? 20 : 8); seed++) {
     const fleet = memoryFleet();
     fenced += await run(() => fleet.journal(), seed).catch((cause: unknown) => {
       throw new Error(`seed ${seed}`, { cause });

@@ -4,16 +4,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
+import { IS_FULL } from "../support/depth.ts";
 
 const PROGRAM = join(import.meta.dirname, "run.mjs");
 
 /** Parts that the kit leaves out if it lacks a program or the data of a release, with what it prints for a missing program. */
 const OPTIONAL_PARTS = {
   "0.2.0 devices": undefined,
-  "0.2.0 linked devices": undefined,
+  "0.3.0 linked devices": undefined,
   "0.2.0 in SQLite": "what SQLite stored",
   "0.2.0 fleet": "what PostgreSQL stored",
-  "0.2.0 mixed fleet": "what PostgreSQL stored",
   "0.3.0 office": undefined,
   "0.3.0 mixed fleet": "what PostgreSQL stored",
   browser: "what a browser stored",
@@ -21,7 +21,9 @@ const OPTIONAL_PARTS = {
 
 test("what released versions offered and stored goes on working", { tags: "deep", timeout: 1_800_000 }, async () => {
   const output = await new Promise<string>((resolve) => {
-    execFile(process.execPath, [PROGRAM, "--times"], (_, stdout, stderr) => resolve(stdout + stderr));
+    execFile(process.execPath, [PROGRAM, "--times", ...(IS_FULL ? [] : ["--slice"])], (_, stdout, stderr) =>
+      resolve(stdout + stderr),
+    );
   });
   const lines = output.split("\n");
   const partOf = (line: string) => /^(?!broke )(.+): \d+\.\d s$/.exec(line)?.[1];

@@ -20,6 +20,7 @@ const { values } = parseArgs({
     "newer-node": { type: "string" },
     only: { type: "string", multiple: true },
     times: { type: "boolean" },
+    slice: { type: "boolean" },
     all: { type: "boolean" },
   },
 });
@@ -205,7 +206,7 @@ const browserFolders = versions.filter((name) => keeps(name, "browser")).map((na
 
 /** What `--only` chooses from. A part runs, or gives others that do. */
 const PARTS = {
-  beside: versions.map((version) => () => besideReleased(version)),
+  beside: (values.slice ? [versions[0], versions.at(-1)] : versions).map((version) => () => besideReleased(version)),
   programs: [checkPrograms],
   server: ["server", "operations", "deployment"].map((name) => () => run(name, [`surface/${name}.mjs`, bin, scratch])),
   stored: versions.flatMap(storedBy),

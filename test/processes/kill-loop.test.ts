@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { Random } from "coppice/testing";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { temporaryDirectory } from "../support/temporary.ts";
+import { IS_FULL } from "../support/depth.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const writer = fileURLToPath(new URL("../support/kill-loop-writer.mjs", import.meta.url));
@@ -101,28 +102,31 @@ async function killRounds(
   return acknowledged.size;
 }
 
+/** Four rounds have both modes, and a kill during a start. */
+const ROUNDS = IS_FULL ? 10 : 4;
+
 describe("a process in mode log or sync that is killed again and again", () => {
   console.log(`SEED=${seed} repeats these rounds (apart from the timing of the machine)`);
   const random = new Random(seed);
 
-  test("loses no acknowledged write when its journal outgrows its snapshots", { tags: "deep" }, async () => {
-    const checked = await killRounds(random, 10, (round) => ({
+  test("loses no acknowledged write when its journal outgrows its snapshots", async () => {
+    const checked = await killRounds(random, ROUNDS, (round) => ({
       durability: round % 3 === 2 ? "sync" : "log",
       snapshotIntervalMs: false,
       writers: 1 + random.below(16),
       // Journals of more than 64 KiB are cut by a snapshot, which a round then reaches many times.
       valueBytes: 200 + random.below(800),
     }));
-    expect(checked).toBeGreaterThan(10);
+    expect(checked).toBeGreaterThan(ROUNDS);
   });
 
   test("loses no acknowledged write when it takes a snapshot at every turn", { tags: "deep" }, async () => {
-    const checked = await killRounds(random, 10, (round) => ({
+    const checked = await killRounds(random, ROUNDS, (round) => ({
       durability: round % 3 === 2 ? "sync" : "log",
       snapshotIntervalMs: 10,
       writers: 1 + random.below(16),
       valueBytes: random.below(100),
     }));
-    expect(checked).toBeGreaterThan(10);
+    expect(checked).toBeGreaterThan(ROUNDS);
   });
 });

@@ -113,43 +113,37 @@ function add(node: NodeProcess, key: string): Promise<string> {
 }
 
 describe("three nodes in a mesh", () => {
-  test(
-    "converge under writes on every node, and again after one was killed and has restarted",
-    { tags: "deep" },
-    async () => {
-      const all = await members(3);
-      const nodes = await startAll(all, others);
-      const [a, b, c] = nodes as [NodeProcess, NodeProcess, NodeProcess];
-      await Promise.all(
-        nodes.flatMap((node, index) => Array.from({ length: 20 }, (_, n) => add(node, `${index}-${n}`))),
-      );
-      await converged(nodes, BOOK, "book");
-      expect(await c.value(BOOK, "book")).toMatchObject({ count: 60 });
+  test("converge under writes on every node, and again after one was killed and has restarted", async () => {
+    const all = await members(3);
+    const nodes = await startAll(all, others);
+    const [a, b, c] = nodes as [NodeProcess, NodeProcess, NodeProcess];
+    await Promise.all(nodes.flatMap((node, index) => Array.from({ length: 20 }, (_, n) => add(node, `${index}-${n}`))));
+    await converged(nodes, BOOK, "book");
+    expect(await c.value(BOOK, "book")).toMatchObject({ count: 60 });
 
-      // What a node has acknowledged before it is killed is there afterwards; its last writes may have reached nobody.
-      await add(b, "acknowledged");
-      const unacknowledged = Array.from({ length: 20 }, (_, n) => add(b, `perhaps-${n}`).catch(() => "killed"));
-      await b.kill();
-      await Promise.all(unacknowledged);
-      await Promise.all([add(a, "meanwhile-a"), add(c, "meanwhile-c")]);
+    // What a node has acknowledged before it is killed is there afterwards; its last writes may have reached nobody.
+    await add(b, "acknowledged");
+    const unacknowledged = Array.from({ length: 20 }, (_, n) => add(b, `perhaps-${n}`).catch(() => "killed"));
+    await b.kill();
+    await Promise.all(unacknowledged);
+    await Promise.all([add(a, "meanwhile-a"), add(c, "meanwhile-c")]);
 
-      const again = await start(all[1] as Member, others(all, 1));
-      const report = await again.recover();
-      expect(report).toMatchObject({ recovered: 1, degraded: [], failed: [] });
-      await Promise.all([add(a, "after-a"), add(again, "after-b"), add(c, "after-c")]);
-      await converged([a, again, c], BOOK, "book");
-      const value = (await c.value(BOOK, "book")) as { entries: Record<string, string>; count: number };
-      expect(value.entries).toMatchObject({
-        acknowledged: b.id,
-        "meanwhile-a": a.id,
-        "after-b": b.id,
-        "after-c": c.id,
-      });
-      expect(value.count).toBe(Object.keys(value.entries).length);
-      // Nobody else had to restart: the links came back by themselves.
-      expect(await linked(a)).toEqual([b.id, c.id].toSorted());
-    },
-  );
+    const again = await start(all[1] as Member, others(all, 1));
+    const report = await again.recover();
+    expect(report).toMatchObject({ recovered: 1, degraded: [], failed: [] });
+    await Promise.all([add(a, "after-a"), add(again, "after-b"), add(c, "after-c")]);
+    await converged([a, again, c], BOOK, "book");
+    const value = (await c.value(BOOK, "book")) as { entries: Record<string, string>; count: number };
+    expect(value.entries).toMatchObject({
+      acknowledged: b.id,
+      "meanwhile-a": a.id,
+      "after-b": b.id,
+      "after-c": c.id,
+    });
+    expect(value.count).toBe(Object.keys(value.entries).length);
+    // Nobody else had to restart: the links came back by themselves.
+    expect(await linked(a)).toEqual([b.id, c.id].toSorted());
+  });
 
   test(
     "bring up a node that starts empty, and one that was down while a megabyte was written",

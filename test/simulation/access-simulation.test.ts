@@ -75,10 +75,14 @@ test(
   },
 );
 
-test.for([5, 105])("the oracles hold with checks on 100 seeds from %i", { tags: "deep" }, (from) => {
-  expect(violations(from, 100, true)).toEqual([]);
+test("the oracles hold with checks on 50 seeds", { tags: "deep" }, () => {
+  expect(violations(5, 50, true)).toEqual([]);
 });
 
-test.for([151, 266, 381, 496])("the oracles of access hold on 115 seeds from %i", { tags: "deep" }, (from) => {
+test.for([55, 130])("the oracles hold with checks on 75 seeds from %i", { tags: "full" }, (from) => {
+  expect(violations(from, 75, true)).toEqual([]);
+});
+
+test.for([151, 266, 381, 496])("the oracles of access hold on 115 seeds from %i", { tags: "full" }, (from) => {
   expect(violations(from, 115)).toEqual([]);
 });

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { IS_FULL } from "../support/depth.ts";
 import { type CollectionOutcome, CollectionWorld, type Omissions } from "./access/collection-world.ts";
 
 function* outcomes(seeds: number, omissions?: Omissions): Generator<CollectionOutcome & { readonly seed: number }> {
@@ -15,12 +16,10 @@ test("automatic collection changes no value, on members and on clients of both v
 
 test("automatic collection changes no value in many runs", { tags: "deep" }, () => expectRight(50));
 
-test.for([{ marksReleased: true }, { forgetsMembers: true }, { sharesLineage: true }])(
-  "the oracle notices %j",
-  { tags: "deep" },
-  (omissions) => {
-    let oracle: string | undefined;
-    for (const { violation } of outcomes(150, omissions)) if ((oracle = violation?.oracle) !== undefined) break;
-    expect(oracle).toBe("collection");
-  },
-);
+const OMISSIONS = [{ marksReleased: true }, { forgetsMembers: true }, { sharesLineage: true }];
+
+test.for(IS_FULL ? OMISSIONS : OMISSIONS.slice(0, 1))("the oracle notices %j", { tags: "deep" }, (omissions) => {
+  let oracle: string | undefined;
+  for (const { violation } of outcomes(150, omissions)) if ((oracle = violation?.oracle) !== undefined) break;
+  expect(oracle).toBe("collection");
+});

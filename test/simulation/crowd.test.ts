@@ -142,7 +142,7 @@ test("a member requests the names of a peer's links again when their change was 
 
 test(
   "100 members take at most 300 frames for a write, and each sends under 1 kB/s when idle",
-  { tags: "deep" },
+  { tags: "full" },
   async () => {
     const crowd = new Crowd(1);
     await crowd.grow(100);

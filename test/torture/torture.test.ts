@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { temporaryDirectory } from "../support/temporary.ts";
+import { IS_FULL } from "../support/depth.ts";
 import { type GroupState, check } from "./checker.ts";
 import { type Kind, Ledger, type Level, type Wish, type Write, readLedgers } from "./ledger.ts";
 
@@ -87,7 +88,7 @@ test(
   "two nodes that are killed again and again lose nothing",
   { tags: "deep" },
   () => {
-    const rounds = process.env["COPPICE_TEST_DEPTH"] === "quick" ? "2" : "6";
+    const rounds = IS_FULL ? "6" : "2";
     const args = ["--rounds", rounds, "--chapter", rounds, "--nodes", "2", "--profile", "kill", "--seconds", "60"];
     const output = execFileSync(process.execPath, [main, ...args], { encoding: "utf8" });
     expect(output).toMatch(/\n0 violations\n$/);

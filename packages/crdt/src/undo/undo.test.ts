@@ -169,7 +169,7 @@ function unlessRefused<Result>(run: () => Result): Result | undefined {
   }
 }
 
-const RUNS = process.env["COPPICE_TEST_DEPTH"] === "quick" ? 2 : 20;
+const RUNS = process.env["COPPICE_TEST_DEPTH"] === "full" ? 20 : 2;
 
 describe.each([...SUBJECTS, ...SUBJECTS.flatMap(nested)])("undo of $name", ({ type, change }) => {
   const write = (user: User<unknown, unknown, unknown, unknown>, random: Random): unknown =>

@@ -1,4 +1,3 @@
-// @module-tag deep
 import { actorFromBytes, gCounter } from "@coppice/crdt";
 import { memoryStorage } from "@coppice/storage";
 import { describe, expect, it } from "vitest";
@@ -13,7 +12,7 @@ describe("three nodes", () => {
     reordering: { reordering: 0.5, delayMs: [0, 5] as const },
     everything: { loss: 0.2, duplication: 0.2, reordering: 0.3, delayMs: [0, 10] as const },
   })) {
-    it(`converge under ${name}`, async () => {
+    it(`converge under ${name}`, { tags: "deep" }, async () => {
       await using grove = new Grove({ seed: 3 });
       const nodes = [await grove.start("a"), await grove.start("b", ["a"]), await grove.start("c", ["a", "b"])];
       const groups = await Promise.all(nodes.map((node) => node.open(["words", "w"], words)));
@@ -37,24 +36,28 @@ describe("three nodes", () => {
     });
   }
 
-  it("are told at once of events that waited for others, by whom they hear neither from nor of", async () => {
-    await using grove = new Grove();
-    const rarely = { syncIntervalMs: 2 ** 31 - 1 };
-    const a = await grove.start("a", [], rarely);
-    const b = await grove.start("b", ["a"], rarely);
-    const [near, far] = [new Ghost(grove, "near"), new Ghost(grove, "far")];
-    await Promise.all([near.haunt("a"), far.haunt("a")]);
-    await b.connect("memory:/near");
-    near.say({ kind: "hello", protocol: PROTOCOL_VERSION, heard: true, domains: undefined });
-    // Until a knows that b hears it.
-    await afterDelivery(300);
-    const [first, second] = [1, 2].map((byte) => actorFromBytes(new Uint8Array(16).fill(byte)));
-    if (first === undefined || second === undefined) throw new TypeError("two actors");
-    far.say(gossip("c", increments(second, 1, 1, [{ actor: first, seq: 1 }])));
-    await expect.poll(() => a.group("c")?.pendingEvents).toBe(1);
-    near.say(gossip("c", increments(first, 1, 1)));
-    await expect.poll(() => b.group("c")?.events).toBe(2);
-  });
+  it(
+    "are told at once of events that waited for others, by whom they hear neither from nor of",
+    { tags: "deep" },
+    async () => {
+      await using grove = new Grove();
+      const rarely = { syncIntervalMs: 2 ** 31 - 1 };
+      const a = await grove.start("a", [], rarely);
+      const b = await grove.start("b", ["a"], rarely);
+      const [near, far] = [new Ghost(grove, "near"), new Ghost(grove, "far")];
+      await Promise.all([near.haunt("a"), far.haunt("a")]);
+      await b.connect("memory:/near");
+      near.say({ kind: "hello", protocol: PROTOCOL_VERSION, heard: true, domains: undefined });
+      // Until a knows that b hears it.
+      await afterDelivery(300);
+      const [first, second] = [1, 2].map((byte) => actorFromBytes(new Uint8Array(16).fill(byte)));
+      if (first === undefined || second === undefined) throw new TypeError("two actors");
+      far.say(gossip("c", increments(second, 1, 1, [{ actor: first, seq: 1 }])));
+      await expect.poll(() => a.group("c")?.pendingEvents).toBe(1);
+      near.say(gossip("c", increments(first, 1, 1)));
+      await expect.poll(() => b.group("c")?.events).toBe(2);
+    },
+  );
 
   it("converge after a partition in which all of them wrote", async () => {
     await using grove = new Grove();
@@ -76,7 +79,7 @@ describe("three nodes", () => {
   });
 });
 
-describe("a line of five", () => {
+describe("a line of five", { tags: "deep" }, () => {
   it("carries an event from end to end by gossip, not by the next comparison", async () => {
     await using grove = new Grove();
     const quiet = { syncIntervalMs: 600_000 };
@@ -117,7 +120,7 @@ describe("a line of five", () => {
   });
 });
 
-describe("a full mesh", () => {
+describe("a full mesh", { tags: "deep" }, () => {
   it("carries each event once to each node", async () => {
     await using grove = new Grove();
     using clock = stoppedClock();
@@ -141,7 +144,7 @@ describe("a full mesh", () => {
   });
 });
 
-describe("a node that starts empty", () => {
+describe("a node that starts empty", { tags: "deep" }, () => {
   it("gets every group, also states of several frames", async () => {
     await using grove = new Grove();
     const a = await grove.start("a", [], { limits: { tailBytesMax: 1024 } });
@@ -269,7 +272,7 @@ describe("a node that starts empty", () => {
   });
 });
 
-describe("many common groups of which few differ", () => {
+describe("many common groups of which few differ", { tags: "deep" }, () => {
   it("are found in bytes proportional to the difference", async () => {
     await using grove = new Grove();
     const quiet = { syncIntervalMs: 600_000, heartbeatMs: 600_000 };
@@ -291,7 +294,7 @@ describe("many common groups of which few differ", () => {
   });
 });
 
-describe("interest", () => {
+describe("interest", { tags: "deep" }, () => {
   it("keeps other domains away from a node", async () => {
     await using grove = new Grove();
     const a = await grove.start("a");

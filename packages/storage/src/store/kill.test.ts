@@ -12,7 +12,7 @@ import { checkStorage } from "../maintenance/check.ts";
 import { openStorage } from "../backends/registry/index.ts";
 
 // Real processes run the built package: `npx tsc -b` first. KILL_ROUNDS=1000 makes a long run of it.
-const ROUNDS = Number(process.env["KILL_ROUNDS"] ?? (process.env["COPPICE_TEST_DEPTH"] === "quick" ? 4 : 10));
+const ROUNDS = Number(process.env["KILL_ROUNDS"] ?? (process.env["COPPICE_TEST_DEPTH"] === "full" ? 10 : 4));
 const DIST = join(import.meta.dirname, "..", "..", "dist");
 const GROUPS = 5;
 

@@ -26,7 +26,7 @@ import type { GroupEngine } from "./engine.ts";
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const SEEDS = Array.from(
-  { length: ["deep", "full"].includes(process.env["COPPICE_TEST_DEPTH"] ?? "") ? 600 : 50 },
+  { length: process.env["COPPICE_TEST_DEPTH"] === "full" ? 600 : 50 },
   (_, index) => FIRST_SEED + index,
 );
 /** Gives every event a new id, and keeps its time. */
