@@ -1,5 +1,5 @@
 // What the file names after `npm test --` select.
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 
 /** The test files below a folder. */
@@ -23,6 +23,11 @@ export function filesNamed(name, files, root) {
 export function namesDeepFiles(name, files, root) {
   const named = filesNamed(name, files, root);
   return named.length > 0 && named.every((file) => file.endsWith(".deep.test.ts"));
+}
+
+/** Whether a comment tags all tests of a file as long. */
+export function isTaggedDeep(file) {
+  return /^\W*@module-tag deep\b/m.test(readFileSync(file, "utf8"));
 }
 
 /** The failures for names of which no test ran. Vitest ignores a mistyped name beside a right one, and skipped tests. */

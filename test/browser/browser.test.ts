@@ -63,36 +63,44 @@ describeInEngines("storage", (engine) => {
     expect(await call(page, "suiteNames")).toEqual(names);
   });
 
-  it("groups are listed and loaded again, in a reloaded page and in a restarted browser", async () => {
-    await call(page, "fill", "round-trip");
-    const first = await call(page, "read", "round-trip");
-    expect(first.map(({ id }) => id)).toEqual(["large", "small"]);
-    for (const { id, body, records, nextPosition, damage } of first) {
-      expect(body).toEqual(bytes(id === "small" ? 10 : 20_000, 3));
-      expect(records).toEqual([4, 5].map((event) => bytes(id === "small" ? 10 : 20_000, event)));
-      expect({ nextPosition, damage }).toEqual({ nextPosition: 6, damage: [] });
-    }
-    await page.reload();
-    expect(await call(page, "read", "round-trip")).toEqual(first);
-    await device.restart();
-    page = await newPage();
-    expect(await call(page, "read", "round-trip")).toEqual(first);
-    expect(await call(page, "check", "round-trip")).toEqual({ damaged: 0, groups: 2 });
-  });
+  it(
+    "groups are listed and loaded again, in a reloaded page and in a restarted browser",
+    { tags: "deep" },
+    async () => {
+      await call(page, "fill", "round-trip");
+      const first = await call(page, "read", "round-trip");
+      expect(first.map(({ id }) => id)).toEqual(["large", "small"]);
+      for (const { id, body, records, nextPosition, damage } of first) {
+        expect(body).toEqual(bytes(id === "small" ? 10 : 20_000, 3));
+        expect(records).toEqual([4, 5].map((event) => bytes(id === "small" ? 10 : 20_000, event)));
+        expect({ nextPosition, damage }).toEqual({ nextPosition: 6, damage: [] });
+      }
+      await page.reload();
+      expect(await call(page, "read", "round-trip")).toEqual(first);
+      await device.restart();
+      page = await newPage();
+      expect(await call(page, "read", "round-trip")).toEqual(first);
+      expect(await call(page, "check", "round-trip")).toEqual({ damaged: 0, groups: 2 });
+    },
+  );
 
-  it("a flipped bit in a snapshot is found, and the older one with the journal loses nothing", async () => {
-    await call(page, "fill", "damage");
-    expect(await call(page, "damage", "damage")).toBe(2);
-    expect(await call(page, "check", "damage")).toEqual({ damaged: 2, groups: 2 });
-    for (const { id, body, records, nextPosition, damage, degraded } of await call(page, "read", "damage")) {
-      const length = id === "small" ? 10 : 20_000;
-      expect(damage).not.toEqual([]);
-      expect(body).toEqual(bytes(length, 1));
-      expect(records).toEqual([2, 3, 4, 5].map((event) => bytes(length, event)));
-      expect({ nextPosition, degraded }).toEqual({ nextPosition: 6, degraded: true });
-    }
-    expect((await call(page, "read", "damage")).flatMap(({ damage }) => damage)).toEqual([]);
-  });
+  it(
+    "a flipped bit in a snapshot is found, and the older one with the journal loses nothing",
+    { tags: "deep" },
+    async () => {
+      await call(page, "fill", "damage");
+      expect(await call(page, "damage", "damage")).toBe(2);
+      expect(await call(page, "check", "damage")).toEqual({ damaged: 2, groups: 2 });
+      for (const { id, body, records, nextPosition, damage, degraded } of await call(page, "read", "damage")) {
+        const length = id === "small" ? 10 : 20_000;
+        expect(damage).not.toEqual([]);
+        expect(body).toEqual(bytes(length, 1));
+        expect(records).toEqual([2, 3, 4, 5].map((event) => bytes(length, event)));
+        expect({ nextPosition, degraded }).toEqual({ nextPosition: 6, degraded: true });
+      }
+      expect((await call(page, "read", "damage")).flatMap(({ damage }) => damage)).toEqual([]);
+    },
+  );
 
   it("a group of 12 MB is stored in parts, which go with it", { tags: "deep" }, async () => {
     const body = await call(page, "fillLarge", "parts");
@@ -104,7 +112,7 @@ describeInEngines("storage", (engine) => {
     expect(await call(page, "countParts", "parts")).toBe(0);
   });
 
-  it("one tab has a store; another is refused, until the first closes it or goes away", async () => {
+  it("one tab has a store; another is refused, until the first closes it or goes away", { tags: "deep" }, async () => {
     const other = await newPage();
     expect(await call(page, "hold", "tabs")).toBe("open");
     expect(await call(page, "hold", "tabs")).toMatch(/^LOCKED .*tabs.*another/);
@@ -134,7 +142,7 @@ describeInEngines("storage", (engine) => {
     expect(plain(await call(page, "read", "import"))).toEqual(plain(await call(page, "read", "export")));
   });
 
-  it("two replicas become equal, and each has all of it again after a reload", async () => {
+  it("two replicas become equal, and each has all of it again after a reload", { tags: "deep" }, async () => {
     const value = { words: { leaf: 2, tree: 4 }, total: 6 };
     expect(await call(page, "replicate", ["node-a", "node-b"])).toEqual(value);
     await page.reload();
@@ -144,21 +152,25 @@ describeInEngines("storage", (engine) => {
     }
   });
 
-  it("a page that has counted alone becomes equal with a node over a WebSocket, after a reload too", async () => {
-    const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0/ws"], allow: "any" });
-    await using node = await createNode({ types: [words], transport });
-    const [peer = ""] = node.addresses();
-    const replica = await node.open(["w", 1], words);
-    replica.mutate((group) => group.total.increment(1));
-    await call(page, "count", "linked", "alone");
-    expect(await call(page, "count", "linked", "tree", peer, 3)).toEqual({ words: { alone: 1, tree: 1 }, total: 4 });
-    expect(replica.value()).toEqual({ words: { alone: 1, tree: 1 }, total: 4 });
-    await page.reload();
-    expect(await call(page, "count", "linked", "tree", peer, 5)).toEqual({ words: { alone: 1, tree: 2 }, total: 6 });
-    expect(replica.value()).toEqual({ words: { alone: 1, tree: 2 }, total: 6 });
-  });
+  it(
+    "a page that has counted alone becomes equal with a node over a WebSocket, after a reload too",
+    { tags: "deep" },
+    async () => {
+      const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0/ws"], allow: "any" });
+      await using node = await createNode({ types: [words], transport });
+      const [peer = ""] = node.addresses();
+      const replica = await node.open(["w", 1], words);
+      replica.mutate((group) => group.total.increment(1));
+      await call(page, "count", "linked", "alone");
+      expect(await call(page, "count", "linked", "tree", peer, 3)).toEqual({ words: { alone: 1, tree: 1 }, total: 4 });
+      expect(replica.value()).toEqual({ words: { alone: 1, tree: 1 }, total: 4 });
+      await page.reload();
+      expect(await call(page, "count", "linked", "tree", peer, 5)).toEqual({ words: { alone: 1, tree: 2 }, total: 6 });
+      expect(replica.value()).toEqual({ words: { alone: 1, tree: 2 }, total: 6 });
+    },
+  );
 
-  it("several tabs are one member, which takes in what each had stored for itself", async () => {
+  it("several tabs are one member, which takes in what each had stored for itself", { tags: "deep" }, async () => {
     const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0/ws"], allow: "any" });
     await using node = await createNode({ types: [words], transport });
     const [peer = ""] = node.addresses();
@@ -192,27 +204,31 @@ describeInEngines("storage", (engine) => {
     await other.close();
   });
 
-  it("a page that returns from the back/forward cache has its lock again, or stops writing if the store was used", async () => {
-    const tab = await newPage();
-    const reopen = async (): Promise<void> => {
-      await expect.poll(() => call(tab, "hold", "cached")).toBe("open");
-    };
-    await reopen();
-    // A browser that loads the page again instead has nothing to get wrong.
-    if (!(await leaveAndReturn(tab))) await reopen();
-    expect(await call(tab, "addGroup", "first")).toBe("stored");
-    expect(await call(page, "hold", "cached")).toMatch(/^LOCKED /);
-    const isRestored = await leaveAndReturn(tab, async () => {
-      await expect.poll(() => call(page, "hold", "cached")).toBe("open");
-      expect(await call(page, "addGroup", "second")).toBe("stored");
-      await call(page, "release");
-    });
-    if (!isRestored) await reopen();
-    expect(await call(tab, "addGroup", "third")).toMatch(isRestored ? /^LOCKED .*reload the page/ : "stored");
-    await tab.close();
-  });
+  it(
+    "a page that returns from the back/forward cache has its lock again, or stops writing if the store was used",
+    { tags: "deep" },
+    async () => {
+      const tab = await newPage();
+      const reopen = async (): Promise<void> => {
+        await expect.poll(() => call(tab, "hold", "cached")).toBe("open");
+      };
+      await reopen();
+      // A browser that loads the page again instead has nothing to get wrong.
+      if (!(await leaveAndReturn(tab))) await reopen();
+      expect(await call(tab, "addGroup", "first")).toBe("stored");
+      expect(await call(page, "hold", "cached")).toMatch(/^LOCKED /);
+      const isRestored = await leaveAndReturn(tab, async () => {
+        await expect.poll(() => call(page, "hold", "cached")).toBe("open");
+        expect(await call(page, "addGroup", "second")).toBe("stored");
+        await call(page, "release");
+      });
+      if (!isRestored) await reopen();
+      expect(await call(tab, "addGroup", "third")).toMatch(isRestored ? /^LOCKED .*reload the page/ : "stored");
+      await tab.close();
+    },
+  );
 
-  it("without Ed25519, the error names the browser versions that have it", async () => {
+  it("without Ed25519, the error names the browser versions that have it", { tags: "deep" }, async () => {
     const other = await newPage();
     expect(await call(other, "startWithoutEd25519")).toMatch(/^INVALID_OPTIONS .*Ed25519.*Safari 17/);
     await other.close();
@@ -233,6 +249,7 @@ describeInEngines("storage", (engine) => {
 // Only Chromium lets a test change the quota of a running page.
 it.skipIf(findChromium() === undefined)(
   "a quota that is used up: FULL with advice, reads go on, and so do writes once there is more",
+  { tags: "deep" },
   async ({ onTestFinished }) => {
     const [server, profile] = [new PageServer(await pageCode()), new Profile(findChromium() ?? "")];
     onTestFinished(() => profile.remove().then(() => server.close()));

@@ -352,7 +352,7 @@ it.for(["kept", "old"])("the same holds for a guest's row with the title %s", as
   });
 });
 
-it("a replaceAll stays set aside if the page ends between the rollback and its upload", async () => {
+it("a replaceAll stays set aside if the page ends between the rollback and its upload", { tags: "deep" }, async () => {
   for (let ms = 40; ms <= 100; ms += 10)
     await withRows(false, async (site, first) => {
       site.network.partition("ann", "server");

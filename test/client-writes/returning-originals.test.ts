@@ -143,7 +143,7 @@ function outcomeOf(kind: string, meanwhile?: Meanwhile) {
 
 const kinds = Object.keys(KINDS);
 
-it.for(kinds)("a removal from %s outlasts the return of the original", async (kind) => {
+it.for(kinds)("a removal from %s outlasts the return of the original", { tags: "deep" }, async (kind) => {
   for (const meanwhile of [undefined, "closes", "restarts", "is offline"] as const)
     expect([meanwhile, await outcomeOf(kind, meanwhile)]).toEqual([meanwhile, "early first kept lacking"]);
 });

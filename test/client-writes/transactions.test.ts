@@ -61,7 +61,7 @@ async function start() {
   };
 }
 
-it("keeps the other table's part of a transaction that is undone in one table", async () => {
+it("keeps the other table's part of a transaction that is undone in one table", { tags: "deep" }, async () => {
   await using site = await start();
   const { table, log } = site;
   void table.put(REFUSED);

@@ -50,7 +50,7 @@ describe("settings", () => {
     expect(result).toMatchObject({ status: 2, err: expect.stringContaining(message) as string });
   });
 
-  test("a file that is missing, and a bad variable", async () => {
+  test("a file that is missing, and a bad variable", { tags: "deep" }, async () => {
     expect(await coppice(["config", "--config", "/nowhere.json"])).toMatchObject({ status: 2 });
     const { status, err } = await coppice(["config"], { COPPICE_ALLOW_ANY: "yes" });
     expect({ status, err }).toMatchObject({ status: 2, err: expect.stringContaining("COPPICE_ALLOW_ANY") as string });

@@ -133,30 +133,34 @@ describe("a data directory", () => {
     expect(await onDatabase(data, contents)).toEqual(before);
   });
 
-  test("whose newest snapshot is corrupt is recovered from the previous one and the journal; the rest is kept aside", async () => {
-    const data = await twoGenerations();
-    const stored = await onDatabase(data, (backend) => inspectGroup(backend, MAP));
-    const apart = (stored?.snapshots ?? []).filter(({ key }) => key.startsWith("s"));
-    const newest = apart.toSorted((one, other) => (other.generation ?? 0) - (one.generation ?? 0))[0];
-    const damaged = await damage(data, newest?.key ?? "");
+  test(
+    "whose newest snapshot is corrupt is recovered from the previous one and the journal; the rest is kept aside",
+    { tags: "deep" },
+    async () => {
+      const data = await twoGenerations();
+      const stored = await onDatabase(data, (backend) => inspectGroup(backend, MAP));
+      const apart = (stored?.snapshots ?? []).filter(({ key }) => key.startsWith("s"));
+      const newest = apart.toSorted((one, other) => (other.generation ?? 0) - (one.generation ?? 0))[0];
+      const damaged = await damage(data, newest?.key ?? "");
 
-    const node = await startNode({ data, types: ["map"], snapshotIntervalMs: false });
-    const report = await node.recover();
-    expect(report.groups).toBe(1);
-    expect(report.failed).toEqual([]);
-    // The journal still reaches back to the previous generation, so nothing is missing.
-    expect(await node.value(MAP, "map")).toEqual({ a: LONG, b: 2, c: 3, d: 4 });
-    expect(report.degraded.map(({ id }) => id)).toEqual([MAP]);
-    expect(node.notices.map(({ code }) => code)).toContain("STORAGE_DAMAGED");
-    await node.mutate(MAP, "map", [["set", "e", 5]]);
-    await node.kill();
+      const node = await startNode({ data, types: ["map"], snapshotIntervalMs: false });
+      const report = await node.recover();
+      expect(report.groups).toBe(1);
+      expect(report.failed).toEqual([]);
+      // The journal still reaches back to the previous generation, so nothing is missing.
+      expect(await node.value(MAP, "map")).toEqual({ a: LONG, b: 2, c: 3, d: 4 });
+      expect(report.degraded.map(({ id }) => id)).toEqual([MAP]);
+      expect(node.notices.map(({ code }) => code)).toContain("STORAGE_DAMAGED");
+      await node.mutate(MAP, "map", [["set", "e", 5]]);
+      await node.kill();
 
-    const [aside, ...more] = await keysOf(data, "q");
-    expect(more).toEqual([]);
-    expect(await onDatabase(data, async (backend) => (await contents(backend)).get(aside ?? ""))).toBe(damaged);
-    const again = await startNode({ data, types: ["map"] });
-    expect(await again.value(MAP, "map")).toEqual({ a: LONG, b: 2, c: 3, d: 4, e: 5 });
-  });
+      const [aside, ...more] = await keysOf(data, "q");
+      expect(more).toEqual([]);
+      expect(await onDatabase(data, async (backend) => (await contents(backend)).get(aside ?? ""))).toBe(damaged);
+      const again = await startNode({ data, types: ["map"] });
+      expect(await again.value(MAP, "map")).toEqual({ a: LONG, b: 2, c: 3, d: 4, e: 5 });
+    },
+  );
 
   test(
     "without one whole snapshot gets its content back from a peer, and its own new writes reuse nothing",

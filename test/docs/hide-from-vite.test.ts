@@ -47,6 +47,7 @@ function project(files: Record<string, string>): string {
 
 it.for(LAYOUTS)(
   "Vite serves no storage behind $what",
+  { tags: "deep" },
   async ({ real, links, url, base = "/", storage = levelStorage }) => {
     const root = project({ "page.txt": "Hello" });
     const node = await createNode({ storage: storage(join(root, real)) });

@@ -7,6 +7,6 @@ test.each(PROGRAM_PAGES)("the examples of docs/%s are a program that prints what
   expect(printed).toEqual(promised);
 });
 
-test("these examples compile", async () => {
+test("these examples compile", { tags: "deep" }, async () => {
   expect(await compileDocuments(PROGRAM_PAGES)).toBe("");
 });

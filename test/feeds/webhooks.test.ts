@@ -82,7 +82,7 @@ test("a prefix sends the values of maps with different declarations, and of othe
     .toMatchObject({ replaces: false, entries: [{ key: "r", value: { id: "r", n: 1 } }] });
 });
 
-test("a large group arrives in bounded, signed pieces", async () => {
+test("a large group arrives in bounded, signed pieces", { tags: "deep" }, async () => {
   const receiver = new Receiver();
   const options = {
     url: await receiver.listen(),

@@ -18,7 +18,7 @@ const { rules } = (parse(packaged("alerts.yaml")) as { groups: [{ rules: Rule[] 
 const { panels } = JSON.parse(packaged("grafana-dashboard.json")) as { panels: { targets: { expr: string }[] }[] };
 const queries = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
 
-test("every variable is a setting, and node.json is accepted", async () => {
+test("every variable is a setting, and node.json is accepted", { tags: "deep" }, async () => {
   const { status, out } = await coppice(["config"], { COPPICE_CONFIG: join(ROOT, "packaging", "node.json") });
   expect(status).toBe(0);
   const named =

@@ -36,33 +36,37 @@ test("an answer larger than the queue goes on as soon as there is room", async (
   await expect.poll(() => b.group("m")?.events).toBe(300);
 });
 
-test("a peer that does not answer is asked again about the last write that waits, however many do", async () => {
-  const network = createMemoryNetwork();
-  const start = async (name: string): Promise<Awaited<ReturnType<typeof createNode>>> => {
-    const node = await createNode({ types: [gCounter], transport: network.transport(name), heartbeatMs: 50 });
-    closing.push(node);
-    return node;
-  };
-  const [a, b] = [await start("a"), await start("b")];
-  await b.connect("memory:/a");
-  const counter = await a.open("c", gCounter);
-  counter.mutate((c) => c.increment(1));
-  await expect.poll(() => b.group("c")?.events).toBe(1);
-  network.setFaults({ loss: 1 }, "b", "a");
-  const writes: Promise<void>[] = [];
-  for (let i = 0; i < 500; i++) {
-    writes.push(counter.mutate((c) => c.increment(1), { ack: { replicas: 1 }, timeoutMs: 60_000 }).then(() => {}));
-    await Promise.resolve();
-  }
-  await expect.poll(() => b.group("c")?.events).toBe(501);
-  const bytesOut = (): number => a.peers()[0]?.bytesOut ?? 0;
-  const before = bytesOut();
-  await new Promise((resolve) => setTimeout(resolve, 500));
-  // Each of the 500 with all that follow it, at every heartbeat, would be megabytes.
-  expect(bytesOut() - before).toBeLessThan(20_000);
-  network.clearFaults();
-  await Promise.all(writes);
-});
+test(
+  "a peer that does not answer is asked again about the last write that waits, however many do",
+  { tags: "deep" },
+  async () => {
+    const network = createMemoryNetwork();
+    const start = async (name: string): Promise<Awaited<ReturnType<typeof createNode>>> => {
+      const node = await createNode({ types: [gCounter], transport: network.transport(name), heartbeatMs: 50 });
+      closing.push(node);
+      return node;
+    };
+    const [a, b] = [await start("a"), await start("b")];
+    await b.connect("memory:/a");
+    const counter = await a.open("c", gCounter);
+    counter.mutate((c) => c.increment(1));
+    await expect.poll(() => b.group("c")?.events).toBe(1);
+    network.setFaults({ loss: 1 }, "b", "a");
+    const writes: Promise<void>[] = [];
+    for (let i = 0; i < 500; i++) {
+      writes.push(counter.mutate((c) => c.increment(1), { ack: { replicas: 1 }, timeoutMs: 60_000 }).then(() => {}));
+      await Promise.resolve();
+    }
+    await expect.poll(() => b.group("c")?.events).toBe(501);
+    const bytesOut = (): number => a.peers()[0]?.bytesOut ?? 0;
+    const before = bytesOut();
+    await new Promise((resolve) => setTimeout(resolve, 500));
+    // Each of the 500 with all that follow it, at every heartbeat, would be megabytes.
+    expect(bytesOut() - before).toBeLessThan(20_000);
+    network.clearFaults();
+    await Promise.all(writes);
+  },
+);
 
 test("two nodes that cannot join each other's states ask each other now and then, not without end", async () => {
   // Both relays keep what they are given without its type's code, and so cannot merge it.
@@ -135,28 +139,32 @@ test("an event that waits for one before it follows the state that brings that o
   await story.conclude();
 });
 
-test("a new peer gets all groups of a node that keeps none of them loaded, and is not asked for them", async () => {
-  const notices: string[] = [];
-  const own = (): Partial<Parameters<typeof createNode>[0]> => ({
-    storage: new SimulatedDisk().backend(),
-    limits: { idleBytesMax: 1 },
-    heartbeatMs: 50,
-    // Compared again and again while the groups are on their way.
-    syncIntervalMs: 50,
-    onNotice: ({ code }) => void notices.push(code),
-  });
-  const [a, b] = await pair(own(), own());
-  const count = 500;
-  for (let index = 0; index < count; index++) {
-    const counter = await a.open(["d", index], gCounter);
-    counter.mutate((c) => c.increment(1));
-    counter.close();
-  }
-  await expect.poll(() => a.group(["d", 0])?.phase).toBe("stored");
-  await b.connect("memory:/a");
-  const events = (): number => [...b.groups()].reduce((sum, group) => sum + group.events, 0);
-  await expect.poll(events).toBe(count);
-  // It wants each by a few bytes; a question about each, and an answer, would be a hundred.
-  expect(a.peers()[0]?.bytesIn).toBeLessThan(30 * count);
-  expect(notices).toEqual([]);
-});
+test(
+  "a new peer gets all groups of a node that keeps none of them loaded, and is not asked for them",
+  { tags: "deep" },
+  async () => {
+    const notices: string[] = [];
+    const own = (): Partial<Parameters<typeof createNode>[0]> => ({
+      storage: new SimulatedDisk().backend(),
+      limits: { idleBytesMax: 1 },
+      heartbeatMs: 50,
+      // Compared again and again while the groups are on their way.
+      syncIntervalMs: 50,
+      onNotice: ({ code }) => void notices.push(code),
+    });
+    const [a, b] = await pair(own(), own());
+    const count = 500;
+    for (let index = 0; index < count; index++) {
+      const counter = await a.open(["d", index], gCounter);
+      counter.mutate((c) => c.increment(1));
+      counter.close();
+    }
+    await expect.poll(() => a.group(["d", 0])?.phase).toBe("stored");
+    await b.connect("memory:/a");
+    const events = (): number => [...b.groups()].reduce((sum, group) => sum + group.events, 0);
+    await expect.poll(events).toBe(count);
+    // It wants each by a few bytes; a question about each, and an answer, would be a hundred.
+    expect(a.peers()[0]?.bytesIn).toBeLessThan(30 * count);
+    expect(notices).toEqual([]);
+  },
+);

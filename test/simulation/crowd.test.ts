@@ -42,17 +42,21 @@ function byLinks({ members }: Crowd): Member[] {
 }
 
 describe("a mesh that is not full", () => {
-  test("carries a write, presence and a broadcast in under three frames for each member", async () => {
-    const crowd = await mesh(1, 20, 0.75);
-    const { members } = crowd;
-    const [sender] = byLinks(crowd).slice(-1) as [Member];
-    expect(writeAt(crowd, members.slice(0, 5), 1)).toBeLessThan(3 * 20);
-    expect(crowd.pushesOf(() => sender.core.presence.set(sender.group, Uint8Array.of(1)))).toBeLessThan(3 * 20);
-    expect(members.filter(({ core, group }) => !core.presence.states(group).has(sender.name))).toEqual([]);
-    expect(crowd.pushesOf(() => sender.core.broadcasts.send(sender.group, Uint8Array.of(1)))).toBeLessThan(3 * 20);
-    expect(members.map(({ broadcasts }) => broadcasts)).toEqual(members.map((member) => Number(member !== sender)));
-    expect(crowd.idleBytesPerSecond(10)).toBeLessThan(400);
-  });
+  test(
+    "carries a write, presence and a broadcast in under three frames for each member",
+    { tags: "deep" },
+    async () => {
+      const crowd = await mesh(1, 20, 0.75);
+      const { members } = crowd;
+      const [sender] = byLinks(crowd).slice(-1) as [Member];
+      expect(writeAt(crowd, members.slice(0, 5), 1)).toBeLessThan(3 * 20);
+      expect(crowd.pushesOf(() => sender.core.presence.set(sender.group, Uint8Array.of(1)))).toBeLessThan(3 * 20);
+      expect(members.filter(({ core, group }) => !core.presence.states(group).has(sender.name))).toEqual([]);
+      expect(crowd.pushesOf(() => sender.core.broadcasts.send(sender.group, Uint8Array.of(1)))).toBeLessThan(3 * 20);
+      expect(members.map(({ broadcasts }) => broadcasts)).toEqual(members.map((member) => Number(member !== sender)));
+      expect(crowd.idleBytesPerSecond(10)).toBeLessThan(400);
+    },
+  );
 
   test("carries presence of a group without events through the members that have it open", async () => {
     const crowd = await mesh(2, 16, 0.75);

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { IS_FULL } from "../support/depth.ts";
+import { IS_FULL, IS_QUICK } from "../support/depth.ts";
 import { ACTIONS, exhaust } from "./exhaustive.ts";
 import { FAULT_KINDS, PROFILES, drawPlan } from "./plan.ts";
 import { World } from "./world.ts";
@@ -9,7 +9,7 @@ import { World } from "./world.ts";
 /** Seeds from a place of their own, so that they are not those that were run while the simulation was written. */
 const FROM = 7_000_000;
 
-const SEEDS = IS_FULL ? 20 : 3;
+const SEEDS = IS_FULL ? 20 : IS_QUICK ? 1 : 4;
 
 describe("the simulation", () => {
   test("the same seed gives the same run", async () => {

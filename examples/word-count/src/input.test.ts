@@ -36,7 +36,7 @@ describe("chunks", () => {
     { minLength: 1, maxLength: 4 },
   );
 
-  test("hold every word exactly once, wherever they are cut", async () => {
+  test("hold every word exactly once, wherever they are cut", { tags: "deep" }, async () => {
     await fc.assert(
       fc.asyncProperty(
         texts,

@@ -118,7 +118,7 @@ describe(`every history of two replicas and ${depth} steps`, () => {
     expect(states).toBeGreaterThan(100);
   });
 
-  it("of a map of values", () => {
+  it("of a map of values", { tags: "deep" }, () => {
     const set = (value: number) => (map: { set(key: string, value: number): void }) => {
       map.set("k", value);
       return { op: "set", path: ["k"], value } as const;

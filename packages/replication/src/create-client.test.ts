@@ -7,7 +7,7 @@ import { saveState } from "./node/save-state.ts";
 
 const map = lwwMap<number>();
 
-it("fetches what it has missed, by sketch too, writes, and reads behind a barrier", async () => {
+it("fetches what it has missed, by sketch too, writes, and reads behind a barrier", { tags: "deep" }, async () => {
   const network = createMemoryNetwork();
   const access = { identify: (id: string) => ({ id, rules: { write: [["n"]] } }) };
   const server = await createNode({ types: [map], clients: network.transport("server"), access });

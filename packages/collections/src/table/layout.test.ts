@@ -124,7 +124,7 @@ describe("partitions", () => {
     expect([table.size, codes]).toEqual([1, ["LAYOUT_CONFLICT", "TYPE_CONFLICT"]]);
   });
 
-  it("of another number are told when they come from a peer", async () => {
+  it("of another number are told when they come from a peer", { tags: "deep" }, async () => {
     await using pair = await Pair.start();
     pair.cut();
     using here = await openTable(pair.a, spread);

@@ -179,6 +179,7 @@ it.for(["none", "read"] as const)("a row stays if its copy is refused at the lev
 
 it.for(["write", "read", "none"] as const)(
   "after a timeout, a saved table has the copy only if it was accepted: %s",
+  { tags: "deep" },
   async (level) => {
     const { network, table, move, saved } = await startMove(level);
     network.partition("client", "server");

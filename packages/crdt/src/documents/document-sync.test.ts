@@ -2,6 +2,7 @@
  * Yjs and Automerge documents through a shell that loses, reorders, restarts and forgets its log, against what the
  * libraries' own sync makes of the same operations.
  */
+// @module-tag deep
 import * as A from "@automerge/automerge";
 import { describe, expect, it } from "vitest";
 import * as Y from "yjs";

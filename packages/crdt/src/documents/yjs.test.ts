@@ -52,7 +52,7 @@ describe("Yjs documents", () => {
     expect(b?.value()).toEqual({ body: "Hello", meta: { n: 1 } });
   });
 
-  it("read as documents that Yjs syncs by itself", () => {
+  it("read as documents that Yjs syncs by itself", { tags: "deep" }, () => {
     for (let seed = 1; seed <= 60; seed++) {
       const replicas = randomHistory({ type, operations, onThrow: "publish" }, new Random(seed), 40);
       syncAll(replicas);

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from "vitest";
 import { lwwMap } from "../types/lww-map.ts";
 import type { CrdtType, EventWalk, MutatorOf, Transaction } from "../type.ts";

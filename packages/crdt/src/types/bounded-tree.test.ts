@@ -44,7 +44,7 @@ crdtSuite({
 });
 
 describe("the bound", () => {
-  it("holds on every replica after every step, and rights add up to the value", () => {
+  it("holds on every replica after every step, and rights add up to the value", { tags: "deep" }, () => {
     for (let seed = 1; seed <= 200; seed++) {
       randomHistory({ type: boundedCounter, operations: spending }, new Random(seed), 40, (replica) => {
         const view = boundedCounter.view(replica.state);
@@ -101,7 +101,7 @@ crdtSuite({
 });
 
 describe("trees", () => {
-  it("show every node exactly once, whatever is moved", () => {
+  it("show every node exactly once, whatever is moved", { tags: "deep" }, () => {
     for (let seed = 1; seed <= 200; seed++) {
       randomHistory({ type: tree<number>(), operations: growing }, new Random(seed), 40, (replica) => {
         const shown: string[] = [];

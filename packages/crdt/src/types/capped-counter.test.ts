@@ -30,7 +30,7 @@ const operations: SuiteOperation<MutatorOf<typeof type>>[] = [
 crdtSuite({ describe, it, type, operations, runs: 30 });
 
 describe("cappedCounter", () => {
-  it("reaches its limit and never passes it, also where it is removed and made again", () => {
+  it("reaches its limit and never passes it, also where it is removed and made again", { tags: "deep" }, () => {
     let reached = 0;
     for (let seed = 1; seed <= 40; seed++) {
       randomHistory({ type, operations }, new Random(seed), 80, (replica) =>

@@ -179,7 +179,7 @@ describe("rights", () => {
 });
 
 describe("credentials", () => {
-  test("are renewed on the same link, and writes wait while there is none", async () => {
+  test("are renewed on the same link, and writes wait while there is none", { tags: "deep" }, async () => {
     await using app = new Application();
     const server = await app.server();
     let [issued, isDown] = [0, false];
@@ -241,7 +241,7 @@ describe("credentials", () => {
 });
 
 describe("own writes", () => {
-  test("outlive a restart and the limits, and arrive unopened", async () => {
+  test("outlive a restart and the limits, and arrive unopened", { tags: "deep" }, async () => {
     await using app = new Application();
     app.users.set("ann", ANN);
     const server = await app.server({ limits: { clientEventsPerSecondMax: 400 } });
@@ -288,7 +288,7 @@ describe("own writes", () => {
     expect(await again.superseded()).toEqual([first]);
   });
 
-  test("that were moved aside during their commit are not sent when the right is back", async () => {
+  test("that were moved aside during their commit are not sent when the right is back", { tags: "deep" }, async () => {
     await using app = new Application();
     app.grant("ann", NOTE, "write");
     const server = await app.server();
@@ -325,7 +325,7 @@ describe("own writes", () => {
     await note.mutate((map) => map.set("a", "short"), TAKEN);
   });
 
-  test("that follow what the members have lost are rebased in the end", async () => {
+  test("that follow what the members have lost are rebased in the end", { tags: "deep" }, async () => {
     await using app = new Application();
     app.users.set("ann", ANN);
     await write(await app.server(), NOTE, "lost");
@@ -352,7 +352,7 @@ describe("own writes", () => {
     expect((await ann.readSuperseded(NOTE, 1))?.value).toMatchObject({ lost: "x" });
   });
 
-  test("count again once a copy of an epoch that the members have lost is moved aside", async () => {
+  test("count again once a copy of an epoch that the members have lost is moved aside", { tags: "deep" }, async () => {
     await using app = new Application();
     app.grant("ann", NOTE, "write");
     const server = await app.server();
@@ -370,38 +370,42 @@ describe("own writes", () => {
     expect((await ann.readSuperseded(NOTE, 3))?.value).toEqual({ lost: "x" });
   });
 
-  test.each(["before", "after"])("made %s it gave up on events count if those arrive", async (when) => {
-    await using app = new Application();
-    app.users.set("ann", ANN);
-    const [server, behind] = [await app.server(), await app.server({}, "behind")];
-    await write(server, NOTE, "late");
-    const ann = await app.client("ann", { syncIntervalMs: 10 }, []);
-    const first = await ann.connect(`memory:/${DOOR}`);
-    const note = await ann.open(NOTE, notes);
-    await expect.poll(() => note.value(), SOON).toEqual({ late: "x" });
-    await ann.disconnect(first);
-    if (when === "before") await write(ann, NOTE, "own");
-    // The link ends before the request for the server's state is answered.
-    const take = Reflect.get(ClientGate.prototype, "take");
-    let hasGivenUp = false;
-    using spy = vi.spyOn(ClientGate.prototype, "take");
-    spy.mockImplementation(function (this: ClientGate, client, message, bytes) {
-      hasGivenUp ||= message.kind === "vector" && message.group.epoch === 0;
-      if (!hasGivenUp) take.call(this, client, message, bytes);
-    });
-    await write(behind, NOTE, "other");
-    const link = await ann.connect("memory:/behind-clients");
-    await expect.poll(() => hasGivenUp, SOON).toBe(true);
-    await ann.disconnect(link);
-    spy.mockRestore();
-    if (when === "after") await write(ann, NOTE, "own");
-    await behind.connect("memory:/server");
-    await expect.poll(() => read(behind, NOTE), SOON).toHaveProperty("late");
-    await ann.connect("memory:/behind-clients");
-    await note.mutate((map) => map.set("last", "x"), TAKEN);
-    expect(await read(behind, NOTE)).toEqual({ late: "x", other: "x", own: "x", last: "x" });
-    expect(await ann.superseded()).toEqual([]);
-  });
+  test.each(["before", "after"])(
+    "made %s it gave up on events count if those arrive",
+    { tags: "deep" },
+    async (when) => {
+      await using app = new Application();
+      app.users.set("ann", ANN);
+      const [server, behind] = [await app.server(), await app.server({}, "behind")];
+      await write(server, NOTE, "late");
+      const ann = await app.client("ann", { syncIntervalMs: 10 }, []);
+      const first = await ann.connect(`memory:/${DOOR}`);
+      const note = await ann.open(NOTE, notes);
+      await expect.poll(() => note.value(), SOON).toEqual({ late: "x" });
+      await ann.disconnect(first);
+      if (when === "before") await write(ann, NOTE, "own");
+      // The link ends before the request for the server's state is answered.
+      const take = Reflect.get(ClientGate.prototype, "take");
+      let hasGivenUp = false;
+      using spy = vi.spyOn(ClientGate.prototype, "take");
+      spy.mockImplementation(function (this: ClientGate, client, message, bytes) {
+        hasGivenUp ||= message.kind === "vector" && message.group.epoch === 0;
+        if (!hasGivenUp) take.call(this, client, message, bytes);
+      });
+      await write(behind, NOTE, "other");
+      const link = await ann.connect("memory:/behind-clients");
+      await expect.poll(() => hasGivenUp, SOON).toBe(true);
+      await ann.disconnect(link);
+      spy.mockRestore();
+      if (when === "after") await write(ann, NOTE, "own");
+      await behind.connect("memory:/server");
+      await expect.poll(() => read(behind, NOTE), SOON).toHaveProperty("late");
+      await ann.connect("memory:/behind-clients");
+      await note.mutate((map) => map.set("last", "x"), TAKEN);
+      expect(await read(behind, NOTE)).toEqual({ late: "x", other: "x", own: "x", last: "x" });
+      expect(await ann.superseded()).toEqual([]);
+    },
+  );
 
   test("follow the server's clock, and go to the next server when one is lost", async () => {
     await using app = new Application();

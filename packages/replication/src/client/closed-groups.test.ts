@@ -7,44 +7,48 @@ import { Application } from "./clients.test-support.ts";
 
 const DAY_MS = 24 * 3_600_000;
 
-test.for([3, 330])("of %i closed groups, only the revoked and deleted ones are removed", async (count) => {
-  await using app = new Application();
-  const disk = new SimulatedDisk();
-  const server = await app.server({ types: [notes] });
-  const ids = Array.from({ length: count }, (_, n) => ["notes", `n${n}`]);
-  const [deleted, kept, revoked] = [["notes", "n0"], ["notes", "n1"], ids.slice(2)];
-  const visit = async (day: number) => {
+test.for([3, 330])(
+  "of %i closed groups, only the revoked and deleted ones are removed",
+  { tags: "deep" },
+  async (count) => {
+    await using app = new Application();
+    const disk = new SimulatedDisk();
+    const server = await app.server({ types: [notes] });
+    const ids = Array.from({ length: count }, (_, n) => ["notes", `n${n}`]);
+    const [deleted, kept, revoked] = [["notes", "n0"], ["notes", "n1"], ids.slice(2)];
+    const visit = async (day: number) => {
+      await app.stop("ann");
+      return await app.client("ann", { types: [notes], storage: disk.backend(), now: () => Date.now() + day * DAY_MS });
+    };
+    for (const id of ids) {
+      app.grant("ann", id, "write");
+      await (await server.open(id, notes)).mutate((map) => map.set("a", "x"));
+    }
+    let ann = await visit(0);
+    await expect.poll(() => ann.login).toBe("accepted");
+    await Promise.all(ids.map(async (id) => (await ann.open(id, notes)).synced()));
+    await expect.poll(() => ids.every((id) => ann.group(id)?.events === 1)).toBe(true);
     await app.stop("ann");
-    return await app.client("ann", { types: [notes], storage: disk.backend(), now: () => Date.now() + day * DAY_MS });
-  };
-  for (const id of ids) {
-    app.grant("ann", id, "write");
-    await (await server.open(id, notes)).mutate((map) => map.set("a", "x"));
-  }
-  let ann = await visit(0);
-  await expect.poll(() => ann.login).toBe("accepted");
-  await Promise.all(ids.map(async (id) => (await ann.open(id, notes)).synced()));
-  await expect.poll(() => ids.every((id) => ann.group(id)?.events === 1)).toBe(true);
-  await app.stop("ann");
 
-  await server.delete(deleted);
-  await (await server.open(kept, notes)).mutate((map) => map.set("b", "x"));
-  for (const id of revoked) app.grant("ann", id, "none");
-  ann = await visit(2);
-  const { core, serverLink } = openRole(ann).driver;
-  await expect
-    .poll(() => [...core.levels.entries.values()].filter(({ level }) => level === "none"))
-    .toHaveLength(count - 2);
-  await expect.poll(() => ann.group(deleted)).toBeUndefined();
-  await expect.poll(() => core.selection.selections.size).toBeLessThanOrEqual(256);
-  // Otherwise the next visit would continue this review, and leave the first keys to that of the next day.
-  await expect.poll(() => serverLink?.outbox.record.review?.[0]).toBeGreaterThan(Date.now() + DAY_MS);
-  expect(revoked.every((id) => ann.group(id) !== undefined)).toBe(true);
+    await server.delete(deleted);
+    await (await server.open(kept, notes)).mutate((map) => map.set("b", "x"));
+    for (const id of revoked) app.grant("ann", id, "none");
+    ann = await visit(2);
+    const { core, serverLink } = openRole(ann).driver;
+    await expect
+      .poll(() => [...core.levels.entries.values()].filter(({ level }) => level === "none"))
+      .toHaveLength(count - 2);
+    await expect.poll(() => ann.group(deleted)).toBeUndefined();
+    await expect.poll(() => core.selection.selections.size).toBeLessThanOrEqual(256);
+    // Otherwise the next visit would continue this review, and leave the first keys to that of the next day.
+    await expect.poll(() => serverLink?.outbox.record.review?.[0]).toBeGreaterThan(Date.now() + DAY_MS);
+    expect(revoked.every((id) => ann.group(id) !== undefined)).toBe(true);
 
-  ann = await visit(10);
-  await expect.poll(() => ids.filter((id) => ann.group(id) !== undefined)).toEqual([kept]);
-  expect([ann.group(kept)?.events, await ann.superseded()]).toEqual([1, []]);
-});
+    ann = await visit(10);
+    await expect.poll(() => ids.filter((id) => ann.group(id) !== undefined)).toEqual([kept]);
+    expect([ann.group(kept)?.events, await ann.superseded()]).toEqual([1, []]);
+  },
+);
 
 test("a revoked group is removed although the clock was ahead at the revocation", async () => {
   await using app = new Application();
@@ -64,7 +68,7 @@ test("a revoked group is removed although the clock was ahead at the revocation"
   await expect.poll(() => ann.group(id)).toBeUndefined();
 });
 
-test("a comparison during the review downloads no closed group", async () => {
+test("a comparison during the review downloads no closed group", { tags: "deep" }, async () => {
   await using app = new Application();
   const [disk, id] = [new SimulatedDisk(), ["notes", "n"]];
   const server = await app.server({ types: [notes] });

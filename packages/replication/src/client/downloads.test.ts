@@ -164,6 +164,7 @@ test.concurrent.for([
   ["member", 1],
 ] as const)(
   "synced() of a %s waits for the next link if one breaks after %i fragments",
+  { tags: "deep" },
   async ([role, fragments], { expect }) => {
     await using app = new Application();
     const line = new Line();

@@ -100,23 +100,27 @@ test("a client names its selections when the server remembers others", async () 
   expect(lists).toEqual(["number", "object"]);
 });
 
-test("groups that are opened before the login is answered are selected and requested once", async () => {
-  await using app = new Application();
-  const login = gate();
-  const identify = (id: string) => login.opened.then(() => ({ id }));
-  const server = await app.server({ access: { ...app.access, identify } });
-  const ids = idsOf(400);
-  for (const id of ids) app.grant("ann", id, "read");
-  await Promise.all(ids.map((id) => write(server, id, "x")));
-  const { client, tap } = await tapped(app);
-  const opening = Promise.all(ids.map((id) => client.open(id, notes)));
-  await expect.poll(() => tap.frames.flat().length, SOON).toBeGreaterThan(200);
-  login.open();
-  const opened = await opening;
-  await expect.poll(() => opened.every((note) => note.value()["text"] === "x"), SOON).toBe(true);
-  const count = (wanted: string): number => tap.frames.flat().filter(({ kind }) => kind === wanted).length;
-  expect([count("select"), count("vector")]).toEqual([400, 400]);
-});
+test(
+  "groups that are opened before the login is answered are selected and requested once",
+  { tags: "deep" },
+  async () => {
+    await using app = new Application();
+    const login = gate();
+    const identify = (id: string) => login.opened.then(() => ({ id }));
+    const server = await app.server({ access: { ...app.access, identify } });
+    const ids = idsOf(400);
+    for (const id of ids) app.grant("ann", id, "read");
+    await Promise.all(ids.map((id) => write(server, id, "x")));
+    const { client, tap } = await tapped(app);
+    const opening = Promise.all(ids.map((id) => client.open(id, notes)));
+    await expect.poll(() => tap.frames.flat().length, SOON).toBeGreaterThan(200);
+    login.open();
+    const opened = await opening;
+    await expect.poll(() => opened.every((note) => note.value()["text"] === "x"), SOON).toBe(true);
+    const count = (wanted: string): number => tap.frames.flat().filter(({ kind }) => kind === wanted).length;
+    expect([count("select"), count("vector")]).toEqual([400, 400]);
+  },
+);
 
 test.each(["open", "pin"])("a client goes on to the member that has the domain, at %s", async (how) => {
   await using app = new Application();

@@ -163,7 +163,7 @@ describe("a wrong clock", () => {
     expect((await server.open(ID, notes)).value()).toEqual({ earlier: "device", later: "server" });
   });
 
-  test("is corrected in many large groups without a retry for each", async () => {
+  test("is corrected in many large groups without a retry for each", { tags: "deep" }, async () => {
     await using site = new Site();
     const server = await site.serve();
     const ids = Array.from({ length: 100 }, (_, n) => ["notes", `n${n}`]);
@@ -236,27 +236,31 @@ describe("a server that was restored", () => {
     await expect.poll(stateOf(device)).toEqual(SAVED);
   });
 
-  test.each([false, true])("is not called saved while it lacks a write of another (pinned: %s)", async (isPinned) => {
-    await using site = new Site();
-    await set(await site.serve(), "only copy");
-    let device = await site.device();
-    if (isPinned) await device.pin(["notes"]);
-    await device.connect(DOOR);
-    const replica = await device.open(ID, notes);
-    await expect.poll(() => replica.value()).toEqual({ "only copy": "x" });
-    await expect.poll(stateOf(device)).toEqual(SAVED);
-    device = await site.device({ syncIntervalMs: 60_000 });
-    site.serverDisk = new SimulatedDisk();
-    await site.serve();
-    if (!isPinned) await device.open(ID, notes);
-    await device.connect(DOOR);
-    await expect.poll(stateOf(device)).toMatchObject({ status: "saved here", hasUnsent: true });
-    device = await site.device();
-    expect(stateOf(device)()).toMatchObject({ status: "offline", hasUnsent: true });
-    await device.connect(DOOR);
-    await expect.poll(stateOf(device)).toEqual({ ...SAVED, setAside: 1 });
-    expect((await device.readSuperseded(ID, 1))?.value).toEqual({ "only copy": "x" });
-  });
+  test.each([false, true])(
+    "is not called saved while it lacks a write of another (pinned: %s)",
+    { tags: "deep" },
+    async (isPinned) => {
+      await using site = new Site();
+      await set(await site.serve(), "only copy");
+      let device = await site.device();
+      if (isPinned) await device.pin(["notes"]);
+      await device.connect(DOOR);
+      const replica = await device.open(ID, notes);
+      await expect.poll(() => replica.value()).toEqual({ "only copy": "x" });
+      await expect.poll(stateOf(device)).toEqual(SAVED);
+      device = await site.device({ syncIntervalMs: 60_000 });
+      site.serverDisk = new SimulatedDisk();
+      await site.serve();
+      if (!isPinned) await device.open(ID, notes);
+      await device.connect(DOOR);
+      await expect.poll(stateOf(device)).toMatchObject({ status: "saved here", hasUnsent: true });
+      device = await site.device();
+      expect(stateOf(device)()).toMatchObject({ status: "offline", hasUnsent: true });
+      await device.connect(DOOR);
+      await expect.poll(stateOf(device)).toEqual({ ...SAVED, setAside: 1 });
+      expect((await device.readSuperseded(ID, 1))?.value).toEqual({ "only copy": "x" });
+    },
+  );
 
   test("gets a document back without the wait, and the editor stays bound", async () => {
     await using site = new Site();
@@ -283,21 +287,25 @@ describe("a server that was restored", () => {
     return { device, counter, former: site.serverDisk };
   }
 
-  test("gets increments that were never sent, also after a restart, and counts them once", async () => {
-    await using site = new Site();
-    const { device, former } = await losing(site);
-    await site.stop("server");
-    await expect.poll(() => device.login).toBe("offline");
-    await add(device, 1);
-    const restarted = await site.device();
-    await add(restarted, 2);
-    site.serverDisk = new SimulatedDisk();
-    const there = await (await site.serve()).open(ID, gCounter);
-    await restarted.connect(DOOR);
-    await expect.poll(() => there.value()).toBe(3);
-    await site.server({ storage: former.backend() }, "returned", ["server"]);
-    await expect.poll(() => there.value()).toBe(103);
-  });
+  test(
+    "gets increments that were never sent, also after a restart, and counts them once",
+    { tags: "deep" },
+    async () => {
+      await using site = new Site();
+      const { device, former } = await losing(site);
+      await site.stop("server");
+      await expect.poll(() => device.login).toBe("offline");
+      await add(device, 1);
+      const restarted = await site.device();
+      await add(restarted, 2);
+      site.serverDisk = new SimulatedDisk();
+      const there = await (await site.serve()).open(ID, gCounter);
+      await restarted.connect(DOOR);
+      await expect.poll(() => there.value()).toBe(3);
+      await site.server({ storage: former.backend() }, "returned", ["server"]);
+      await expect.poll(() => there.value()).toBe(103);
+    },
+  );
 
   test.for([
     ["its own group", false],
@@ -343,7 +351,7 @@ describe("a server that was restored", () => {
     },
   );
 
-  test("does not get a new copy of an increment that another member may hold", async () => {
+  test("does not get a new copy of an increment that another member may hold", { tags: "deep" }, async () => {
     await using site = new Site();
     const { device, former } = await losing(site);
     site.network.setFaults({ loss: 1 }, "server-clients", "device");
@@ -364,7 +372,7 @@ describe("a server that was restored", () => {
     await expect.poll(() => there.value()).toBe(103);
   });
 
-  test("gets no increment from a store that a version without the outbox has used", async () => {
+  test("gets no increment from a store that a version without the outbox has used", { tags: "deep" }, async () => {
     await using site = new Site();
     const { device } = await losing(site);
     await site.stop("server");

@@ -62,7 +62,7 @@ test("an upload does not continue once the user has lost the permission to write
   expect(server.group(["a"])).toBeUndefined();
 });
 
-test("a write is uploaded once although the credential expires meanwhile", async () => {
+test("a write is uploaded once although the credential expires meanwhile", { tags: "deep" }, async () => {
   await using app = new Application();
   const line = new Line();
   const server = await app.server({ types });

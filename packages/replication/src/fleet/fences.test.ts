@@ -97,23 +97,27 @@ test("an edit that the next server has refused does not count, and the edits of 
   await lab.expectAll([ofBob, await a.open(["text"], type), await b.open(["text"], type)], { text: "bob old" });
 });
 
-test.each([false, true])("a deletion that the next server has refused does not count; recreated: %s", async (again) => {
-  await using lab = new StallLab();
-  const { a, b, ann, ofB } = await start(lab);
-  const stalled = lab.stall();
-  await ann.delete(STOCK);
-  if (again) void add(await ann.open(STOCK, stock, { recreate: true }), "sofa", 1);
-  await stalled;
-  lab.users.set("ann", { id: "ann", rules: { write: [[]] } });
-  await lab.move(ann);
-  await expect.poll(() => ann.group(STOCK)?.epoch, SOON).toBe(1);
-  const ofAnn = await openStock(ann);
-  expect(await add(ofAnn, "lamp", 10)).toBe("counts");
-  lab.resume();
-  await a.sync();
-  await b.sync();
-  await lab.expectAll([ofAnn, ofB, await openStock(a), await openStock(await lab.fleetServer("c"))], { lamp: 11 });
-});
+test.each([false, true])(
+  "a deletion that the next server has refused does not count; recreated: %s",
+  { tags: "deep" },
+  async (again) => {
+    await using lab = new StallLab();
+    const { a, b, ann, ofB } = await start(lab);
+    const stalled = lab.stall();
+    await ann.delete(STOCK);
+    if (again) void add(await ann.open(STOCK, stock, { recreate: true }), "sofa", 1);
+    await stalled;
+    lab.users.set("ann", { id: "ann", rules: { write: [[]] } });
+    await lab.move(ann);
+    await expect.poll(() => ann.group(STOCK)?.epoch, SOON).toBe(1);
+    const ofAnn = await openStock(ann);
+    expect(await add(ofAnn, "lamp", 10)).toBe("counts");
+    lab.resume();
+    await a.sync();
+    await b.sync();
+    await lab.expectAll([ofAnn, ofB, await openStock(a), await openStock(await lab.fleetServer("c"))], { lamp: 11 });
+  },
+);
 
 test("the writes that a refused deletion has erased are rejected, or sent again", async () => {
   await using lab = new StallLab();

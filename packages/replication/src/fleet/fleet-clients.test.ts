@@ -189,7 +189,7 @@ describe("clients of a fleet", () => {
     },
   );
 
-  it("lose a right whose grant the database refuses", async () => {
+  it("lose a right whose grant the database refuses", { tags: "deep" }, async () => {
     await using lab = new FleetLab();
     const identify: typeof lab.access.identify = () => {
       const isGranted = grants.value() > 0;

@@ -75,7 +75,7 @@ test("a wrong invite is refused, and leaves the peer outside", async () => {
   expect(host.links.size).toBe(0);
 });
 
-test("an invite that leads to another peer than it names is not presented", async () => {
+test("an invite that leads to another peer than it names is not presented", { tags: "deep" }, async () => {
   const admission = new OneInvite();
   const host = await lab.start({ allow: [], admission });
   const other = await lab.intruder();
@@ -105,7 +105,7 @@ test.each([
   ["nothing", Uint8Array.of(0)],
   ["too much", new Uint8Array(1000).fill(255)],
   ["another invite", Uint8Array.of(3, 1, 2, 3)],
-])("presenting %s ends the connection", async (_name, bytes) => {
+])("presenting %s ends the connection", { tags: "deep" }, async (_name, bytes) => {
   const admission = new OneInvite();
   const host = await lab.start({ allow: [], admission });
   const intruder = await lab.intruder();

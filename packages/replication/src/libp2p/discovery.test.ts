@@ -130,6 +130,7 @@ describe("multicast DNS", () => {
   // Needs a network namespace, so that no test multicasts into a real network.
   it.skipIf(!canUnshare)(
     "finds those on the local network that are admitted, and ends with the transport",
+    { tags: "deep" },
     async () => {
       const node = [process.execPath, "--input-type=module", "-e", PROGRAM];
       const child = spawn("unshare", ["-n", "sh", "-c", NAMESPACE, "sh", ...node], {

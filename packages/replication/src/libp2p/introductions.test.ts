@@ -58,31 +58,35 @@ class OpenRoll implements Admission, Roll {
   }
 }
 
-test("members tell each other whom they admit, over others too, and drop whoever is removed", async () => {
-  const rolls = [new OpenRoll(), new OpenRoll(), new OpenRoll()] as const;
-  const [first, second, third] = rolls;
-  const a = await lab.start({ allow: [], admission: first, heartbeatMs: 200 });
-  const b = await lab.start({ allow: [], peers: [a.address], admission: second, heartbeatMs: 200 });
-  first.decide({ peer: b.id, at: 1, isRemoved: false, label: "" });
-  await a.until("link to b", () => a.links.has(b.id));
-  const c = await lab.start({ allow: [], peers: [b.address], admission: third, heartbeatMs: 200 });
-  second.decide({ peer: c.id, at: 1, isRemoved: false, label: "" });
-  await b.until("link to c", () => b.links.has(c.id));
-  const newcomer = await lab.start({ peers: [a.address, c.address], admission: new OpenRoll() });
-  await pause(300);
-  expect(c.links.has(newcomer.id)).toBe(false);
-  first.decide({ peer: newcomer.id, at: 5, isRemoved: false, label: "new" });
-  await c.until("link to the newcomer", () => c.links.has(newcomer.id));
-  expect(third.known.get(newcomer.id)).toEqual({ peer: newcomer.id, at: 5, isRemoved: false, label: "new" });
-  await expect.poll(() => third.told.some(({ members }) => members.includes(a.id))).toBe(true);
+test(
+  "members tell each other whom they admit, over others too, and drop whoever is removed",
+  { tags: "deep" },
+  async () => {
+    const rolls = [new OpenRoll(), new OpenRoll(), new OpenRoll()] as const;
+    const [first, second, third] = rolls;
+    const a = await lab.start({ allow: [], admission: first, heartbeatMs: 200 });
+    const b = await lab.start({ allow: [], peers: [a.address], admission: second, heartbeatMs: 200 });
+    first.decide({ peer: b.id, at: 1, isRemoved: false, label: "" });
+    await a.until("link to b", () => a.links.has(b.id));
+    const c = await lab.start({ allow: [], peers: [b.address], admission: third, heartbeatMs: 200 });
+    second.decide({ peer: c.id, at: 1, isRemoved: false, label: "" });
+    await b.until("link to c", () => b.links.has(c.id));
+    const newcomer = await lab.start({ peers: [a.address, c.address], admission: new OpenRoll() });
+    await pause(300);
+    expect(c.links.has(newcomer.id)).toBe(false);
+    first.decide({ peer: newcomer.id, at: 5, isRemoved: false, label: "new" });
+    await c.until("link to the newcomer", () => c.links.has(newcomer.id));
+    expect(third.known.get(newcomer.id)).toEqual({ peer: newcomer.id, at: 5, isRemoved: false, label: "new" });
+    await expect.poll(() => third.told.some(({ members }) => members.includes(a.id))).toBe(true);
 
-  third.decide({ peer: newcomer.id, at: 6, isRemoved: true, label: "new" });
-  await c.until("no link to the newcomer", () => !c.links.has(newcomer.id));
-  await a.until("no link to the newcomer", () => !a.links.has(newcomer.id));
-  await pause(1500);
-  expect([a, b, c].some(({ links }) => links.has(newcomer.id))).toBe(false);
-  expect(noticed(c, "NOT_ADMITTED")).toContain(newcomer.id);
-});
+    third.decide({ peer: newcomer.id, at: 6, isRemoved: true, label: "new" });
+    await c.until("no link to the newcomer", () => !c.links.has(newcomer.id));
+    await a.until("no link to the newcomer", () => !a.links.has(newcomer.id));
+    await pause(1500);
+    expect([a, b, c].some(({ links }) => links.has(newcomer.id))).toBe(false);
+    expect(noticed(c, "NOT_ADMITTED")).toContain(newcomer.id);
+  },
+);
 
 test("a peer that was removed is not admitted because it was linked in the last run", async () => {
   const roll = new OpenRoll();
@@ -94,7 +98,7 @@ test("a peer that was removed is not admitted because it was linked in the last 
   expect(node.links.size).toBe(0);
 });
 
-test("nobody who is not admitted is listened to, and nothing that is no message", async () => {
+test("nobody who is not admitted is listened to, and nothing that is no message", { tags: "deep" }, async () => {
   const roll = new OpenRoll();
   const node = await lab.start({ allow: [], admission: roll });
   const intruder = await lab.intruder();

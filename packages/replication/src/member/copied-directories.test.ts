@@ -115,37 +115,41 @@ test("the rows of a process that may still run elsewhere are collected only with
   expect(await a.collect(ID, { force: true })).toMatchObject({ collected: 1000, after: { tombstones: 0 } });
 });
 
-test("the rows of clients stay for a copy that served them, also if the client has removed them", async () => {
-  await using app = new Application();
-  app.users.set("ann", { id: "ann", rules: { write: [[]] } });
-  const [original, copy] = await twoCopies(app);
-  const a = await app.start("a", [], OPTIONS);
-  const b = await app.server({ ...OPTIONS, storage: copy }, "b", ["a"]);
-  const ann = await app.client("ann", OPTIONS, ["b"]);
-  await count(ann, "ann");
-  await expect.poll(async () => (await a.open(ID, TRIES)).value()["ann-1"], SOON).toBe(10);
-  await b.disconnect("a");
-  await (await ann.open(ID, TRIES)).mutate((map) => map.at("ann-1").increment(1), ACK);
-  await ann.disconnect("b-clients");
-  await app.stop("b");
+test(
+  "the rows of clients stay for a copy that served them, also if the client has removed them",
+  { tags: "deep" },
+  async () => {
+    await using app = new Application();
+    app.users.set("ann", { id: "ann", rules: { write: [[]] } });
+    const [original, copy] = await twoCopies(app);
+    const a = await app.start("a", [], OPTIONS);
+    const b = await app.server({ ...OPTIONS, storage: copy }, "b", ["a"]);
+    const ann = await app.client("ann", OPTIONS, ["b"]);
+    await count(ann, "ann");
+    await expect.poll(async () => (await a.open(ID, TRIES)).value()["ann-1"], SOON).toBe(10);
+    await b.disconnect("a");
+    await (await ann.open(ID, TRIES)).mutate((map) => map.at("ann-1").increment(1), ACK);
+    await ann.disconnect("b-clients");
+    await app.stop("b");
 
-  await app.start("b", ["a"], { ...OPTIONS, storage: original });
-  await deleteWithOwn(a, "ann");
-  await expect.poll(() => collected(a), SOON).toBe(1000);
-  await app.stop("b");
-  await expectOnly([a, await app.server({ ...OPTIONS, storage: copy }, "b", ["a"])], { "ann-1": 1 });
+    await app.start("b", ["a"], { ...OPTIONS, storage: original });
+    await deleteWithOwn(a, "ann");
+    await expect.poll(() => collected(a), SOON).toBe(1000);
+    await app.stop("b");
+    await expectOnly([a, await app.server({ ...OPTIONS, storage: copy }, "b", ["a"])], { "ann-1": 1 });
 
-  await a.collect(ID, { force: true });
-  const before = collected(a);
-  await ann.connect("memory:/b-clients");
-  await count(ann, "again");
-  await expect.poll(async () => (await a.open(ID, TRIES)).value()["again-1"], SOON).toBe(10);
-  await (await ann.open(ID, TRIES)).mutate((map) => keysOf("again").forEach((key) => map.delete(key)), ACK);
-  await expectOnly([a], { "ann-1": 1 });
-  await deleteWithOwn(a, "again");
-  await expect.poll(() => collected(a) - before, SOON).toBe(1000);
-  expect(await a.collect(ID, { force: true })).toMatchObject({ collected: 1000 });
-});
+    await a.collect(ID, { force: true });
+    const before = collected(a);
+    await ann.connect("memory:/b-clients");
+    await count(ann, "again");
+    await expect.poll(async () => (await a.open(ID, TRIES)).value()["again-1"], SOON).toBe(10);
+    await (await ann.open(ID, TRIES)).mutate((map) => keysOf("again").forEach((key) => map.delete(key)), ACK);
+    await expectOnly([a], { "ann-1": 1 });
+    await deleteWithOwn(a, "again");
+    await expect.poll(() => collected(a) - before, SOON).toBe(1000);
+    expect(await a.collect(ID, { force: true })).toMatchObject({ collected: 1000 });
+  },
+);
 
 test("a cluster keeps the rows that a client may continue on a copy that no member knows", async () => {
   await using app = new Application();

@@ -51,7 +51,7 @@ it.each([1, 5000, 1_000_000])(
   },
 );
 
-it("sixteen nodes that join one at a time have a link for each pair", async () => {
+it("sixteen nodes that join one at a time have a link for each pair", { tags: "deep" }, async () => {
   await using grove = new Grove({ peerExchange: true });
   for (let count = 0; count < 16; count++) {
     const node = await grove.start(`n${count}`, count === 0 ? [] : ["n0"]);
@@ -176,7 +176,7 @@ describe("events that wait", () => {
     await ghost.leave();
   });
 
-  it("for what no peer has are given up, counted and reported", async () => {
+  it("for what no peer has are given up, counted and reported", { tags: "deep" }, async () => {
     await using grove = new Grove();
     const a = await grove.start("a", [], { heartbeatMs: 20 });
     await grove.start("b", ["a"]);
@@ -201,20 +201,24 @@ describe("events that wait", () => {
     await again.leave();
   });
 
-  it("for what a silent peer may have are kept, and reported as stuck until they move on", async () => {
-    await using grove = new Grove();
-    const a = await grove.start("a", [], { heartbeatMs: 10 });
-    const counter = await a.open("c", gCounter);
-    const ghost = new Ghost(grove, "ghost");
-    await ghost.haunt("a");
-    ghost.say(gossip("c", increments(GONE, 3, 2)));
-    await expect.poll(() => codes(grove)).toContain("STUCK");
-    expect(a.group("c")).toMatchObject({ isStuck: true, pendingEvents: 2, orphanedEvents: 0 });
-    ghost.say(gossip("c", increments(GONE, 1, 2)));
-    await expect.poll(() => codes(grove)).toContain("UNSTUCK");
-    expect(counter.value()).toBe(4);
-    await ghost.leave();
-  });
+  it(
+    "for what a silent peer may have are kept, and reported as stuck until they move on",
+    { tags: "deep" },
+    async () => {
+      await using grove = new Grove();
+      const a = await grove.start("a", [], { heartbeatMs: 10 });
+      const counter = await a.open("c", gCounter);
+      const ghost = new Ghost(grove, "ghost");
+      await ghost.haunt("a");
+      ghost.say(gossip("c", increments(GONE, 3, 2)));
+      await expect.poll(() => codes(grove)).toContain("STUCK");
+      expect(a.group("c")).toMatchObject({ isStuck: true, pendingEvents: 2, orphanedEvents: 0 });
+      ghost.say(gossip("c", increments(GONE, 1, 2)));
+      await expect.poll(() => codes(grove)).toContain("UNSTUCK");
+      expect(counter.value()).toBe(4);
+      await ghost.leave();
+    },
+  );
 });
 
 describe("a logger", () => {

@@ -47,7 +47,7 @@ describe("closing a node", () => {
       ]);
   });
 
-  it("ends a recovery, as a signal does with its reason", async () => {
+  it("ends a recovery, as a signal does with its reason", { tags: "deep" }, async () => {
     const disk = new SimulatedDisk();
     const first = await createNode({ types: [gCounter], storage: disk.backend() });
     for (let index = 0; index < 2000; index++) {

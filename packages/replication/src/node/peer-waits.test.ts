@@ -139,7 +139,7 @@ describe("the groups below an id are known", () => {
     await expect(known).rejects.toMatchObject({ code: "TIMEOUT" });
   });
 
-  it("with a timeout that each fetched group starts again", async () => {
+  it("with a timeout that each fetched group starts again", { tags: "deep" }, async () => {
     await using grove = new Grove();
     await fill(await grove.start("a", [], SLOW), "rows", 0, 1000);
     const b = await grove.start("b", ["a"], { ...SLOW, replicate: "opened" });

@@ -77,7 +77,7 @@ describe("a node that replicates single groups", () => {
     expect(full.members(doc(0))).toEqual(["full"]);
   });
 
-  it("finds what differs below a prefix of many groups, and deletions", async () => {
+  it("finds what differs below a prefix of many groups, and deletions", { tags: "deep" }, async () => {
     await using grove = new Grove();
     const full = await grove.start("full");
     await write(full, 600);

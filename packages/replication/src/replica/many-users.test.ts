@@ -1,3 +1,4 @@
+// @module-tag deep
 import { gCounter } from "@coppice/crdt";
 import { StorageError, createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";

@@ -271,7 +271,7 @@ describe("acknowledgements", () => {
     });
   });
 
-  it("by replicas survive a lossy link", async () => {
+  it("by replicas survive a lossy link", { tags: "deep" }, async () => {
     await using grove = new Grove({ seed: 7 });
     const a = await grove.start("a");
     await grove.start("b", ["a"]);

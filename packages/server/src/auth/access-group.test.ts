@@ -134,24 +134,29 @@ test.for(["identify", "decide"])(
   },
 );
 
-test("while the database of a fleet fails for the group, users have unknown rules, not none", async () => {
-  const fleet = memoryFleet().journal();
-  const node = await createNode({ types: [lwwMap()], fleet, onNotice: () => {} });
-  onTestFinished(() => node.close());
-  const group = await AccessGroup.open(node, ID, () => {});
-  const extend = () => group.extend({ id: "ann" }, new AbortController().signal);
-  const rules = await node.open(ID, lwwMap());
-  await rules.mutate((map) => map.set("ann", { write: ["notes/"] }));
-  const before = await extend();
-  const [append, read] = [fleet.append.bind(fleet), fleet.read.bind(fleet)];
-  const fails = (parts: readonly { key: string }[] = []): boolean => parts.some(({ key }) => key === encodeGroupId(ID));
-  const failure = () => Promise.reject(new StatementFailed("invalid page"));
-  const faults = [
-    vi.spyOn(fleet, "append").mockImplementation((each) => (fails(each.parts) ? failure() : append(each))),
-    vi.spyOn(fleet, "read").mockImplementation((reads) => (fails(reads) ? failure() : read(reads))),
-  ];
-  await expect(rules.mutate((map) => map.set("bob", {}))).rejects.toMatchObject({ code: "STORAGE_FAILED" });
-  await expect(extend()).rejects.toMatchObject({ code: "STORAGE_FAILED" });
-  for (const fault of faults) fault.mockRestore();
-  await expect.poll(extend).toEqual(before);
-});
+test(
+  "while the database of a fleet fails for the group, users have unknown rules, not none",
+  { tags: "deep" },
+  async () => {
+    const fleet = memoryFleet().journal();
+    const node = await createNode({ types: [lwwMap()], fleet, onNotice: () => {} });
+    onTestFinished(() => node.close());
+    const group = await AccessGroup.open(node, ID, () => {});
+    const extend = () => group.extend({ id: "ann" }, new AbortController().signal);
+    const rules = await node.open(ID, lwwMap());
+    await rules.mutate((map) => map.set("ann", { write: ["notes/"] }));
+    const before = await extend();
+    const [append, read] = [fleet.append.bind(fleet), fleet.read.bind(fleet)];
+    const fails = (parts: readonly { key: string }[] = []): boolean =>
+      parts.some(({ key }) => key === encodeGroupId(ID));
+    const failure = () => Promise.reject(new StatementFailed("invalid page"));
+    const faults = [
+      vi.spyOn(fleet, "append").mockImplementation((each) => (fails(each.parts) ? failure() : append(each))),
+      vi.spyOn(fleet, "read").mockImplementation((reads) => (fails(reads) ? failure() : read(reads))),
+    ];
+    await expect(rules.mutate((map) => map.set("bob", {}))).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+    await expect(extend()).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+    for (const fault of faults) fault.mockRestore();
+    await expect.poll(extend).toEqual(before);
+  },
+);

@@ -91,7 +91,7 @@ test("revoking ends a token at once and for ever, and tells who holds it", async
   expect((await TokenStore.open(data)).identify(text)).toBeUndefined();
 });
 
-test("an expired token is none, tells who holds it, and is not listed", async () => {
+test("an expired token is none, tells who holds it, and is not listed", { tags: "deep" }, async () => {
   const store = await TokenStore.open(await directory());
   const { text, info } = await store.create({ scope: "read", expiresAt: Date.now() + 1000 });
   const grant = store.identify(text);

@@ -146,23 +146,27 @@ test.for(["import", "restore"])(
   },
 );
 
-test("an import says how to go on where a group is there with other content, and does it", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "coppice-program-"));
-  onTestFinished(() => rm(directory, { recursive: true }));
-  const [older, newer] = [await backup(directory, 1), await backup(directory, 2)];
-  const data = ["--data", join(directory, "into")];
-  expect(await output("import", older, ...data)).toMatchObject({ status: 0 });
-  expect(await output("import", newer, ...data)).toMatchObject({
-    status: 6,
-    err: expect.stringContaining("n/a is already stored with other content: overwrite existing groups") as string,
-  });
-  expect(await output("import", newer, "--skip-existing", ...data)).toMatchObject({
-    out: "3 groups: 0 imported, 0 replaced, 0 present, 3 skipped, 0 deleted\n",
-  });
-  expect(await output("import", newer, "--overwrite", ...data)).toMatchObject({
-    out: "3 groups: 0 imported, 3 replaced, 0 present, 0 skipped, 0 deleted\n",
-  });
-});
+test(
+  "an import says how to go on where a group is there with other content, and does it",
+  { tags: "deep" },
+  async () => {
+    const directory = await mkdtemp(join(tmpdir(), "coppice-program-"));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const [older, newer] = [await backup(directory, 1), await backup(directory, 2)];
+    const data = ["--data", join(directory, "into")];
+    expect(await output("import", older, ...data)).toMatchObject({ status: 0 });
+    expect(await output("import", newer, ...data)).toMatchObject({
+      status: 6,
+      err: expect.stringContaining("n/a is already stored with other content: overwrite existing groups") as string,
+    });
+    expect(await output("import", newer, "--skip-existing", ...data)).toMatchObject({
+      out: "3 groups: 0 imported, 0 replaced, 0 present, 3 skipped, 0 deleted\n",
+    });
+    expect(await output("import", newer, "--overwrite", ...data)).toMatchObject({
+      out: "3 groups: 0 imported, 3 replaced, 0 present, 0 skipped, 0 deleted\n",
+    });
+  },
+);
 
 test.each(["restore", "import"])("%s says that its result is partial if it ends early", async (command) => {
   const folder = await mkdtemp(join(tmpdir(), "coppice-partial-"));

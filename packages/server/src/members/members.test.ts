@@ -69,54 +69,58 @@ async function untilListed(daemon: TestDaemon, rows: readonly string[]): Promise
   await expect.poll(listed, { interval: 300 }).toEqual(rows);
 }
 
-test("a founder is listed, missed, removed everywhere and added again", { timeout: 300_000 }, async () => {
-  const ofAnn = { name: "ann", allowAny: true };
-  const ann = await new TestDaemon().start(ofAnn);
-  const ofBob = { name: "bob", peer: [ann.address] };
-  const bob = await new TestDaemon().start(ofBob);
-  const ofCat = {
-    peer: [ann.address],
-    allow: [ann.id],
-    domains: [JSON.stringify({ stock: { roster: [ann.id, STRANGER] } })],
-  };
-  const cat = await new TestDaemon().start(ofCat);
-  await bob.lists("bob self", "- indirect", "ann linked");
-  expect(await bob.run("members", "rename", cat.id, "ann")).toMatch(/is called "ann" already.*exit 2/s);
-  expect(await bob.run("members", "rename", cat.id, "cat")).toBe("exit 0");
-  await cat.lists("cat self", "ann linked", "bob indirect");
-  expect(await cat.run("members")).toMatch(/has a roster here, and none at bob.*SSS, which is not a member.*exit 0/s);
+test(
+  "a founder is listed, missed, removed everywhere and added again",
+  { tags: "deep", timeout: 300_000 },
+  async () => {
+    const ofAnn = { name: "ann", allowAny: true };
+    const ann = await new TestDaemon().start(ofAnn);
+    const ofBob = { name: "bob", peer: [ann.address] };
+    const bob = await new TestDaemon().start(ofBob);
+    const ofCat = {
+      peer: [ann.address],
+      allow: [ann.id],
+      domains: [JSON.stringify({ stock: { roster: [ann.id, STRANGER] } })],
+    };
+    const cat = await new TestDaemon().start(ofCat);
+    await bob.lists("bob self", "- indirect", "ann linked");
+    expect(await bob.run("members", "rename", cat.id, "ann")).toMatch(/is called "ann" already.*exit 2/s);
+    expect(await bob.run("members", "rename", cat.id, "cat")).toBe("exit 0");
+    await cat.lists("cat self", "ann linked", "bob indirect");
+    expect(await cat.run("members")).toMatch(/has a roster here, and none at bob.*SSS, which is not a member.*exit 0/s);
 
-  expect(await bob.run("members", "remove", "ann")).toMatch(/reaches cat only through ann.*exit 2/s);
-  expect(await bob.run("members", "remove", "bob")).toMatch(/cannot remove itself.*exit 2/s);
-  expect(await bob.run("members", "remove", "anne")).toMatch(/Did you mean.*exit 5/s);
-  expect(await bob.run("members", "add", "cat")).toMatch(/neither a peer id nor.*exit 2/s);
-  await cat.run("members", "add", bob.id);
-  expect(await bob.run("members", "add", cat.address)).toBe("added cat\nexit 0");
+    expect(await bob.run("members", "remove", "ann")).toMatch(/reaches cat only through ann.*exit 2/s);
+    expect(await bob.run("members", "remove", "bob")).toMatch(/cannot remove itself.*exit 2/s);
+    expect(await bob.run("members", "remove", "anne")).toMatch(/Did you mean.*exit 5/s);
+    expect(await bob.run("members", "add", "cat")).toMatch(/neither a peer id nor.*exit 2/s);
+    await cat.run("members", "add", bob.id);
+    expect(await bob.run("members", "add", cat.address)).toBe("added cat\nexit 0");
 
-  await cat.stop();
-  await bob.lists("bob self", "ann linked", "cat missing");
-  for (const group of ["a", "b"]) await bob.run("add", group);
-  expect(await bob.run("status")).toMatch(/members 3, 1 missing: cat.*exit 0/s);
-  expect(await bob.run("status", "--strict")).toMatch(/exit 8/);
-  expect(await bob.run("verify")).toMatch(/not compared, as there is no link: cat\nexit 0/);
-  expect(await bob.run("doctor")).toMatch(/error members cat has been missing.*members remove.*exit 8/s);
-  expect(await bob.run("members", "remove", "ann")).toMatch(/when they reconnect: cat\nexit 0/);
+    await cat.stop();
+    await bob.lists("bob self", "ann linked", "cat missing");
+    for (const group of ["a", "b"]) await bob.run("add", group);
+    expect(await bob.run("status")).toMatch(/members 3, 1 missing: cat.*exit 0/s);
+    expect(await bob.run("status", "--strict")).toMatch(/exit 8/);
+    expect(await bob.run("verify")).toMatch(/not compared, as there is no link: cat\nexit 0/);
+    expect(await bob.run("doctor")).toMatch(/error members cat has been missing.*members remove.*exit 8/s);
+    expect(await bob.run("members", "remove", "ann")).toMatch(/when they reconnect: cat\nexit 0/);
 
-  // Both name the founder in their settings, and one of them was away.
-  await bob.stop();
-  await bob.start(ofBob);
-  await expect.poll(() => bob.run("members")).toMatch(/cat missing \S+ 2 groups.*exit 8/s);
-  await cat.start(ofCat);
-  await cat.lists("cat self", "bob linked");
-  await bob.lists("bob self", "cat linked");
-  await ann.lists("ann self", "bob missing", "cat missing");
-  expect(await ann.run("doctor")).toMatch(/1\. members: Run "coppice members" on another node/);
-  expect(await ann.run("connect", cat.address)).toMatch(/NOT_ADMITTED/);
-  expect(await cat.run("connect", ann.address)).toMatch(/was removed/);
+    // Both name the founder in their settings, and one of them was away.
+    await bob.stop();
+    await bob.start(ofBob);
+    await expect.poll(() => bob.run("members")).toMatch(/cat missing \S+ 2 groups.*exit 8/s);
+    await cat.start(ofCat);
+    await cat.lists("cat self", "bob linked");
+    await bob.lists("bob self", "cat linked");
+    await ann.lists("ann self", "bob missing", "cat missing");
+    expect(await ann.run("doctor")).toMatch(/1\. members: Run "coppice members" on another node/);
+    expect(await ann.run("connect", cat.address)).toMatch(/NOT_ADMITTED/);
+    expect(await cat.run("connect", ann.address)).toMatch(/was removed/);
 
-  await bob.run("members", "add", ann.address);
-  await cat.lists("cat self", "ann linked", "bob linked");
-});
+    await bob.run("members", "add", ann.address);
+    await cat.lists("cat self", "ann linked", "bob linked");
+  },
+);
 
 test("records come to the same names in any order, and what makes no sense is left out", () => {
   const names = [

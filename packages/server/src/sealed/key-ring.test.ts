@@ -344,7 +344,7 @@ describe("a partition without a key", () => {
     expect([table.size, fresh.size, sealStatus(table).locked]).toEqual([4, 4, 0]);
   });
 
-  it("is not confused with an open one that was deleted", async () => {
+  it("is not confused with an open one that was deleted", { tags: "deep" }, async () => {
     await using keeper = await Keeper.start();
     await withTwoTeams(keeper);
     const [ring, node] = [await ringOf(K1), await keeper.client("b")];
@@ -387,7 +387,7 @@ describe("a rotation of a table", () => {
     expect((await openTable(second, users(await ringOf(text)))).size).toBe(2);
   });
 
-  it("covers a partition that was re-created while a member was offline", async () => {
+  it("covers a partition that was re-created while a member was offline", { tags: "deep" }, async () => {
     await using keeper = await Keeper.start();
     for (const team of ["red", "blue"]) await write(keeper.node, team);
     const [ring, node] = [await ringOf(K1), await keeper.member("b")];

@@ -98,27 +98,31 @@ describe("a provider", () => {
     await expect.poll(ann.read).toBe("xy");
   });
 
-  it("follows a permission that is missing at first, granted, revoked and granted again", async () => {
-    await using office = await Office.start();
-    office.levels.set("bob", "none");
-    await (await office.device("bob")).open(NOTE, yjsDoc()).catch(() => undefined);
-    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
-    for (const key of "ab") {
+  it(
+    "follows a permission that is missing at first, granted, revoked and granted again",
+    { tags: "deep" },
+    async () => {
+      await using office = await Office.start();
+      office.levels.set("bob", "none");
+      await (await office.device("bob")).open(NOTE, yjsDoc()).catch(() => undefined);
+      const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+      for (const key of "ab") {
+        await modeOf(bob).toBe("none");
+        ann.text.insert(ann.text.length, key);
+        office.grant("bob", "write");
+        await expect.poll(() => [bob.read(), bob.provider.synced]).toEqual([ann.read(), true]);
+        bob.text.insert(bob.text.length, "!");
+        await expect.poll(ann.read).toBe(bob.read());
+        office.grant("bob", "none");
+      }
       await modeOf(bob).toBe("none");
-      ann.text.insert(ann.text.length, key);
+      bob.text.insert(0, "unsaved");
+      const replaced = next(bob.provider, "replaced");
       office.grant("bob", "write");
-      await expect.poll(() => [bob.read(), bob.provider.synced]).toEqual([ann.read(), true]);
-      bob.text.insert(bob.text.length, "!");
-      await expect.poll(ann.read).toBe(bob.read());
-      office.grant("bob", "none");
-    }
-    await modeOf(bob).toBe("none");
-    bob.text.insert(0, "unsaved");
-    const replaced = next(bob.provider, "replaced");
-    office.grant("bob", "write");
-    await replaced;
-    expect([ann.read(), ...codes(office)]).toEqual(["a!b!", "bob EDITS_NOT_SAVED"]);
-  });
+      await replaced;
+      expect([ann.read(), ...codes(office)]).toEqual(["a!b!", "bob EDITS_NOT_SAVED"]);
+    },
+  );
 
   it("never uploads the content of a deleted group into its successor", async () => {
     await using office = await Office.start();
@@ -155,6 +159,7 @@ describe("a provider", () => {
 
   it.for(["read", "none"] as const)(
     "nor those of the mode %s, if it was not bound to the group meanwhile",
+    { tags: "deep" },
     async (level) => {
       await using office = await Office.start();
       office.levels.set("ann", level);

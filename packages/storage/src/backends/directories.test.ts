@@ -136,38 +136,42 @@ for (const { name, make, head } of engines) {
       expect(await original.get("copy")).toBeUndefined();
     });
 
-    it("that another process has open is refused with advice, and free when that is killed", async () => {
-      const location = join(directory, "data");
-      mkdirSync(location);
-      await using first = make(location);
-      await first.open();
-      await refused(
-        location,
-        "LOCKED",
-        /in use by another process.*: stop the other process, .* use another directory/,
-      );
-      const script = `
+    it(
+      "that another process has open is refused with advice, and free when that is killed",
+      { tags: "deep" },
+      async () => {
+        const location = join(directory, "data");
+        mkdirSync(location);
+        await using first = make(location);
+        await first.open();
+        await refused(
+          location,
+          "LOCKED",
+          /in use by another process.*: stop the other process, .* use another directory/,
+        );
+        const script = `
         import { ${name}Storage } from "${entry}";
         const backend = ${name}Storage(process.argv[1]);
         await backend.open().catch(({ code, message }) => console.log(code, message));
         if (backend.status === "open") { console.log("open"); process.kill(process.pid, "SIGKILL"); }
       `;
-      const args = ["--no-warnings", "--input-type=module", "-e", script, location];
-      const run = (): string => {
-        try {
-          return execFileSync(process.execPath, args, { encoding: "utf8", timeout: 60_000 });
-        } catch (error) {
-          return (error as { stdout: string }).stdout;
-        }
-      };
-      expect(run()).toMatch(/^LOCKED .*stop the other process, .* use another directory/);
-      await first.close();
-      expect(run()).toBe("open\n");
-      await first.open();
-      expect(await count(first)).toBe(0);
-    });
+        const args = ["--no-warnings", "--input-type=module", "-e", script, location];
+        const run = (): string => {
+          try {
+            return execFileSync(process.execPath, args, { encoding: "utf8", timeout: 60_000 });
+          } catch (error) {
+            return (error as { stdout: string }).stdout;
+          }
+        };
+        expect(run()).toMatch(/^LOCKED .*stop the other process, .* use another directory/);
+        await first.close();
+        expect(run()).toBe("open\n");
+        await first.open();
+        expect(await count(first)).toBe(0);
+      },
+    );
 
-    it("that another thread asks for stays locked for other processes", async () => {
+    it("that another thread asks for stays locked for other processes", { tags: "deep" }, async () => {
       await using first = make(directory);
       await first.open();
       const open = `

@@ -193,7 +193,7 @@ describe("a power cut at any write", () => {
     },
   );
 
-  it("loses nothing acknowledged, in longer histories", async () => {
+  it("loses nothing acknowledged, in longer histories", { tags: "deep" }, async () => {
     const step = fc.constantFrom<Step>(...alphabet, "sync", "other", "append", "both");
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 14 }), fc.boolean(), async (steps, sync) => {

@@ -61,21 +61,28 @@ async function logEntries(backend: StorageBackend): Promise<{ log: string; seq: 
 }
 
 describe("a damaged record", () => {
-  it("is detected whatever bit flips and wherever it is cut, and the older one takes the newest one's place", async () => {
-    const whole = (await (await stored()).backend.get(NEWER)) ?? new Uint8Array();
-    for (const value of [...flips(whole), ...truncations(whole)]) {
-      const opened = await stored();
-      await opened.backend.write([{ op: "put", key: NEWER, value }]);
-      const { store, backend, damage } = await reopen(opened);
-      const group = await store.load(G);
-      expect(text(group?.snapshot?.body)).toBe("state 2");
-      expect(group?.records.map(({ position }) => position)).toEqual([2, 3, 4, 5]);
-      expect(group).toMatchObject({ nextPosition: 6, damage: [{ id: G, record: "catalogue", action: "quarantined" }] });
-      expect(group?.row).toMatchObject({ degraded: true, journalPosition: 2, time: 1002 });
-      expect(damage).toEqual(group?.damage);
-      expect(await quarantined(backend)).toEqual([Buffer.from(value).toString("hex")]);
-    }
-  });
+  it(
+    "is detected whatever bit flips and wherever it is cut, and the older one takes the newest one's place",
+    { tags: "deep" },
+    async () => {
+      const whole = (await (await stored()).backend.get(NEWER)) ?? new Uint8Array();
+      for (const value of [...flips(whole), ...truncations(whole)]) {
+        const opened = await stored();
+        await opened.backend.write([{ op: "put", key: NEWER, value }]);
+        const { store, backend, damage } = await reopen(opened);
+        const group = await store.load(G);
+        expect(text(group?.snapshot?.body)).toBe("state 2");
+        expect(group?.records.map(({ position }) => position)).toEqual([2, 3, 4, 5]);
+        expect(group).toMatchObject({
+          nextPosition: 6,
+          damage: [{ id: G, record: "catalogue", action: "quarantined" }],
+        });
+        expect(group?.row).toMatchObject({ degraded: true, journalPosition: 2, time: 1002 });
+        expect(damage).toEqual(group?.damage);
+        expect(await quarantined(backend)).toEqual([Buffer.from(value).toString("hex")]);
+      }
+    },
+  );
 
   it("of the older generation is found by a listing, too, and the newest one is used", { tags: "deep" }, async () => {
     const whole = (await (await stored()).backend.get(OLDER)) ?? new Uint8Array();

@@ -222,26 +222,30 @@ describe("export and import", () => {
     expect(await store.row("gone")).toMatchObject({ epoch: 1002 });
   });
 
-  it("give a later import a higher epoch, also in a storage that does not know the earlier one", async () => {
-    const bytes = await bytesOf(await stored(), { id: "x" });
-    const epochs = [];
-    for (const { store } of [await openStore(), await openStore()]) {
-      // The second import need not wait for its own epoch.
-      const controller = new AbortController();
-      const onProgress = () => void (epochs.length > 0 && controller.abort());
-      const outcome = await importGroups(store, stream(bytes), {
-        renew: NEW,
-        signal: controller.signal,
-        onProgress,
-      }).then(
-        () => "done",
-        ({ code }) => code,
-      );
-      expect(outcome).toBe(epochs.length === 0 ? "done" : "ABORTED");
-      epochs.push((await store.row("x"))?.epoch ?? 0);
-    }
-    expect(epochs[1]).toBeGreaterThan(epochs[0] ?? Infinity);
-  });
+  it(
+    "give a later import a higher epoch, also in a storage that does not know the earlier one",
+    { tags: "deep" },
+    async () => {
+      const bytes = await bytesOf(await stored(), { id: "x" });
+      const epochs = [];
+      for (const { store } of [await openStore(), await openStore()]) {
+        // The second import need not wait for its own epoch.
+        const controller = new AbortController();
+        const onProgress = () => void (epochs.length > 0 && controller.abort());
+        const outcome = await importGroups(store, stream(bytes), {
+          renew: NEW,
+          signal: controller.signal,
+          onProgress,
+        }).then(
+          () => "done",
+          ({ code }) => code,
+        );
+        expect(outcome).toBe(epochs.length === 0 ? "done" : "ABORTED");
+        epochs.push((await store.row("x"))?.epoch ?? 0);
+      }
+      expect(epochs[1]).toBeGreaterThan(epochs[0] ?? Infinity);
+    },
+  );
 
   it("keep arrival times, in exports and in backups", async () => {
     const { store: from } = await openStore();

@@ -154,25 +154,29 @@ describe("the directory of groups", () => {
     expect(count()).toEqual({ words: 4, "": 1 });
   });
 
-  it("knows a group no more that was left, and finds every other, however often rows are used again", async () => {
-    const groups = directory(40);
-    const idOf = (index: number): GroupId => ["passing", `group-${index}`];
-    const held = groups.add(idOf(0), encodeGroupId(idOf(0)), "gcounter", 1);
-    groups.leave(held);
-    for (let index = 1; index < 3000; index++) {
-      const key = encodeGroupId(idOf(index));
-      groups.leave(groups.add(idOf(index), key, "gcounter", 1));
-      expect(groups.get(key) ?? groups.view(key)).toBeUndefined();
-      if (index % 500 === 0) await collectGarbage();
-      groups.rest();
-    }
-    expect([groups.size, [...groups.keys()].length, [...groups.views()].length]).toEqual([40, 40, 40]);
-    expect(countGroups(groups).get("passing")).toBe(0);
-    for (let index = 0; index < 40; index++) expect(groups.get(keyOf(index))?.meta().digest).toEqual([index, 1]);
-    expect(groups.add(idOf(0), held.key, "lww", 1)).toBe(held);
-    expect(groups.get(held.key)).toMatchObject({ typeName: "lww", phase: "stored" });
-    expect(groups.size).toBe(41);
-  });
+  it(
+    "knows a group no more that was left, and finds every other, however often rows are used again",
+    { tags: "deep" },
+    async () => {
+      const groups = directory(40);
+      const idOf = (index: number): GroupId => ["passing", `group-${index}`];
+      const held = groups.add(idOf(0), encodeGroupId(idOf(0)), "gcounter", 1);
+      groups.leave(held);
+      for (let index = 1; index < 3000; index++) {
+        const key = encodeGroupId(idOf(index));
+        groups.leave(groups.add(idOf(index), key, "gcounter", 1));
+        expect(groups.get(key) ?? groups.view(key)).toBeUndefined();
+        if (index % 500 === 0) await collectGarbage();
+        groups.rest();
+      }
+      expect([groups.size, [...groups.keys()].length, [...groups.views()].length]).toEqual([40, 40, 40]);
+      expect(countGroups(groups).get("passing")).toBe(0);
+      for (let index = 0; index < 40; index++) expect(groups.get(keyOf(index))?.meta().digest).toEqual([index, 1]);
+      expect(groups.add(idOf(0), held.key, "lww", 1)).toBe(held);
+      expect(groups.get(held.key)).toMatchObject({ typeName: "lww", phase: "stored" });
+      expect(groups.size).toBe(41);
+    },
+  );
 
   it("sums the digests of a domain's groups as they change, and leaves out those that have nothing to tell", () => {
     const groups = directory(3);

@@ -11,36 +11,40 @@ function resting(key: string, digest: Digest = [1, 2]) {
 }
 
 describe("removed rows", () => {
-  it("finds each group by its key whatever was removed before, and gives the places of those to others", () => {
-    const steps = fc.array(fc.record({ key: fc.nat(60), isRemoved: fc.boolean() }), { maxLength: 300 });
-    fc.assert(
-      fc.property(steps, (taken) => {
-        const rows = new GroupRows();
-        const model = new Map<string, number>();
-        let most = 0;
-        for (const { key: number, isRemoved } of taken) {
-          const key = `s-${number}`;
-          const row = model.get(key);
-          if (row === undefined) model.set(key, rows.add(resting(key, [number, 1]), number));
-          else if (isRemoved) {
-            rows.set(row, VACANT, true);
-            rows.remove(row);
-            rows.trim();
-            model.delete(key);
-          } else rows.records.replace(row, resting(key));
-          most = Math.max(most, model.size);
-          expect(rows.size).toBe(model.size);
-        }
-        for (let number = 0; number <= 60; number++)
-          expect(rows.records.find(`s-${number}`)).toBe(model.get(`s-${number}`));
-        for (const [key, row] of model)
-          expect([rows.domain(row), rows.digest(row)[0]]).toEqual([+key.slice(2), +key.slice(2)]);
-        expect(new Set(rows.taken())).toEqual(new Set(model.values()));
-        expect(Math.max(-1, ...model.values())).toBeLessThan(most);
-      }),
-      { numRuns: 300 },
-    );
-  });
+  it(
+    "finds each group by its key whatever was removed before, and gives the places of those to others",
+    { tags: "deep" },
+    () => {
+      const steps = fc.array(fc.record({ key: fc.nat(60), isRemoved: fc.boolean() }), { maxLength: 300 });
+      fc.assert(
+        fc.property(steps, (taken) => {
+          const rows = new GroupRows();
+          const model = new Map<string, number>();
+          let most = 0;
+          for (const { key: number, isRemoved } of taken) {
+            const key = `s-${number}`;
+            const row = model.get(key);
+            if (row === undefined) model.set(key, rows.add(resting(key, [number, 1]), number));
+            else if (isRemoved) {
+              rows.set(row, VACANT, true);
+              rows.remove(row);
+              rows.trim();
+              model.delete(key);
+            } else rows.records.replace(row, resting(key));
+            most = Math.max(most, model.size);
+            expect(rows.size).toBe(model.size);
+          }
+          for (let number = 0; number <= 60; number++)
+            expect(rows.records.find(`s-${number}`)).toBe(model.get(`s-${number}`));
+          for (const [key, row] of model)
+            expect([rows.domain(row), rows.digest(row)[0]]).toEqual([+key.slice(2), +key.slice(2)]);
+          expect(new Set(rows.taken())).toEqual(new Set(model.values()));
+          expect(Math.max(-1, ...model.values())).toBeLessThan(most);
+        }),
+        { numRuns: 300 },
+      );
+    },
+  );
 
   it("shrinks after a peak, also if the last group of the peak is the last to leave", () => {
     const rows = new GroupRows();

@@ -47,7 +47,7 @@ function diverged(seed: number, aheadMs: number) {
 }
 
 describe("with random edits of every built-in type", () => {
-  test("a rebase has the value that the original events would have had", () => {
+  test("a rebase has the value that the original events would have had", { tags: "deep" }, () => {
     for (const seed of SEEDS) {
       const { copies, engine, client } = diverged(seed, 0);
       const merged = copies.copy(3, engine);
@@ -81,7 +81,7 @@ describe("with random edits of every built-in type", () => {
     }
   });
 
-  test("a corrected clock gives the value that a right one would have", () => {
+  test("a corrected clock gives the value that a right one would have", { tags: "deep" }, () => {
     for (const seed of SEEDS) {
       const [right, wrong] = [diverged(seed, 0), diverged(seed, HOUR)];
       deliver(right.engine, right.client.ownRuns());
@@ -95,7 +95,7 @@ describe("with random edits of every built-in type", () => {
     }
   });
 
-  test("replicas converge when the lost events return, and no increment counts twice", () => {
+  test("replicas converge when the lost events return, and no increment counts twice", { tags: "deep" }, () => {
     for (const seed of SEEDS) {
       const [random, copies] = [new Random(seed), new Copies(everything)];
       const engine = copies.copy(1);
@@ -265,7 +265,7 @@ describe("after the server has lost an event", () => {
 describe("a Yjs change above the limit", () => {
   const type = yjsDoc({ text: "text", items: "array" });
 
-  test("is divided into events that apply in order", () => {
+  test("is divided into events that apply in order", { tags: "deep" }, () => {
     for (const seed of SEEDS.slice(0, 20)) {
       const [random, copies] = [new Random(seed), new Copies(type)];
       let source = copies.copy(1);

@@ -60,7 +60,7 @@ async function proxyTo(address: string): Promise<{ address: string; freeze(): vo
   };
 }
 
-test("a peer that the program has dialled gets no link, and keeps its connection", async () => {
+test("a peer that the program has dialled gets no link, and keeps its connection", { tags: "deep" }, async () => {
   const [mine, theirs] = await Promise.all([program(), program()]);
   const [a, b] = await Promise.all([lend(mine, { admission: pairing() }), lend(theirs)]);
   const own = await mine.dialProtocol(multiaddr(b.address), ECHO);

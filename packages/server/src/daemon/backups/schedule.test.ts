@@ -50,7 +50,7 @@ test("backups come by themselves, again and again", async () => {
   expect(schedule.status()).toMatchObject({ newest: { groups: 1 }, failure: null });
 });
 
-test("a backup can be restored as of a later time, in a new epoch that peers follow", async () => {
+test("a backup can be restored as of a later time, in a new epoch that peers follow", { tags: "deep" }, async () => {
   const { schedule, to } = await setUp();
   const chunks = restoreAt(readBackupFile((await schedule.run()).file, signal), { at: Date.now() });
   const secondsSince2024 = Math.floor((Date.now() - Date.UTC(2024, 0)) / 1000);

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { gCounter } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
 import { expect, onTestFinished, test } from "vitest";

@@ -8,7 +8,7 @@ import { serve } from "../gateway.test-support.ts";
 
 const PROBE = { token: undefined, headers: { host: "10.1.2.3:7475" } };
 
-test("load balancers need no token and no known host, and are told no reason", async () => {
+test("load balancers need no token and no known host, and are told no reason", { tags: "deep" }, async () => {
   const storage = createGroupStore(memoryStorage());
   const { call } = await serve({}, { storage });
   for (const path of ["/v1/live", "/v1/ready"]) {

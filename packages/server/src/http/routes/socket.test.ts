@@ -50,7 +50,7 @@ async function increment(served: Served, id: string): Promise<void> {
   expect(await served.call("POST", `/v1/groups/${id}/operations`, { body })).toMatchObject({ status: 200 });
 }
 
-test("watches several groups, resumes, and stops", async () => {
+test("watches several groups, resumes, and stops", { tags: "deep" }, async () => {
   const served = await serve();
   await increment(served, "a");
   await increment(served, "b");
@@ -150,7 +150,7 @@ test("a message that is too large ends the socket, and the server's end too", as
   await expect.poll(() => socket.closeCode).toBe(1001);
 });
 
-test("does not wait for a client that has gone without a word", async () => {
+test("does not wait for a client that has gone without a word", { tags: "deep" }, async () => {
   const { gateway } = await serve();
   const { hostname, port } = new URL(gateway.url);
   const mute = connect(Number(port), hostname);
@@ -173,7 +173,7 @@ test("does not wait for a client that has gone without a word", async () => {
   expect(lastResort).not.toHaveBeenCalled();
 });
 
-test("a watch that ends with its group gives its place back", async () => {
+test("a watch that ends with its group gives its place back", { tags: "deep" }, async () => {
   const served = await serve({ limits: { watchersMax: 1 } });
   const socket = await new Socket(served).opened();
   for (const id of ["a", "b"]) {

@@ -54,7 +54,7 @@ async function increment(served: Served, amount = 1): Promise<void> {
   expect(await served.call("POST", "/v1/groups/n/operations", { body })).toMatchObject({ status: 200 });
 }
 
-test("tells the value now and after each change, and the end", async () => {
+test("tells the value now and after each change, and the end", { tags: "deep" }, async () => {
   const served = await serve();
   await increment(served);
   const stream = new Stream(served, "/v1/groups/n/watch");
@@ -87,7 +87,7 @@ test("resumes: tells nothing that is known already", async () => {
   await expect.poll(() => fourth.values).toEqual([3]);
 });
 
-test("a slow reader gets the last value, and the server keeps no queue for it", async () => {
+test("a slow reader gets the last value, and the server keeps no queue for it", { tags: "deep" }, async () => {
   const served = await serve();
   const set = async (round: number): Promise<void> => {
     const body = { type: "lww", operations: [{ op: "set", args: [`${round} ${"x".repeat(500_000)}`] }] };

@@ -101,38 +101,44 @@ test("presence is passed on, and goes with the connection", async () => {
   await expect.poll(seen).toBeUndefined();
 });
 
-test("presence reaches the editors at other nodes, and goes with the connection there, too", async () => {
-  const network = createMemoryNetwork();
-  const [one, two] = await Promise.all(
-    ["one", "two"].map((name) => serve({ types }, { types, transport: network.transport(name), syncIntervalMs: 200 })),
-  );
-  if (one === undefined || two === undefined) throw new TypeError("two were started");
-  const a = edit(one, "n");
-  await expect.poll(() => a.provider.synced).toBe(true);
-  a.provider.awareness.setLocalStateField("user", { name: "Ann" });
-  // Linked only when both rooms are open: they tell each other then.
-  const b = edit(two, "n");
-  await expect.poll(() => b.provider.synced).toBe(true);
-  await two.node.connect("memory:/one");
-  const seenBy = (editor: Editor): unknown => editor.provider.awareness.getStates().get(a.doc.clientID);
-  await expect.poll(() => seenBy(b)).toEqual({ user: { name: "Ann" } });
-  a.provider.awareness.setLocalStateField("cursor", 3);
-  await expect.poll(() => seenBy(b)).toEqual({ user: { name: "Ann" }, cursor: 3 });
-  // A room that opens asks.
-  const other = edit(two, "other");
-  other.provider.awareness.setLocalStateField("user", { name: "Bob" });
-  const asked = edit(one, "other");
-  await expect.poll(() => asked.provider.awareness.getStates().has(other.doc.clientID)).toBe(true);
+test(
+  "presence reaches the editors at other nodes, and goes with the connection there, too",
+  { tags: "deep" },
+  async () => {
+    const network = createMemoryNetwork();
+    const [one, two] = await Promise.all(
+      ["one", "two"].map((name) =>
+        serve({ types }, { types, transport: network.transport(name), syncIntervalMs: 200 }),
+      ),
+    );
+    if (one === undefined || two === undefined) throw new TypeError("two were started");
+    const a = edit(one, "n");
+    await expect.poll(() => a.provider.synced).toBe(true);
+    a.provider.awareness.setLocalStateField("user", { name: "Ann" });
+    // Linked only when both rooms are open: they tell each other then.
+    const b = edit(two, "n");
+    await expect.poll(() => b.provider.synced).toBe(true);
+    await two.node.connect("memory:/one");
+    const seenBy = (editor: Editor): unknown => editor.provider.awareness.getStates().get(a.doc.clientID);
+    await expect.poll(() => seenBy(b)).toEqual({ user: { name: "Ann" } });
+    a.provider.awareness.setLocalStateField("cursor", 3);
+    await expect.poll(() => seenBy(b)).toEqual({ user: { name: "Ann" }, cursor: 3 });
+    // A room that opens asks.
+    const other = edit(two, "other");
+    other.provider.awareness.setLocalStateField("user", { name: "Bob" });
+    const asked = edit(one, "other");
+    await expect.poll(() => asked.provider.awareness.getStates().has(other.doc.clientID)).toBe(true);
 
-  const reader = edit(two, "n", READ_TOKEN);
-  await expect.poll(() => seenBy(reader)).toEqual({ user: { name: "Ann" }, cursor: 3 });
-  a.provider.disconnect();
-  await expect.poll(() => seenBy(b)).toBeUndefined();
-  // It comes back with the clock that it had, and is seen at once.
-  a.provider.connect();
-  await expect.poll(() => seenBy(b)).toEqual({ user: { name: "Ann" }, cursor: 3 });
-  expect(a.provider.awareness.getStates().has(reader.doc.clientID)).toBe(false);
-});
+    const reader = edit(two, "n", READ_TOKEN);
+    await expect.poll(() => seenBy(reader)).toEqual({ user: { name: "Ann" }, cursor: 3 });
+    a.provider.disconnect();
+    await expect.poll(() => seenBy(b)).toBeUndefined();
+    // It comes back with the clock that it had, and is seen at once.
+    a.provider.connect();
+    await expect.poll(() => seenBy(b)).toEqual({ user: { name: "Ann" }, cursor: 3 });
+    expect(a.provider.awareness.getStates().has(reader.doc.clientID)).toBe(false);
+  },
+);
 
 test("a token for reading sees everything and changes nothing", async () => {
   const served = await serve({ types }, { types });
@@ -185,22 +191,26 @@ test("a group of another type is refused", async () => {
   expect(await reason).toBe("TYPE_CONFLICT");
 });
 
-test("who edits a document that is deleted is disconnected, and does not keep others from the one after it", async () => {
-  const served = await serve({ types }, { types });
-  const reader = new WebSocket(`${served.gateway.url.replace("http", "ws")}/v1/yjs/n`, {
-    headers: { authorization: `Bearer ${TOKEN}` },
-  });
-  const reason = new Promise((resolve) => reader.on("close", (_code, text: Buffer) => resolve(text.toString())));
-  await new Promise((resolve) => reader.once("message", resolve));
-  await served.node.delete("n");
-  const again = await served.node.open("n", yjsDoc({ note: "text" }), { recreate: true });
-  again.mutate(({ doc }) => doc.getText("note").insert(0, "anew"));
-  const late = edit(served, "n");
-  await expect.poll(() => late.read()).toBe("anew");
-  late.text.insert(0, "all ");
-  await expect.poll(() => again.value().note).toBe("all anew");
-  expect(await reason).toBe("GROUP_DELETED");
-});
+test(
+  "who edits a document that is deleted is disconnected, and does not keep others from the one after it",
+  { tags: "deep" },
+  async () => {
+    const served = await serve({ types }, { types });
+    const reader = new WebSocket(`${served.gateway.url.replace("http", "ws")}/v1/yjs/n`, {
+      headers: { authorization: `Bearer ${TOKEN}` },
+    });
+    const reason = new Promise((resolve) => reader.on("close", (_code, text: Buffer) => resolve(text.toString())));
+    await new Promise((resolve) => reader.once("message", resolve));
+    await served.node.delete("n");
+    const again = await served.node.open("n", yjsDoc({ note: "text" }), { recreate: true });
+    again.mutate(({ doc }) => doc.getText("note").insert(0, "anew"));
+    const late = edit(served, "n");
+    await expect.poll(() => late.read()).toBe("anew");
+    late.text.insert(0, "all ");
+    await expect.poll(() => again.value().note).toBe("all anew");
+    expect(await reason).toBe("GROUP_DELETED");
+  },
+);
 
 test("the same question is answered with what the document holds by then", async () => {
   const served = await serve({ types }, { types });
@@ -285,7 +295,7 @@ test("a page may write before its first sync to what the server does not know ye
   expect(closes).toBe(0);
 });
 
-test("an editor whose document is deleted, or whose token is none, stops and says why", async () => {
+test("an editor whose document is deleted, or whose token is none, stops and says why", { tags: "deep" }, async () => {
   const served = await serve({ types }, { types });
   const ends: string[] = [];
   const follow = ({ provider }: Editor): void => {
@@ -352,7 +362,7 @@ test("a writer gets its own update back once it is stored, also when it was know
   expect(doc.getText("note").toJSON()).toBe("one two three ");
 });
 
-test("repeating the cursors of others does not count against an editor's rate", async () => {
+test("repeating the cursors of others does not count against an editor's rate", { tags: "deep" }, async () => {
   const served = await serve({ types, limits: { messagesPerSecond: 2 } }, { types });
   const others = Array.from({ length: 3 }, () => edit(served, "n"));
   const viewer = edit(served, "n");

@@ -30,25 +30,29 @@ async function writing(isTls: boolean): Promise<{ readonly writer: Socket; reado
 test.each([
   ["without TLS", false],
   ["with TLS", true],
-])("a slow reader that goes on reading is not stalled, however long one write takes: %s", async (_name, isTls) => {
-  const { writer, reader } = await writing(isTls);
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-  onTestFinished(() => void vi.useRealTimers());
-  let isStalled = false;
-  const timer = new StallTimer(writer, 500, () => (isStalled = true));
-  timer.start();
-  let read = 0;
-  let steps = 0;
-  for await (const chunk of reader as AsyncIterable<Buffer>) {
-    read += chunk.length;
-    if (read < (steps + 1) * STEP_BYTES) continue;
-    vi.advanceTimersByTime(500);
-    if (++steps === 2) break;
-  }
-  expect(isStalled).toBe(false);
-  timer.stop();
-  expect(timer.isRunning).toBe(false);
-});
+])(
+  "a slow reader that goes on reading is not stalled, however long one write takes: %s",
+  { tags: "deep" },
+  async (_name, isTls) => {
+    const { writer, reader } = await writing(isTls);
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    let isStalled = false;
+    const timer = new StallTimer(writer, 500, () => (isStalled = true));
+    timer.start();
+    let read = 0;
+    let steps = 0;
+    for await (const chunk of reader as AsyncIterable<Buffer>) {
+      read += chunk.length;
+      if (read < (steps + 1) * STEP_BYTES) continue;
+      vi.advanceTimersByTime(500);
+      if (++steps === 2) break;
+    }
+    expect(isStalled).toBe(false);
+    timer.stop();
+    expect(timer.isRunning).toBe(false);
+  },
+);
 
 test.each([false, true])("a reader that takes nothing is stalled (TLS: %s)", async (isTls) => {
   const { writer } = await writing(isTls);

@@ -61,18 +61,22 @@ const TO = "/v1/groups/a/operations";
 /** There an upgrade with a body ends its connection, so a connection cannot carry several. */
 const PARSES_BODIES = Number.parseInt(process.versions.node, 10) >= 26;
 
-test.runIf(!PARSES_BODIES)("an upgrade that is not known is ignored, in each request of a connection", async () => {
-  // It counts as one connection all the time.
-  const client = new Client(await serve({ limits: { connectionsPerAddressMax: 2 } }));
-  for (let count = 1; count <= 12; count += 2) {
-    await client.send(client.text("GET", "/v1/ready"));
-    await client.heard(/^HTTP\/1.1 200 [^]*}$/);
-    await client.send(client.text("POST", TO, { body: INCREMENT }), count);
-    await client.heard(new RegExp(`^HTTP/1.1 200 [^]*"value":${count}}$`));
-    await client.send(client.text("POST", TO, { body: INCREMENT, isChunked: true }), count);
-    await client.heard(new RegExp(`^HTTP/1.1 200 [^]*"value":${count + 1}}$`));
-  }
-});
+test.runIf(!PARSES_BODIES)(
+  "an upgrade that is not known is ignored, in each request of a connection",
+  { tags: "deep" },
+  async () => {
+    // It counts as one connection all the time.
+    const client = new Client(await serve({ limits: { connectionsPerAddressMax: 2 } }));
+    for (let count = 1; count <= 12; count += 2) {
+      await client.send(client.text("GET", "/v1/ready"));
+      await client.heard(/^HTTP\/1.1 200 [^]*}$/);
+      await client.send(client.text("POST", TO, { body: INCREMENT }), count);
+      await client.heard(new RegExp(`^HTTP/1.1 200 [^]*"value":${count}}$`));
+      await client.send(client.text("POST", TO, { body: INCREMENT, isChunked: true }), count);
+      await client.heard(new RegExp(`^HTTP/1.1 200 [^]*"value":${count + 1}}$`));
+    }
+  },
+);
 
 test("what follows a request whose upgrade is ignored is answered, or the connection ends", async () => {
   const client = new Client(await serve());

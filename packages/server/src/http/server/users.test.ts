@@ -58,34 +58,38 @@ async function connect(url: string, read: (data: Buffer) => unknown = (data) => 
   return { socket, heard, closed };
 }
 
-test("every route refuses a user without rights, in the same words whether the group exists or not", async () => {
-  const { call, increment, ws } = await start();
-  await increment("there");
-  const { paths } = (await call("GET", "/v1/openapi.json")).body as { paths: Record<string, object> };
-  const open: string[] = [];
-  for (const [path, methods] of Object.entries(paths)) {
-    for (const method of Object.keys(methods).map((name) => name.toUpperCase())) {
-      const ask = async (id: string) => {
-        const { status, body, headers } = await call(method, path.replaceAll(/\{\w+\}/g, id), { token });
-        return { status, body, headers: { ...headers, date: "", "x-request-id": "" } };
-      };
-      const answer = await ask("there");
-      expect(await ask("absent")).toEqual(answer);
-      if (answer.status !== 403) open.push(path);
+test(
+  "every route refuses a user without rights, in the same words whether the group exists or not",
+  { tags: "deep" },
+  async () => {
+    const { call, increment, ws } = await start();
+    await increment("there");
+    const { paths } = (await call("GET", "/v1/openapi.json")).body as { paths: Record<string, object> };
+    const open: string[] = [];
+    for (const [path, methods] of Object.entries(paths)) {
+      for (const method of Object.keys(methods).map((name) => name.toUpperCase())) {
+        const ask = async (id: string) => {
+          const { status, body, headers } = await call(method, path.replaceAll(/\{\w+\}/g, id), { token });
+          return { status, body, headers: { ...headers, date: "", "x-request-id": "" } };
+        };
+        const answer = await ask("there");
+        expect(await ask("absent")).toEqual(answer);
+        if (answer.status !== 403) open.push(path);
+      }
     }
-  }
-  const withoutToken = ["/v1/dashboard/links/open", "/v1/dashboard/sessions"];
-  expect(open.toSorted()).toEqual(["/v1/automerge-repo", ...withoutToken, "/v1/groups", "/v1/types", "/v1/watch"]);
-  expect((await call("GET", "/v1/groups", { token })).body).toEqual({ groups: [], next: null });
-  for (const id of ["there", "absent"]) {
-    expect(await (await connect(`${ws}/v1/yjs/${id}`)).closed).toBe("4403 FORBIDDEN");
-    const { socket, heard } = await connect(`${ws}/v1/watch`);
-    socket.send(JSON.stringify({ watch: id }));
-    await expect
-      .poll(() => heard)
-      .toEqual([{ event: "error", id, code: "FORBIDDEN", detail: "this needs the permission to read the group" }]);
-  }
-});
+    const withoutToken = ["/v1/dashboard/links/open", "/v1/dashboard/sessions"];
+    expect(open.toSorted()).toEqual(["/v1/automerge-repo", ...withoutToken, "/v1/groups", "/v1/types", "/v1/watch"]);
+    expect((await call("GET", "/v1/groups", { token })).body).toEqual({ groups: [], next: null });
+    for (const id of ["there", "absent"]) {
+      expect(await (await connect(`${ws}/v1/yjs/${id}`)).closed).toBe("4403 FORBIDDEN");
+      const { socket, heard } = await connect(`${ws}/v1/watch`);
+      socket.send(JSON.stringify({ watch: id }));
+      await expect
+        .poll(() => heard)
+        .toEqual([{ event: "error", id, code: "FORBIDDEN", detail: "this needs the permission to read the group" }]);
+    }
+  },
+);
 
 test("each level allows what it names, and no more", async () => {
   const { call, increment, levels } = await start();
@@ -187,60 +191,68 @@ test("while decide fails nothing is granted or taken away; it is asked again wit
   await expect.poll(() => heard[2]).toMatchObject({ code: "FORBIDDEN" });
 });
 
-test("an editor of y-websocket comes back with each new level or credential, and stops at none", async () => {
-  const { ws, node, setLevel, accounts } = await start();
-  const kept = await node.open("n", note);
-  setLevel("n", "write");
-  const doc = new Y.Doc();
-  const provider = new WebsocketProvider(`${ws}/v1/yjs`, "n", doc, {
-    WebSocketPolyfill: WebSocket as unknown as typeof globalThis.WebSocket,
-    protocols: ["coppice", `bearer.${token}`],
-    disableBc: true,
-  });
-  onTestFinished(() => [provider, doc].forEach((each) => each.destroy()));
-  const codes: unknown[] = [];
-  provider.on("connection-close", (event) => codes.push(event?.code));
-  const back = (times: number): Promise<void> =>
-    expect.poll(() => codes.length === times && provider.synced).toBe(true);
-  doc.getText("note").insert(0, "a");
-  await expect.poll(() => kept.value().note).toBe("a");
-  setLevel("n", "read");
-  doc.getText("note").insert(1, "b");
-  await back(1);
-  expect(kept.value().note).toBe("a");
-  setLevel("n", "write");
-  await expect.poll(() => kept.value().note).toBe("ab");
-  accounts.set("next", { id: "ann" }).delete(token);
-  provider.protocols = ["coppice", "bearer.next"];
-  node.recheckAccess();
-  await back(3);
-  setLevel("n", "none");
-  await expect.poll(() => codes).toEqual([4503, 4503, 4503, 4403]);
-  expect(provider.shouldConnect).toBe(false);
-});
+test(
+  "an editor of y-websocket comes back with each new level or credential, and stops at none",
+  { tags: "deep" },
+  async () => {
+    const { ws, node, setLevel, accounts } = await start();
+    const kept = await node.open("n", note);
+    setLevel("n", "write");
+    const doc = new Y.Doc();
+    const provider = new WebsocketProvider(`${ws}/v1/yjs`, "n", doc, {
+      WebSocketPolyfill: WebSocket as unknown as typeof globalThis.WebSocket,
+      protocols: ["coppice", `bearer.${token}`],
+      disableBc: true,
+    });
+    onTestFinished(() => [provider, doc].forEach((each) => each.destroy()));
+    const codes: unknown[] = [];
+    provider.on("connection-close", (event) => codes.push(event?.code));
+    const back = (times: number): Promise<void> =>
+      expect.poll(() => codes.length === times && provider.synced).toBe(true);
+    doc.getText("note").insert(0, "a");
+    await expect.poll(() => kept.value().note).toBe("a");
+    setLevel("n", "read");
+    doc.getText("note").insert(1, "b");
+    await back(1);
+    expect(kept.value().note).toBe("a");
+    setLevel("n", "write");
+    await expect.poll(() => kept.value().note).toBe("ab");
+    accounts.set("next", { id: "ann" }).delete(token);
+    provider.protocols = ["coppice", "bearer.next"];
+    node.recheckAccess();
+    await back(3);
+    setLevel("n", "none");
+    await expect.poll(() => codes).toEqual([4503, 4503, 4503, 4403]);
+    expect(provider.shouldConnect).toBe(false);
+  },
+);
 
-test("for automerge-repo a document without a right is unavailable, as one that is not there", async () => {
-  const { ws, node, setLevel } = await start();
-  const [there, absent] = ["there".padEnd(28, "1"), "absent".padEnd(28, "1")];
-  const kept = await node.open(["automerge", there], automergeDoc<{ n?: number }>());
-  await kept.mutate((mutator) => mutator.change((draft) => void (draft.n = 1)));
-  const { socket, heard, closed } = await connect(`${ws}/v1/automerge-repo`, (data) => {
-    const { type, documentId = "" } = decode(data) as Record<string, string>;
-    return `${type} ${documentId.replaceAll("1", "")}`;
-  });
-  const own = A.from({ forged: true });
-  const data = A.encodeSyncMessage({ heads: A.getHeads(own), need: [], have: [], changes: A.getAllChanges(own) });
-  socket.send(encode({ type: "join", senderId: "c" }));
-  for (const documentId of [there, absent]) socket.send(encode({ type: "sync", senderId: "c", documentId, data }));
-  await expect.poll(() => heard).toEqual(["peer ", "doc-unavailable there", "doc-unavailable absent"]);
-  for (const level of ["read", "none", "read"] as const) {
-    setLevel(`automerge/${there}`, level);
-    await expect.poll(() => heard.at(-1)).toBe(level === "read" ? "sync there" : "doc-unavailable there");
-  }
-  expect([kept.value(), node.group(["automerge", absent])]).toEqual([{ n: 1 }, undefined]);
-  setLevel(`automerge/${there}`, "write");
-  expect(await closed).toBe("4503 LEVEL_CHANGED");
-});
+test(
+  "for automerge-repo a document without a right is unavailable, as one that is not there",
+  { tags: "deep" },
+  async () => {
+    const { ws, node, setLevel } = await start();
+    const [there, absent] = ["there".padEnd(28, "1"), "absent".padEnd(28, "1")];
+    const kept = await node.open(["automerge", there], automergeDoc<{ n?: number }>());
+    await kept.mutate((mutator) => mutator.change((draft) => void (draft.n = 1)));
+    const { socket, heard, closed } = await connect(`${ws}/v1/automerge-repo`, (data) => {
+      const { type, documentId = "" } = decode(data) as Record<string, string>;
+      return `${type} ${documentId.replaceAll("1", "")}`;
+    });
+    const own = A.from({ forged: true });
+    const data = A.encodeSyncMessage({ heads: A.getHeads(own), need: [], have: [], changes: A.getAllChanges(own) });
+    socket.send(encode({ type: "join", senderId: "c" }));
+    for (const documentId of [there, absent]) socket.send(encode({ type: "sync", senderId: "c", documentId, data }));
+    await expect.poll(() => heard).toEqual(["peer ", "doc-unavailable there", "doc-unavailable absent"]);
+    for (const level of ["read", "none", "read"] as const) {
+      setLevel(`automerge/${there}`, level);
+      await expect.poll(() => heard.at(-1)).toBe(level === "read" ? "sync there" : "doc-unavailable there");
+    }
+    expect([kept.value(), node.group(["automerge", absent])]).toEqual([{ n: 1 }, undefined]);
+    setLevel(`automerge/${there}`, "write");
+    expect(await closed).toBe("4503 LEVEL_CHANGED");
+  },
+);
 
 test("an automerge-repo reader reconnects to send ignored edits, even if it had no right only briefly", async () => {
   const { ws, node, levels, database, setLevel } = await start();

@@ -114,7 +114,7 @@ describe("a damaged table", () => {
     },
   );
 
-  it("stays in doubt until a repair is through, also for another process", async () => {
+  it("stays in doubt until a repair is through, also for another process", { tags: "deep" }, async () => {
     const copy = join(directory, "interrupted");
     await cp(whole, copy, { recursive: true });
     await unlink(join(copy, "groups"));
@@ -198,7 +198,7 @@ describe("the inventory", () => {
     expect((await text(copy)).split("\n")).toHaveLength(GROUPS + 2);
   });
 
-  it("is made whole again where lines of it are damaged, or the last one is cut short", async () => {
+  it("is made whole again where lines of it are damaged, or the last one is cut short", { tags: "deep" }, async () => {
     const copy = join(directory, "rotten");
     await cp(whole, copy, { recursive: true });
     const path = join(copy, "groups");

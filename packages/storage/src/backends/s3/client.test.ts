@@ -102,7 +102,7 @@ it("does not call a write refused whose first try may have been stored", async (
   });
 });
 
-it("waits for a slow download as long as it makes progress", async () => {
+it("waits for a slow download as long as it makes progress", { tags: "deep" }, async () => {
   const trickle: Answer = (_, outgoing) => {
     outgoing.setHeader("etag", '"1"');
     let left = 60;
@@ -162,7 +162,7 @@ describe("behind a proxy", () => {
     });
   });
 
-  it("fails with IO when only the proxy responds", async () => {
+  it("fails with IO when only the proxy responds", { tags: "deep" }, async () => {
     await talk([respond(200, HTML, PAGE)], { timeoutMs: 1500 }, async (client) => {
       const calls = [client.get("x"), client.delete("x"), client.checkConditions(), names(client)];
       await Promise.all(calls.map((call) => expect(call).rejects.toMatchObject({ code: "IO" })));
