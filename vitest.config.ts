@@ -1,8 +1,9 @@
 import { createRequire } from "node:module";
 import { availableParallelism } from "node:os";
-import { sep } from "node:path";
+import { relative, sep } from "node:path";
 import { type Plugin, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { isDeepFile, testFiles } from "./scripts/named-tests.mjs";
 
 /** Set by `npm test`, which has just built the packages: `quick`, `deep` or `full`. */
 const depth = process.env["COPPICE_TEST_DEPTH"];
@@ -99,6 +100,11 @@ const LONGEST = [
   "test/compatibility/compatibility.test.ts",
 ];
 
+/** A quick run would load the files of long tests only to skip them. */
+const UNLOADED = (isQuick ? testFiles(import.meta.dirname) : [])
+  .filter(isDeepFile)
+  .map((file: string) => relative(import.meta.dirname, file).replaceAll(sep, "/"));
+
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number => (LONGEST.some((path) => moduleId.endsWith(path)) ? 0 : 1);
@@ -122,7 +128,7 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
       exclude: [
         "**/{node_modules,dist,.tsbuild}/**",
         ...(isolate ? [] : [...ISOLATED, ...UNBUNDLED]),
-        ...(isQuick ? ["**/*.deep.test.ts"] : []),
+        ...UNLOADED,
         ...(isQuick || include === REAL ? [] : REAL),
       ],
       isolate,

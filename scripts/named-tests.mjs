@@ -19,15 +19,15 @@ export function filesNamed(name, files, root) {
   return files.filter((file) => plain(file).includes(part));
 }
 
+/** Whether a file has only long tests, by its name or by a comment. */
+export function isDeepFile(file) {
+  return file.endsWith(".deep.test.ts") || /^\W*@module-tag deep\b/m.test(readFileSync(file, "utf8"));
+}
+
 /** Whether a name selects only files of long tests, and so would select nothing without `--deep`. */
 export function namesDeepFiles(name, files, root) {
   const named = filesNamed(name, files, root);
-  return named.length > 0 && named.every((file) => file.endsWith(".deep.test.ts"));
-}
-
-/** Whether a comment tags all tests of a file as long. */
-export function isTaggedDeep(file) {
-  return /^\W*@module-tag deep\b/m.test(readFileSync(file, "utf8"));
+  return named.length > 0 && named.every(isDeepFile);
 }
 
 /** The failures for names of which no test ran. Vitest ignores a mistyped name beside a right one, and skipped tests. */

@@ -7,21 +7,17 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, relative, sep } from "node:path";
+import { join } from "node:path";
 import { parseCLI } from "vitest/node";
 import { runChecks, root } from "./checks.mjs";
 import { countResults, slowestFiles } from "./count-results.mjs";
-import { idleNames, isTaggedDeep, namesDeepFiles, testFiles } from "./named-tests.mjs";
+import { idleNames, namesDeepFiles, testFiles } from "./named-tests.mjs";
 
 const forVitest = process.argv.slice(2).filter((argument) => argument !== "--deep" && argument !== "--full");
 const names = parseCLI(["vitest", "run", ...forVitest]).filter;
 const files = testFiles(root);
 const isDeep = process.argv.includes("--deep") || names.some((name) => namesDeepFiles(name, files, root));
 const depth = process.argv.includes("--full") ? "full" : isDeep ? "deep" : "quick";
-// Vitest would load these files only to skip them.
-if (depth === "quick" && names.length === 0)
-  for (const file of files.filter(isTaggedDeep))
-    forVitest.push(`--exclude=${relative(root, file).replaceAll(sep, "/")}`);
 
 console.log("Checks");
 // The build has just checked the types, so this only repeats its result.
