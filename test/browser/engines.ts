@@ -16,11 +16,15 @@ const ENGINES = [
   { name: "WebKit", executable: findWebKit(), start: startWebKit, packages: "webkit2gtk-driver xvfb xauth" },
 ] as const;
 
-/** Declares a suite for each engine, and skips the engines that are not installed. Firefox and WebKit are deep tests. */
-export function describeInEngines(title: string, suite: (engine: Engine) => void): void {
+/**
+ * Declares a suite for each engine, and skips the engines that are not installed.
+ *
+ * @param depth the tag of Firefox and WebKit. `full` suits a scenario whose browser APIs other suites cover.
+ */
+export function describeInEngines(title: string, depth: "deep" | "full", suite: (engine: Engine) => void): void {
   for (const { name, executable, start, packages } of ENGINES) {
     const remark = executable === undefined ? ` (skipped; on Debian: apt-get install ${packages})` : "";
-    const options = { timeout: 400_000, tags: name === "Chromium" ? [] : ["deep"] };
+    const options = { timeout: 400_000, tags: name === "Chromium" ? [] : [depth] };
     describe.skipIf(executable === undefined)(`${title} in ${name}${remark}`, options, () => {
       suite({ name, start: () => start(executable ?? "") });
     });
