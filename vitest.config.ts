@@ -80,22 +80,24 @@ const FLEET_SETUP = ["test/support/through-fleet.ts"];
 /** These load packages whose export condition `module` leads to files that only a bundler can read. */
 const UNBUNDLED = ["packages/storage/src/backends/s3/settings.test.ts"];
 
-/** These only compute. A deep run finishes them first, so that tests with real clocks do not compete with them. */
-const CAMPAIGNS = [
-  "test/{simulation,planted-bugs,fuzz}/*.test.ts",
-  "test/client-writes/{client-writes,*-courses}.deep.test.ts",
-  "packages/crdt/src/**/*exhaustive*.test.ts",
+/** Tests of real processes, browsers and databases. A deep run starts them last, so that they do not compete with the simulations. */
+const REAL = [
+  "test/{browser,checkers,compatibility,daemon,feeds,fleet,newest-libp2p,package,processes,soak,torture}/*.test.ts",
+  "test/{docs,users}/*.deep.test.ts",
+  "test/client-writes/fleet*.test.ts",
+  "examples/**/*.deep.test.ts",
+  "packages/**/postgres/*.deep.test.ts",
 ];
 
 /** Without a cache, vitest begins with the largest files. These are small, and would run alone for minutes at the end. */
 const LONGEST = [
   "test/client-writes/client-writes.deep.test.ts",
   "test/planted-bugs/planted-bugs.test.ts",
+  "test/planted-bugs/planted-bugs-crdt.test.ts",
   "test/simulation/access-simulation.test.ts",
+  "test/simulation/simulation.test.ts",
   "packages/storage/src/backends/s3/s3.test.ts",
   "test/compatibility/compatibility.test.ts",
-  "test/daemon/invite.test.ts",
-  "test/package/word-count.test.ts",
 ];
 
 /** A quick run would load the files of long tests only to skip them. */
@@ -127,10 +129,9 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
         "**/{node_modules,dist,.tsbuild}/**",
         ...(isolate ? [] : [...ISOLATED, ...UNBUNDLED]),
         ...UNLOADED,
-        ...(isQuick || include === CAMPAIGNS ? [] : CAMPAIGNS),
+        ...(isQuick || include === REAL ? [] : REAL),
       ],
       isolate,
-      sequence: { groupOrder: 2 },
       server: { deps: { external: isBuilt ? [DIST] : [] } },
       unstubEnvs: true,
       environment: "node",
@@ -146,31 +147,29 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
   };
 }
 
-function campaignProject() {
-  const plain = project("campaigns", CAMPAIGNS, true);
-  return { ...plain, test: { ...plain.test, sequence: { groupOrder: 1 }, maxWorkers: availableParallelism() } };
-}
-
-function fleetProject(name: string, include: string[], isolate: boolean) {
-  const plain = project(name, include, isolate, FLEET_SETUP);
-  return { ...plain, test: { ...plain.test, globalSetup: ["test/support/fleet-database.ts"] } };
+/** A project of the second stage. Each of its files keeps about one core busy, with the processes that it starts. */
+function realProject(name: string, include: string[], isolate: boolean, setupFiles: string[] = []) {
+  const plain = project(name, include, isolate, setupFiles);
+  const globalSetup = setupFiles === FLEET_SETUP ? ["test/support/fleet-database.ts"] : [];
+  const stage = { sequence: { groupOrder: 1 }, maxWorkers: Math.max(2, availableParallelism()) };
+  return { ...plain, test: { ...plain.test, ...stage, globalSetup } };
 }
 
 const AUTOMERGE_ROUTES = ["packages/server/src/http/routes/automerge.test.ts"];
 const DEEP_PROJECTS = [
-  campaignProject(),
-  project("nginx", THROUGH_NGINX, false, NGINX_SETUP),
-  fleetProject("fleet", THROUGH_FLEET, false),
+  realProject("real", REAL, true),
+  realProject("nginx", THROUGH_NGINX, false, NGINX_SETUP),
+  realProject("fleet", THROUGH_FLEET, false, FLEET_SETUP),
 ];
 const FULL_PROJECTS = [
-  project("nginx-isolated", AUTOMERGE_ROUTES, true, NGINX_SETUP),
-  fleetProject("fleet-isolated", AUTOMERGE_ROUTES, true),
+  realProject("nginx-isolated", AUTOMERGE_ROUTES, true, NGINX_SETUP),
+  realProject("fleet-isolated", AUTOMERGE_ROUTES, true, FLEET_SETUP),
 ];
 
 export default defineConfig({
   test: {
-    // Many tests wait for timers or processes: it takes three files at a time to keep two cores busy, and four in a deep run.
-    maxWorkers: Math.max(isQuick ? 3 : 4, availableParallelism() - 1),
+    // Many tests wait for timers: it takes three files at a time to keep two cores busy.
+    maxWorkers: Math.max(3, availableParallelism() - 1),
     sequence: { sequencer: LongestFirst },
     projects: [
       // Files share processes, since importing the packages takes longer than the tests of most files.

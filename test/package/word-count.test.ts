@@ -75,36 +75,32 @@ function isAlive(pid: number): boolean {
 }
 
 describe("the word-count program", () => {
-  test(
-    "counts through a kill, agrees with a sequential count, and keeps its nodes with --keep",
-    { tags: "deep" },
-    async () => {
-      const run = start([program, "--input", input, "--keep", "--timeout", "600"]);
-      const output = await run.until(/The nodes run until Ctrl-C[^]*npx coppice get/);
-      expect(output).toMatch(/killed node-2 \(SIGKILL\): it had acknowledged \d+ of its 200 chunks/);
-      expect(output).toMatch(/node-2 restarted: recovered 30 groups with \d+ events/);
-      expect(output).toMatch(/^ {2}the +1,200$/m);
-      expect(output).toMatch(/^words in total +5,200$/m);
-      expect(output).toMatch(/^different words +11$/m);
-      expect(output).toMatch(/^sequential count +agrees exactly/m);
-      expect(output).toMatch(/^node starts +4$/m);
-      expect(output).toMatch(/^digests +equal on all three nodes, 30 groups$/m);
-      expect(output).toMatch(/^writes per second +[\d,]+ atomic/m);
-      expect(output).toMatch(/^propagation +p50 [\d.]+ ms, p99 [\d.]+ ms at rest$/m);
-      expect(output).toMatch(/^recovery time +[\d.]+ ms for 30 groups/m);
+  test("counts through a kill, agrees with a sequential count, and keeps its nodes with --keep", async () => {
+    const run = start([program, "--input", input, "--keep", "--timeout", "600"]);
+    const output = await run.until(/The nodes run until Ctrl-C[^]*npx coppice get/);
+    expect(output).toMatch(/killed node-2 \(SIGKILL\): it had acknowledged \d+ of its 200 chunks/);
+    expect(output).toMatch(/node-2 restarted: recovered 30 groups with \d+ events/);
+    expect(output).toMatch(/^ {2}the +1,200$/m);
+    expect(output).toMatch(/^words in total +5,200$/m);
+    expect(output).toMatch(/^different words +11$/m);
+    expect(output).toMatch(/^sequential count +agrees exactly/m);
+    expect(output).toMatch(/^node starts +4$/m);
+    expect(output).toMatch(/^digests +equal on all three nodes, 30 groups$/m);
+    expect(output).toMatch(/^writes per second +[\d,]+ atomic/m);
+    expect(output).toMatch(/^propagation +p50 [\d.]+ ms, p99 [\d.]+ ms at rest$/m);
+    expect(output).toMatch(/^recovery time +[\d.]+ ms for 30 groups/m);
 
-      const pids = [...output.matchAll(/node-\d +process (\d+)/g)].map(([, id]) => Number(id));
-      expect(pids.map(isAlive)).toEqual([true, true, true]);
-      run.process.kill("SIGINT");
-      expect(await run.ended).toMatchObject({ status: 0 });
-      expect(pids.filter(isAlive)).toEqual([]);
-      const [kept] = await readdir(scratch);
-      expect(await readdir(join(scratch, kept ?? ""))).toEqual(["input.json", "node-1", "node-2", "node-3"]);
-      await emptyScratch();
-    },
-  );
+    const pids = [...output.matchAll(/node-\d +process (\d+)/g)].map(([, id]) => Number(id));
+    expect(pids.map(isAlive)).toEqual([true, true, true]);
+    run.process.kill("SIGINT");
+    expect(await run.ended).toMatchObject({ status: 0 });
+    expect(pids.filter(isAlive)).toEqual([]);
+    const [kept] = await readdir(scratch);
+    expect(await readdir(join(scratch, kept ?? ""))).toEqual(["input.json", "node-1", "node-2", "node-3"]);
+    await emptyScratch();
+  });
 
-  test("fails and says what differs when a count does not agree", { tags: "deep" }, async () => {
+  test("fails and says what differs when a count does not agree", async () => {
     const script = join(folder, "disagree.mjs");
     await writeFile(
       script,
@@ -115,7 +111,7 @@ describe("the word-count program", () => {
         return { total, counts: new Map([...counts, ["fox", counts.get("fox") + 1], ["unicorn", 7]]) };
       });`,
     );
-    const { status, output } = await start([script, "--input", input]).ended;
+    const { status, output } = await start([script, "--input", input, "--timeout", "600"]).ended;
     expect({ status, output }).toMatchObject({ status: 1 });
     expect(output).toContain("node-1 disagrees with the sequential count in 2 words");
     expect(output).toContain('"fox": 400 instead of 401');
@@ -133,7 +129,7 @@ describe("the word-count program", () => {
     expect(output).toMatch(message);
   });
 
-  test("names what is missing when it takes too long", { tags: "deep" }, async () => {
+  test("names what is missing when it takes too long", async () => {
     const { status, output } = await start([program, "--input", input, "--timeout", "0.3"]).ended;
     expect({ status, output }).toMatchObject({ status: 1 });
     expect(output).toMatch(
@@ -142,8 +138,8 @@ describe("the word-count program", () => {
     expect(await readdir(scratch)).toEqual([]);
   });
 
-  test("ends its nodes and removes their data on Ctrl-C", { tags: "deep" }, async () => {
-    const run = start([program, "--input", input]);
+  test("ends its nodes and removes their data on Ctrl-C", async () => {
+    const run = start([program, "--input", input, "--timeout", "600"]);
     const pids = nodeProcesses(await run.until(ALL_RUN));
     expect(pids).toHaveLength(3);
     run.process.kill("SIGINT");
@@ -152,8 +148,8 @@ describe("the word-count program", () => {
     expect(await readdir(scratch)).toEqual([]);
   });
 
-  test("leaves no node behind when it is killed itself", { tags: "deep" }, async () => {
-    const run = start([program, "--input", input]);
+  test("leaves no node behind when it is killed itself", async () => {
+    const run = start([program, "--input", input, "--timeout", "600"]);
     const pids = nodeProcesses(await run.until(ALL_RUN));
     run.process.kill("SIGKILL");
     await run.ended;
