@@ -84,8 +84,11 @@ export function launchBrowser(executablePath: string): Promise<Browser> {
   return chromium.launch({ executablePath, headless: true, args: QUIET });
 }
 
-export async function newDevice(browser: Browser): Promise<BrowserContext> {
-  const context = await browser.newContext();
+export async function newDevice(
+  browser: Browser,
+  options: { ignoreHTTPSErrors?: boolean } = {},
+): Promise<BrowserContext> {
+  const context = await browser.newContext(options);
   context.setDefaultTimeout(ACTION_TIMEOUT_MS);
   return context;
 }

@@ -212,7 +212,7 @@ describe.skipIf(executable === undefined)("the tutorial", { timeout: 600_000 }, 
     const certificate = "req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out cert.pem -subj /CN=127.0.0.1";
     await run("openssl", ...certificate.split(" "));
     await restart();
-    const phone = await newPage(await browser.newContext({ ignoreHTTPSErrors: true }));
+    const phone = await newPage(await newDevice(browser, { ignoreHTTPSErrors: true }));
     await phone.goto(`https://127.0.0.1:${port}/`);
     await expect.poll(() => phone.inputValue("input")).toBe("Written offline");
     expect([steps.length, server.errors]).toEqual([7, ""]);

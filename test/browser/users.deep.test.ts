@@ -9,7 +9,7 @@ import { SignJWT, exportJWK, generateKeyPair } from "jose";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { Daemon, coppice, temporaryDirectory } from "../daemon/daemon.test-support.ts";
-import { NO_CHROMIUM, Profile, findChromium } from "./chromium.ts";
+import { NO_CHROMIUM, Profile, findChromium, newDevice } from "./chromium.ts";
 import { PageServer, bundlePage } from "./page-server.ts";
 
 const executable = findChromium();
@@ -44,7 +44,7 @@ describe.skipIf(executable === undefined)(name, { timeout: 600_000 }, () => {
 
   /** With a storage of its own. `answers` are for its prompts. */
   async function visit(url: string, answers: string[] = []): Promise<Page> {
-    const page = await browser.newPage();
+    const page = await (await newDevice(browser)).newPage();
     onTestFinished(() => page.close());
     page.on("pageerror", (error) => errors.push(error)).on("dialog", (dialog) => void dialog.accept(answers.shift()));
     page.setDefaultTimeout(0);

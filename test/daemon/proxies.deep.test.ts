@@ -10,7 +10,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import { WebsocketProvider } from "y-websocket";
 import * as Y from "yjs";
-import { findChromium, launchBrowser } from "../browser/chromium.ts";
+import { findChromium, launchBrowser, newDevice } from "../browser/chromium.ts";
 import { type ProxyName, type ProxyOptions, isInstalled, startProxy, unusedPort } from "../support/reverse-proxy.ts";
 import { Daemon, coppice, temporaryDirectory } from "./daemon.test-support.ts";
 
@@ -140,7 +140,7 @@ for (const name of ["nginx", "caddy"] as const) {
 
       const browser = await launchBrowser(chromium ?? "");
       onTestFinished(() => browser.close());
-      const context = await browser.newContext({ ignoreHTTPSErrors: true });
+      const context = await newDevice(browser, { ignoreHTTPSErrors: true });
       context.setDefaultTimeout(60_000);
       const page = await context.newPage();
       await page.goto((await run("dashboard")).out.trim());

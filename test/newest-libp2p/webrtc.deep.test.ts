@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Page, chromium } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
-import { QUIET, findChromium } from "../browser/chromium.ts";
+import { QUIET, findChromium, newDevice } from "../browser/chromium.ts";
 import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
 import { bundlePage } from "../support/bundle-page.ts";
 import { type LabDevice, NatLab, type NatKind, PUBLIC_IP, canMakeNatLab } from "../support/nat-lab.ts";
@@ -32,7 +32,7 @@ async function openPage(lab: NatLab, device: LabDevice): Promise<Page> {
   const args = QUIET.map((flag) => (flag.startsWith("--host-resolver-rules") ? `${flag}, EXCLUDE ${PUBLIC_IP}` : flag));
   const browser = await chromium.launch({ executablePath, args, env: { ...process.env, BROWSER: executable } });
   onTestFinished(() => browser.close());
-  const page = await browser.newPage();
+  const page = await (await newDevice(browser)).newPage();
   await page.route("http://localhost/**", (route) =>
     route.request().url().endsWith(".js")
       ? route.fulfill({ contentType: "text/javascript", body: chunks.join("") })
