@@ -171,7 +171,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   ].map((each) => ({ ...each, hasChecks: true })),
   // Selections and bounds
   bug("a selection outlives its link", "serving/protocol", "this.#core.peers.selectors?.deselect(client);", ""),
-  bug("a tombstone is in a section", "directory/group-directory", " || rows.has(row, DELETED)", ""),
+  bug("a tombstone is in a section", "directory/group-directory", "rows.has(row, DELETED) && !hasTombstones", "false"),
   bug("any number of selections", "serving/levels", "this.#core.limits.clientSelectionsMax", "Infinity"),
   bug("any number of messages wait", "serving/client", "countMax = Math.max(", "countMax = Math.max(Infinity, "),
   ...REGRESSION_BUGS,

@@ -55,6 +55,10 @@ describe("the simulation", () => {
     expect((await new World(drawPlan(157_001_132)).run()).violation).toBeUndefined();
   });
 
+  test("a deletion passes through a member that selects groups and announces no feature", async () => {
+    expect((await new World(drawPlan(1_231_011_364)).run()).violation).toBeUndefined();
+  });
+
   test.each(Object.keys(PROFILES))("no seed of profile %s violates an oracle", async (profile) => {
     for (let seed = FROM; seed < FROM + SEEDS; seed++) {
       const { violation } = await new World(drawPlan(seed, { kinds: PROFILES[profile] })).run();

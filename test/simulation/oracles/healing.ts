@@ -1,6 +1,6 @@
 import { formatDigest } from "@coppice/replication/testing";
 import { missing } from "./guarantees.ts";
-import { EVERYTHING, type Machine } from "../machine.ts";
+import { EVERYTHING } from "../machine.ts";
 import type { Oracles } from "./oracles.ts";
 import type { World } from "../world.ts";
 
@@ -58,9 +58,6 @@ function difference(world: World): string | undefined {
       const group = core.groups.get(key);
       if (group?.hasJournalTail === true || group?.phase === "loading") return `${machine.name} is loading ${name}`;
       const isBlank = group === undefined || (group.epoch === 1 && group.vector.size === 0);
-      // Whoever holds single groups is not told of those that are gone.
-      const isGone = isBlank || group.phase === "deleted";
-      if (isGone && machine.plan.selects === true && isDeleted(alive, key, group?.epoch ?? 0)) continue;
       const content = isBlank ? "nothing" : `epoch ${group.epoch}, digest ${formatDigest(group.digest())}`;
       const other = seen.get(key);
       if (other === undefined) seen.set(key, { name: machine.name, content });
@@ -70,13 +67,6 @@ function difference(world: World): string | undefined {
     }
   }
   return undefined;
-}
-
-function isDeleted(machines: readonly Machine[], key: string, afterEpoch: number): boolean {
-  return machines.some(({ process }) => {
-    const group = process?.core?.groups.get(key);
-    return group?.phase === "deleted" && group.epoch > afterEpoch;
-  });
 }
 
 /** What the equal machines hold is what their history says, and each disk alone holds what it promised. */

@@ -43,6 +43,7 @@ import { SERVER_HELLO } from "./sync/peer-protocol.ts";
 import { Responder } from "./sync/responder.ts";
 import { MemberSections } from "./sync/sections.ts";
 import { Stability } from "./sync/stability.ts";
+import { UncomparedDeletions } from "./sync/uncompared-deletions.ts";
 import type { ClientProtocol, ClientProtocolEnvironment } from "./serving/protocol.ts";
 import { type Verdict, Verification } from "./sync/verification.ts";
 import { responsesOf } from "./peers/peer-responses.ts";
@@ -82,6 +83,7 @@ export class MemberProtocol implements CoreRole {
   readonly #environment: RoleEnvironment;
   readonly #verification: Verification;
   readonly #stability: Stability;
+  readonly #deletions: UncomparedDeletions;
 
   constructor(environment: RoleEnvironment) {
     const { core, self, rosters, antiEntropy, owner, effects } = environment;
@@ -115,6 +117,7 @@ export class MemberProtocol implements CoreRole {
       environment.wake();
     });
     this.#verification = new Verification(core);
+    this.#deletions = new UncomparedDeletions(core, antiEntropy);
     this.#stability = new Stability(core, antiEntropy);
     this.collection = new Collection(
       { ...environment, snapshot: (group) => owner.requestSnapshot(group) },
@@ -137,7 +140,10 @@ export class MemberProtocol implements CoreRole {
     environment.table.changeListeners.add(() => this.#quiet.changed());
     this.#warnings = new ActorWarnings(core);
     this.restores = new AwaitedRestores(core, antiEntropy.requests);
-    environment.admission.onAdded = (group) => this.restores.enters(group, group.epoch, 0);
+    environment.admission.onAdded = (group) => {
+      this.restores.enters(group, group.epoch, 0);
+      this.#deletions.added(group);
+    };
     this.#compareAt = core.now() + environment.syncIntervalMs;
   }
 
@@ -335,7 +341,7 @@ export class MemberProtocol implements CoreRole {
     this.collection.greet(peer);
     this.exchange.greet(peer);
     this.rechecks.greet(peer);
-    this.#tellDeletions(peer);
+    this.#deletions.greet(peer);
     this.neighbours.beat("link");
   }
 
@@ -345,16 +351,6 @@ export class MemberProtocol implements CoreRole {
     if (core.selection.isPartial || peer.isPartial) return;
     // One side is enough: the other answers with what differs.
     if (self > peer.id) antiEntropy.begin(peer);
-  }
-
-  /** A member that selects compares no closed groups, so nothing else would bring a deletion made without a link. */
-  #tellDeletions(peer: Peer): void {
-    const { core, antiEntropy } = this.#environment;
-    if (!core.selection.isPartial) return;
-    for (const view of core.groups.views()) {
-      const group = view.phase === "deleted" && peer.replicates(view) ? core.groups.get(view.key) : undefined;
-      if (group !== undefined) antiEntropy.tell(peer, group, "tell");
-    }
   }
 
   /** Throws `MALFORMED_FRAME` for the credential of a client. */
@@ -389,6 +385,7 @@ export class MemberProtocol implements CoreRole {
         return this.exchange.onMembers(peer, message);
       case "select":
         core.peers.selectors?.select(peer, message.selection, message.isSelected);
+        if (message.isSelected) this.#deletions.selected(peer, message.selection);
         return peer.post(encodeAnyMessage({ kind: "access", level: "delete", selection: message.selection }));
       case "access":
         peer.knowsSelections = true;

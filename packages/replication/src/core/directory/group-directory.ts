@@ -144,16 +144,18 @@ export class GroupDirectory implements Groups {
     return this.#rows.journalTails === 0 || index?.some(JOURNAL_TAIL) !== true;
   }
 
-  /** The living groups with something to tell that are selected, of those that are wanted, as one index. */
+  /** The groups with something to tell that are selected, of those that are wanted, as one index. */
   selected(
     name: string,
     { groups, prefixes }: Pick<Selections, "groups" | "prefixes">,
     isWanted: (key: string, domain: string) => boolean,
+    hasTombstones: boolean = false,
   ): DomainIndex {
     const rows = this.#rows;
     const found = new Set<RowNumber>();
     const take = (row: RowNumber, key: string): void => {
-      if (!rows.has(row, COUNTED) || rows.has(row, DELETED) || rows.has(row, VACANT)) return;
+      if (!rows.has(row, COUNTED) || rows.has(row, VACANT)) return;
+      if (rows.has(row, DELETED) && !hasTombstones) return;
       if (isWanted(key, this.#domainOf(row).name)) found.add(row);
     };
     for (const key of groups) {

@@ -85,6 +85,8 @@ function selectedSection(
     selection.replicates(group.key) &&
     peer.replicates(group) &&
     !(selection.isOfClient && peer.unanswered.has(group.key));
-  const index = groups.selected(SELECTION, selected, (key, domain) => covers({ key, domain }));
+  // A client is not told which groups once existed. A member must know, because it may be the only path between two others.
+  const hasTombstones = !selection.isOfClient && peer.compared === undefined && peer.features.has("tombstones");
+  const index = groups.selected(SELECTION, selected, (key, domain) => covers({ key, domain }), hasTombstones);
   return { name: SELECTION, index, covers };
 }

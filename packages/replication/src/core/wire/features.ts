@@ -25,6 +25,8 @@ export const FEATURES = [
   "bundle",
   // The member needs no regular heartbeats on a relayed link; see `quiet-links.ts`.
   "quiet",
+  // Between members, a comparison of selected groups includes the deleted ones.
+  "tombstones",
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];
