@@ -75,6 +75,11 @@ export function waitFor({ environment, timeoutMs, signal, begin, late }: Wait): 
   });
 }
 
+/** Resolves after a time; rejects earlier with the signal's reason, or with `CLOSED`. */
+export function pause(environment: WaitEnvironment, timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
+  return waitFor({ environment, timeoutMs, signal, begin: () => () => {} });
+}
+
 /** Settles as the promise does, or rejects earlier with the signal's reason or with `CLOSED`. */
 export function whileOpen<Result>(promise: Promise<Result>, onStop: OnStop, signal?: AbortSignal): Promise<Result> {
   let release: (() => void) | undefined;

@@ -21,6 +21,7 @@ import { SweepPace } from "./lifecycle/sweep-pace.ts";
 import { Housekeeping } from "./lifecycle/housekeeping.ts";
 import type { ReadHandle, ReadLevel } from "./sync/member-reads.ts";
 import type { Peer } from "./peers/peer.ts";
+import type { Topic } from "./peers/relay.ts";
 import { OwnSelection } from "./peers/own-selection.ts";
 import { PeerTable } from "./peers/peer-table.ts";
 import { PeerProtocol } from "./sync/peer-protocol.ts";
@@ -341,7 +342,7 @@ export class Core {
   }
 
   /** The linked peers that replicate a group. */
-  peersOf(group: Group): readonly Peer[] {
+  peersOf(group: Topic): readonly Peer[] {
     return this.peerTable.of(group);
   }
 
@@ -506,12 +507,12 @@ export class Core {
   }
 
   /** Brings a group up to a point, then calls back; returns how to stop. See `CatchUp`. */
-  reach(group: Group, point: Point, done: () => void): () => void {
+  reach(group: Topic, point: Point, done: () => void): () => void {
     return this.#asked(this.#sync.catchUp.reach(group, point, done));
   }
 
   /** Brings a group up to what its members know now, then calls back. See `MemberReads`. */
-  readFrom(group: Group, level: ReadLevel, done: () => void): ReadHandle {
+  readFrom(group: Topic, level: ReadLevel, done: () => void): ReadHandle {
     return this.#asked(this.#sync.reads.ask(group, level, done));
   }
 

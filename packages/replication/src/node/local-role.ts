@@ -261,7 +261,7 @@ export class LocalRole implements Role {
     return this.driver.storage.durability(group.id);
   }
 
-  roster({ domain }: Group): Roster {
+  roster({ domain }: Pick<Group, "domain">): Roster {
     return rosterOf(this.driver.options, domain, this.driver.id);
   }
 

@@ -4,20 +4,21 @@ import { type GroupId, formatGroupId } from "@coppice/storage";
 import { checkAborted, warnOfFewNames } from "@coppice/storage/basics";
 import { bytesToHex, sha256 } from "../bytes.ts";
 import type { AckHandle, PeerAckLevel } from "../core/sync/acknowledgements.ts";
-import { ALL_ACTORS, type Point, isReached } from "../core/sync/catch-up.ts";
+import { ALL_ACTORS } from "../core/sync/catch-up.ts";
 import type { Core } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
 import { formatDigest } from "../core/group/digest.ts";
 import type { Issued } from "../core/group/incarnation.ts";
-import type { ReadHandle, ReadLevel } from "../core/sync/member-reads.ts";
+import type { ReadLevel } from "../core/sync/member-reads.ts";
 import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError, closed, groupDeleted } from "../error.ts";
-import { type OptionNames, type SignalOptions, checkNames, checkSignal, invalid } from "../option-checks.ts";
+import { type OptionNames, type SignalOptions, checkNames, checkSignal } from "../option-checks.ts";
 import type { GroupStatus } from "./group-status.ts";
 import type { PresenceEnvironment } from "./presence.ts";
-import { decodeSessionToken, replicaToken } from "./session-token.ts";
+import { type BarrierEnvironment, ReadBarrier, quorumOf } from "./read-barrier.ts";
+import { replicaToken } from "./session-token.ts";
 import type { GroupSubscriptions } from "./subscriptions.ts";
 import type { PeerId } from "../transport.ts";
 import { WAIT_OPTIONS, type WaitOptions, checkTimeout, checkWait, waitFor } from "../waiting.ts";
@@ -29,7 +30,6 @@ import {
   PeerAcknowledgement,
   Write,
   timedOut,
-  whoAnswered,
 } from "./write.ts";
 
 const MUTATE_OPTIONS: OptionNames<MutateOptions> = { ack: true, timeoutMs: true, signal: true };
@@ -45,7 +45,7 @@ export interface ReadBarrierOptions extends WaitOptions {
 const READ_BARRIER_OPTIONS: OptionNames<ReadBarrierOptions> = { from: true, ...WAIT_OPTIONS };
 
 /** What the handles of a node need of it beside its core: one for all of them. */
-export interface HostEnvironment {
+export interface HostEnvironment extends BarrierEnvironment {
   readonly isStopped: boolean;
   /** Whether `close` has been called. */
   readonly isClosing?: boolean;
@@ -54,12 +54,6 @@ export interface HostEnvironment {
   status(group: Group): GroupStatus;
   /** Resolves once the group was compared with a peer, or there is none. */
   synced(group: Group, signal: AbortSignal | undefined): Promise<void>;
-  /** Calls back when the node closes; returns how to take that back. */
-  onStop(fn: () => void): () => void;
-  /** The timers of reads and writes that wait; returns how to stop one. */
-  startTimer(delayMs: number, run: () => void): () => void;
-  /** The members of the group's domain but this one, and how many there are. Throws `NO_MEMBERSHIP`. */
-  roster(group: Group): { readonly others: readonly PeerId[]; readonly size: number };
   /** Throws `NO_MEMBERSHIP` where the group's domain has a roster that does not name this node. */
   checkMember(group: Group): void;
 }
@@ -301,35 +295,25 @@ export class GroupHost {
     if (peers.replicas === 0) return;
     const limitMs = checkTimeout(timeoutMs);
     let handle: AckHandle | undefined;
-    await this.#wait(
-      limitMs,
+    await waitFor({
+      environment: this.environment,
+      timeoutMs: limitMs,
       signal,
-      (done) => {
+      begin: (done) => {
         const asked = this.#core[isPast ? "expectPast" : "expectAcks"](this.#group, peers, done, event);
         handle = asked;
         return () => asked.cancel();
       },
-      () => timedOut(peers, limitMs, handle),
-    );
+      late: () => timedOut(peers, limitMs, handle),
+    });
   }
 
   /** Which peers a level waits for. Throws `ACK_UNAVAILABLE`, or `NO_MEMBERSHIP` where it needs a roster. */
   #peerLevel({ replicas, durable = false }: Exclude<AckLevel, string>): PeerAckLevel {
-    const quorum = this.#quorum(replicas);
+    const quorum = quorumOf(this.environment, this.#group, replicas);
     if (quorum !== undefined) return { ...quorum, durable };
     const message = 'ack: { replicas } must be a positive integer, "majority" or "all"';
     throw new ReplicationError("ACK_UNAVAILABLE", message);
-  }
-
-  /** The peers beside this node that make a majority, all, or a number. Throws `NO_MEMBERSHIP`. */
-  #quorum(replicas: unknown): ReadLevel | undefined {
-    if (replicas === "majority" || replicas === "all") {
-      const { others, size } = this.environment.roster(this.#group);
-      const needed = replicas === "all" ? others.length : Math.floor(size / 2) + 1 - (size - others.length);
-      return { replicas: Math.max(0, needed), among: new Set(others) };
-    }
-    if (typeof replicas !== "number" || !Number.isSafeInteger(replicas) || replicas <= 0) return undefined;
-    return { replicas, among: undefined };
   }
 
   sessionToken(): string {
@@ -339,71 +323,24 @@ export class GroupHost {
   }
 
   async atLeast(token: string, options: WaitOptions = {}): Promise<void> {
-    const { timeoutMs: limitMs, signal } = checkWait("atLeast", options);
+    const deadline = checkWait("atLeast", options);
+    await this.#barrier().atLeast(token, deadline);
     this.engine();
-    const point = decodeSessionToken(token).get(this.#group.key);
-    checkAborted(signal);
-    const from = point?.vector.get(ALL_ACTORS) ? this.#core.peersOf(this.#group).length : 0;
-    if (from > 0) await this.readBarrier({ ...options, from });
-    if (point === undefined || isReached(this.#group, point)) return;
-    await this.#wait(
-      limitMs,
-      signal,
-      (done) => this.#core.reach(this.#group, point, done),
-      () => this.#behind(point, limitMs),
-    );
-    this.engine();
-  }
-
-  #behind({ epoch, vector }: Point, timeoutMs: number): ReplicationError {
-    const group = this.#group;
-    const name = formatGroupId(group.id);
-    const missing = [...vector]
-      .filter(([actor, seq]) => group.epoch < epoch || group.vector.get(actor) < seq)
-      .map(
-        ([actor, seq]) => `event ${seq} of ${actor} (known here: ${group.epoch < epoch ? 0 : group.vector.get(actor)})`,
-      );
-    const what = group.epoch < epoch ? [`epoch ${epoch} (here: ${group.epoch})`, ...missing] : missing;
-    const peers = this.#core.peersOf(this.#group).map(({ id }) => id);
-    const who = peers.length === 0 ? "no peer is linked" : `asked ${peers.join(", ")}`;
-    const message = `group ${name} did not get ${what.join(", ")} within ${timeoutMs} ms; ${who}`;
-    return new ReplicationError("TIMEOUT", message);
   }
 
   /** @param due see {@link ReadLevel.due} */
   async readBarrier(options: ReadBarrierOptions, due?: ReadLevel["due"]): Promise<void> {
     checkNames("readBarrier", options, READ_BARRIER_OPTIONS);
-    const { from, timeoutMs, signal } = options;
-    const limitMs = checkTimeout(timeoutMs);
-    this.engine();
-    const level = this.#quorum(from);
-    if (level === undefined) throw invalid('from must be a positive integer, "majority" or "all"');
-    let handle: ReadHandle | undefined;
-    await this.#wait(
-      limitMs,
-      signal,
-      (done) => {
-        const asked = this.#core.readFrom(this.#group, { ...level, due }, done);
-        handle = asked;
-        return () => asked.cancel();
-      },
-      () => {
-        const awaited = handle && [...handle.awaited].join(", ");
-        const who = awaited ? `it must also hear from ${awaited}` : whoAnswered(handle);
-        const message = `a read from ${level.replicas === 1 ? "1 peer" : `${level.replicas} peers`} of group ${formatGroupId(this.#group.id)} was not done within ${limitMs} ms; ${who}`;
-        return new ReplicationError("TIMEOUT", message);
-      },
-    );
+    const deadline = { timeoutMs: checkTimeout(options.timeoutMs), signal: options.signal };
+    await this.#barrier().from(options.from, deadline, due);
     this.engine();
   }
 
-  #wait(
-    timeoutMs: number,
-    signal: AbortSignal | undefined,
-    begin: (done: (failure?: Error) => void) => () => void,
-    late: () => Error,
-  ): Promise<void> {
-    return waitFor({ environment: this.environment, timeoutMs, signal, begin, late });
+  #barrier(): ReadBarrier {
+    // A peer may have created a deleted group again.
+    if (this.#group.phase === "deleted") this.#checkOpen();
+    else this.engine();
+    return new ReadBarrier(this.#core, this.environment, this.#group);
   }
 
   onStop(fn: () => void): () => void {

@@ -8,6 +8,8 @@ import { encodeMessage } from "../wire/message-codec.ts";
 import type { PointMessage, Vector } from "../wire/messages.ts";
 import { isActorOf } from "../node-name.ts";
 import type { Peer } from "../peers/peer.ts";
+import type { Topic } from "../peers/relay.ts";
+import { groupHash } from "../group/digest.ts";
 
 /** After this time without an answer the next peer is asked. */
 const PATIENCE_MS = 1000;
@@ -22,7 +24,8 @@ export interface Point {
 export const ALL_ACTORS = "0".repeat(32) as Actor;
 
 /** Whether a group is at a point or beyond. A later epoch is beyond whatever an earlier one held. */
-export function isReached(group: Group, { epoch, vector }: Point): boolean {
+export function isReached(group: Group | undefined, { epoch, vector }: Point): boolean {
+  if (group === undefined) return epoch <= 1 && vector.size === 0;
   if (group.epoch !== epoch) return group.epoch > epoch;
   const has = ([actor, seq]: [Actor, number]): boolean =>
     (actor === ALL_ACTORS ? group.vector.total() : group.vector.get(actor)) >= seq;
@@ -38,6 +41,7 @@ interface Waiting {
 
 /** The requests that bring one group up to date: one at a time, however many readers wait. */
 interface Chase {
+  readonly topic: Topic;
   readonly waiting: Set<Waiting>;
   /** Peers that were asked in this round and did not have it all. */
   readonly tried: Set<PeerId>;
@@ -59,7 +63,7 @@ export class CatchUp {
   declare choose: typeof choosePeer | undefined;
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
-  readonly #chases = new Map<Group, Chase>();
+  readonly #chases = new Map<string, Chase>();
   #lastQuestion = 0;
 
   constructor(core: CoreEnvironment, antiEntropy: AntiEntropy) {
@@ -67,32 +71,39 @@ export class CatchUp {
     this.#antiEntropy = antiEntropy;
   }
 
-  /** Calls `done` once the group is at the point, at once if it is. Returns how to stop. */
-  reach(group: Group, point: Point, done: () => void, source?: PeerId): () => void {
-    if (isReached(group, point)) {
+  /** Calls `done` once the group is at the point, at once if it is. The group may be unknown here. Returns how to stop. */
+  reach(topic: Topic, point: Point, done: () => void, source?: PeerId): () => void {
+    const { key } = topic;
+    if (isReached(this.#core.groups.get(key), point)) {
       done();
       return () => {};
     }
     const waiting = { point, source, done };
-    const chase = this.#chases.get(group) ?? { waiting: new Set(), tried: new Set(), asked: undefined, askedAt: 0 };
-    this.#chases.set(group, chase);
+    const chase = this.#chases.get(key) ?? {
+      topic,
+      waiting: new Set(),
+      tried: new Set(),
+      asked: undefined,
+      askedAt: 0,
+    };
+    this.#chases.set(key, chase);
     chase.waiting.add(waiting);
     if (chase.asked === undefined) {
-      if (source === undefined && chase.tried.size === 0) this.#fence(group, chase);
-      else this.#askNext(group, chase);
+      if (source === undefined && chase.tried.size === 0) this.#fence(chase);
+      else this.#askNext(chase);
     }
     return () => {
       chase.waiting.delete(waiting);
-      if (chase.waiting.size === 0 && this.#chases.get(group) === chase) this.#chases.delete(group);
+      if (chase.waiting.size === 0 && this.#chases.get(key) === chase) this.#chases.delete(key);
     };
   }
 
-  #fence(group: Group, chase: Chase): void {
-    const peer = this.#bestPeer(group, chase);
+  #fence(chase: Chase): void {
+    const peer = this.#bestPeer(chase);
     chase.asked = peer?.id;
     chase.askedAt = this.#core.now();
     chase.fence = this.nextQuestion();
-    peer?.post(encodeMessage({ ...NO_POINT, key: group.key, id: chase.fence }));
+    peer?.post(encodeMessage({ ...NO_POINT, key: chase.topic.key, id: chase.fence }));
   }
 
   /** A number for a `point` question, of a fence or of a read. */
@@ -103,69 +114,75 @@ export class CatchUp {
   /** A peer has replied to a `point` question, which may be a fence. */
   onPoint({ key, id }: PointMessage): void {
     const group = this.#core.groups.get(key);
-    if (group === undefined) return;
-    this.moved(group);
-    const chase = this.#chases.get(group);
-    if (chase?.fence === id) this.#askNext(group, chase);
+    if (group !== undefined) this.moved(group);
+    const chase = this.#chases.get(key);
+    if (chase?.fence === id) this.#askNext(chase);
   }
 
   /** The group may have moved on. */
   moved(group: Group): void {
-    const chase = this.#chases.get(group);
+    const chase = this.#chases.get(group.key);
     if (chase === undefined) return;
     for (const waiting of chase.waiting) {
       if (!isReached(group, waiting.point)) continue;
       chase.waiting.delete(waiting);
       waiting.done();
     }
-    if (chase.waiting.size === 0) this.#chases.delete(group);
+    if (chase.waiting.size === 0) this.#chases.delete(group.key);
   }
 
   /** A response is complete: what is still missing is requested from the next peer. */
   onVector(peer: Peer, { group: ref, intent }: Vector): void {
-    if (intent !== "answer" || this.#chases.size === 0) return;
+    if (this.#chases.size === 0) return;
     const group = this.#core.groups.get(ref.key);
     if (group === undefined) return;
     this.moved(group);
-    const chase = this.#chases.get(group);
-    if (chase?.asked === peer.id) this.#askNext(group, chase);
+    const chase = this.#chases.get(group.key);
+    if (intent === "answer" && chase?.asked === peer.id) this.#askNext(chase);
   }
 
   /** A new peer is linked: it may have what no other peer had. */
   greet(): void {
-    for (const [group, chase] of this.#chases) if (chase.asked === undefined) this.#askNext(group, chase);
+    for (const chase of this.#chases.values()) if (chase.asked === undefined) this.#askNext(chase);
   }
 
   /** Skips peers that do not answer, and starts again with the first one after all were asked. */
   tick(): void {
-    for (const [group, chase] of this.#chases) {
+    for (const chase of this.#chases.values()) {
       const isWaiting = chase.asked !== undefined && this.#core.peers.members.has(chase.asked);
       if (isWaiting && this.#core.now() - chase.askedAt < PATIENCE_MS) continue;
       if (chase.asked === undefined) chase.tried.clear();
       // A peer that has not replied to a fence is skipped, too, if there is another.
-      else if (this.#core.peers.of(group).length > 1) chase.tried.add(chase.asked);
-      this.#askNext(group, chase);
+      else if (this.#core.peers.of(chase.topic).length > 1) chase.tried.add(chase.asked);
+      this.#askNext(chase);
     }
   }
 
-  #askNext(group: Group, chase: Chase): void {
-    const peer = this.#bestPeer(group, chase);
+  #askNext(chase: Chase): void {
+    const peer = this.#bestPeer(chase);
     chase.asked = peer?.id;
     chase.fence = undefined;
     if (peer === undefined) return;
     chase.tried.add(peer.id);
     chase.askedAt = this.#core.now();
-    this.#antiEntropy.ask(peer, group);
+    const group = this.#core.groups.get(chase.topic.key);
+    // A request names the group's type, which only the peer knows of an unknown group.
+    if (group === undefined) peer.post(encodeMessage({ kind: "want", hashes: [groupHash(chase.topic.key)] }));
+    else this.#antiEntropy.ask(peer, group);
   }
 
-  #bestPeer(group: Group, { waiting, tried }: Chase): Peer | undefined {
-    const peers = this.#core.peers.of(group).filter((peer) => !tried.has(peer.id));
-    return this.choose?.(group, waiting, peers) ?? peers[0];
+  #bestPeer({ topic, waiting, tried }: Chase): Peer | undefined {
+    const peers = this.#core.peers.of(topic).filter((peer) => !tried.has(peer.id));
+    return this.choose?.(this.#core.groups.get(topic.key), waiting, peers) ?? peers[0];
   }
 }
 
 /** A peer that is known to have reached what somebody waits for, else one that has written a missing event. */
-export function choosePeer(group: Group, waiting: ReadonlySet<Waiting>, peers: readonly Peer[]): Peer | undefined {
+export function choosePeer(
+  group: Group | undefined,
+  waiting: ReadonlySet<Waiting>,
+  peers: readonly Peer[],
+): Peer | undefined {
   for (const { source } of waiting) {
     const known = peers.find(({ id }) => id === source);
     if (known !== undefined) return known;
@@ -175,9 +192,9 @@ export function choosePeer(group: Group, waiting: ReadonlySet<Waiting>, peers: r
 }
 
 /** A peer that has written an event which the group lacks of these points. */
-function writerOf(group: Group, points: readonly Point[], peers: readonly Peer[]): Peer | undefined {
+function writerOf(group: Group | undefined, points: readonly Point[], peers: readonly Peer[]): Peer | undefined {
   for (const [actor, seq] of points.flatMap(({ vector }) => [...vector])) {
-    const writer = group.vector.get(actor) < seq ? peers.find(({ id }) => isActorOf(actor, id)) : undefined;
+    const writer = (group?.vector.get(actor) ?? 0) < seq ? peers.find(({ id }) => isActorOf(actor, id)) : undefined;
     if (writer !== undefined) return writer;
   }
   return undefined;

@@ -2,7 +2,7 @@ import { VersionVector } from "@coppice/crdt";
 import type { PeerId } from "../../transport.ts";
 import type { CatchUp } from "./catch-up.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
-import type { Group } from "../directory/group.ts";
+import type { Topic } from "../peers/relay.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { PointMessage } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -31,7 +31,7 @@ export interface ReadHandle {
 }
 
 interface Question extends ReadLevel {
-  readonly group: Group;
+  readonly group: Topic;
   /** With the epoch that each told. */
   readonly answered: Map<PeerId, number>;
   /** Counts down for each that has answered and knows nothing more than is known here. */
@@ -58,7 +58,7 @@ export class MemberReads {
   }
 
   /** Calls `done` once everything is here that `replicas` of the peers had when they were asked. */
-  ask(group: Group, level: ReadLevel, done: () => void): ReadHandle {
+  ask(group: Topic, level: ReadLevel, done: () => void): ReadHandle {
     const awaited = new Set(level.due && [...level.due, ...this.#core.peers.members.keys()]);
     const question: Question = { ...level, group, answered: new Map(), awaited, stops: [], done };
     const id = this.#catchUp.nextQuestion();
