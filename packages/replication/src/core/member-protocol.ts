@@ -29,7 +29,7 @@ import type { Peer } from "./peers/peer.ts";
 import { Rechecks } from "./peers/rechecks.ts";
 import { type Topic, encoderFor, relayAlong } from "./peers/relay.ts";
 import { Router } from "./peers/router.ts";
-import type { GroupRef, Heartbeat, Hello, Message } from "./wire/messages.ts";
+import type { GroupRef, Heartbeat, Hello, Message, Vector } from "./wire/messages.ts";
 import { encodeEvents, wantedFor } from "./sync/acknowledgements.ts";
 import { ActorWarnings } from "./sync/actor-warnings.ts";
 import { AwaitedRestores } from "./sync/awaited-restores.ts";
@@ -37,6 +37,7 @@ import type { CensusReport } from "./sync/census.ts";
 import { Collection } from "./sync/collection.ts";
 import { ClosedMembership } from "./sync/closed-membership.ts";
 import { Confirmations } from "./sync/confirmations.ts";
+import { Handover } from "./sync/handover.ts";
 import { type MemberLists, memberLists } from "./sync/member-lists.ts";
 import type { ReadHandle } from "./sync/member-reads.ts";
 import { SERVER_HELLO } from "./sync/peer-protocol.ts";
@@ -84,6 +85,7 @@ export class MemberProtocol implements CoreRole {
   readonly #verification: Verification;
   readonly #stability: Stability;
   readonly #deletions: UncomparedDeletions;
+  readonly #vectorWatchers = new Set<(peer: Peer, vector: Vector) => void>();
 
   constructor(environment: RoleEnvironment) {
     const { core, self, rosters, antiEntropy, owner, effects } = environment;
@@ -99,6 +101,7 @@ export class MemberProtocol implements CoreRole {
       hello,
       () => this.clients?.downloads,
     );
+    core.unseen.newcomer = this.responder.newcomer;
     this.confirmations = new Confirmations(core, owner);
     this.differences = core.watch.differences = new PeerDifferences(core);
     this.membership = new ClosedMembership(core, rosters);
@@ -230,7 +233,7 @@ export class MemberProtocol implements CoreRole {
 
   /** Sends committed runs to the peers that the gossip rule selects. */
   published(group: Group, fresh: readonly FreshRun[]): void {
-    const { core, acknowledgements } = this.#environment;
+    const { core, acknowledgements, antiEntropy } = this.#environment;
     for (const each of fresh) {
       // The neighbours are notified once the whole response has arrived.
       if (each.repaired) continue;
@@ -239,6 +242,10 @@ export class MemberProtocol implements CoreRole {
       const wants = wantedFor(acknowledgements, group, each.run);
       const encode = encoderFor(core, via, (named) => encodeEvents(group, each.run, false, wants, named));
       for (const peer of peers) {
+        if (core.peers.members.has(peer.id) && !this.responder.newcomer.tryPush(group)) {
+          antiEntropy.tell(peer, group, "tell");
+          continue;
+        }
         const message = encode(peer);
         peer.post(message, group.key);
         core.watch.sent(group, message.length);
@@ -281,6 +288,7 @@ export class MemberProtocol implements CoreRole {
     }
     this.clients?.pace();
     this.clock.tick();
+    this.responder.newcomer.tick();
     if (now < this.#compareAt) return;
     this.#compareAt = now + syncIntervalMs;
     core.selection.tick();
@@ -319,10 +327,13 @@ export class MemberProtocol implements CoreRole {
   }
 
   onConflict(peer: Peer, group: GroupRef, isProbed: boolean): void {
-    const { admission } = this.#environment;
+    const { core, admission, antiEntropy } = this.#environment;
     // It is to be known here as what it is, so that it is not opened as anything else.
     if (isProbed) admission.find(group, true);
     admission.onConflict(peer, group);
+    // No response will follow, and a new member would never count as caught up.
+    const ours = core.groups.get(group.key);
+    if (ours !== undefined) antiEntropy.requests.answered(peer, ours, false);
   }
 
   left(peer: Peer): void {
@@ -364,6 +375,7 @@ export class MemberProtocol implements CoreRole {
       case "links":
         return this.neighbours.onLinks(peer, message);
       case "vector":
+        for (const watcher of this.#vectorWatchers) watcher(peer, message);
         return this.#stability.onVector(peer, message);
       case "remind":
         return this.confirmations.onReminder(peer, message);
@@ -414,6 +426,17 @@ export class MemberProtocol implements CoreRole {
   stability(group: Group, members: readonly PeerId[], done: (report: CensusReport) => void): () => void {
     this.#environment.wake();
     return this.collection.census.ask(group, members, done);
+  }
+
+  /** The caller drives it, and gives it the vectors of its peer. */
+  handover(keys: readonly string[]): Handover {
+    return new Handover(this.#environment.core, this.#environment.antiEntropy, keys);
+  }
+
+  /** Calls back with each version vector that a member sends; returns how to stop. */
+  onVector(watcher: (peer: Peer, vector: Vector) => void): () => void {
+    this.#vectorWatchers.add(watcher);
+    return () => void this.#vectorWatchers.delete(watcher);
   }
 
   /** Asks the members which of them hold a group; returns how to stop, which calls back with those known by then. */

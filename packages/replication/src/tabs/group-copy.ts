@@ -267,10 +267,7 @@ export class GroupCopy {
     seen: readonly RunEvent[],
   ): Rebase | undefined {
     const { engine } = this.group;
-    // The holder has taken the first writes of this device into a restored epoch.
-    const isKept =
-      engine?.epoch === 1 && isRestoredEpoch(epoch) && this.#held !== undefined && base?.vector.includes(this.#held);
-    if (engine === undefined || (engine.epoch !== epoch && isKept !== true)) return undefined;
+    if (engine === undefined || (engine.epoch !== epoch && !this.#keepsFirstWrites(epoch, base))) return undefined;
     if (engine.typeName !== type || level === "read" || level === "none") return undefined;
     if (runs.length === 0) return undefined;
     const taken = rebase === undefined ? engine.vector : unpack(rebase).vector;
@@ -285,6 +282,14 @@ export class GroupCopy {
       renamed: (event, isCopy) => renamed(rebase?.notes === undefined ? (rebase?.renames ?? []) : [], event, isCopy),
       shift: rebase?.shift,
     });
+  }
+
+  /** Whether the holder has taken the first writes of this device into a later epoch; see `first-writes.ts`. */
+  #keepsFirstWrites(epoch: number, base: StateTransfer | undefined): boolean {
+    const held = this.#held;
+    if (this.group.epoch !== 1 || held === undefined || base?.vector.includes(held) !== true) return false;
+    // A re-created group has events of the former epoch only if a new member has brought them.
+    return isRestoredEpoch(epoch) || (held.size > 0 && !this.#driver.core.isJudged);
   }
 
   /** Takes the runs that this tab has made from those of a commit. */

@@ -1,8 +1,9 @@
-import { VersionVector, actorNode, unixMs } from "@coppice/crdt";
+import { VersionVector, actorNode } from "@coppice/crdt";
 import type { DomainIndex } from "./domain-index.ts";
 import { SEEN, UNSEEN } from "./group-rows.ts";
 import type { Group } from "./group.ts";
 import type { Run } from "../events/run.ts";
+import { type FirstWrites, contentSince, unconfirmedSince } from "../group/first-writes.ts";
 import { restoredAt } from "../group/restored-epoch.ts";
 import type { GroupRef } from "../wire/messages.ts";
 
@@ -16,6 +17,8 @@ import type { GroupRef } from "../wire/messages.ts";
 export class UnseenWrites {
   /** A client sets it; see `Authors.isGuest`. */
   declare isGuest: ((group: Group) => boolean) | undefined;
+  /** A member sets it; see `Newcomer`. */
+  newcomer: { readonly startedAt: number; isUnshared(group: Group): boolean } | undefined;
   readonly #nodes: readonly string[];
   /** Domains of which a peer had everything once in this process. */
   readonly #seenDomains = new Set<string>();
@@ -74,22 +77,21 @@ export class UnseenWrites {
     return this.#ownBeyond(group.vector, theirs);
   }
 
-  /**
-   * A node that has never had a group assumes epoch 1. What it writes there after a restore depends on nothing that the
-   * restore has dropped, and belongs to the restored epoch. What a guest has written belongs to any later epoch. Returns these
-   * runs, if they are all that a loaded group holds.
-   */
-  firstWrites(group: Group, { epoch, type }: GroupRef): readonly Run[] | undefined {
+  /** What a loaded group takes along into the later epoch of a peer; see `first-writes.ts`. */
+  firstWrites(group: Group, ref: GroupRef): FirstWrites | undefined {
     const { engine } = group;
-    if (engine === undefined || epoch <= engine.epoch || epoch % 2 === 0 || type !== engine.typeName) return undefined;
+    if (engine === undefined || ref.epoch <= engine.epoch || ref.epoch % 2 === 0 || ref.type !== engine.typeName)
+      return undefined;
     const isGuest = this.isGuest?.(group) === true;
     if (!isGuest && engine.epoch > 1) return undefined;
-    const from = isGuest ? 0 : restoredAt(epoch) || Infinity;
     engine.settleType();
-    // Only a client knows that no peer has confirmed them.
-    const runs = engine.ownRuns();
-    const isAll = runs.reduce((sum, { count }) => sum + count, 0) === engine.vector.total();
-    return isAll && runs.every((run) => unixMs(run.timeOf(0)) >= from) ? runs : undefined;
+    // No server has seen what a guest has written.
+    if (isGuest) return unconfirmedSince(engine, 0);
+    // The time of a re-creation is unknown. Writes of earlier runs may be much older than the deletion.
+    if (this.newcomer?.isUnshared(group) === true)
+      return contentSince(engine, restoredAt(ref.epoch) || this.newcomer.startedAt);
+    // A confirmation may have been lost. Only the time of a restore proves that the writes came after it.
+    return unconfirmedSince(engine, restoredAt(ref.epoch) || Infinity);
   }
 
   #ownBeyond(ours: VersionVector, theirs: VersionVector | undefined): number {

@@ -1,5 +1,5 @@
 // The life of groups: opened, loaded, unloaded, deleted, recreated.
-import { type AnyCrdtType, SEQ_MAX, type VersionVector, unixMs } from "@coppice/crdt";
+import { type AnyCrdtType, SEQ_MAX, VersionVector, unixMs } from "@coppice/crdt";
 import { type GroupId, StorageError, type StoredGroup, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { isRestoredEpoch, spansRestore } from "../group/restored-epoch.ts";
 import { subdocumentPrefix } from "../group/subdocument-ids.ts";
@@ -423,16 +423,22 @@ export class GroupTable {
   /** Enters an epoch with all that the group holds, and with its live document; see `UnseenWrites.firstWrites`. */
   #keepFirstWrites(group: Group, ref: GroupRef, theirs: VersionVector | undefined): boolean {
     const { engine } = group;
-    const runs = this.#environment.unseen.firstWrites(group, ref);
+    const writes = this.#environment.unseen.firstWrites(group, ref);
+    if (engine === undefined || writes === undefined) return false;
     // A fast clock stamps earlier writes after the restore, too. The restored state then begins with their actor.
-    if (engine === undefined || !runs?.every(({ actor }) => theirs?.get(actor) === 0)) return false;
+    if ([...engine.vector].some(([actor]) => theirs?.get(actor) !== 0)) return false;
     if (this.#environment.role().hasOtherAuthors?.(group) === true) return false;
+    const state = writes.runs === undefined ? engine.stateFor(new VersionVector()) : undefined;
     this.#restart(group, ref.epoch, ref.type);
     this.load(group);
+    if (state !== undefined) {
+      group.engine?.joinState(state);
+      this.#environment.spread(group);
+    }
     // A run remembers that it was journalled, so the new epoch gets copies.
-    for (const { bytes } of runs) group.engine?.adopt(Run.decode(bytes), false);
+    for (const { bytes } of writes.runs ?? []) group.engine?.adopt(Run.decode(bytes), false);
     group.engine?.keepDocument(engine);
-    group.isUnseen = runs.length > 0;
+    group.isUnseen = !group.isEmpty;
     return true;
   }
 

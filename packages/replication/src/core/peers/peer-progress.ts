@@ -7,13 +7,15 @@ export interface SectionProgress {
   /** How many groups the larger side has, and how many more the peer has, as far as it has told. */
   groups: number;
   lead: number;
+  /** How many groups the peer has, by its sum or by the pages of its list so far. */
+  reported?: number;
   /** Whether this node has found out which groups differ. */
   isCompared: boolean;
   /** Whether the peer has ever sent its list. */
   isListed?: true;
 }
 
-/** Read by `backlog.ts` and `listing.ts`; the protocol does not depend on it. */
+/** Read by `backlog.ts`, `listing.ts` and `first-copy.ts`; the protocol does not depend on it. */
 export class PeerProgress {
   readonly #sections = new Map<string, SectionProgress>();
   /** Whether sums have come from the peer: from then on it is known which sections there are to compare. */
@@ -25,10 +27,22 @@ export class PeerProgress {
   lastFence = 0;
 
   /** The sums of a section differ. `theirs` is undefined where the peer did not say how many groups it has. */
-  differs(name: string, ours: number, theirs: number = ours): void {
+  differs(name: string, ours: number, theirs: number | undefined): void {
     const section = this.of(name);
-    section.groups = Math.max(ours, theirs);
-    section.lead = Math.max(0, theirs - ours);
+    section.groups = Math.max(ours, theirs ?? 0);
+    section.lead = section.groups - ours;
+    if (theirs !== undefined) section.reported = theirs;
+  }
+
+  /** A page of the peer's list of a section has arrived. */
+  paged(name: string, isFirst: boolean, groups: number): void {
+    const section = this.of(name);
+    section.reported = groups + (isFirst ? 0 : (section.reported ?? 0));
+  }
+
+  /** How many groups the peer has at least. */
+  get reportedGroups(): number {
+    return [...this.#sections.values()].reduce((sum, { reported = 0 }) => sum + reported, 0);
   }
 
   /** All that differs in a section is known, and is being requested. */

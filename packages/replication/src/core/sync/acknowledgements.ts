@@ -186,8 +186,9 @@ export class Acknowledgements {
         if (group.isCompared) this.#end(group.key, waiting);
         continue;
       }
+      if (waiting.epoch >= group.epoch) continue;
       // Members may still confirm a write that was deleted since.
-      if (isOfClient ? waiting.epoch >= group.epoch : !isRestore) continue;
+      if (!isOfClient && !isRestore && group.vector.get(waiting.actor) === 0) continue;
       // A peer that is not sole may itself be fetching the restored state. Only that state has actors of earlier epochs.
       const hasState =
         !isRestore ||

@@ -41,7 +41,7 @@ export class Admission {
    * must be loaded before that, `again` is called afterwards. `theirs`: what the peer knows of the group, if it said so.
    */
   standing(peer: Peer, group: Group, ref: GroupRef, again: () => void, theirs?: VersionVector): Standing {
-    if (theirs === undefined && this.#core.unseen.firstWrites(group, ref)?.length) {
+    if (theirs === undefined && this.#core.unseen.firstWrites(group, ref) !== undefined && !group.isEmpty) {
       // The peer's vector decides what becomes of them.
       this.#tell(peer, group);
       return "refused";

@@ -152,6 +152,7 @@ export class AntiEntropy {
   onList(peer: Peer, list: List): void {
     const section = this.sections.get(peer, list.domain);
     if (section === undefined) return;
+    peer.progress.paged(section.name, list.from === 0, list.entries.length);
     if (list.to === HASH_MAX) peer.progress.listed(section.name);
     if (section.index === undefined) {
       return this.missing.listed(

@@ -1,6 +1,7 @@
 // The answering side of anti-entropy: sends sketches, lists, and what a peer lacks.
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { type Acknowledgements, encodeEvents, wantedFor } from "./acknowledgements.ts";
+import { Newcomer } from "./newcomer.ts";
 import { Repairs } from "./repairs.ts";
 import { Responses } from "./responses.ts";
 import { type SentResponse, SentResponses } from "./sent-responses.ts";
@@ -71,6 +72,7 @@ export class Responder {
   readonly #downloads: () => ResumableResponses | undefined;
   declare readonly summaries: Summaries;
   declare readonly repairs: Repairs;
+  readonly newcomer: Newcomer;
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
   readonly #acknowledgements: Acknowledgements;
@@ -89,6 +91,7 @@ export class Responder {
     this.#downloads = downloads;
     this.sent = new SentResponses({ hello, arrived: (peer, key) => this.#downloads()?.arrived(peer, key) });
     this.summaries = new Summaries(core.smallStateBytes);
+    this.newcomer = new Newcomer(core);
     this.#core = core;
     this.#antiEntropy = antiEntropy;
     this.repairs = new Repairs(core, antiEntropy);
@@ -181,6 +184,10 @@ export class Responder {
    * A run that is no longer among the recent ones can have reached the peer only in a state, which asks for no acknowledgement.
    */
   repeat(peer: Peer, group: Group, { actor, seq }: Dot, durable: boolean, omitsRun: boolean): Uint8Array | undefined {
+    if (!this.newcomer.tryPush(group)) {
+      this.#antiEntropy.tell(peer, group, "tell");
+      return undefined;
+    }
     const before = group.vector.clone();
     if (seq > 0) before.set(actor, seq - 1);
     // No event takes the peer into the epoch.
@@ -273,6 +280,7 @@ export class Responder {
 
   /** Sends what a peer lacks, and then the own version vector, which completes the response. */
   #bring(peer: Peer, group: Group, request: WaitingRequest): void {
+    if (this.#core.peers.members.has(peer.id)) this.newcomer.shared(group);
     if (this.#continue(peer, group, request) || this.summaries.asks(peer, group, request)) return;
     const summary = this.summaries.take(peer, group, request);
     if (this.#sendLarge(peer, group, request)) return;
