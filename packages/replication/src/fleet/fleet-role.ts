@@ -1,22 +1,28 @@
 // The role of a server in a fleet: a member without peers, whose directory holds only the groups that it needs.
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
+import { type GroupId, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
 import { compareLife, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
 import { type Group, refOf } from "../core/directory/group.ts";
 import { selectionOf } from "../core/directory/selections.ts";
+import { isReached } from "../core/sync/catch-up.ts";
 import { ReplicationError } from "../error.ts";
 import { MemberRole } from "../member/member-role.ts";
 import type { NodeServices } from "../member/node-services.ts";
-import { activate, known } from "../node/groups.ts";
+import { activate, known, tryToLoad } from "../node/groups.ts";
 import type { NodeHooks, OpenOptions } from "../node/role.ts";
 import type { NodeParts } from "../node/start-node.ts";
 import { invalid } from "../option-checks.ts";
 import type { GroupHost } from "../replica/group-host.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { ReadDemand } from "../replica/read-barrier.ts";
+import { decodeSessionToken } from "../replica/session-token.ts";
+import { pause } from "../waiting.ts";
 import { FleetHost } from "./fleet-host.ts";
 import { FleetServer } from "./fleet-server.ts";
 import type { FleetStore } from "./fleet-store.ts";
+
+const LOOK_AGAIN_MS = 50;
 
 export class FleetRole extends MemberRole {
   readonly fleet: FleetServer;
@@ -57,6 +63,28 @@ export class FleetRole extends MemberRole {
     this.driver.core.register(type);
     await this.fleet.lookUp(key, false, options.signal);
     return await super.open(id, key, type, options);
+  }
+
+  /** The database has all that any server has committed. A session may name a write whose commit is still under way. */
+  override async catchUp(id: GroupId, { sessionToken, timeoutMs, signal }: ReadDemand): Promise<void> {
+    const { driver, fleet } = this;
+    const key = encodeGroupId(id);
+    const point = sessionToken === undefined ? undefined : decodeSessionToken(sessionToken).get(key);
+    const endAt = performance.now() + timeoutMs;
+    // The request has just looked the group up.
+    await fleet.found(() => fleet.lookUp(key, false, signal));
+    if (point === undefined) return;
+    for (;;) {
+      const group = driver.core.groups.get(key);
+      if (group?.isLoading === true) await tryToLoad(driver, group, signal);
+      if (isReached(group, point)) return;
+      if (performance.now() >= endAt) {
+        const message = `the session's writes to group ${formatGroupId(id)} did not reach the database within ${timeoutMs} ms`;
+        throw new ReplicationError("TIMEOUT", message);
+      }
+      await pause(driver, LOOK_AGAIN_MS, signal);
+      await fleet.lookUp(key, false, signal);
+    }
   }
 
   override host(group: Group, type: AnyCrdtType): GroupHost {

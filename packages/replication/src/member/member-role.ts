@@ -1,6 +1,6 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
 import type { VersionVector } from "@coppice/crdt";
-import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@coppice/storage";
+import { type GroupId, type NodeRecord, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
 import { type Group, refOf } from "../core/directory/group.ts";
@@ -9,16 +9,18 @@ import { compareLife, rootOf, subdocumentPrefix } from "../core/group/subdocumen
 import { ARRIVAL_NOTE } from "../core/sync/awaited-restores.ts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
+import { activate } from "../node/groups.ts";
 import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
 import type { NodeParts } from "../node/start-node.ts";
-import type { PeerId } from "../transport.ts";
+import { ReadBarrier, type ReadDemand } from "../replica/read-barrier.ts";
+import type { Link, PeerId } from "../transport.ts";
 import { serveClients } from "./client-links.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
 import { repeatRechecks } from "./repeated-rechecks.ts";
-import { keepKnownMembers } from "./stored-members.ts";
+import { type StoredMembers, keepKnownMembers } from "./stored-members.ts";
 
 /** How long `open` waits for the peers' answers. */
 const PROBE_MS = 500;
@@ -30,11 +32,15 @@ export class MemberRole extends LocalRole {
   readonly #known: KnownPeers;
   readonly #probes: Probes;
   #nextTurn: Promise<void> | undefined;
-  #saveMembers: (() => Promise<void>) | undefined;
+  #stored: StoredMembers | undefined;
 
   constructor(parts: NodeParts, hooks: NodeHooks, services: NodeServices) {
     const known = new KnownPeers();
-    super(new Driver(parts, { ...hooks, linkUp: (link) => known.note(link) }), parts.pins, hooks);
+    const linkUp = (link: Link): void => {
+      known.note(link);
+      services.firstCopy?.linked();
+    };
+    super(new Driver(parts, { ...hooks, linkUp }), parts.pins, hooks);
     this.#services = services;
     this.#clientEvents = parts.clientEvents;
     this.#known = known;
@@ -60,12 +66,14 @@ export class MemberRole extends LocalRole {
     const { access, fleet, members } = this.#services;
     if (fleet === undefined) {
       // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
-      this.#saveMembers = await keepKnownMembers(this.driver, members.collection, former);
+      this.#stored = await keepKnownMembers(this.driver, members.collection, former);
       members.restores.resume(await this.driver.listNotes(ARRIVAL_NOTE), former === undefined);
     }
     this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
     if (options.access !== undefined || options.clients !== undefined) repeatRechecks(this.driver, members, access);
     await super.start(former, signal);
+    this.#services.firstCopy = this.#stored?.firstCopy();
+    if (this.#services.firstCopy?.isNewMember === true) members.responder.newcomer.begin();
     this.driver.core.table.changeListeners.add((key) => this.#watchRoot(key));
     if (options.clients !== undefined) {
       const events = await serveClients(this.driver, this.#services, options.clients, (id) => this.startDeleting(id));
@@ -95,7 +103,7 @@ export class MemberRole extends LocalRole {
   }
 
   protected override async saveFiles(): Promise<void> {
-    await this.#saveMembers?.();
+    await this.#stored?.flush();
     await this.#services.accounts?.ledger.close();
   }
 
@@ -137,6 +145,28 @@ export class MemberRole extends LocalRole {
     // The requests of a busy server come in separate ticks. In the next turn they share a frame to each peer.
     this.#nextTurn ??= nextTurn().then(() => (this.#nextTurn = undefined));
     return this.#nextTurn.then(() => this.#probes.ask(key, typeName, signal));
+  }
+
+  /** Waits for what a call must see of a group that is not open. Rejects as `Replica.readBarrier` does. */
+  async catchUp(id: GroupId, { sessionToken, from, ...deadline }: ReadDemand): Promise<void> {
+    const { core, subscriptions } = this.driver;
+    const key = encodeGroupId(id);
+    const group = core.groups.get(key);
+    if (group === undefined) this.checkDomain(id);
+    else if (group.hasJournalTail || group.phase === "failed") await activate(this.driver, group, deadline.signal);
+    const barrier = new ReadBarrier(core, this, { id, key, domain: domainOf(id) });
+    // Peers tell only of selected groups, and another call may let go of this one meanwhile.
+    core.selection.add(key);
+    const stopSelecting = subscriptions.ticks.add(() => void core.selection.add(key));
+    try {
+      await Promise.all([
+        sessionToken && barrier.atLeast(sessionToken, deadline),
+        from && barrier.from(from, deadline),
+      ]);
+    } finally {
+      stopSelecting();
+      core.selection.unselect(key, core.groups.get(key));
+    }
   }
 
   override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {

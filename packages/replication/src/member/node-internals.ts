@@ -1,5 +1,5 @@
 // What the server needs of a node to report on it, and to count repeated requests once.
-import { type AnyCrdtType, unixMs } from "@coppice/crdt";
+import { type AnyCrdtType, VersionVector, unixMs } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, withLookups } from "@coppice/storage";
 import { abortable, nextTurn } from "@coppice/storage/basics";
 import type { AccessControl } from "../access/access-control.ts";
@@ -7,7 +7,8 @@ import { type UserRate, perMinute } from "../core/serving/user-rates.ts";
 import { type Backlog, backlogOf, completeComparison } from "../core/sync/backlog.ts";
 import { spansRestore } from "../core/group/restored-epoch.ts";
 import { ALL_ACTORS } from "../core/sync/catch-up.ts";
-import { decodeSessionToken } from "../replica/session-token.ts";
+import type { ReadDemand } from "../replica/read-barrier.ts";
+import { decodeSessionToken, encodeSessionToken } from "../replica/session-token.ts";
 import { GroupHost } from "../replica/group-host.ts";
 import type { MutateOptions } from "../replica/write.ts";
 import type { PeerId } from "../transport.ts";
@@ -16,6 +17,8 @@ import type { Driver } from "../node/driver.ts";
 import type { FeedStatus } from "../node/feed.ts";
 import { known } from "../node/groups.ts";
 import { type CompareOptions, type ComparedContents, compareContents } from "./compare-contents.ts";
+import { type DrainOptions, type DrainResult, drain } from "./drain.ts";
+import type { FirstCopy } from "./first-copy.ts";
 import type { Fleet } from "./fleet.ts";
 import { MemberRole } from "./member-role.ts";
 import type { NodeServices } from "./node-services.ts";
@@ -108,6 +111,28 @@ export class NodeInternals {
   async finishDeletion(root: GroupId, signal: AbortSignal): Promise<void> {
     const { role } = this.#services;
     if (role instanceof MemberRole) await role.deleteSubdocuments(root, signal);
+  }
+
+  /** Waits for what a call must see of a group, which may be unknown or deleted here. */
+  async catchUp(id: GroupId, demand: ReadDemand): Promise<void> {
+    const { role } = this.#services;
+    if (role instanceof MemberRole) await role.catchUp(id, demand);
+  }
+
+  /** A session token for the epoch that a group is in, such as its tombstone; the empty text for an unknown group. */
+  epochToken(id: GroupId): string {
+    const group = this.#driver.core.groups.view(encodeGroupId(id));
+    if (group === undefined) return "";
+    return encodeSessionToken(new Map([[group.key, { epoch: group.epoch, vector: new VersionVector() }]]));
+  }
+
+  /** Waits until the peers have confirmed everything that this node holds. */
+  drain(options: DrainOptions): Promise<DrainResult> {
+    return drain(this.#driver, this.#services.members, options);
+  }
+
+  get firstCopy(): FirstCopy | undefined {
+    return this.#services.firstCopy;
   }
 
   /** Counts the groups whose content all linked peers share, and names the rest, which `Node.verify` decides. */

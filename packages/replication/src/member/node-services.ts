@@ -18,6 +18,7 @@ import type { Driver } from "../node/driver.ts";
 import type { FeedStatus } from "../node/feed.ts";
 import { lagsOf, withLags } from "../node/node-reports.ts";
 import type { NodeHooks, Role } from "../node/role.ts";
+import type { FirstCopy } from "./first-copy.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { createGuard } from "./node-guard.ts";
@@ -36,6 +37,8 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly members: MemberProtocol;
   declare readonly checksums: ContentChecksums;
   declare readonly access: AccessControl;
+  /** Of a member with a storage of its own. */
+  firstCopy: FirstCopy | undefined;
   declare accounts: Accounts | undefined;
   /** A node with feeds sets these two before the role starts. */
   declare guard: WriteGuard;

@@ -1,25 +1,32 @@
-// What collection must remember across restarts, in two of a node's small files. Both are JSON.
+// What a member remembers of its cluster across restarts, in three of its small files. All are JSON.
 import type { NodeRecord } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../bytes.ts";
 import type { Collection } from "../core/sync/collection.ts";
 import type { FormerLineage } from "../core/sync/lineage.ts";
 import type { Driver } from "../node/driver.ts";
+import { FirstCopy } from "./first-copy.ts";
 import { announcedPeers } from "./known-peers.ts";
 
 /** A list of peer ids. */
 const MEMBERS_FILE = "known-members";
 /** The list `vouched`, and `starts`: that count of the node record while the last process ran. */
 const LINEAGE_FILE = "lineage";
+/** `groups`: how many an unfinished first copy expects, or 0. */
+const FIRST_COPY_FILE = "first-copy";
 
-/**
- * Restores the known members and the lineage, which turns automatic collection on, and stores each change. Returns a function
- * that waits for the writes under way.
- */
+export interface StoredMembers {
+  /** Call it once, after the stored groups are listed. */
+  firstCopy(): FirstCopy;
+  /** Waits for the writes under way. */
+  flush(): Promise<void>;
+}
+
+/** Restores the known members and the lineage, which turns automatic collection on, and stores each change. */
 export async function keepKnownMembers(
   driver: Driver,
   { known, lineage }: Collection,
   former: NodeRecord | undefined,
-): Promise<() => Promise<void>> {
+): Promise<StoredMembers> {
   const [members, processes] = [new JsonFile(driver, MEMBERS_FILE), new JsonFile(driver, LINEAGE_FILE)];
   // The releases have stored only addresses.
   const ids = await members.read((stored) => strings(stored ?? announcedPeers(former?.peers ?? [])));
@@ -31,7 +38,19 @@ export async function keepKnownMembers(
   lineage.restore(driver.incarnation, earlier ?? NO_LINEAGE, (vouched) => processes.write({ vouched, starts }));
   // The file must be as new as the node record, or a crash would also end the vouching for the process before this one.
   await processes.flush();
-  return async () => void (await Promise.all([members.flush(), processes.flush()]));
+  const copy = new JsonFile(driver, FIRST_COPY_FILE);
+  const expected = await copy.read((stored) => Number((stored as { groups?: unknown } | undefined)?.groups));
+  return {
+    firstCopy() {
+      const wasNeverLinked = members.wasAbsent && known.ids.size === 0;
+      // Groups that no recorded process has stored come from an import or an early release, so other members may have them.
+      const hasForeignGroups = processes.wasAbsent && driver.core.groups.size > 0;
+      if (wasNeverLinked && hasForeignGroups) members.write([]);
+      const stored = { isNewMember: wasNeverLinked && !hasForeignGroups, expected: expected || 0 };
+      return new FirstCopy(driver.core, known, stored, (groups) => copy.write({ groups }));
+    },
+    flush: async () => void (await Promise.all([members.flush(), processes.flush(), copy.flush()])),
+  };
 }
 
 const NO_LINEAGE: FormerLineage = { vouched: [], isClosed: false };
@@ -55,6 +74,8 @@ class JsonFile {
   readonly #name: string;
   #writing = Promise.resolve();
   #unsaved: unknown;
+  /** Whether `read` has found no file. */
+  wasAbsent = false;
 
   constructor(driver: Driver, name: string) {
     this.#driver = driver;
@@ -65,6 +86,7 @@ class JsonFile {
   async read<Value>(parse: (stored: unknown) => Value): Promise<Value | undefined> {
     try {
       const bytes = await this.#driver.storage.readSecret(this.#name);
+      this.wasAbsent = bytes === undefined;
       return parse(bytes && decodeJson(bytes));
     } catch (error) {
       this.#failed(error);

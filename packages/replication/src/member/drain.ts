@@ -1,0 +1,161 @@
+// Waits until the peers have confirmed everything that this member holds.
+import { formatGroupId } from "@coppice/storage";
+import { nextTurn } from "@coppice/storage/basics";
+import type { GroupView } from "../core/directory/group.ts";
+import type { MemberProtocol } from "../core/member-protocol.ts";
+import type { Peer } from "../core/peers/peer.ts";
+import type { Handover } from "../core/sync/handover.ts";
+import type { Driver } from "../node/driver.ts";
+import type { PeerId } from "../transport.ts";
+import { pause } from "../waiting.ts";
+
+const LOOK_MS = 20;
+/** Groups looked at in one turn of the event loop. */
+const SLICE_GROUPS = 2000;
+
+export interface DrainOptions {
+  readonly signal: AbortSignal;
+  /** The names of the members that cannot be reached now. */
+  missing(): readonly string[];
+  /** Resolves once the writes that are under way have been stored. */
+  writesEnded(): Promise<void>;
+  onProgress(progress: DrainProgress): void;
+}
+
+export interface DrainProgress {
+  /** Groups that the slowest peer has confirmed. */
+  readonly done: number;
+  readonly total: number;
+  /** What the drain waits for, as a clause; undefined for nothing. */
+  readonly obstacle: string | undefined;
+}
+
+export interface DrainResult {
+  /** How many peers have confirmed all groups of their domains. */
+  readonly peers: number;
+  /** The domains with groups that no other member replicates. */
+  readonly unreplicated: readonly string[];
+}
+
+type KeysByDomain = ReadonlyMap<string, readonly string[]>;
+
+/** Rejects with `CLOSED`, or the signal's reason. */
+export async function drain(driver: Driver, members: MemberProtocol, options: DrainOptions): Promise<DrainResult> {
+  const { groups, table } = driver.core;
+  // A failing storage is the cause to report, and groups that it has not stored are not offered to peers.
+  await options.writesEnded();
+  const changed = new Set<string>();
+  const noteChange = (key: string): void => void changed.add(key);
+  table.changeListeners.add(noteChange);
+  try {
+    const all = await keysOf(groups.views());
+    const result = await new DrainRound(driver, members, all, options).run();
+    // A load balancer sends writes for some seconds more. Further rounds would never end on a node that stays busy.
+    await options.writesEnded();
+    const later = await keysOf([...changed].flatMap((key) => groups.view(key) ?? []));
+    const onProgress = ({ done, total, obstacle }: DrainProgress): void =>
+      options.onProgress({ done: count(all) + done, total: count(all) + total, obstacle });
+    await new DrainRound(driver, members, later, { ...options, onProgress }).run();
+    return result;
+  } finally {
+    table.changeListeners.delete(noteChange);
+  }
+}
+
+function count(keys: KeysByDomain): number {
+  return [...keys.values()].reduce((sum, { length }) => sum + length, 0);
+}
+
+/** Tombstones count. A group that was only opened does not. */
+async function keysOf(groups: Iterable<GroupView>): Promise<KeysByDomain> {
+  const keys = new Map<string, string[]>();
+  let seen = 0;
+  for (const { key, domain, epoch, isEmpty, hasJournalTail } of groups) {
+    if (isEmpty && epoch === 1 && !hasJournalTail) continue;
+    if (!keys.has(domain)) keys.set(domain, []);
+    keys.get(domain)?.push(key);
+    if (++seen % SLICE_GROUPS === 0) await nextTurn();
+  }
+  return keys;
+}
+
+/** Ends when every linked peer has confirmed the groups of its domains, and no domain waits for a missing member. */
+class DrainRound {
+  readonly #driver: Driver;
+  readonly #members: MemberProtocol;
+  readonly #keys: KeysByDomain;
+  readonly #options: DrainOptions;
+  /** By link, because a peer may return with other settings or less data. */
+  readonly #handovers = new Map<Peer, Handover>();
+  /** The peers whose links have ended during the round. A member list notices that later. */
+  readonly #lost = new Set<PeerId>();
+
+  constructor(driver: Driver, members: MemberProtocol, keys: KeysByDomain, options: DrainOptions) {
+    this.#driver = driver;
+    this.#members = members;
+    this.#keys = keys;
+    this.#options = options;
+  }
+
+  async run(): Promise<DrainResult> {
+    const [driver, { signal }] = [this.#driver, this.#options];
+    const stopListening = this.#members.onVector((peer, vector) => this.#handovers.get(peer)?.onVector(peer, vector));
+    try {
+      for (;;) {
+        driver.checkOpen();
+        this.#followLinks();
+        for (const [peer, handover] of this.#handovers) handover.advance(peer);
+        const progress = this.#progress();
+        this.#options.onProgress(progress);
+        if (progress.obstacle === undefined) return { peers: this.#handovers.size, unreplicated: this.#uncovered() };
+        await pause(driver, LOOK_MS, signal);
+      }
+    } finally {
+      stopListening();
+    }
+  }
+
+  #followLinks(): void {
+    const { peers } = this.#driver.core;
+    for (const peer of this.#handovers.keys()) {
+      if (peers.get(peer.id) === peer) continue;
+      this.#handovers.delete(peer);
+      this.#lost.add(peer.id);
+    }
+    for (const peer of peers.values()) {
+      // A peer that selects groups may let go of them.
+      if (this.#handovers.has(peer) || peer.hello === undefined || peer.isPartial) continue;
+      const keys = [...this.#keys].flatMap(([domain, ofDomain]) => (peer.isInterestedIn(domain) ? ofDomain : []));
+      this.#handovers.set(peer, this.#members.handover(keys));
+      this.#lost.delete(peer.id);
+    }
+  }
+
+  /** The domains that no linked peer replicates. */
+  #uncovered(): string[] {
+    const peers = [...this.#handovers.keys()];
+    return [...this.#keys.keys()].filter((domain) => !peers.some((peer) => peer.isInterestedIn(domain)));
+  }
+
+  #progress(): DrainProgress {
+    const total = count(this.#keys);
+    const [slowest] = [...this.#handovers].toSorted(([, a], [, b]) => b.left - a.left);
+    if (slowest !== undefined && slowest[1].left > 0) {
+      const [{ id }, { left, oldest }] = slowest;
+      const example = oldest === undefined ? "" : `, such as ${formatGroupId(oldest.id)}`;
+      return { done: total - left, total, obstacle: `${id} has not confirmed ${left} of ${total} groups${example}` };
+    }
+    const obstacle = this.#absentPeer();
+    return { done: obstacle === undefined ? total : 0, total, obstacle };
+  }
+
+  #absentPeer(): string | undefined {
+    const silent = [...this.#driver.core.peers.values()].find(({ hello }) => hello === undefined);
+    if (silent !== undefined) return `${silent.id} has not said which domains it replicates`;
+    const [domain] = this.#uncovered();
+    if (domain === undefined) return undefined;
+    const [member] = [...this.#options.missing(), ...this.#lost];
+    if (member === undefined) return undefined;
+    return `no connected peer replicates the domain ${JSON.stringify(domain)}, and the member ${member} is missing`;
+  }
+}
